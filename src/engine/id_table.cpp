@@ -5,6 +5,8 @@
 #include <array>
 #include <bit>
 
+#include <qdrantd/common/prefetch.hpp>
+
 namespace qdrantd::engine {
 
 std::size_t IdTable::home(const model::PointId& id) const {
@@ -86,7 +88,7 @@ void IdTable::put_new(std::span<const Slot> slots) {
         }
         if (next >= slots.size()) continue;
         place = home(columns_.id[slots[next]]);
-        __builtin_prefetch(&cells_[place], 1);
+        prefetch(&cells_[place]);
     }
     size_ += slots.size();
     used_ += slots.size();

@@ -13,6 +13,7 @@
 #include <qdrantd/common/assert.hpp>
 #include <qdrantd/common/guarded.hpp>
 #include <qdrantd/common/memory_use.hpp>
+#include <qdrantd/common/prefetch.hpp>
 
 #include "index/hnsw/coded_pages.hpp"
 #include "index/hnsw/coded_rows.hpp"
@@ -532,13 +533,10 @@ void CodeScorer::estimate(const Slot* slots, std::size_t count, Estimate* out) c
 }
 
 void CodeScorer::fetch(Slot slot) const noexcept {
-    constexpr std::size_t kLine = 64;
     const CodedRows& codes = *state_->codes;
     if (!codes.has_memory(slot)) return;
-    const std::uint8_t* code = codes.code(slot);
-    for (std::size_t at = 0; at < codes.coder().bytes(); at += kLine)
-        __builtin_prefetch(code + at);
-    __builtin_prefetch(&codes.legend(slot));
+    prefetch(codes.code(slot), codes.coder().bytes());
+    prefetch(&codes.legend(slot));
 }
 
 struct LinkBatch::State {

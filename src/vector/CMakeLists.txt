@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(vector
-  SOURCES distance.cpp kernel_table.cpp kernels_avx2.cpp kernels_avx512.cpp kernels_avxvnni.cpp
-          kernels_sse2.cpp page_arena.cpp
+  SOURCES distance.cpp kernel_table.cpp kernels_avx2.cpp kernels_avx512.cpp kernels_avx512bw.cpp
+          kernels_avxvnni.cpp kernels_sse2.cpp page_arena.cpp
           rotation.cpp row_codec.cpp row_reads.cpp vector_rows.cpp
   TESTS kernel_table_test.cpp row_codec_test.cpp row_reads_test.cpp vector_rows_test.cpp
   BENCHES distance_bench.cpp)
@@ -14,6 +14,8 @@ set_source_files_properties(rotation.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON C
 set_source_files_properties(kernels_avx2.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O3;-mavx2;-mfma;-mf16c")
 set_source_files_properties(kernels_avxvnni.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O3;-mavx2;-mfma;-mf16c;-mavxvnni")
 set_source_files_properties(emulated_products.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O1;-mavx2;-mfma;-mf16c")
+set_source_files_properties(kernels_avx512bw.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+  COMPILE_OPTIONS "-O3;-mavx2;-mfma;-mf16c;-mavx512f;-mavx512bw;-mavx512vl;-mavx512dq;-Wno-uninitialized")
 set_source_files_properties(kernels_avx512.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON
   COMPILE_OPTIONS "-O3;-mavx2;-mfma;-mf16c;-mavx512f;-mavx512bw;-mavx512vl;-mavx512dq;-mavx512vnni;-Wno-uninitialized")
 target_compile_definitions(vector_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")

@@ -89,9 +89,7 @@ void register_level(SimdLevel level) {
 }  // namespace qdrantd::vec
 
 int main(int argc, char** argv) {
-    using qdrantd::vec::SimdLevel;
-    for (const SimdLevel level :
-         {SimdLevel::kSse2, SimdLevel::kAvx2, SimdLevel::kAvxVnni, SimdLevel::kAvx512})
+    for (const auto level : qdrantd::vec::kSimdLevels)
         qdrantd::vec::register_level(level);
     benchmark::Initialize(&argc, argv);
     benchmark::RunSpecifiedBenchmarks();

@@ -155,18 +155,3 @@ inline void score_many(const float* query, const typename Source::Row* const* ro
                                  std::size_t n, float* out) noexcept {                            \
         score_many<Lane, Floats<Lane>, true>(query, rows, count, n, out, Lane::manhattan_step);   \
     }
-
-/// Defines the kernels of codes of 4, 2 and 1 bits from dot_codes<kBits, kRows>() of a source.
-#define QD_DEFINE_CODE_KERNEL(name, kBits)                                                  \
-    void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
-              std::size_t bytes, std::int32_t* out) noexcept {                              \
-        std::size_t r = 0;                                                                  \
-        for (; r + 2 <= count; r += 2)                                                      \
-            dot_codes<kBits, 2>(query, rows + r, bytes, out + r);                           \
-        if (r < count) dot_codes<kBits, 1>(query, rows + r, bytes, out + r);                \
-    }
-
-#define QD_DEFINE_CODE_KERNELS               \
-    QD_DEFINE_CODE_KERNEL(dot_s8_u4_many, 4) \
-    QD_DEFINE_CODE_KERNEL(dot_s8_u2_many, 2) \
-    QD_DEFINE_CODE_KERNEL(dot_s8_u1_many, 1)

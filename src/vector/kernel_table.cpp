@@ -11,39 +11,69 @@
 namespace qdrantd::vec {
 namespace {
 
-#define QD_KERNEL_TABLE(space, level, small_code_max)                                             \
-    KernelTable {                                                                                 \
-        level, space::dot, space::negative_squared_euclid, space::negative_manhattan,             \
-            space::dot_many, space::negative_squared_euclid_many, space::negative_manhattan_many, \
-            space::dot_s8_u8_many, space::dot_small_u8_many, small_code_max,                      \
-            space::dot_s8_u4_many, space::dot_s8_u2_many, space::dot_s8_u1_many,                  \
-            space::compare_block, {                                                               \
-            {space::dot_half_many, space::negative_squared_euclid_half_many,                      \
-             space::negative_manhattan_half_many},                                                \
-                {space::dot_byte_many, space::negative_squared_euclid_byte_many,                  \
-                 space::negative_manhattan_byte_many},                                            \
-                {space::dot_code4_many, nullptr, nullptr},                                        \
-                {space::dot_code8_many, nullptr, nullptr}, {                                      \
-                space::dot_code16_many, nullptr, nullptr                                          \
-            }                                                                                     \
-        }                                                                                         \
+#define QD_TAKE_FLOAT_KERNELS(table, level)                                                    \
+    (table).dot = level::dot;                                                                  \
+    (table).negative_squared_euclid = level::negative_squared_euclid;                          \
+    (table).negative_manhattan = level::negative_manhattan;                                    \
+    (table).dot_many = level::dot_many;                                                        \
+    (table).negative_squared_euclid_many = level::negative_squared_euclid_many;                \
+    (table).negative_manhattan_many = level::negative_manhattan_many;                          \
+    set_packed(table, Packing::kHalf, level::dot_half_many,                                    \
+               level::negative_squared_euclid_half_many, level::negative_manhattan_half_many); \
+    set_packed(table, Packing::kByte, level::dot_byte_many,                                    \
+               level::negative_squared_euclid_byte_many, level::negative_manhattan_byte_many); \
+    set_packed(table, Packing::kCode4, level::dot_code4_many);                                 \
+    set_packed(table, Packing::kCode8, level::dot_code8_many);                                 \
+    set_packed(table, Packing::kCode16, level::dot_code16_many)
+
+#define QD_TAKE_CODING_KERNELS(table, level)        \
+    (table).hadamard = level::hadamard;             \
+    (table).squared_length = level::squared_length; \
+    (table).dot_values = level::dot_values
+
+constexpr void set_packed(KernelTable& table, Packing packing, KernelTable::PackedMany dot,
+                          KernelTable::PackedMany euclid = nullptr,
+                          KernelTable::PackedMany manhattan = nullptr) {
+    auto& metrics = table.packed[static_cast<std::size_t>(packing)];
+    metrics[0] = dot;
+    metrics[1] = euclid;
+    metrics[2] = manhattan;
+}
+
+/// Levels above AVX2 take from it what they have no kernels of their own for.
+constexpr KernelTable table_of(SimdLevel level) {
+    KernelTable table{};
+    table.level = level;
+    if (level == SimdLevel::kSse2) {
+        QD_TAKE_FLOAT_KERNELS(table, sse2);
+        QD_TAKE_CODING_KERNELS(table, sse2);
+        QD_TAKE_PRODUCT_KERNELS(table, sse2, 127);
+        return table;
     }
-
-const KernelTable kSse2Table = QD_KERNEL_TABLE(sse2, SimdLevel::kSse2, 127);
-const KernelTable kAvx2Table = QD_KERNEL_TABLE(avx2, SimdLevel::kAvx2, kSmallCodeMax);
-const KernelTable kAvx512Table = QD_KERNEL_TABLE(avx512, SimdLevel::kAvx512, 127);
-
-// Others may ask for kernels before main() begins.
-constinit const KernelTable kAvxVnniTable = []() constexpr {
-    KernelTable table = QD_KERNEL_TABLE(avx2, SimdLevel::kAvxVnni, kSmallCodeMax);
-    QD_TAKE_PRODUCT_KERNELS(table, avxvnni);
+    QD_TAKE_FLOAT_KERNELS(table, avx2);
+    QD_TAKE_CODING_KERNELS(table, avx2);
+    QD_TAKE_PRODUCT_KERNELS(table, avx2, kSmallCodeMax);
+    table.dot_s8_u8_many = avx2::dot_s8_u8_many;
+    if (level == SimdLevel::kAvxVnni) {
+        QD_TAKE_PRODUCT_KERNELS(table, avxvnni, 127);
+    } else if (level == SimdLevel::kAvx512Bw) {
+        QD_TAKE_PRODUCT_KERNELS(table, avx512bw, kSmallCodeMax);
+    } else if (level == SimdLevel::kAvx512) {
+        QD_TAKE_FLOAT_KERNELS(table, avx512);
+        QD_TAKE_PRODUCT_KERNELS(table, avx512, 127);
+    }
     return table;
 }
-();
 
-static_assert(kBlockCodeZero == KernelTable::kBlockCodeMax);
+#undef QD_TAKE_FLOAT_KERNELS
+#undef QD_TAKE_CODING_KERNELS
 
-#undef QD_KERNEL_TABLE
+// Others may ask for kernels before main() begins.
+constexpr KernelTable kSse2Table = table_of(SimdLevel::kSse2);
+constexpr KernelTable kAvx2Table = table_of(SimdLevel::kAvx2);
+constexpr KernelTable kAvxVnniTable = table_of(SimdLevel::kAvxVnni);
+constexpr KernelTable kAvx512BwTable = table_of(SimdLevel::kAvx512Bw);
+constexpr KernelTable kAvx512Table = table_of(SimdLevel::kAvx512);
 
 /// Not every compiler knows it by name.
 bool cpu_has_f16c() {
@@ -62,17 +92,19 @@ bool cpu_has_avxvnni() {
            (eax & kBit) != 0;
 }
 
-bool cpu_has_avx512() {
+bool cpu_has_avx512bw() {
     return cpu_has_avx2() && __builtin_cpu_supports("avx512f") &&
            __builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512vl") &&
-           __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vnni");
+           __builtin_cpu_supports("avx512dq");
 }
+
+bool cpu_has_avx512() { return cpu_has_avx512bw() && __builtin_cpu_supports("avx512vnni"); }
 
 /// The level that QDRANTD_SIMD allows; a value that is none of the names allows all.
 SimdLevel allowed_level() {
     const char* value = std::getenv("QDRANTD_SIMD");
     const std::string_view name = value == nullptr ? "" : value;
-    for (const SimdLevel level : {SimdLevel::kSse2, SimdLevel::kAvx2, SimdLevel::kAvxVnni}) {
+    for (const SimdLevel level : kSimdLevels) {
         if (name == simd_level_name(level)) return level;
     }
     return SimdLevel::kAvx512;
@@ -80,11 +112,12 @@ SimdLevel allowed_level() {
 
 const KernelTable& choose() {
     const SimdLevel allowed = allowed_level();
-    for (const SimdLevel level : {SimdLevel::kAvx512, SimdLevel::kAvxVnni, SimdLevel::kAvx2}) {
+    const KernelTable* best = &kSse2Table;
+    for (const SimdLevel level : kSimdLevels) {
         const KernelTable* table = kernels_of(level);
-        if (level <= allowed && table != nullptr) return *table;
+        if (level <= allowed && table != nullptr) best = table;
     }
-    return kSse2Table;
+    return *best;
 }
 
 }  // namespace
@@ -143,6 +176,8 @@ const KernelTable* kernels_of(SimdLevel level) {
             return cpu_has_avx2() ? &kAvx2Table : nullptr;
         case SimdLevel::kAvxVnni:
             return cpu_has_avxvnni() ? &kAvxVnniTable : nullptr;
+        case SimdLevel::kAvx512Bw:
+            return cpu_has_avx512bw() ? &kAvx512BwTable : nullptr;
         case SimdLevel::kAvx512:
             return cpu_has_avx512() ? &kAvx512Table : nullptr;
     }
@@ -157,6 +192,8 @@ std::string_view simd_level_name(SimdLevel level) {
             return "avx2";
         case SimdLevel::kAvxVnni:
             return "avxvnni";
+        case SimdLevel::kAvx512Bw:
+            return "avx512bw";
         case SimdLevel::kAvx512:
             return "avx512";
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/vector/kernel_table.hpp>
 
+#include <algorithm>
+#include <bit>
 #include <cmath>
 #include <cstdlib>
 #include <limits>
@@ -17,8 +19,6 @@
 namespace qdrantd::vec {
 namespace {
 
-constexpr SimdLevel kLevels[] = {SimdLevel::kSse2, SimdLevel::kAvx2, SimdLevel::kAvxVnni,
-                                 SimdLevel::kAvx512};
 constexpr std::size_t kSizes[] = {16, 32, 48, 64, 80, 112, 128, 144, 384, 400, 768, 1536, 4112};
 
 std::uint64_t test_seed() {
@@ -49,7 +49,7 @@ class KernelLevel : public testing::TestWithParam<SimdLevel> {
         const KernelTable* avx2 = kernels_of(SimdLevel::kAvx2);
         if (avx2 == nullptr) return;
         emulated_ = *avx2;
-        QD_TAKE_PRODUCT_KERNELS(emulated_, emulated);
+        QD_TAKE_PRODUCT_KERNELS(emulated_, emulated, 127);
         table_ = &emulated_;
     }
     KernelTable emulated_{};
@@ -198,58 +198,160 @@ TEST_P(KernelLevel, KernelOfSmallQueryCodesIsExactUpToItsLargest) {
     }
 }
 
+/// Rows of random codes, and some that fill their last tile.
+class TestBlock {
+  public:
+    TestBlock(Random& random, std::size_t rows, std::size_t n, bool extreme)
+        : size_((rows + kTile - 1) / kTile * kTile), n_(n), tiles_(size_ * n), sums_(size_) {
+        constexpr int kMost = CodeBlock::kMostCode;
+        const int edge = random.chance(0.5) ? kMost : -kMost;
+        for (std::size_t i = 0; i < size_ * n; ++i) {
+            codes_.push_back(
+                static_cast<std::int8_t>(extreme ? edge : random.between(-kMost, kMost)));
+            const std::size_t row = i / n;
+            const std::size_t at = i % n;
+            tiles_[(row / kTile * n + at / 4 * 4) * kTile + row % kTile * 4 + at % 4] =
+                static_cast<std::uint8_t>(codes_[i] + kMost);
+            sums_[row] += codes_[i];
+        }
+        for (std::size_t row = 0; row < size_; ++row) {
+            scales_.push_back(static_cast<float>(1 + random.below(16)) / 8);
+            biases_.push_back(row < rows ? static_cast<float>(random.below(16)) / 8 : NAN);
+        }
+    }
+    [[nodiscard]] CodeBlock block() const {
+        return {size_,         n_, codes_.data(), tiles_.data(), sums_.data(), scales_.data(),
+                biases_.data()};
+    }
+    [[nodiscard]] double similarity(std::size_t row, const TestBlock& others,
+                                    std::size_t other) const {
+        std::int64_t product = 0;
+        for (std::size_t at = 0; at < n_; ++at)
+            product += std::int64_t{codes_[row * n_ + at]} * others.codes_[other * n_ + at];
+        return static_cast<double>(scales_[row] * others.scales_[other]) *
+                   static_cast<double>(product) +
+               static_cast<double>(biases_[row] + others.biases_[other]);
+    }
+
+    static constexpr std::size_t kTile = CodeBlock::kTile;
+
+  private:
+    std::size_t size_, n_;
+    std::vector<std::int8_t> codes_;
+    std::vector<std::uint8_t> tiles_;
+    std::vector<std::int32_t> sums_;
+    std::vector<float> scales_, biases_;
+};
+
 TEST_P(KernelLevel, KernelOfBlocksComparesAllPairs) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
-    constexpr int kMost = KernelTable::kBlockCodeMax;
-    constexpr std::size_t kStride = 50;
-    for (const std::size_t n : {std::size_t{64}, std::size_t{192}, std::size_t{65536}}) {
-        for (const std::size_t eights : {std::size_t{1}, std::size_t{2}, std::size_t{6}}) {
+    for (const std::size_t n : {64U, 192U, 65536U}) {
+        for (const std::size_t count : {16U, 32U, 48U}) {
             const bool extreme = random.chance(0.5);
-            const auto draw = [&](std::size_t count) {
-                std::vector<std::int8_t> codes(count);
-                for (auto& code : codes)
-                    code =
-                        static_cast<std::int8_t>(extreme ? -kMost : random.between(-kMost, kMost));
-                return codes;
-            };
-            const auto four = draw(4 * n);
-            const auto rows = draw(8 * eights * n);
-            std::vector<std::uint8_t> laid(rows.size());
-            for (std::size_t i = 0; i < rows.size(); ++i) {
-                const std::size_t row = i / n;
-                const std::size_t at = i % n;
-                laid[row / 8 * 8 * n + at / 4 * 32 + row % 8 * 4 + at % 4] =
-                    static_cast<std::uint8_t>(rows[i] + kMost);
-            }
-            std::vector<float> four_terms(8);
-            std::vector<float> terms(16 * eights);
-            for (auto* all : {&four_terms, &terms}) {
-                for (float& term : *all)
-                    term = static_cast<float>(random.below(16)) / 8;
-            }
-            std::vector<float> out(4 * kStride, -1);
-            table_->compare_block(four.data(), four_terms.data(), laid.data(), terms.data(), eights,
-                                  n, out.data(), kStride);
-            for (std::size_t i = 0; i < out.size(); ++i) {
-                const std::size_t q = i / kStride;
-                const std::size_t r = i % kStride;
-                if (r >= 8 * eights) {
-                    EXPECT_EQ(out[i], -1) << "written behind the rows";
-                    continue;
-                }
-                std::int64_t product = 0;
-                for (std::size_t at = 0; at < n; ++at)
-                    product += std::int64_t{four[q * n + at]} * rows[r * n + at];
-                const float* const of_row = terms.data() + r / 8 * 16 + r % 8;
-                const double expected =
-                    static_cast<double>(four_terms[q] * of_row[0]) * static_cast<double>(product) +
-                    static_cast<double>(four_terms[4 + q] + of_row[8]);
+            const TestBlock rows(random, 8, n, extreme);
+            const TestBlock others(random, count, n, extreme);
+            std::vector<float> out(4 * count + 1, -1);
+            table_->compare_block(rows.block(), 4, others.block(), out.data());
+            EXPECT_EQ(out.back(), -1) << "written behind the rows";
+            for (std::size_t i = 0; i < 4 * count; ++i) {
+                const double expected = rows.similarity(4 + i / count, others, i % count);
                 EXPECT_NEAR(out[i], expected, 1e-6 * (1 + std::abs(expected)))
-                    << "rows " << q << " and " << r << " of length " << n;
+                    << "pair " << i << " of " << count << " rows of length " << n;
             }
         }
+    }
+}
+
+/// What nearest_in_block() finds for a row: the nearest of each hand, in order.
+std::vector<double> nearest_of_hands(const TestBlock& rows, std::size_t count, std::size_t compared,
+                                     std::size_t row) {
+    constexpr std::size_t kTile = TestBlock::kTile;
+    std::vector<double> hands(2 * kTile, -FLT_MAX);
+    for (std::size_t other = 0; other < count; ++other) {
+        if (other == row || std::min(row, other) / kTile * kTile >= compared) continue;
+        double& hand = hands[other % kTile + (other / kTile < row / kTile ? 0 : kTile)];
+        hand = std::max(hand, rows.similarity(row, rows, other));
+    }
+    std::sort(hands.rbegin(), hands.rend());
+    return hands;
+}
+
+TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
+    const std::uint64_t seed = test_seed();
+    SCOPED_TRACE(replay(seed));
+    Random random(seed);
+    for (const std::size_t count : {1U, 3U, 16U, 45U, 512U}) {
+        const TestBlock rows(random, count, 64, false);
+        const std::size_t size = rows.block().size;
+        std::vector<float> scratch(size * CodeBlock::kScratch);
+        std::vector<float> out(size * CodeBlock::kNearest);
+        for (const std::size_t compared : {count, count / 3}) {
+            table_->nearest_in_block(rows.block(), compared, scratch.data(), out.data());
+            for (std::size_t row = 0; row < count; ++row) {
+                SCOPED_TRACE(std::to_string(row) + " of " + std::to_string(count));
+                const auto expected = nearest_of_hands(rows, count, compared, row);
+                for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
+                    const float found = out[i * size + row];
+                    const double slack = 2e-4 * (1 + std::abs(expected[i]));
+                    ASSERT_NEAR(found, expected[i], slack);
+                    if (found == -FLT_MAX) continue;
+                    const std::size_t other =
+                        std::bit_cast<std::uint32_t>(found) % CodeBlock::kMostRows;
+                    ASSERT_LT(other, count);
+                    ASSERT_NE(other, row);
+                    ASSERT_NEAR(found, rows.similarity(row, rows, other), slack);
+                }
+            }
+        }
+    }
+}
+
+// Stored rows depend on these bits.
+TEST_P(KernelLevel, HadamardTransformIsThePlainOneToTheBit) {
+    const std::uint64_t seed = test_seed();
+    SCOPED_TRACE(replay(seed));
+    Random random(seed);
+    for (std::size_t n = 16; n <= 8192; n *= 2) {
+        std::vector<float> values = random_floats(random, n);
+        std::vector<float> expected = values;
+        for (std::size_t half = 1; half < n; half *= 2) {
+            for (std::size_t i = 0; i < n; ++i) {
+                if ((i & half) != 0) continue;
+                const float sum = expected[i] + expected[i + half];
+                expected[i + half] = expected[i] - expected[i + half];
+                expected[i] = sum;
+            }
+        }
+        for (float& value : expected)
+            value *= 1.0F / std::sqrt(static_cast<float>(n));
+        table_->hadamard(values.data(), n);
+        EXPECT_EQ(values, expected) << n;
+    }
+}
+
+TEST_P(KernelLevel, SumsOfDoublesAreThoseOfEveryLevel) {
+    const std::uint64_t seed = test_seed();
+    SCOPED_TRACE(replay(seed));
+    Random random(seed);
+    const KernelTable& baseline = *kernels_of(SimdLevel::kSse2);
+    for (const std::size_t n : kSizes) {
+        const std::vector<float> numbers = random_floats(random, n);
+        std::vector<std::int16_t> values;
+        double squared = 0;
+        double product = 0;
+        for (const double number : numbers) {
+            values.push_back(static_cast<std::int16_t>(random.between(-127, 127)));
+            squared += number * number;
+            product += number * values.back();
+        }
+        EXPECT_NEAR(table_->squared_length(numbers.data(), n), squared, 1e-9);
+        EXPECT_NEAR(table_->dot_values(numbers.data(), values.data(), n), product, 1e-7);
+        EXPECT_EQ(table_->squared_length(numbers.data(), n),
+                  baseline.squared_length(numbers.data(), n));
+        EXPECT_EQ(table_->dot_values(numbers.data(), values.data(), n),
+                  baseline.dot_values(numbers.data(), values.data(), n));
     }
 }
 
@@ -265,7 +367,8 @@ TEST_P(KernelLevel, KernelsOfSmallCodesAreExact) {
             std::vector<std::int8_t> query(n);
             for (auto& code : query)
                 code = static_cast<std::int8_t>(extreme ? 127 : random.between(-127, 127));
-            std::vector<std::vector<std::uint8_t>> rows(5, std::vector<std::uint8_t>(bytes));
+            std::vector<std::vector<std::uint8_t>> rows(1 + random.below(9),
+                                                        std::vector<std::uint8_t>(bytes));
             std::vector<const std::uint8_t*> pointers;
             for (auto& row : rows) {
                 for (auto& code : row)
@@ -359,9 +462,10 @@ TEST_P(KernelLevel, PackedKernelsAgreeWithReference) {
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Levels, KernelLevel, testing::ValuesIn(kLevels), [](const auto& level) {
-    return std::string(simd_level_name(level.param));
-});
+INSTANTIATE_TEST_SUITE_P(Levels, KernelLevel, testing::ValuesIn(kSimdLevels),
+                         [](const auto& level) {
+                             return std::string(simd_level_name(level.param));
+                         });
 
 TEST(KernelTable, ChosenLevelIsOneTheCpuHas) {
     EXPECT_EQ(&kernels(), kernels_of(kernels().level));

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The kernels of each instruction set. Their sources are compiled with flags of their own, so
 // they include nothing that could leave an inline function built with those flags to the others:
-// intrinsics and this list only. Contracts: kernel_table.hpp.
+// intrinsics, plain data and this list only. Contracts: kernel_table.hpp.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+
+#include <qdrantd/vector/code_block.hpp>
 
 #define QD_DECLARE_PACKED_KERNEL(name)                                                            \
     void name(const float* query, const std::byte* const* rows, std::size_t count, std::size_t n, \
@@ -15,27 +17,43 @@
     void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
               std::size_t bytes, std::int32_t* out) noexcept;
 
+/// Defines such a kernel by the function that follows its name.
+#define QD_DEFINE_CODE_KERNEL(name, ...)                                                    \
+    void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
+              std::size_t bytes, std::int32_t* out) noexcept {                              \
+        __VA_ARGS__(query, rows, count, bytes, out);                                        \
+    }
+
 /// Those of products of codes, which some levels have on top of the rest of another.
 #define QD_DECLARE_PRODUCT_KERNELS(level)                                                 \
     namespace level {                                                                     \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)                                                \
+    QD_DECLARE_CODE_KERNEL(dot_small_u8_many)                                             \
     QD_DECLARE_CODE_KERNEL(dot_s8_u4_many)                                                \
     QD_DECLARE_CODE_KERNEL(dot_s8_u2_many)                                                \
     QD_DECLARE_CODE_KERNEL(dot_s8_u1_many)                                                \
-    void compare_block(const std::int8_t* four, const float* four_terms,                  \
-                       const std::uint8_t* eights, const float* terms, std::size_t count, \
-                       std::size_t n, float* out, std::size_t stride) noexcept;           \
+    void compare_block(const CodeBlock& rows, std::size_t first, const CodeBlock& others, \
+                       float* out) noexcept;                                              \
+    void nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch,   \
+                          float* out) noexcept;                                           \
     }
 
-/// Has a table that is filled from another level take them.
-#define QD_TAKE_PRODUCT_KERNELS(table, level)          \
-    (table).dot_s8_u8_many = level::dot_s8_u8_many;    \
-    (table).dot_small_u8_many = level::dot_s8_u8_many; \
-    (table).small_code_max = 127;                      \
-    (table).dot_s8_u4_many = level::dot_s8_u4_many;    \
-    (table).dot_s8_u2_many = level::dot_s8_u2_many;    \
-    (table).dot_s8_u1_many = level::dot_s8_u1_many;    \
-    (table).compare_block = level::compare_block
+/// Has a table take them. Small codes reach `most`; all are small where that is 127.
+#define QD_TAKE_PRODUCT_KERNELS(table, level, most)                       \
+    if ((most) == 127) (table).dot_s8_u8_many = level::dot_small_u8_many; \
+    (table).dot_small_u8_many = level::dot_small_u8_many;                 \
+    (table).small_code_max = (most);                                      \
+    (table).dot_s8_u4_many = level::dot_s8_u4_many;                       \
+    (table).dot_s8_u2_many = level::dot_s8_u2_many;                       \
+    (table).dot_s8_u1_many = level::dot_s8_u1_many;                       \
+    (table).compare_block = level::compare_block;                         \
+    (table).nearest_in_block = level::nearest_in_block
+
+#define QD_DECLARE_CODING_KERNELS(level)                                                         \
+    namespace level {                                                                            \
+    void hadamard(float* values, std::size_t n) noexcept;                                        \
+    double squared_length(const float* numbers, std::size_t n) noexcept;                         \
+    double dot_values(const float* numbers, const std::int16_t* values, std::size_t n) noexcept; \
+    }
 
 #define QD_DECLARE_KERNELS(level)                                                                 \
     QD_DECLARE_PRODUCT_KERNELS(level)                                                             \
@@ -58,7 +76,6 @@
     QD_DECLARE_PACKED_KERNEL(dot_code4_many)                                                      \
     QD_DECLARE_PACKED_KERNEL(dot_code8_many)                                                      \
     QD_DECLARE_PACKED_KERNEL(dot_code16_many)                                                     \
-    QD_DECLARE_CODE_KERNEL(dot_small_u8_many)                                                     \
     }
 
 namespace qdrantd::vec {
@@ -68,20 +85,26 @@ namespace qdrantd::vec {
 inline constexpr std::int8_t kCode4Values[16] = {-127, -96, -75, -58, -44, -31, -18, -6,
                                                  6,    18,  31,  44,  58,  75,  96,  127};
 
-/// Codes of rows in eights are so much larger than what they stand for.
-inline constexpr std::int32_t kBlockCodeZero = 31;
-
-/// Of dot_small_u8_many with AVX2: 2 * 64 * 255 still fits into 16 bits.
+/// Of dot_small_u8_many without VNNI: 2 * 64 * 255 still fits into 16 bits.
 inline constexpr std::int32_t kSmallCodeMax = 64;
 
 QD_DECLARE_KERNELS(sse2)
 QD_DECLARE_KERNELS(avx2)
 QD_DECLARE_KERNELS(avx512)
+QD_DECLARE_CODING_KERNELS(sse2)
+QD_DECLARE_CODING_KERNELS(avx2)
 QD_DECLARE_PRODUCT_KERNELS(avxvnni)
+QD_DECLARE_PRODUCT_KERNELS(avx512bw)
 QD_DECLARE_PRODUCT_KERNELS(emulated)  // defined by the tests
+
+namespace avx2 {
+QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)
+}
+
 }  // namespace qdrantd::vec
 
 #undef QD_DECLARE_KERNELS
+#undef QD_DECLARE_CODING_KERNELS
 #undef QD_DECLARE_PRODUCT_KERNELS
 #undef QD_DECLARE_PACKED_KERNEL
 #undef QD_DECLARE_CODE_KERNEL

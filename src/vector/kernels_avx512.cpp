@@ -51,47 +51,11 @@ struct Avx512Lane {
     };
 };
 
-inline __m512i load_bytes(const void* p) noexcept { return _mm512_loadu_si512(p); }
-
-inline __m128i fold(__m512i v) noexcept {
-    const __m256i half =
-        _mm256_add_epi32(_mm512_castsi512_si256(v), _mm512_extracti64x4_epi64(v, 1));
-    return _mm_add_epi32(_mm256_castsi256_si128(half), _mm256_extracti128_si256(half, 1));
-}
-
-/// kRows rows of codes of kBits bits.
-template <int kBits, std::size_t kRows>
-inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t bytes,
-                      std::int32_t* out) noexcept {
-    constexpr int kPlanes = 8 / kBits;
-    const __m512i mask = _mm512_set1_epi8((1 << kBits) - 1);
-    __m512i sums[kRows];
-    for (auto& sum : sums)
-        sum = _mm512_setzero_si512();
-    for (std::size_t i = 0; i < bytes; i += 64) {
-        const std::size_t left = bytes - i;
-        const __mmask64 there = left >= 64 ? ~__mmask64{0} : (__mmask64{1} << left) - 1;
-        __m512i codes[kRows];
-        for (std::size_t r = 0; r < kRows; ++r)
-            codes[r] = _mm512_maskz_loadu_epi8(there, rows[r] + i);
-        for (int plane = 0; plane < kPlanes; ++plane) {
-            const __m512i q =
-                _mm512_maskz_loadu_epi8(there, query + static_cast<std::size_t>(plane) * bytes + i);
-            const __m128i shift = _mm_cvtsi32_si128(plane * kBits);
-            for (std::size_t r = 0; r < kRows; ++r) {
-                const __m512i shifted = _mm512_srl_epi16(codes[r], shift);
-                const __m512i numbers = _mm512_and_si512(shifted, mask);
-                sums[r] = _mm512_dpbusd_epi32(sums[r], numbers, q);
-            }
-        }
-    }
-    for (std::size_t r = 0; r < kRows; ++r)
-        out[r] = _mm512_reduce_add_epi32(sums[r]);
-}
-
-struct Avx512Products {
-    static __m256i add(__m256i sums, __m256i rows, __m256i codes) noexcept {
-        return _mm256_dpbusd_epi32(sums, rows, codes);
+/// vpdpbusd adds four products of u8 and s8 to each 32-bit sum, without saturation.
+struct Avx512Products : WideProducts<Register512> {
+    static Ints add(Ints sums, Ints rows, Ints codes) noexcept {
+        return as<Ints>(
+            _mm512_dpbusd_epi32(as<__m512i>(sums), as<__m512i>(rows), as<__m512i>(codes)));
     }
 };
 
@@ -101,56 +65,7 @@ namespace avx512 {
 
 QD_DEFINE_FLOAT_KERNELS(Avx512Lane)
 QD_DEFINE_PACKED_KERNELS(Avx512Lane)
-
-// vpdpbusd adds four products of u8 and s8 to each 32-bit sum, without saturation.
-void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
-                    std::size_t n, std::int32_t* out) noexcept {
-    std::size_t r = 0;
-    for (; r + 4 <= count; r += 4) {
-        const std::uint8_t* b0 = rows[r];
-        const std::uint8_t* b1 = rows[r + 1];
-        const std::uint8_t* b2 = rows[r + 2];
-        const std::uint8_t* b3 = rows[r + 3];
-        __m512i s0 = _mm512_setzero_si512();
-        __m512i s1 = _mm512_setzero_si512();
-        __m512i s2 = _mm512_setzero_si512();
-        __m512i s3 = _mm512_setzero_si512();
-        for (std::size_t i = 0; i < n; i += 64) {
-            const __m512i q = load_bytes(query + i);
-            s0 = _mm512_dpbusd_epi32(s0, load_bytes(b0 + i), q);
-            s1 = _mm512_dpbusd_epi32(s1, load_bytes(b1 + i), q);
-            s2 = _mm512_dpbusd_epi32(s2, load_bytes(b2 + i), q);
-            s3 = _mm512_dpbusd_epi32(s3, load_bytes(b3 + i), q);
-        }
-        const __m128i s01 = _mm_hadd_epi32(fold(s0), fold(s1));
-        const __m128i s23 = _mm_hadd_epi32(fold(s2), fold(s3));
-        _mm_storeu_si128(reinterpret_cast<__m128i*>(out + r), _mm_hadd_epi32(s01, s23));
-    }
-    for (; r < count; ++r) {
-        __m512i s0 = _mm512_setzero_si512();
-        __m512i s1 = _mm512_setzero_si512();
-        std::size_t i = 0;
-        for (; i + 128 <= n; i += 128) {
-            s0 = _mm512_dpbusd_epi32(s0, load_bytes(rows[r] + i), load_bytes(query + i));
-            s1 = _mm512_dpbusd_epi32(s1, load_bytes(rows[r] + i + 64), load_bytes(query + i + 64));
-        }
-        if (i < n) s0 = _mm512_dpbusd_epi32(s0, load_bytes(rows[r] + i), load_bytes(query + i));
-        out[r] = _mm512_reduce_add_epi32(_mm512_add_epi32(s0, s1));
-    }
-}
-
-void dot_small_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
-                       std::size_t n, std::int32_t* out) noexcept {
-    dot_s8_u8_many(query, rows, count, n, out);
-}
-
-void compare_block(const std::int8_t* four, const float* four_terms, const std::uint8_t* eights,
-                   const float* terms, std::size_t count, std::size_t n, float* out,
-                   std::size_t stride) noexcept {
-    compare_blocks<Avx512Products>(four, four_terms, eights, terms, count, n, out, stride);
-}
-
-QD_DEFINE_CODE_KERNELS
+QD_DEFINE_PRODUCT_KERNELS(Avx512Products)
 
 }  // namespace avx512
 }  // namespace qdrantd::vec

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <emmintrin.h>
 
+#include "vector/block_loops.hpp"
+#include "vector/coding_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/kernels.hpp"
 
@@ -81,12 +83,11 @@ inline std::int32_t sum_i32(__m128i s) noexcept {
     return _mm_cvtsi128_si32(s);
 }
 
-/// kRows rows of codes of kBits bits.
-template <int kBits, std::size_t kRows>
-inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t bytes,
-                      std::int32_t* out) noexcept {
-    const __m128i mask = _mm_set1_epi8((1 << kBits) - 1);
-    for (std::size_t r = 0; r < kRows; ++r) {
+template <int kBits>
+inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
+                      std::size_t bytes, std::int32_t* out) noexcept {
+    const __m128i mask = _mm_set1_epi8(static_cast<char>((1 << kBits) - 1));
+    for (std::size_t r = 0; r < count; ++r) {
         __m128i sum = _mm_setzero_si128();
         for (std::size_t i = 0; i < bytes; i += 16) {
             const __m128i codes = load_bytes(rows[r] + i);
@@ -100,74 +101,18 @@ inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows,
     }
 }
 
-/// A row against eight others; the terms of a row lie four floats apart.
-inline void compare_eight(const std::int8_t* row, const float* row_terms, const std::uint8_t* eight,
-                          const float* terms, std::size_t n, float* out) noexcept {
-    const __m128i zero = _mm_setzero_si128();
-    const __m128i shift = _mm_set1_epi16(kBlockCodeZero);
-    // Each row has two sums beside each other.
-    __m128i sums[4] = {zero, zero, zero, zero};
-    for (std::size_t i = 0; i < n; i += 4) {
-        const __m128i codes =
-            _mm_castps_si128(_mm_load1_ps(reinterpret_cast<const float*>(row + i)));
-        const __m128i wide = _mm_unpacklo_epi8(codes, _mm_cmpgt_epi8(zero, codes));
-        for (std::size_t half = 0; half < 2; ++half) {
-            const __m128i rows = load_bytes(eight + 8 * i + 16 * half);
-            const __m128i low = _mm_sub_epi16(_mm_unpacklo_epi8(rows, zero), shift);
-            const __m128i high = _mm_sub_epi16(_mm_unpackhi_epi8(rows, zero), shift);
-            sums[2 * half] = _mm_add_epi32(sums[2 * half], _mm_madd_epi16(low, wide));
-            sums[2 * half + 1] = _mm_add_epi32(sums[2 * half + 1], _mm_madd_epi16(high, wide));
-        }
-    }
-    for (std::size_t half = 0; half < 2; ++half) {
-        const __m128 low = _mm_castsi128_ps(sums[2 * half]);
-        const __m128 high = _mm_castsi128_ps(sums[2 * half + 1]);
-        const __m128i products =
-            _mm_add_epi32(_mm_castps_si128(_mm_shuffle_ps(low, high, _MM_SHUFFLE(2, 0, 2, 0))),
-                          _mm_castps_si128(_mm_shuffle_ps(low, high, _MM_SHUFFLE(3, 1, 3, 1))));
-        const __m128 scale = _mm_mul_ps(_mm_load1_ps(row_terms), _mm_loadu_ps(terms + 4 * half));
-        const __m128 bias =
-            _mm_add_ps(_mm_load1_ps(row_terms + 4), _mm_loadu_ps(terms + 8 + 4 * half));
-        _mm_storeu_ps(out + 4 * half,
-                      _mm_add_ps(_mm_mul_ps(_mm_cvtepi32_ps(products), scale), bias));
-    }
-}
-
 }  // namespace
 
 namespace sse2 {
 
 QD_DEFINE_FLOAT_KERNELS(Sse2Lane)
 QD_DEFINE_PACKED_KERNELS(Sse2Lane)
-
-void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
-                    std::size_t n, std::int32_t* out) noexcept {
-    for (std::size_t r = 0; r < count; ++r) {
-        __m128i s0 = _mm_setzero_si128();
-        __m128i s1 = _mm_setzero_si128();
-        for (std::size_t i = 0; i < n; i += 32) {
-            s0 = add_products(s0, query + i, load_bytes(rows[r] + i));
-            s1 = add_products(s1, query + i + 16, load_bytes(rows[r] + i + 16));
-        }
-        out[r] = sum_i32(_mm_add_epi32(s0, s1));
-    }
-}
-
-void dot_small_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
-                       std::size_t n, std::int32_t* out) noexcept {
-    dot_s8_u8_many(query, rows, count, n, out);
-}
-
-void compare_block(const std::int8_t* four, const float* four_terms, const std::uint8_t* eights,
-                   const float* terms, std::size_t count, std::size_t n, float* out,
-                   std::size_t stride) noexcept {
-    for (std::size_t e = 0; e < count; ++e, eights += 8 * n, terms += 16, out += 8) {
-        for (std::size_t q = 0; q < 4; ++q)
-            compare_eight(four + q * n, four_terms + q, eights, terms, n, out + q * stride);
-    }
-}
-
-QD_DEFINE_CODE_KERNELS
+QD_DEFINE_CODING_KERNELS(Register128)
+QD_DEFINE_BLOCK_KERNELS(NarrowProducts<Register128>)
+QD_DEFINE_CODE_KERNEL(dot_small_u8_many, dot_codes<8>)
+QD_DEFINE_CODE_KERNEL(dot_s8_u4_many, dot_codes<4>)
+QD_DEFINE_CODE_KERNEL(dot_s8_u2_many, dot_codes<2>)
+QD_DEFINE_CODE_KERNEL(dot_s8_u1_many, dot_codes<1>)
 
 }  // namespace sse2
 }  // namespace qdrantd::vec

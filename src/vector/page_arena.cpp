@@ -44,6 +44,12 @@ std::byte* map_aligned(std::size_t size) {
     return start + skip;
 }
 
+/// Advice only: without it the memory works with small pages.
+void make_huge(std::byte* memory, std::size_t size) {
+    ::madvise(memory, size, MADV_HUGEPAGE);
+    ::madvise(memory, size, kMadviseCollapse);
+}
+
 }  // namespace
 
 PageArena::~PageArena() {
@@ -91,13 +97,10 @@ Status PageArena::open_region(std::size_t at_least) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("cannot map {} bytes of memory: {}", size, std::strerror(errno))};
     }
-    // Advice only: without it the memory works with small pages.
-    ::madvise(base, size, first ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
-    if (regions_.size() == 1) {
-        // The owner has become large: its first region joins the huge pages.
-        ::madvise(regions_[0].base, regions_[0].size, MADV_HUGEPAGE);
-        ::madvise(regions_[0].base, regions_[0].size, kMadviseCollapse);
-    }
+    const bool is_small = first && (pages_ == Pages::kSmallAtFirst || at_least < kHugePage);
+    ::madvise(base, size, is_small ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
+    // The owner has become large: its first region joins the huge pages.
+    if (regions_.size() == 1) make_huge(regions_[0].base, regions_[0].size);
     regions_.push_back({base, size});
     used_ = 0;
     return {};
@@ -108,7 +111,12 @@ Result<std::span<std::byte>> PageArena::allocate(std::size_t size) {
     const std::lock_guard lock(mutex_);
     if (regions_.empty() || regions_.back().size - used_ < rounded) QD_TRY(open_region(rounded));
     std::byte* piece = regions_.back().base + used_;
+    const std::size_t page = used_ / kHugePage * kHugePage;
     used_ += rounded;
+    // Small pieces are about to be used; a large one may be a table that is hardly touched.
+    const bool fills_page = rounded < kHugePage && used_ >= page + kHugePage;
+    if (fills_page && regions_.size() == 1 && folder_.empty())
+        make_huge(regions_[0].base + page, kHugePage);
     bytes_.fetch_add(rounded, std::memory_order_relaxed);
     return std::span<std::byte>(piece, size);
 }

@@ -2,10 +2,10 @@
 #include <qdrantd/vector/rotation.hpp>
 
 #include <bit>
-#include <cmath>
 #include <cstdint>
 
 #include <qdrantd/common/assert.hpp>
+#include <qdrantd/vector/kernel_table.hpp>
 
 namespace qdrantd::vec {
 namespace {
@@ -16,34 +16,6 @@ std::uint64_t random_bits(std::uint64_t number) {
     z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9U;
     z = (z ^ (z >> 27)) * 0x94d049bb133111ebU;
     return z ^ (z >> 31);
-}
-
-/// In place over n numbers, a power of two of at least 4; keeps lengths.
-void hadamard(float* values, std::size_t n) noexcept {
-    for (std::size_t i = 0; i < n; i += 4) {
-        const float sum01 = values[i] + values[i + 1];
-        const float difference01 = values[i] - values[i + 1];
-        const float sum23 = values[i + 2] + values[i + 3];
-        const float difference23 = values[i + 2] - values[i + 3];
-        values[i] = sum01 + sum23;
-        values[i + 1] = difference01 + difference23;
-        values[i + 2] = sum01 - sum23;
-        values[i + 3] = difference01 - difference23;
-    }
-    for (std::size_t half = 4; half < n; half *= 2) {
-        for (std::size_t block = 0; block < n; block += 2 * half) {
-            float* __restrict low = values + block;
-            float* __restrict high = low + half;
-            for (std::size_t i = 0; i < half; ++i) {
-                const float sum = low[i] + high[i];
-                high[i] = low[i] - high[i];
-                low[i] = sum;
-            }
-        }
-    }
-    const float scale = 1.0F / std::sqrt(static_cast<float>(n));
-    for (std::size_t i = 0; i < n; ++i)
-        values[i] *= scale;
 }
 
 /// Turns each pair of one number from either half by 45 degrees; its own inverse.
@@ -68,7 +40,7 @@ Rotation::Rotation(std::size_t size)
 }
 
 void Rotation::transform(float* values, std::size_t round) const noexcept {
-    hadamard(round % 2 == 0 ? values : values + (size_ - span_), span_);
+    kernels().hadamard(round % 2 == 0 ? values : values + (size_ - span_), span_);
 }
 
 void Rotation::apply(float* values) const noexcept {

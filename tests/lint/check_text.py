@@ -15,6 +15,8 @@ BANNED_STEMS = re.compile(r"^(.*_)?(util|utils|helper|helpers|misc|types|stuff)$
 UNFINISHED = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"]) + r")\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(" + "|".join(["wo" + "rk", "fa" + "rm", "ro" + "ot", "ho" + "me"]) + r")/")
 SLEEPS = re.compile(r"\b(sleep_" + r"for|sleep_" + r"until|u" + r"sleep|nano" + r"sleep|time\.sl" + r"eep)\s*\(")
+PREFETCHES = re.compile(r"\b(__builtin_pre" + r"fetch|_mm_pre" + r"fetch)\b")
+PREFETCH_HEADER = "include/qdrantd/common/prefetch.hpp"
 LICENCE = "SPDX-License-Identifier: Apache-2.0"
 NEEDS_LICENCE = CODE_SUFFIXES
 # Data whose bytes are compared or played: no licence line, no size limit.
@@ -36,6 +38,8 @@ def check_lines(name: str, text: str) -> list[Finding]:
             findings.append(Finding(name, number, "a path of one machine"))
         if is_test(name) and SLEEPS.search(line):
             findings.append(Finding(name, number, "a test sleeps: wait for a condition with a deadline"))
+        if name != PREFETCH_HEADER and PREFETCHES.search(line):
+            findings.append(Finding(name, number, f"a prefetch that the compiler may leave out: use {PREFETCH_HEADER}"))
     return findings
 
 

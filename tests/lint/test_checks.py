@@ -83,6 +83,7 @@ def test_layers_finds_second_source_of_a_confined_library(plant):
     ("src/store/a.cpp", SPDX + 'auto p = "/ro' + 'ot/x";\n', "path of one machine"),
     ("src/store/a_test.cpp", SPDX + "std::this_thread::sleep_" + "for(x);\n", "a test sleeps"),
     ("tests/api/test_a.py", "# " + SPDX[3:] + "time.sl" + "eep(1)\n", "a test sleeps"),
+    ("src/store/a.cpp", SPDX + "__builtin_pre" + "fetch(a);\n", "the compiler may leave out"),
     ("src/store/a.cpp", SPDX + "int a;", "no line end"),
 ])
 def test_text_finds(plant, name, text, wanted):

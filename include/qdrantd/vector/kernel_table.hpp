@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The distance kernels, chosen once at start from the CPU's features (SSE2 baseline, AVX2+FMA,
-// AVX-512 with VNNI), then immutable. QDRANTD_SIMD=sse2|avx2|avx512 lowers the level, for tests and
-// measurements. Thread safety: all. Units: `n` counts floats and is a multiple of 16 (rows are
-// padded with zeros, so the result is that of the vector). Memory need not be aligned; rows on
-// 64-byte borders are read fastest.
+// The distance kernels, chosen once at start from the CPU's features (SSE2 baseline, AVX2+FMA and
+// AVX-512, both with and without VNNI), then immutable. QDRANTD_SIMD=sse2|avx2|avxvnni|avx512bw
+// lowers the level, for tests and measurements. Thread safety: all. Units: `n` counts floats and is
+// a multiple of 16 (rows are padded with zeros, so the result is that of the vector). Memory need
+// not be aligned; rows on 64-byte borders are read fastest.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +11,13 @@
 #include <string_view>
 
 #include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/vector/code_block.hpp>
 
 namespace qdrantd::vec {
 
-enum class SimdLevel : std::uint8_t { kSse2, kAvx2, kAvxVnni, kAvx512 };
+enum class SimdLevel : std::uint8_t { kSse2, kAvx2, kAvxVnni, kAvx512Bw, kAvx512 };
+inline constexpr SimdLevel kSimdLevels[] = {SimdLevel::kSse2, SimdLevel::kAvx2, SimdLevel::kAvxVnni,
+                                            SimdLevel::kAvx512Bw, SimdLevel::kAvx512};
 
 /// Numbers smaller than floats, as rows hold them: IEEE half floats; bytes 0..255; codes of rotated
 /// rows: two of 4 bits a byte, that of number i beside that of number i + n / 2, each standing for
@@ -54,18 +57,21 @@ struct KernelTable {
     CodeDotMany dot_s8_u4_many;
     CodeDotMany dot_s8_u2_many;
     CodeDotMany dot_s8_u1_many;
-    /// All pairs of two blocks, at the speed of the processor, not of memory:
-    ///   out[q * stride + r] = scale_q * scale_r * <code_q, code_r> + bias_q + bias_r
-    /// for the rows q of `four` and the rows r of `count` eights. Codes are
-    /// -kBlockCodeMax..kBlockCodeMax, `n` of each row, a multiple of 64 up to 65536. Those of
-    /// `four` follow each other row by row. An eight has kBlockCodeMax added to its codes; codes
-    /// 0..3 of its first row are followed by those of its second one, …, then come codes 4..7.
-    /// `four_terms`: four scales, four biases; `terms`: eight scales, eight biases of each eight.
-    using CompareBlock = void (*)(const std::int8_t* four, const float* four_terms,
-                                  const std::uint8_t* eights, const float* terms, std::size_t count,
-                                  std::size_t n, float* out, std::size_t stride) noexcept;
-    CompareBlock compare_block;
-    static constexpr std::int32_t kBlockCodeMax = 31;
+    /// All pairs, at the speed of the processor, not of memory: out[q * others.size + i] = the
+    /// similarity of row first + q, q < 4, to row i of `others`. Of `rows` no tiles are read.
+    void (*compare_block)(const CodeBlock& rows, std::size_t first, const CodeBlock& others,
+                          float* out) noexcept;
+    /// out[i * block.size + row] = the similarity of `row` to its i-th nearest other row, whose
+    /// place takes the bits below CodeBlock::kMostRows; -FLT_MAX where there is none. Of others
+    /// whose places differ by a multiple of 16, all but the nearest may be passed over. Tiles that
+    /// lie behind the first `compared` rows are compared with the tiles of these alone.
+    void (*nearest_in_block)(const CodeBlock& block, std::size_t compared, float* scratch,
+                             float* out) noexcept;
+    /// The Walsh-Hadamard transform that keeps lengths, in place; `n` is a power of two. It and the
+    /// next two give the same bits on every level.
+    void (*hadamard)(float* values, std::size_t n) noexcept;
+    double (*squared_length)(const float* numbers, std::size_t n) noexcept;
+    double (*dot_values)(const float* numbers, const std::int16_t* values, std::size_t n) noexcept;
     /// Dot, negative squared Euclid, negative Manhattan; codes have the first only.
     PackedMany packed[kPackings][3];
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Anonymous memory for large arrays that are read at random: handed out piece by piece,
-// zero-filled, 64-byte aligned, given back only as a whole. The first region uses pages of 4 KiB,
-// so that a small owner costs only what it touches; later regions of 64 MiB use 2 MiB pages (Linux
-// madvise(2), MADV_HUGEPAGE), which make random reads cheaper. With a folder the memory is that of
-// nameless files there instead, which the system may write out and read again as it needs room;
-// what the disk does not give back is zeros then (common/file_pages.hpp).
+// zero-filled, 64-byte aligned, given back only as a whole. The first region begins with pages of
+// 4 KiB, so that a small owner costs only what it touches; what small pieces have filled of it, and
+// later regions of 64 MiB, have 2 MiB pages (Linux madvise(2), MADV_HUGEPAGE), which make random
+// reads cheaper. With a folder the memory is that of nameless files there instead, which the system
+// may write out and read again as it needs room; what the disk does not give back is zeros then
+// (common/file_pages.hpp).
 // Thread safety: all methods. Ownership: pieces live as long as the arena. Errors:
 // kInsufficientStorage when the system gives no memory or no space, kIo.
 #pragma once
@@ -24,7 +25,11 @@ namespace qdrantd::vec {
 
 class PageArena {
   public:
+    /// kHuge: a first piece that fills a huge page has such pages, too; for who touches all of it.
+    enum class Pages : bool { kSmallAtFirst, kHuge };
+
     PageArena() = default;
+    explicit PageArena(Pages pages) : pages_(pages) {}
     explicit PageArena(std::string folder) : folder_(std::move(folder)) {}
     ~PageArena();
     PageArena(const PageArena&) = delete;
@@ -47,6 +52,7 @@ class PageArena {
     Status open_file_region(std::size_t at_least);
 
     const std::string folder_;
+    const Pages pages_ = Pages::kSmallAtFirst;
     mutable std::mutex mutex_;  // guards regions_ and used_
     std::vector<Region> regions_;
     std::size_t used_ = 0;  // of the last region

@@ -4,60 +4,78 @@
 #include <emmintrin.h>
 
 #include <algorithm>
-#include <array>
-#include <cstring>
+#include <limits>
+
+#include <qdrantd/vector/kernel_table.hpp>
+
+#include "index/hnsw/row_sums.hpp"
 
 namespace qdrantd::index::hnsw {
+namespace {
+
+/// Sixteen codes without a sign.
+__m128i raised(const std::int8_t* codes) {
+    return _mm_add_epi8(_mm_loadu_si128(reinterpret_cast<const __m128i*>(codes)),
+                        _mm_set1_epi8(BlockCodes::kMostCode));
+}
+
+}  // namespace
 
 void BlockCodes::reset(std::size_t rows) {
     size_ = rows;
     const std::size_t padded = padded_size();
     // The last one tells: one of the others may have found no memory.
-    if (four_terms_.size() >= 2 * padded) return;
-    codes_.resize(padded * bytes_);
-    eights_.resize(padded * bytes_);
-    terms_.resize(2 * padded);
-    four_terms_.resize(2 * padded);
+    if (biases_.size() < padded) {
+        codes_.resize(padded * bytes_);
+        sums_.resize(padded);
+        scales_.resize(padded);
+        biases_.resize(padded);
+    }
+    std::fill(biases_.data() + rows, biases_.data() + padded,
+              std::numeric_limits<float>::quiet_NaN());
 }
 
 void BlockCodes::finish(std::size_t row, const BlockScale& scale) {
     const std::int8_t* const codes = this->codes(row);
-    std::uint8_t* const eight =
-        eights_.data() + row / kEight * kEight * bytes_ + row % kEight * kFour;
-    const __m128i zero = _mm_set1_epi8(kMostCode);
-    for (std::size_t i = 0; i < bytes_; i += kFour * kFour) {
-        __m128i raised =
-            _mm_add_epi8(_mm_loadu_si128(reinterpret_cast<const __m128i*>(codes + i)), zero);
-        for (std::size_t four = 0; four < kFour; ++four) {
-            const std::int32_t next = _mm_cvtsi128_si32(raised);
-            std::memcpy(eight + (i + four * kFour) * kEight, &next, sizeof(next));
-            raised = _mm_srli_si128(raised, kFour);
+    const __m128i zero = _mm_setzero_si128();
+    __m128i sums = zero;
+    for (std::size_t i = 0; i < bytes_; i += sizeof(__m128i))
+        sums = _mm_add_epi32(sums, _mm_sad_epu8(raised(codes + i), zero));
+    sums_[row] = sum_of(sums) - kMostCode * static_cast<std::int32_t>(bytes_);
+    scales_[row] = scale.scale;
+    biases_[row] = scale.bias;
+}
+
+void BlockCodes::lay() {
+    const std::size_t bytes = bytes_;
+    const std::size_t rows = padded_size();
+    if (tiles_.size() < rows * bytes) tiles_.resize(rows * bytes);
+    for (std::size_t row = 0; row < rows; row += kFour) {
+        const std::int8_t* const from = codes(row);
+        std::uint8_t* const to = tiles_.data() + row / kTile * kTile * bytes + row % kTile * kFour;
+        for (std::size_t i = 0; i < bytes; i += sizeof(__m128i)) {
+            // Four codes move together, as if they were a float.
+            __m128 a = _mm_castsi128_ps(raised(from + i));
+            __m128 b = _mm_castsi128_ps(raised(from + bytes + i));
+            __m128 c = _mm_castsi128_ps(raised(from + 2 * bytes + i));
+            __m128 d = _mm_castsi128_ps(raised(from + 3 * bytes + i));
+            _MM_TRANSPOSE4_PS(a, b, c, d);
+            auto* const out = reinterpret_cast<float*>(to + i * kTile);
+            _mm_storeu_ps(out, a);
+            _mm_storeu_ps(out + kTile, b);
+            _mm_storeu_ps(out + 2 * kTile, c);
+            _mm_storeu_ps(out + 3 * kTile, d);
         }
     }
-    float* const terms = terms_.data() + row / kEight * 2 * kEight + row % kEight;
-    terms[0] = scale.scale;
-    terms[kEight] = scale.bias;
-    float* const four_terms = four_terms_.data() + row / kFour * 2 * kFour + row % kFour;
-    four_terms[0] = scale.scale;
-    four_terms[kFour] = scale.bias;
 }
 
-void BlockCodes::compare(std::size_t first, const BlockCodes& others, std::size_t from, float* out,
-                         std::size_t stride) const {
-    vec::kernels().compare_block(codes_.data() + first * bytes_, four_terms_.data() + 2 * first,
-                                 others.eights_.data() + from * bytes_,
-                                 others.terms_.data() + 2 * from,
-                                 (others.padded_size() - from) / kEight, bytes_, out, stride);
+vec::CodeBlock BlockCodes::block() const {
+    return {padded_size(), bytes_,         codes_.data(), tiles_.data(),
+            sums_.data(),  scales_.data(), biases_.data()};
 }
 
-void BlockCodes::project(const std::int8_t* four, float* out, std::size_t stride) const {
-    constexpr std::array<float, 2 * kFour> kSteps = {1, 1, 1, 1, 0, 0, 0, 0};
-    std::vector<float> scales(terms_.begin(),
-                              terms_.begin() + static_cast<std::ptrdiff_t>(2 * padded_size()));
-    for (std::size_t at = kEight; at < scales.size(); at += 2 * kEight)
-        std::fill_n(scales.begin() + static_cast<std::ptrdiff_t>(at), kEight, 0.0F);
-    vec::kernels().compare_block(four, kSteps.data(), eights_.data(), scales.data(),
-                                 padded_size() / kEight, bytes_, out, stride);
+void BlockCodes::compare(std::size_t first, const BlockCodes& others, float* out) const {
+    vec::kernels().compare_block(block(), first, others.block(), out);
 }
 
 }  // namespace qdrantd::index::hnsw

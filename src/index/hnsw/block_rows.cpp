@@ -4,6 +4,7 @@
 #include <emmintrin.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstring>
 
@@ -27,21 +28,32 @@ constexpr std::size_t kMostNumbers = 2048;
 constexpr std::size_t kRowsPerNumber = 32;
 constexpr std::size_t kRowsPerLost = 10'000;
 
-std::int64_t squared_length_of(const std::int8_t* codes, std::size_t count) {
+std::int32_t squared_length_of_codes(const std::int8_t* codes, std::size_t count) {
     __m128i sums = _mm_setzero_si128();
     for (std::size_t i = 0; i < count; i += 8) {
         const __m128i eight = _mm_loadl_epi64(reinterpret_cast<const __m128i*>(codes + i));
         const __m128i wide = _mm_srai_epi16(_mm_unpacklo_epi8(eight, eight), 8);
         sums = _mm_add_epi32(sums, _mm_madd_epi16(wide, wide));
     }
-    sums = _mm_add_epi32(sums, _mm_shuffle_epi32(sums, 0x4e));
-    return _mm_cvtsi128_si32(_mm_add_epi32(sums, _mm_shuffle_epi32(sums, 0xb1)));
+    return sum_of(sums);
+}
+
+/// Returns the step of the codes. `count` is a multiple of 64.
+float code_numbers(const float* numbers, std::size_t count, std::int8_t* codes) {
+    const float largest = largest_of(numbers, count);
+    const float step = largest > 1e-30F ? largest / BlockCodes::kMostCode : 1;
+    std::array<std::int16_t, 64> values;
+    for (std::size_t i = 0; i < count; i += values.size()) {
+        round_numbers(numbers + i, values.size(), 1 / step, BlockCodes::kMostCode, values.data());
+        narrow_values(values.data(), values.size(), codes + i);
+    }
+    return step;
 }
 
 }  // namespace
 
 BlockRows::BlockRows(const CodedRows& rows, std::span<const Slot> slots)
-    : rows_(rows), slots_(slots), full_bytes_(rows.coder().bytes()) {
+    : rows_(rows), slots_(slots), full_bytes_(rows.coder().bytes()), directions_(full_bytes_) {
     if (full_bytes_ < kLeastNumbers || full_bytes_ > kMostNumbers) return;
     if (slots.size() >= kRowsPerNumber * full_bytes_) learn();
 }
@@ -58,17 +70,13 @@ void BlockRows::learn() {
     const std::size_t most = std::min(full_bytes_ * 2 / 3 / 64 * 64, kMostBytes);
     const PrincipalDirections found = find_directions(sample, full_bytes_, most, kShare);
     if (found.count == 0) return;
-    directions_.resize(found.numbers.size());
-    steps_.resize(found.count);
+    directions_.reset(found.count);
     for (std::size_t at = 0; at < found.count; ++at) {
         const float* const numbers = found.numbers.data() + at * full_bytes_;
-        const float largest = largest_of(numbers, full_bytes_);
-        steps_[at] = largest / BlockCodes::kMostCode;
-        for (std::size_t i = 0; i < full_bytes_ && largest > 0; ++i)
-            directions_[at * full_bytes_ + i] =
-                static_cast<std::int8_t>(std::lrint(numbers[i] / steps_[at]));
+        directions_.finish(at, {code_numbers(numbers, full_bytes_, directions_.codes(at)), 0});
     }
-    folded_.resize(slots_.size() * found.count);
+    directions_.lay();
+    folded_.emplace(slots_.size() * found.count);
     scales_.resize(slots_.size());
     folded_bytes_ = found.count;
 }
@@ -76,8 +84,12 @@ void BlockRows::learn() {
 void BlockRows::gather_full(std::span<const std::uint32_t> rows, BlockCodes& out) const {
     out.reset(rows.size());
     for (std::size_t r = 0; r < rows.size(); ++r) {
-        if (r + kAhead < rows.size())
-            fetch_ahead(rows_.code(slots_[rows[r + kAhead]]), full_bytes_);
+        if (r + 2 * kAhead < rows.size()) prefetch(&slots_[rows[r + 2 * kAhead]]);
+        if (r + kAhead < rows.size()) {
+            const Slot slot = slots_[rows[r + kAhead]];
+            fetch_ahead(rows_.code(slot), full_bytes_);
+            prefetch(&rows_.scale(slot));
+        }
         out.finish(r, read_full(rows[r], out.codes(r)));
     }
 }
@@ -86,42 +98,45 @@ void BlockRows::gather(std::span<const std::uint32_t> rows, BlockCodes& out) con
     if (!is_folded()) return gather_full(rows, out);
     out.reset(rows.size());
     for (std::size_t r = 0; r < rows.size(); ++r) {
-        if (r + kAhead < rows.size())
-            fetch_ahead(folded_.data() + rows[r + kAhead] * folded_bytes_, folded_bytes_);
-        std::memcpy(out.codes(r), folded_.data() + rows[r] * folded_bytes_, folded_bytes_);
+        if (r + kAhead < rows.size()) {
+            fetch_ahead(&(*folded_)[rows[r + kAhead] * folded_bytes_], folded_bytes_);
+            prefetch(&scales_[rows[r + kAhead]]);
+        }
+        std::memcpy(out.codes(r), &(*folded_)[rows[r] * folded_bytes_], folded_bytes_);
         out.finish(r, scales_[rows[r]]);
     }
 }
 
 void BlockRows::fold(std::span<const std::uint32_t> rows) {
+    constexpr std::size_t kFour = BlockCodes::kFour;
     BlockCodes full(full_bytes_);
-    gather_full(rows, full);
-    const std::size_t stride = full.column_stride();
-    std::vector<float> places(folded_bytes_ * stride);  // of all rows along each direction
-    for (std::size_t at = 0; at < folded_bytes_; at += BlockCodes::kFour)
-        full.project(directions_.data() + at * full_bytes_, places.data() + at * stride, stride);
-    std::vector<float> row(folded_bytes_);
-    for (std::size_t r = 0; r < rows.size(); ++r) {
-        for (std::size_t i = 0; i < folded_bytes_; ++i)
-            row[i] = places[i * stride + r] * steps_[i];
-        const float largest = largest_of(row.data(), folded_bytes_);
-        const float step = largest > 0 ? largest / BlockCodes::kMostCode : 1;
-        std::int8_t* const out = folded_.data() + rows[r] * folded_bytes_;
-        for (std::size_t i = 0; i < folded_bytes_; ++i)
-            out[i] = static_cast<std::int8_t>(std::lrint(row[i] / step));
-        const BlockScale scale = full.scale(r);
-        scales_[rows[r]] = {step, scale.bias};
-        const double length = static_cast<double>(scale.scale) * scale.scale *
-                              static_cast<double>(squared_length_of(full.codes(r), full_bytes_));
-        if (squared_length_of(row.data(), folded_bytes_) < length / 2)
-            lost_.fetch_add(1, std::memory_order_relaxed);
+    std::vector<float> places(kFour * folded_bytes_);  // of each row along the directions
+    for (std::size_t first = 0; first < rows.size(); first += kFour) {
+        const auto four = rows.subspan(first, std::min(kFour, rows.size() - first));
+        std::array<BlockScale, kFour> scales;
+        full.reset(four.size());
+        for (std::size_t r = 0; r < four.size(); ++r) {
+            scales[r] = read_full(four[r], full.codes(r));
+            full.finish(r, {scales[r].scale, 0});
+        }
+        full.compare(0, directions_, places.data());
+        for (std::size_t r = 0; r < four.size(); ++r) {
+            const float* const own = places.data() + r * folded_bytes_;
+            const float step =
+                code_numbers(own, folded_bytes_, &(*folded_)[four[r] * folded_bytes_]);
+            scales_[four[r]] = {step, scales[r].bias};
+            const double length = static_cast<double>(scales[r].scale) * scales[r].scale *
+                                  squared_length_of_codes(full.codes(r), full_bytes_);
+            if (vec::kernels().squared_length(own, folded_bytes_) < length / 2)
+                lost_.fetch_add(1, std::memory_order_relaxed);
+        }
     }
 }
 
 void BlockRows::settle() {
     if (lost_ * kRowsPerLost <= slots_.size()) return;
     folded_bytes_ = 0;
-    folded_ = {};
+    folded_.reset();
     scales_ = {};
 }
 

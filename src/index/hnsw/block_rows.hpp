@@ -8,11 +8,13 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "index/hnsw/block_codes.hpp"
 #include "index/hnsw/coded_rows.hpp"
+#include "index/hnsw/large_array.hpp"
 
 namespace qdrantd::index::hnsw {
 
@@ -45,9 +47,8 @@ class BlockRows {
     const std::span<const Slot> slots_;
     const std::size_t full_bytes_;
     std::size_t folded_bytes_ = 0;
-    std::vector<std::int8_t> directions_;
-    std::vector<float> steps_;  // of each direction
-    std::vector<std::int8_t> folded_;
+    BlockCodes directions_;
+    std::optional<LargeArray<std::int8_t>> folded_;
     std::vector<BlockScale> scales_;
     std::atomic<std::size_t> lost_{0};  // rows of which less than half is left
 };

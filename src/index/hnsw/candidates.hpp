@@ -19,15 +19,22 @@ namespace qdrantd::index::hnsw {
 
 using Candidate = std::uint64_t;
 
+/// Turns the bits of a float into a number that falls as it rises, and back.
+inline std::uint32_t turn_order(std::uint32_t bits) { return bits ^ ((bits >> 31) - 1) >> 1; }
+/// Smaller is closer.
+inline std::uint32_t similarity_rank(float similarity) {
+    return turn_order(std::bit_cast<std::uint32_t>(similarity));
+}
+inline std::uint32_t candidate_rank(Candidate candidate) {
+    return static_cast<std::uint32_t>(candidate >> 32);
+}
+
 /// `salt` (31 bits) changes the order of equally similar slots, see Linker.
 inline Candidate make_candidate(float similarity, Slot slot, Slot salt = 0) {
-    const auto bits = std::bit_cast<std::uint32_t>(similarity);
-    const std::uint32_t falling = (bits & 0x80000000U) != 0 ? bits : bits ^ 0x7fffffffU;
-    return std::uint64_t{falling} << 32 | std::uint64_t{(slot ^ salt) << 1};
+    return std::uint64_t{similarity_rank(similarity)} << 32 | std::uint64_t{(slot ^ salt) << 1};
 }
 inline float candidate_similarity(Candidate candidate) {
-    const auto falling = static_cast<std::uint32_t>(candidate >> 32);
-    return std::bit_cast<float>((falling & 0x80000000U) != 0 ? falling : falling ^ 0x7fffffffU);
+    return std::bit_cast<float>(turn_order(candidate_rank(candidate)));
 }
 inline Slot candidate_slot(Candidate candidate, Slot salt = 0) {
     return (static_cast<std::uint32_t>(candidate) >> 1) ^ salt;

@@ -35,7 +35,7 @@ void tidy(std::vector<std::vector<std::uint32_t>>& groups) {
         }
     }
     for (auto& group : kept) {
-        std::sort(group.begin(), group.end());
+        if (!std::is_sorted(group.begin(), group.end())) std::sort(group.begin(), group.end());
         group.erase(std::unique(group.begin(), group.end()), group.end());
     }
     groups = std::move(kept);
@@ -49,7 +49,7 @@ void find_homes(const BlockCodes& codes, const BlockCodes& leaders, std::size_t 
     std::vector<Near> near(few);
     for (std::size_t row = 0; row < codes.size(); ++row, homes += few) {
         const std::size_t at = row % BlockCodes::kFour;
-        if (at == 0) codes.compare(row, leaders, 0, similarities.data(), stride);
+        if (at == 0) codes.compare(row, leaders, similarities.data());
         const std::size_t found =
             find_nearest(similarities.data() + at * stride, leaders.size(), few, near.data());
         std::fill_n(homes, few, kNowhere);
@@ -68,6 +68,7 @@ Carver::Carver(const BlockRows& rows, std::size_t homes, std::uint64_t seed)
     Members all(rows.size());
     std::iota(all.begin(), all.end(), 0U);
     rows.gather(draw_leaders(all, seed), leaders_);
+    leaders_.lay();
     homes_.resize(rows.size() * first_homes_);
 }
 
@@ -89,6 +90,21 @@ Carver::Members Carver::draw_leaders(std::span<const std::uint32_t> members,
 void Carver::assign(std::size_t first, const BlockCodes& codes) {
     if (homes_.empty()) return;
     find_homes(codes, leaders_, first_homes_, homes_.data() + first * first_homes_);
+}
+
+std::vector<std::uint32_t> Carver::near_together() const {
+    std::vector<std::uint32_t> order(rows_.size());
+    if (homes_.empty()) {
+        std::iota(order.begin(), order.end(), 0U);
+        return order;
+    }
+    std::vector<std::uint32_t> next(leaders_.size() + 1);
+    for (std::size_t row = 0; row < order.size(); ++row)
+        ++next[homes_[row * first_homes_] + std::size_t{1}];
+    std::partial_sum(next.begin(), next.end(), next.begin());
+    for (std::uint32_t row = 0; row < order.size(); ++row)
+        order[next[homes_[row * first_homes_]]++] = row;
+    return order;
 }
 
 std::size_t Carver::groups() {
@@ -117,6 +133,7 @@ void Carver::cut(Members members, Cut cut, const Take& take) const {
     if (cut.depth >= kMostCuts || cut.in_vain >= 2) return cut_at_random(std::move(members), take);
     BlockCodes leaders(rows_.bytes());
     rows_.gather(draw_leaders(members, cut.seed + members.front() + cut.depth), leaders);
+    leaders.lay();
     std::vector<Members> parts(leaders.size());
     const std::size_t few = cut.depth == 1 ? kSecondHomes : 1;
     std::vector<std::uint16_t> homes(kBlockRows * few);

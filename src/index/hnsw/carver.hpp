@@ -2,7 +2,7 @@
 // Cuts many rows into groups of near ones, small enough to compare all with all. Groups overlap, so
 // that neighbours on two sides of a border meet somewhere (the partitioning of PiPNN, arXiv
 // 2602.21247): rows go to the nearest of some leaders, which are drawn at random, and what is still
-// too large is cut again. How to use: begin(), assign() all rows, then group() each of groups().
+// too large is cut again. How to use: assign() all rows, then group() each of groups().
 // Thread safety: assign() of different rows; group() after all of them. Ownership: borrows all.
 #pragma once
 
@@ -18,7 +18,7 @@ namespace qdrantd::index::hnsw {
 
 class Carver {
   public:
-    static constexpr std::size_t kMostRows = 512;  // of a group
+    static constexpr std::size_t kMostRows = vec::CodeBlock::kMostRows;  // of a group
     /// Takes rows by their numbers, in rising order.
     using Take = std::function<void(std::span<const std::uint32_t> group)>;
 
@@ -27,6 +27,9 @@ class Carver {
 
     /// `codes` are those of the rows from `first` on.
     void assign(std::size_t first, const BlockCodes& codes);
+    /// All rows, those of one nearest leader together. REQUIRES: all were assigned; before
+    /// groups().
+    [[nodiscard]] std::vector<std::uint32_t> near_together() const;
     /// The number of groups. REQUIRES: all rows were assigned.
     std::size_t groups();
     /// Gives the group, or those that it is cut into.

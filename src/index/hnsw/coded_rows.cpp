@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/hnsw/coded_rows.hpp"
 
+#include <emmintrin.h>
+
+#include <algorithm>
+#include <array>
+#include <cfloat>
 #include <cstring>
 #include <new>
 
@@ -72,6 +77,58 @@ void CodedRows::put(Slot slot, const std::byte* code, const Legend& legend) {
     if (!claim(slot)) return;
     const_cast<Legend&>(this->legend(slot)) = legend;
     std::memcpy(const_cast<std::uint8_t*>(this->code(slot)), code, coder_.bytes());
+}
+
+void CodedRows::estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& query,
+                         const Slot* slots, std::size_t count, float* out) const noexcept {
+    constexpr std::size_t kBatch = 64;
+    constexpr std::size_t kFour = 4;
+    const auto* const blocks = blocks_;
+    const std::size_t bytes = coder_.bytes();
+    const std::size_t legends_at = legends_at_;
+    std::array<const std::uint8_t*, kBatch> codes;
+    std::array<const Legend*, kBatch> legends;
+    std::array<std::int32_t, kBatch> products;
+    for (; count > 0; slots += kBatch, out += kBatch) {
+        const std::size_t batch = std::min(kBatch, count);
+        for (std::size_t i = 0; i < batch; ++i) {
+            const Slot slot = slots[i];
+            const std::byte* block = blocks[slot >> kBlockShift].load(std::memory_order_acquire);
+            codes[i] = reinterpret_cast<const std::uint8_t*>(block) + offset(slot) * bytes;
+            legends[i] = reinterpret_cast<const Legend*>(block + legends_at) + offset(slot);
+        }
+        kernel(query.codes.data(), codes.data(), batch, bytes, products.data());
+        if (batch < kFour) {
+            for (std::size_t i = 0; i < batch; ++i)
+                out[i] = coder_.estimate(query, products[i], legends[i]->scale);
+            return;
+        }
+        // The same as above, to the bit.
+        const int shift = coder_.bits() == 8 ? 0 : 1;
+        const __m128i correction = _mm_set1_epi32(query.correction);
+        const __m128 own_scale = _mm_set1_ps(query.scale.scale);
+        const __m128 own_bias = _mm_set1_ps(query.scale.bias);
+        for (std::size_t next = 0; next < batch; next += kFour) {
+            const std::size_t i = std::min(next, batch - kFour);
+            const auto two = [&](std::size_t at) {
+                return _mm_castsi128_ps(_mm_unpacklo_epi32(_mm_loadu_si64(legends[at]),
+                                                           _mm_loadu_si64(legends[at + 1])));
+            };
+            const __m128 first = two(i);
+            const __m128 second = two(i + 2);
+            const __m128i product =
+                _mm_loadu_si128(reinterpret_cast<const __m128i*>(products.data() + i));
+            const __m128 value =
+                _mm_cvtepi32_ps(_mm_sub_epi32(_mm_slli_epi32(product, shift), correction));
+            const __m128 raw =
+                _mm_add_ps(_mm_mul_ps(_mm_mul_ps(own_scale, _mm_movelh_ps(first, second)), value),
+                           _mm_add_ps(_mm_movehl_ps(second, first), own_bias));
+            _mm_storeu_ps(out + i,
+                          _mm_min_ps(_mm_max_ps(raw, _mm_set1_ps(-FLT_MAX)), _mm_set1_ps(FLT_MAX)));
+        }
+        if (count == batch) return;
+        count -= batch;
+    }
 }
 
 std::size_t CodedRows::bytes() const {

@@ -55,6 +55,9 @@ class CodedRows {
         return reinterpret_cast<const Legend*>(block(slot) + legends_at_)[offset(slot)];
     }
     [[nodiscard]] const CodeScale& scale(Slot slot) const { return legend(slot).scale; }
+    /// out[i] = what the coder estimates for slots[i]. `kernel`: the coder's.
+    void estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& query, const Slot* slots,
+                  std::size_t count, float* out) const noexcept;
     /// Whether the slot or one near it was encoded: then all above may be read.
     [[nodiscard]] bool has_memory(Slot slot) const { return block(slot) != nullptr; }
     [[nodiscard]] std::size_t bytes() const;

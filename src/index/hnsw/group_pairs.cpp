@@ -1,55 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/hnsw/group_pairs.hpp"
 
-#include <emmintrin.h>
-
-#include <algorithm>
+#include <bit>
 #include <cfloat>
+
+#include <qdrantd/common/assert.hpp>
+#include <qdrantd/vector/kernel_table.hpp>
 
 namespace qdrantd::index::hnsw {
 namespace {
 
-constexpr std::size_t kFour = BlockCodes::kFour;
+using vec::CodeBlock;
+
+Near near_of(float with_place) {
+    constexpr std::uint32_t kPlace = CodeBlock::kMostRows - 1;
+    const auto bits = std::bit_cast<std::uint32_t>(with_place);
+    return {std::bit_cast<float>(bits & ~kPlace), bits & kPlace};
+}
 
 }  // namespace
 
-/// Rows first..first+3 are columns of those behind them.
-void GroupPairs::mirror(std::size_t first, std::size_t size) {
-    const float* const from = similarities_.data() + first * stride_;
-    for (std::size_t other = first + kFour; other < size; other += kFour) {
-        __m128 four[kFour];
-        for (std::size_t i = 0; i < kFour; ++i)
-            four[i] = _mm_loadu_ps(from + i * stride_ + other);
-        _MM_TRANSPOSE4_PS(four[0], four[1], four[2], four[3]);
-        for (std::size_t i = 0; i < kFour; ++i)
-            _mm_storeu_ps(similarities_.data() + (other + i) * stride_ + first, four[i]);
-    }
-}
-
-void GroupPairs::find(const BlockCodes& codes, std::size_t fresh, std::size_t few) {
+void GroupPairs::find(const BlockCodes& codes, std::size_t fresh) {
     const std::size_t size = codes.size();
-    stride_ = codes.column_stride();
-    width_ = few + 1;
-    if (similarities_.size() < codes.padded_size() * stride_)
-        similarities_.resize(codes.padded_size() * stride_);
-    candidates_.resize(size * width_);
-    counts_.resize(size);
-    for (std::size_t first = 0; first < fresh; first += kFour) {
-        const std::size_t from = first / BlockCodes::kEight * BlockCodes::kEight;
-        codes.compare(first, codes, from, similarities_.data() + first * stride_ + from, stride_);
-        mirror(first, size);
-    }
+    const std::size_t stride = codes.padded_size();
+    QD_ASSERT(stride <= CodeBlock::kMostRows);
+    scratch_.resize(CodeBlock::kMostRows * CodeBlock::kScratch);
+    nearest_.resize(CodeBlock::kMostRows * CodeBlock::kNearest);
+    candidates_.resize(CodeBlock::kMostRows * kWidth);
+    counts_.assign(CodeBlock::kMostRows, 0);
+    vec::kernels().nearest_in_block(codes.block(), fresh, scratch_.data(), nearest_.data());
     for (std::size_t row = 0; row < size; ++row) {
-        float* const similarities = similarities_.data() + row * stride_;
-        similarities[row] = -FLT_MAX;
-        Near* const near = candidates_.data() + row * width_;
-        std::size_t count = find_nearest(similarities, row < fresh ? size : fresh, few, near);
-        const std::size_t stranger = (row + size / 2) % size;
-        const bool is_new = std::none_of(near, near + count,
-                                         [&](const Near& one) { return one.other == stranger; });
-        if (is_new && stranger != row && std::min(row, stranger) < fresh)
-            near[count++] = {similarities[stranger], static_cast<std::uint32_t>(stranger)};
-        counts_[row] = count;
+        for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
+            const float found = nearest_[i * stride + row];
+            add(row, near_of(found), found > -FLT_MAX);
+        }
+        const auto stranger = static_cast<std::uint32_t>(row + size / 2);
+        add(row,
+            {-FLT_MAX, stranger < size ? stranger : stranger - static_cast<std::uint32_t>(size)},
+            row < fresh && size > 1);
+    }
+    const float* const last = nearest_.data() + (CodeBlock::kNearest - 1) * stride;
+    for (std::uint32_t row = 0; row < size; ++row) {
+        for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
+            const float found = nearest_[i * stride + row];
+            if (found == -FLT_MAX) break;
+            const Near near = near_of(found);
+            // Or it has this one already.
+            const bool is_new = near.similarity < near_of(last[near.other]).similarity;
+            add(near.other, {near.similarity, row}, is_new);
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares the rows of a group, all with all, and finds for each its nearest few, and a stranger:
-// nothing would lead from a cluster to others if its rows knew each other alone. Every pair is
-// compared once, for both. Thread safety: none; one user, who uses it again for the next group.
+// Compares the rows of a group, all with all, and finds candidates for each: about its nearest few,
+// those that it is among the nearest of, and a stranger, for nothing would lead from a cluster to
+// others if its rows knew each other alone. Thread safety: none; one user, who uses it again for
+// the next group.
 #pragma once
 
 #include <cstddef>
@@ -15,21 +16,31 @@ namespace qdrantd::index::hnsw {
 
 class GroupPairs {
   public:
-    /// Rows from `fresh` on are not compared with each other.
-    void find(const BlockCodes& codes, std::size_t fresh, std::size_t few);
-    /// Of a row, by their places in the group: the nearest first, the stranger last.
+    /// Rows from `fresh` on need not be compared with each other. REQUIRES: at most
+    /// vec::CodeBlock::kMostRows codes, which were laid.
+    void find(const BlockCodes& codes, std::size_t fresh);
+    /// Of a row, by their places in the group, its own nearest first. The stranger is less similar
+    /// than any other.
     [[nodiscard]] std::span<const Near> candidates(std::size_t row) const {
-        return {candidates_.data() + row * width_, counts_[row]};
+        return {candidates_.data() + row * kWidth, counts_[row]};
     }
 
   private:
-    void mirror(std::size_t first, std::size_t size);
+    /// Room for the candidates of a row. One that is near to more has enough of them.
+    static constexpr std::size_t kWidth = 24;
 
-    std::size_t stride_ = 0;
-    std::vector<float> similarities_;
-    std::size_t width_ = 0;  // most candidates of a row
+    /// Without a branch, which nobody could foretell.
+    void add(std::size_t row, Near near, bool counts) {
+        std::uint32_t& count = counts_[row];
+        candidates_[row * kWidth + count] = near;
+        count +=
+            static_cast<std::uint32_t>(counts) & static_cast<std::uint32_t>(count < kWidth - 1);
+    }
+
+    std::vector<float> scratch_;
+    std::vector<float> nearest_;
     std::vector<Near> candidates_;
-    std::vector<std::size_t> counts_;
+    std::vector<std::uint32_t> counts_;
 };
 
 }  // namespace qdrantd::index::hnsw

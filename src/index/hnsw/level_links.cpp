@@ -14,8 +14,6 @@ namespace {
 constexpr std::size_t kLocatedRows = 512;
 constexpr std::size_t kLinkedRows = 512;
 constexpr std::size_t kAhead = 2;
-// Candidates that each row takes from each group.
-constexpr std::size_t kNearInGroup = 6;
 
 std::size_t parts_of(std::size_t rows, std::size_t part) { return (rows + part - 1) / part; }
 
@@ -28,7 +26,11 @@ void LevelLinks::add_stages(StagedWork& work, std::function<Nodes()> nodes) {
     work.add({[this] { return begin_groups(); }, [this](std::size_t part) { locate(part); },
               0.1 * weight});
     work.add(
-        {[this] { return nodes_.fresh == 0 ? 0 : carver_->groups(); },
+        {[this] {
+             if (nodes_.fresh == 0) return std::size_t{0};
+             order_ = carver_->near_together();
+             return carver_->groups();
+         },
          [this](std::size_t part) { carver_->group(part, [this](auto group) { compare(group); }); },
          0.6 * weight});
     work.add({[this] {
@@ -58,11 +60,11 @@ std::size_t LevelLinks::begin_groups() {
     if (count == 0) return 0;
     rows_->settle();
     carver_.emplace(*rows_, options_.groups, options_.seed);
-    near_.emplace(count, 2 * width(), rows_->bytes(), options_.seed);
+    near_.emplace(count, 2 * width());
     numbers_.resize(*std::max_element(nodes_.slots.begin(), nodes_.slots.end()) + std::size_t{1});
     for (std::size_t i = 0; i < count; ++i)
         numbers_[nodes_.slots[i]] = static_cast<std::uint32_t>(i);
-    links_.resize(count * width());
+    links_.emplace(count * width());
     chosen_.resize(count);
     locks_ = std::vector<std::atomic<std::uint8_t>>(count);
     return parts_of(count, kLocatedRows);
@@ -75,11 +77,15 @@ std::vector<std::uint32_t> LevelLinks::rows_of(std::size_t part) const {
     return rows;
 }
 
+std::span<const std::uint32_t> LevelLinks::nodes_of(std::size_t part) const {
+    const std::size_t first = part * kLinkedRows;
+    return std::span(order_).subspan(first, std::min(kLinkedRows, order_.size() - first));
+}
+
 void LevelLinks::locate(std::size_t part) {
     const std::vector<std::uint32_t> rows = rows_of(part);
     BlockCodes codes(rows_->bytes());
     rows_->gather(rows, codes);
-    near_->locate(rows.front(), codes);
     carver_->assign(rows.front(), codes);
 }
 
@@ -90,41 +96,29 @@ void LevelLinks::compare(std::span<const std::uint32_t> group) {
     const auto scratch = scratches_.borrow();
     if (!scratch->codes) scratch->codes.emplace(rows_->bytes());
     rows_->gather(group, *scratch->codes);
-    scratch->pairs.find(*scratch->codes, fresh, kNearInGroup);
-    offer(group, scratch->pairs);
+    scratch->codes->lay();
+    scratch->pairs.find(*scratch->codes, fresh);
+    scratch->slots.resize(group.size());
+    for (std::size_t row = 0; row < group.size(); ++row)
+        scratch->slots[row] = nodes_.slots[group[row]];
+    for (std::size_t row = 0; row < group.size(); ++row) {
+        const ByteLock lock(locks_[group[row]]);
+        if (row + kAhead < group.size()) {
+            prefetch(&locks_[group[row + kAhead]]);
+            near_->fetch(group[row + kAhead]);
+        }
+        near_->offer(group[row], scratch->pairs.candidates(row), scratch->slots.data());
+    }
 }
 
-/// What is near to a row has the row for a candidate, too.
-void LevelLinks::offer(std::span<const std::uint32_t> group, const GroupPairs& pairs) {
-    constexpr std::size_t kPlanes = NearTable::kPlanes;
-    std::vector<float> places(group.size() * kPlanes);
-    for (std::size_t row = 0; row < group.size(); ++row)
-        std::copy_n(near_->place(group[row]), kPlanes, places.data() + row * kPlanes);
-    const auto each_pair = [&](const auto& visit) {
-        for (std::size_t row = 0; row < group.size(); ++row) {
-            for (const Near near : pairs.candidates(row)) {
-                visit(row, near.other, near.similarity);
-                const auto theirs = pairs.candidates(near.other);
-                const bool is_known = std::any_of(theirs.begin(), theirs.end(),
-                                                  [&](Near own) { return own.other == row; });
-                if (!is_known) visit(near.other, row, near.similarity);
-            }
-        }
-    };
-    std::vector<std::uint32_t> ends(group.size() + 1);
-    each_pair(
-        [&](std::size_t row, std::size_t /*other*/, float /*similarity*/) { ++ends[row + 1]; });
-    std::partial_sum(ends.begin(), ends.end(), ends.begin());
-    std::vector<NearTable::Offer> offers(ends.back());
-    std::vector<std::uint32_t> next(ends.begin(), ends.end() - 1);
-    each_pair([&](std::size_t row, std::size_t other, float similarity) {
-        const std::uint16_t direction =
-            NearTable::direction(places.data() + row * kPlanes, places.data() + other * kPlanes);
-        offers[next[row]++] = {{similarity, group[other]}, direction};
-    });
-    for (std::size_t row = 0; row < group.size(); ++row) {
-        if (row + kAhead < group.size()) near_->fetch(group[row + kAhead]);
-        near_->offer(group[row], std::span(offers).subspan(ends[row], ends[row + 1] - ends[row]));
+void LevelLinks::candidates_of(std::size_t node, std::vector<Slot>& out) const {
+    near_->read(node, out);
+    if (node < nodes_.fresh) return;
+    const Link* const links = graph_.links(nodes_.slots[node], options_.level);
+    for (std::size_t i = 0; i < width(); ++i) {
+        const Slot link = links[i].load(std::memory_order_acquire);
+        if (link == kNoSlot) break;
+        if (std::find(out.begin(), out.end(), link) == out.end()) out.push_back(link);
     }
 }
 
@@ -134,34 +128,30 @@ void LevelLinks::choose(std::size_t part) {
     CodeView pair(*codes_, context->row_code);
     Linker<CodeView> linker(graph_, query, pair, *context);
     std::vector<Slot> near;
-    const std::size_t end = std::min((part + 1) * kLinkedRows, nodes_.slots.size());
-    for (std::size_t node = part * kLinkedRows; node < end; ++node) {
-        const Slot slot = nodes_.slots[node];
-        near.clear();
-        for (const std::uint32_t other : near_->of(node))
-            near.push_back(nodes_.slots[other]);
-        for (std::size_t i = 0; node >= nodes_.fresh && i < width(); ++i) {
-            const Slot link = graph_.links(slot, options_.level)[i].load(std::memory_order_acquire);
-            if (link == kNoSlot) break;
-            if (std::find(near.begin(), near.end(), link) == near.end()) near.push_back(link);
-        }
-        const auto chosen = linker.choose_among(slot, near, width());
+    const auto nodes = nodes_of(part);
+    for (std::size_t at = 0; at < nodes.size(); ++at) {
+        if (at + 1 < nodes.size()) near_->fetch(nodes[at + 1]);
+        const std::size_t node = nodes[at];
+        candidates_of(node, near);
+        const auto chosen = linker.choose_among(nodes_.slots[node], near, width());
         for (std::size_t i = 0; i < chosen.size(); ++i)
-            links_[node * width() + i] = numbers_[chosen[i]];
+            (*links_)[node * width() + i] = numbers_[chosen[i]];
         chosen_[node] = static_cast<std::uint16_t>(chosen.size());
     }
 }
 
 void LevelLinks::link_back(std::size_t part) {
-    const std::size_t end = std::min((part + 1) * kLinkedRows, nodes_.slots.size());
-    for (std::size_t node = part * kLinkedRows; node < end; ++node) {
-        for (std::size_t i = 0; i < chosen_[node]; ++i) {
-            const std::uint32_t other = links_[node * width() + i];
-            std::uint32_t* row = links_.data() + other * width();
+    auto& links = *links_;
+    for (const std::uint32_t node : nodes_of(part)) {
+        const std::span chosen(&links[node * width()], chosen_[node]);
+        for (const std::uint32_t other : chosen)
+            fetch_ahead(&links[other * width()], width() * sizeof(std::uint32_t));
+        for (const std::uint32_t other : chosen) {
+            std::uint32_t* row = &links[other * width()];
             const ByteLock lock(locks_[other]);
             const std::size_t count = counts_[other];
             if (count == width() || std::find(row, row + count, node) != row + count) continue;
-            row[count] = static_cast<std::uint32_t>(node);
+            row[count] = node;
             ++counts_[other];
         }
     }

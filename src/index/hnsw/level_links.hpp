@@ -18,6 +18,7 @@
 #include "index/hnsw/carver.hpp"
 #include "index/hnsw/graph.hpp"
 #include "index/hnsw/group_pairs.hpp"
+#include "index/hnsw/large_array.hpp"
 #include "index/hnsw/lending_pool.hpp"
 #include "index/hnsw/near_table.hpp"
 #include "index/hnsw/search_context.hpp"
@@ -49,7 +50,7 @@ class LevelLinks {
     [[nodiscard]] const Nodes& nodes() const { return nodes_; }
     /// The links of a node, as numbers in nodes().slots.
     [[nodiscard]] std::span<const std::uint32_t> row(std::size_t node) const {
-        return {links_.data() + node * width(), counts_[node]};
+        return {&(*links_)[node * width()], counts_[node]};
     }
 
   private:
@@ -57,6 +58,7 @@ class LevelLinks {
     struct Scratch {
         std::optional<BlockCodes> codes;
         GroupPairs pairs;
+        std::vector<Slot> slots;
     };
 
     [[nodiscard]] std::size_t width() const { return graph_.width(options_.level); }
@@ -66,7 +68,8 @@ class LevelLinks {
     [[nodiscard]] std::vector<std::uint32_t> rows_of(std::size_t part) const;
     void locate(std::size_t part);
     void compare(std::span<const std::uint32_t> group);
-    void offer(std::span<const std::uint32_t> group, const GroupPairs& pairs);
+    [[nodiscard]] std::span<const std::uint32_t> nodes_of(std::size_t part) const;
+    void candidates_of(std::size_t node, std::vector<Slot>& out) const;
     void choose(std::size_t part);
     void link_back(std::size_t part);
 
@@ -80,7 +83,9 @@ class LevelLinks {
     std::optional<NearTable> near_;
     LendingPool<Scratch> scratches_;
     std::vector<std::uint32_t> numbers_;  // of slots, where they are nodes of the level
-    std::vector<std::uint32_t> links_;
+    std::vector<std::uint32_t>
+        order_;  // of nodes: who follow each other share much of what they read
+    std::optional<LargeArray<std::uint32_t>> links_;
     std::vector<std::uint16_t> chosen_;
     std::vector<std::uint16_t> counts_;  // chosen ones, then links back
     std::vector<std::atomic<std::uint8_t>> locks_;

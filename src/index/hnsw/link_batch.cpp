@@ -22,7 +22,7 @@ constexpr double kLevelWeight = 0.05;  // of upper levels
 /// with each doubling make up for that. Who asks for a wider search while building gets more, too.
 std::size_t groups_of_row(std::uint32_t ef_construct, std::size_t rows) {
     constexpr std::size_t kFewRows = 125'000;
-    const std::size_t usual = 5 + 2 * std::bit_width(std::max(rows, kFewRows) / kFewRows);
+    const std::size_t usual = 6 + 2 * std::bit_width(std::max(rows, kFewRows) / kFewRows);
     return std::clamp<std::size_t>(usual * ef_construct / 100, usual, 3 * usual);
 }
 
@@ -56,7 +56,7 @@ BatchLinker::BatchLinker(Parts parts, const Options& options, std::vector<Slot> 
 
 std::size_t BatchLinker::bytes(std::uint32_t m, std::size_t nodes) {
     const std::size_t width = std::size_t{2} * m;
-    const std::size_t slots_and_levels = 20;
+    const std::size_t slots_and_levels = 24;
     return nodes * (NearTable::bytes(2 * width) + BlockRows::kMostBytes + sizeof(BlockScale) +
                     width * sizeof(std::uint32_t) + slots_and_levels);
 }

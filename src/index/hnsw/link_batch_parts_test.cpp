@@ -2,6 +2,7 @@
 // The parts of LinkBatch, each against a plain way to the same.
 #include <algorithm>
 #include <atomic>
+#include <cfloat>
 #include <functional>
 #include <limits>
 #include <new>
@@ -14,6 +15,7 @@
 
 #include "index/hnsw/carver.hpp"
 #include "index/hnsw/group_pairs.hpp"
+#include "index/hnsw/near_table.hpp"
 #include "index/hnsw/nearest.hpp"
 #include "index/hnsw/principal_directions.hpp"
 #include "index/hnsw/staged_work.hpp"
@@ -138,10 +140,9 @@ std::vector<std::uint32_t> numbers_below(std::size_t count) {
     return numbers;
 }
 
-TEST(GroupPairs, FindTheNearestOfEachRow) {
+TEST(GroupPairs, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    constexpr std::size_t kFew = 4;
     GroupPairs pairs;
     for (const Slot count : {2U, 61U, 203U}) {
         test::TestRows data(72, model::Distance::kCosine, seed);
@@ -151,32 +152,63 @@ TEST(GroupPairs, FindTheNearestOfEachRow) {
         const BlockRows rows(*coded_rows, slots);
         BlockCodes codes(rows.bytes());
         rows.gather(numbers_below(count), codes);
+        codes.lay();
         for (const Slot fresh : {count, count / 2}) {
-            pairs.find(codes, fresh, kFew);
+            pairs.find(codes, fresh);
+            Slot answered = 0;
             for (Slot row = 0; row < count; ++row) {
-                std::vector<float> exact;
-                for (Slot other = 0; other < count; ++other) {
-                    const bool is_compared = row < fresh || other < fresh;
-                    if (other != row && is_compared)
-                        exact.push_back(data.similarity(data.rows().row(slots[row]), slots[other]));
+                const auto exact = [&](Slot other) {
+                    return data.similarity(data.rows().row(slots[row]), slots[other]);
+                };
+                const auto near = pairs.candidates(row);
+                ASSERT_GE(near.size(), std::min<std::size_t>(vec::CodeBlock::kNearest, count - 1));
+                for (Slot other = 0; other < (row < fresh ? count : fresh); ++other)
+                    EXPECT_TRUE(other == row || near[0].similarity > exact(other) - 0.05F);
+                std::size_t strangers = 0;
+                for (const Near one : near) {
+                    ASSERT_LT(one.other, count);
+                    EXPECT_NE(one.other, row);
+                    if (one.similarity == -FLT_MAX) {
+                        ++strangers;
+                    } else {
+                        EXPECT_NEAR(one.similarity, exact(one.other), 0.05F);
+                    }
                 }
-                std::sort(exact.begin(), exact.end(), std::greater<>());
-                auto near = pairs.candidates(row);
-                const std::size_t few = std::min(kFew, exact.size());
-                ASSERT_GE(near.size(), few) << row << " of " << count;
-                EXPECT_LE(near.size(), few + 1) << "one stranger";
-                near = near.first(few);
-                for (std::size_t i = 0; i < near.size(); ++i) {
-                    EXPECT_TRUE(row < fresh || near[i].other < fresh);
-                    EXPECT_NE(near[i].other, row);
-                    EXPECT_NEAR(near[i].similarity, exact[i], 0.05F);
-                    EXPECT_NEAR(near[i].similarity,
-                                data.similarity(data.rows().row(slots[row]), slots[near[i].other]),
-                                0.05F);
-                }
+                EXPECT_EQ(strangers, row < fresh ? 1U : 0U);
+                const auto theirs = pairs.candidates(near[0].other);
+                answered += std::any_of(theirs.begin(), theirs.end(),
+                                        [&](Near one) { return one.other == row; });
             }
+            EXPECT_GE(answered, count * 3 / 4) << "the nearest of a row has it for a candidate";
         }
     }
+}
+
+TEST(NearTable, KeepsTheNearestEachOnce) {
+    const std::uint64_t seed = test::test_seed();
+    SCOPED_TRACE(test::replay(seed));
+    Random random(seed);
+    const std::vector<Slot> slots = numbers_below(1000);
+    // The lower the nearer, on both sides of zero; the last is a stranger.
+    std::vector<Near> offers;
+    for (std::uint32_t other = 0; other < 2000; ++other)
+        offers.push_back({static_cast<float>(3 - static_cast<int>(other % 1000)), other % 1000});
+    std::shuffle(offers.begin(), offers.end(), random);
+    const Near stranger{-FLT_MAX, 999};
+    NearTable table(3, 64);
+    table.offer(0, offers, slots.data());
+    table.offer(2, std::span(&stranger, 1), slots.data());
+    std::vector<Slot> kept;
+    table.read(0, kept);
+    std::sort(kept.begin(), kept.end());
+    ASSERT_EQ(kept.size(), 64U);
+    EXPECT_EQ(std::adjacent_find(kept.begin(), kept.end()), kept.end());
+    EXPECT_EQ(kept[47], 47U);
+    EXPECT_LT(kept.back(), 100U);
+    table.read(1, kept);
+    EXPECT_EQ(kept, std::vector<Slot>());
+    table.read(2, kept);
+    EXPECT_EQ(kept, std::vector<Slot>{999});
 }
 
 class FoldedRows : public testing::Test {
@@ -201,7 +233,8 @@ class FoldedRows : public testing::Test {
         BlockCodes codes(rows.bytes());
         rows.gather(std::span(numbers).last(100), codes);
         std::vector<float> similarities(4 * codes.padded_size());
-        codes.compare(96, codes, 0, similarities.data(), codes.padded_size());
+        codes.lay();
+        codes.compare(96, codes, similarities.data());
         const Slot first = slots[slots.size() - 100];
         for (Slot q = 0; q < 4; ++q) {
             for (Slot r = 0; r < 100; ++r) {
@@ -290,6 +323,9 @@ TEST(Carver, PutsEveryRowIntoSmallGroups) {
     BlockCodes codes(rows.bytes());
     rows.gather(numbers_below(slots.size()), codes);
     carver.assign(0, codes);
+    auto order = carver.near_together();
+    std::sort(order.begin(), order.end());
+    EXPECT_EQ(order, numbers_below(slots.size()));
     std::vector<int> times(slots.size());
     const std::size_t groups = carver.groups();
     for (std::size_t i = 0; i < groups; ++i) {

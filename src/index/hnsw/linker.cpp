@@ -11,6 +11,7 @@ namespace qdrantd::index::hnsw {
 namespace {
 
 constexpr std::uint64_t kMostDraws = 1000;
+constexpr Candidate kNoCandidate = UINT64_MAX;
 
 Slot salt_of(Slot slot) {
     return static_cast<Slot>(slot_hash(0x5a17, slot)) & (Graph::kMaxSlots - 1);
@@ -34,23 +35,27 @@ std::uint32_t draw_level(std::uint64_t seed, Slot slot, std::uint32_t m) {
 }
 
 template <typename View>
-void Linker<View>::choose(std::span<const Candidate> candidates, Slot salt, std::size_t limit) {
+void Linker<View>::choose(std::span<Candidate> candidates, Slot salt, std::size_t limit) {
     chosen_.clear();
-    open_.clear();
-    similarities_.clear();
-    for (const Candidate candidate : candidates) {
-        open_.push_back(candidate_slot(candidate, salt));
-        similarities_.push_back(candidate_similarity(candidate));
+    const std::size_t all = candidates.size();
+    open_.assign(candidates.begin(), candidates.end());
+    slots_.resize(all);
+    scores_.resize(std::max(scores_.size(), all));
+    Candidate closest = kNoCandidate;
+    for (std::size_t i = 0; i < all; ++i) {
+        slots_[i] = candidate_slot(open_[i], salt);
+        closest = std::min(closest, open_[i]);
     }
-    scores_.resize(std::max(scores_.size(), open_.size()));
-    while (!open_.empty()) {
-        chosen_.push_back(open_.front());
+    while (closest != kNoCandidate) {
+        chosen_.push_back(candidate_slot(closest, salt));
         if (chosen_.size() == limit) break;
-        leave_out_hidden();
+        closest = leave_out_hidden(closest, chosen_.back());
     }
-    const std::size_t least = std::max<std::size_t>(limit / 4, 2);
+    const std::size_t least = std::min(std::max<std::size_t>(limit / 4, 2), all);
     if (chosen_.size() >= least) return;
-    for (const Candidate candidate : candidates) {
+    const auto first = candidates.first(least);
+    std::partial_sort(candidates.begin(), first.end(), candidates.end());
+    for (const Candidate candidate : first) {
         const Slot slot = candidate_slot(candidate, salt);
         if (chosen_.size() == least) break;
         if (std::find(chosen_.begin(), chosen_.end(), slot) == chosen_.end())
@@ -58,24 +63,33 @@ void Linker<View>::choose(std::span<const Candidate> candidates, Slot salt, std:
     }
 }
 
-/// Takes the first open candidate away, and all that are closer to it than to the base.
 template <typename View>
-void Linker<View>::leave_out_hidden() {
-    const float similarity = similarities_.front();
-    const std::size_t count = open_.size() - 1;
-    pair_.bind_row(open_.front());
-    pair_.score(open_.data() + 1, count, scores_.data());
+Candidate Linker<View>::leave_out_hidden(Candidate taken, Slot slot) {
+    const std::size_t count = open_.size();
+    if (count == 1) return kNoCandidate;
+    pair_.bind_row(slot);
+    pair_.score_fetched(slots_.data(), count, scores_.data());
+    Candidate* const open = open_.data();
+    Slot* const slots = slots_.data();
+    const float* const scores = scores_.data();
+    const std::uint32_t of_taken = candidate_rank(taken);
+    Candidate closest = kNoCandidate;
     std::size_t left = 0;
+    // Without branches, which nobody could foretell.
     for (std::size_t i = 0; i < count; ++i) {
-        const float own = similarities_[i + 1];
+        const Candidate candidate = open[i];
+        const std::uint32_t own = candidate_rank(candidate);
         // Of candidates that equal a chosen one in all three sides, one is enough.
-        const bool hidden = scores_[i] > own || (scores_[i] == own && own == similarity);
-        open_[left] = open_[i + 1];
-        similarities_[left] = own;
-        left += hidden ? 0 : 1;
+        const std::uint32_t border = own + (own == of_taken ? 1U : 0U);
+        const auto stays = static_cast<std::uint64_t>(similarity_rank(scores[i]) >= border) &
+                           static_cast<std::uint64_t>(candidate != taken);
+        open[left] = candidate;
+        slots[left] = slots[i];
+        left += stays;
+        closest = std::min(closest, candidate | (stays - 1));
     }
     open_.resize(left);
-    similarities_.resize(left);
+    return closest;
 }
 
 template <typename View>
@@ -94,10 +108,9 @@ std::span<const Slot> Linker<View>::choose_among(Slot slot, std::span<const Slot
     query_.score(near.data(), near.size(), context_.scores.data());
     const Slot salt = salt_of(slot);
     auto& candidates = context_.chosen;
-    candidates.clear();
+    candidates.resize(near.size());
     for (std::size_t i = 0; i < near.size(); ++i)
-        candidates.push_back(make_candidate(context_.scores[i], near[i], salt));
-    std::sort(candidates.begin(), candidates.end());
+        candidates[i] = make_candidate(context_.scores[i], near[i], salt);
     choose(candidates, salt, limit);
     return chosen_;
 }

@@ -37,9 +37,11 @@ class Linker {
     std::span<const Slot> choose_among(Slot slot, std::span<const Slot> near, std::size_t limit);
 
   private:
-    /// Candidates (closest first) -> at most `limit` chosen slots in chosen_.
-    void choose(std::span<const Candidate> candidates, Slot salt, std::size_t limit);
-    void leave_out_hidden();
+    /// Candidates in any order, which changes -> at most `limit` chosen slots in chosen_.
+    void choose(std::span<Candidate> candidates, Slot salt, std::size_t limit);
+    /// Takes an open candidate away, and all that are closer to it than to the base. Returns the
+    /// closest of those that are left.
+    Candidate leave_out_hidden(Candidate taken, Slot slot);
     Slot draw_stranger(Slot slot, std::uint32_t level) const;
     void add_link_back(Slot base, std::uint32_t level, Slot slot);
     void store_row(Slot slot, std::uint32_t level);
@@ -49,9 +51,9 @@ class Linker {
     View& pair_;
     SearchContext& context_;
     std::vector<Slot> chosen_;
-    std::vector<Slot> open_;           // candidates that may still be chosen
-    std::vector<float> similarities_;  // of these to the base
-    std::vector<float> scores_;        // of these to the one chosen last
+    std::vector<Candidate> open_;  // that may still be chosen
+    std::vector<Slot> slots_;      // of these
+    std::vector<float> scores_;    // of these to the one chosen last
 };
 
 /// A number per slot, evenly spread, the same on every machine.

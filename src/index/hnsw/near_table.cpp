@@ -3,106 +3,70 @@
 
 #include <emmintrin.h>
 
-#include <algorithm>
-#include <bit>
-#include <new>
-
-#include <qdrantd/common/random.hpp>
-
-#include "index/hnsw/byte_lock.hpp"
+#include "index/hnsw/candidates.hpp"
 
 namespace qdrantd::index::hnsw {
 namespace {
 
-constexpr std::uint16_t kNoDirection = UINT16_MAX;
+constexpr std::uint32_t kPlaceInSet = 7;
 
-/// The first of `count` that equals, or `count`, which is a multiple of 8.
-std::size_t place_of(std::uint16_t wanted, const std::uint16_t* values, std::size_t count) {
-    const __m128i all = _mm_set1_epi16(static_cast<std::int16_t>(wanted));
-    for (std::size_t i = 0; i < count; i += 8) {
-        const __m128i eight = _mm_loadu_si128(reinterpret_cast<const __m128i*>(values + i));
-        const auto equal = static_cast<unsigned>(_mm_movemask_epi8(_mm_cmpeq_epi16(eight, all)));
-        if (equal != 0) return i + static_cast<std::size_t>(std::countr_zero(equal)) / 2;
-    }
-    return count;
+/// Rises with the similarity, and is above zero. Its last bits are left to a place.
+std::uint32_t rank_of(float similarity) {
+    return (~similarity_rank(similarity) >> 3) & ~kPlaceInSet;
 }
 
-std::size_t place_of(float wanted, const float* values, std::size_t count) {
-    const __m128 all = _mm_set1_ps(wanted);
-    for (std::size_t i = 0; i < count; i += 4) {
-        const int equal = _mm_movemask_ps(_mm_cmpeq_ps(_mm_loadu_ps(values + i), all));
-        if (equal != 0) return i + static_cast<std::size_t>(std::countr_zero(unsigned(equal)));
-    }
-    return count;
+__m128i four_of(const std::uint32_t* numbers) {
+    return _mm_load_si128(reinterpret_cast<const __m128i*>(numbers));
 }
 
-float least_of(const float* values, std::size_t count) {
-    __m128 least = _mm_loadu_ps(values);
-    for (std::size_t i = 4; i < count; i += 4)
-        least = _mm_min_ps(least, _mm_loadu_ps(values + i));
+/// The least of eight ranks, with its place.
+std::uint32_t least_of(const std::uint32_t* ranks) {
+    // SSE2 finds the least of floats alone: a high bit makes normal ones of these.
+    constexpr std::int32_t kLift = 0x4000'0000;
+    const __m128i places = _mm_setr_epi32(kLift, kLift + 1, kLift + 2, kLift + 3);
+    const __m128i first = _mm_or_si128(four_of(ranks), places);
+    const __m128i second =
+        _mm_or_si128(four_of(ranks + 4), _mm_or_si128(places, _mm_set1_epi32(4)));
+    __m128 least = _mm_min_ps(_mm_castsi128_ps(first), _mm_castsi128_ps(second));
     least = _mm_min_ps(least, _mm_movehl_ps(least, least));
-    return _mm_cvtss_f32(_mm_min_ss(least, _mm_shuffle_ps(least, least, 1)));
+    least = _mm_min_ss(least, _mm_shuffle_ps(least, least, 1));
+    return static_cast<std::uint32_t>(_mm_cvtsi128_si32(_mm_castps_si128(least)) - kLift);
+}
+
+bool has_other(const std::uint32_t* others, std::uint32_t other) {
+    const __m128i wanted = _mm_set1_epi32(static_cast<std::int32_t>(other));
+    return _mm_movemask_epi8(_mm_or_si128(_mm_cmpeq_epi32(four_of(others), wanted),
+                                          _mm_cmpeq_epi32(four_of(others + 4), wanted))) != 0;
 }
 
 }  // namespace
 
-NearTable::NearTable(std::size_t rows, std::size_t most, std::size_t bytes, std::uint64_t seed)
-    : most_((most + 7) / 8 * 8),
-      record_bytes_(kRecordHead + most_ * 10),
-      planes_(kPlanes * bytes),
-      places_(rows * kPlanes),
-      records_(std::make_unique_for_overwrite<std::byte[]>(rows * record_bytes_)) {
-    constexpr int kMost = vec::KernelTable::kBlockCodeMax;
-    Random random(seed);
-    for (auto& code : planes_)
-        code = static_cast<std::int8_t>(random.between(-kMost, kMost));
-}
-
-void NearTable::locate(std::size_t first, const BlockCodes& codes) {
-    for (std::size_t row = first; row < first + codes.size(); ++row) {
-        ::new (record(row)) Head();
-        std::fill_n(directions(row), most_, kNoDirection);
-    }
-    const std::size_t stride = codes.column_stride();
-    std::vector<float> places(4 * stride);
-    for (std::size_t plane = 0; plane < kPlanes; plane += 4) {
-        codes.project(planes_.data() + plane * codes.bytes(), places.data(), stride);
-        for (std::size_t i = 0; i < 4 * codes.size(); ++i)
-            places_[(first + i / 4) * kPlanes + plane + i % 4] = places[i % 4 * stride + i / 4];
+void NearTable::offer(std::size_t row, std::span<const Near> offers, const Slot* slots) {
+    Set* const sets = &sets_[row * sets_of_row_];
+    const std::uint64_t count = sets_of_row_;
+    for (const Near near : offers) {
+        const std::uint32_t other = slots[near.other] + 1;
+        const std::uint32_t hash = other * 0x9E3779B1U;
+        Set& set = sets[hash * count >> 32];
+        if (has_other(set.others, other)) continue;
+        const std::uint32_t rank = rank_of(near.similarity);
+        const std::uint32_t least = least_of(set.ranks);
+        if (rank <= least) continue;
+        set.others[least & kPlaceInSet] = other;
+        set.ranks[least & kPlaceInSet] = rank;
     }
 }
 
-std::uint16_t NearTable::direction(const float* from, const float* to) {
-    int sides = 0;
-    for (std::size_t i = 0; i < kPlanes; i += 4) {
-        const __m128 beyond = _mm_cmpge_ps(_mm_loadu_ps(to + i), _mm_loadu_ps(from + i));
-        sides |= _mm_movemask_ps(beyond) << i;
+void NearTable::read(std::size_t row, std::vector<Slot>& out) const {
+    out.resize(sets_of_row_ * kPlaces);
+    Slot* next = out.data();
+    for (const Set& set : std::span(&sets_[row * sets_of_row_], sets_of_row_)) {
+        for (const std::uint32_t other : set.others) {
+            *next = other - 1;
+            next += other != 0 ? 1 : 0;
+        }
     }
-    return static_cast<std::uint16_t>(sides);
-}
-
-void NearTable::offer(std::uint32_t row, std::span<const Offer> offers) {
-    Head& head = this->head(row);
-    const ByteLock lock(head.lock);
-    for (const Offer& offer : offers) {
-        if (offer.near.similarity >= head.floor) keep(row, offer);
-    }
-}
-
-void NearTable::keep(std::uint32_t row, const Offer& offer) {
-    const auto [near, direction] = offer;
-    Head& head = this->head(row);
-    std::uint16_t* const directions = this->directions(row);
-    float* const similarities = this->similarities(row);
-    const std::size_t count = head.count;
-    std::size_t at = place_of(direction, directions, most_);
-    if (at == most_) at = count < most_ ? count : place_of(head.floor, similarities, most_);
-    if (at < count && near.similarity <= similarities[at]) return;
-    directions[at] = direction;
-    similarities[at] = near.similarity;
-    others(row)[at] = near.other;
-    if (at == count) ++head.count;
-    if (head.count == most_) head.floor = least_of(similarities, most_);
+    out.resize(static_cast<std::size_t>(next - out.data()));
 }
 
 }  // namespace qdrantd::index::hnsw

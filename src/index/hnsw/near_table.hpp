@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Candidates for the links of many rows, kept so that they lie all around each row: of those in one
-// direction the closest only (HashPrune of PiPNN, arXiv 2602.21247). A direction is the side of
-// each of 12 random hyperplanes through the row. What is left does not depend on the order of
-// offers, but for equals. Thread safety: offer() from any threads; locate() of different rows;
-// others after them.
+// Candidates for the links of many rows: about the nearest of those that were offered, each once. A
+// candidate belongs into one set of eight, a line of the cache, where it takes the place of the
+// least similar one. Thread safety: offer() for different rows; others after them.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
-#include <memory>
 #include <span>
 #include <vector>
 
-#include "index/hnsw/block_codes.hpp"
+#include <qdrantd/common/ids.hpp>
+
+#include "index/hnsw/large_array.hpp"
 #include "index/hnsw/nearest.hpp"
 #include "index/hnsw/views.hpp"
 
@@ -22,68 +19,34 @@ namespace qdrantd::index::hnsw {
 
 class NearTable {
   public:
-    /// Up to `most` candidates for each of `rows`, which have codes of `bytes`.
-    NearTable(std::size_t rows, std::size_t most, std::size_t bytes, std::uint64_t seed);
+    /// Up to `most` candidates for each of `rows`. Throws std::bad_alloc.
+    NearTable(std::size_t rows, std::size_t most)
+        : sets_of_row_(sets_for(most)), sets_(rows * sets_of_row_) {}
 
     /// Of a row with up to `most` candidates.
-    static std::size_t bytes(std::size_t most) {
-        return kRecordHead + most * 10 + kPlanes * sizeof(float);
-    }
+    static std::size_t bytes(std::size_t most) { return sets_for(most) * sizeof(Set); }
 
-    /// Tells where rows from `first` on lie.
-    void locate(std::size_t first, const BlockCodes& codes);
-    /// The sides of the hyperplanes through a row on which another lies, by where both are.
-    static std::uint16_t direction(const float* from, const float* to);
-    [[nodiscard]] const float* place(std::uint32_t row) const {
-        return places_.data() + std::size_t{row} * kPlanes;
-    }
-    struct Offer {
-        Near near;
-        std::uint16_t direction = 0;
-    };
-    void offer(std::uint32_t row, std::span<const Offer> offers);
+    /// `slots`: of the others, by the numbers that `offers` have for them.
+    void offer(std::size_t row, std::span<const Near> offers, const Slot* slots);
     /// Has the memory of a row ready for what comes next.
-    void fetch(std::uint32_t row) const { fetch_ahead(record(row), kRecordHead + most_ * 6); }
-    [[nodiscard]] std::span<const std::uint32_t> of(std::size_t row) const {
-        return {others(row), head(row).count};
+    void fetch(std::size_t row) const {
+        fetch_ahead(&sets_[row * sets_of_row_], sets_of_row_ * sizeof(Set));
     }
-
-    static constexpr std::size_t kPlanes = 12;
+    void read(std::size_t row, std::vector<Slot>& out) const;
 
   private:
-    static constexpr std::size_t kRecordHead = 16;
+    static constexpr std::size_t kPlaces = 8;
 
-    /// Before the directions, similarities and numbers of a row's candidates, so that all of a row
-    /// lies together.
-    struct Head {
-        float floor = -std::numeric_limits<float>::infinity();  // of a full row: its least
-        std::uint16_t count = 0;
-        std::atomic<std::uint8_t> lock{0};
+    /// Free places are all zeros.
+    struct alignas(64) Set {
+        std::uint32_t others[kPlaces];  // slots, plus one
+        std::uint32_t ranks[kPlaces];   // larger is nearer
     };
-    static_assert(sizeof(Head) <= kRecordHead);
 
-    [[nodiscard]] std::byte* record(std::size_t row) const {
-        return records_.get() + row * record_bytes_;
-    }
-    [[nodiscard]] Head& head(std::size_t row) const {
-        return *reinterpret_cast<Head*>(record(row));
-    }
-    [[nodiscard]] std::uint16_t* directions(std::size_t row) const {
-        return reinterpret_cast<std::uint16_t*>(record(row) + kRecordHead);
-    }
-    [[nodiscard]] float* similarities(std::size_t row) const {
-        return reinterpret_cast<float*>(record(row) + kRecordHead + 2 * most_);
-    }
-    [[nodiscard]] std::uint32_t* others(std::size_t row) const {
-        return reinterpret_cast<std::uint32_t*>(record(row) + kRecordHead + 6 * most_);
-    }
-    void keep(std::uint32_t row, const Offer& offer);
+    static std::size_t sets_for(std::size_t most) { return (most + kPlaces - 1) / kPlaces; }
 
-    const std::size_t most_;  // a multiple of 8
-    const std::size_t record_bytes_;
-    std::vector<std::int8_t> planes_;
-    std::vector<float> places_;  // kPlanes for each row
-    std::unique_ptr<std::byte[]> records_;
+    const std::size_t sets_of_row_;
+    LargeArray<Set> sets_;
 };
 
 }  // namespace qdrantd::index::hnsw

@@ -93,15 +93,36 @@ float rounded_up(double squared) {
     return static_cast<float>(std::sqrt(squared) * (1 + 1e-6)) + 1e-30F;
 }
 
+double squared_length_of(const std::vector<float>& numbers) {
+    return vec::kernels().squared_length(numbers.data(), numbers.size());
+}
+
+/// What numbers and the values of their code have in common.
+struct CodedSums {
+    CodedSums(const float* numbers, const std::vector<std::int16_t>& values)
+        : product(vec::kernels().dot_values(numbers, values.data(), values.size())),
+          squared_numbers(vec::kernels().squared_length(numbers, values.size())),
+          squared_values(hnsw::squared_length_of(values.data(), values.size())) {}
+
+    /// Of `scale` times the values.
+    [[nodiscard]] double squared_length(double scale) const {
+        return scale * scale * squared_values;
+    }
+    /// No less than that of what they leave out of the numbers.
+    [[nodiscard]] double squared_error(double scale) const {
+        constexpr double kRounding = 1e-11;  // of sums of 65,536 doubles
+        return (squared_numbers + squared_length(scale)) * (1 + kRounding) - 2 * scale * product;
+    }
+
+    double product;
+    double squared_numbers;
+    double squared_values;
+};
+
 /// How well `values` keep the direction of `numbers`, up to a factor that is the same for all.
 double agreement_of(const float* numbers, const std::vector<std::int16_t>& values) {
-    double product = 0;
-    std::int64_t squared = 0;
-    for (std::size_t i = 0; i < values.size(); ++i) {
-        product += static_cast<double>(numbers[i]) * values[i];
-        squared += std::int64_t{values[i]} * values[i];
-    }
-    return squared > 0 ? product / std::sqrt(static_cast<double>(squared)) : 0.0;
+    const CodedSums sums(numbers, values);
+    return sums.squared_values > 0 ? sums.product / std::sqrt(sums.squared_values) : 0.0;
 }
 
 }  // namespace
@@ -159,15 +180,13 @@ RowCoder::Turned RowCoder::turn(const float* vector) const {
     std::copy(vector, vector + n, out.numbers.begin());
     if (rows_.datatype() == model::Datatype::kUint8 && rows_.distance() == Distance::kCosine) {
         // Such rows are compared as if they were normalised.
-        const double length = std::sqrt(squared_length_of(out.numbers.data(), out.numbers.size()));
+        const double length = std::sqrt(squared_length_of(out.numbers));
         for (std::size_t i = 0; length > 0 && i < n; ++i)
             out.numbers[i] = static_cast<float>(static_cast<double>(vector[i]) / length);
     }
-    out.squared_length = squared_length_of(out.numbers.data(), out.numbers.size());
-    for (std::size_t i = 0; centred_ && i < n; ++i)
-        out.numbers[i] -= mean_[i];
-    out.squared_centred =
-        centred_ ? squared_length_of(out.numbers.data(), out.numbers.size()) : out.squared_length;
+    out.squared_length = squared_length_of(out.numbers);
+    if (centred_) subtract(out.numbers.data(), mean_.data(), n);
+    out.squared_centred = centred_ ? squared_length_of(out.numbers) : out.squared_length;
     if (rotation_) rotation_->apply(out.numbers.data());
     return out;
 }
@@ -204,7 +223,7 @@ void RowCoder::choose_grid(const Turned& turned, std::vector<std::int16_t>& valu
     }
     // Steps of the best even grid for a normal distribution (Max, 1960).
     const double deviation =
-        std::sqrt(squared_length_of(numbers, numbers_) / static_cast<double>(numbers_));
+        std::sqrt(vec::kernels().squared_length(numbers, numbers_) / static_cast<double>(numbers_));
     const double step = (options_.bits == 2 ? 0.9957 : 0.3352) * deviation;
     const auto inverse_step = static_cast<float>(1 / std::max(step, 1e-35));
     round_to_odd(numbers, numbers_, inverse_step, options_.bits == 2 ? 1 : 7, values.data());
@@ -227,13 +246,13 @@ void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& s
     }
     std::vector<std::int16_t> values;
     choose_grid(turned, values);
-    const double product = product_of(turned.numbers.data(), values.data(), numbers_);
-    scale.scale = product > 0 ? static_cast<float>(turned.squared_centred / product) : 0.0F;
+    const CodedSums sums(turned.numbers.data(), values);
+    scale.scale =
+        sums.product > 0 ? static_cast<float>(turned.squared_centred / sums.product) : 0.0F;
     scale.bias = bias_of(turned);
     if (has_bounds()) {
-        const auto sums =
-            coded_sums_of(turned.numbers.data(), values.data(), numbers_, scale.scale);
-        bound = {rounded_up(sums.error), rounded_up(sums.length)};
+        bound = {rounded_up(sums.squared_error(scale.scale)),
+                 rounded_up(sums.squared_length(scale.scale))};
     }
     pack_values(values.data(), bytes_, options_.bits, code);
 }
@@ -266,21 +285,14 @@ void RowCoder::encode_query(const float* query, QueryCode& out) const {
                           values.data());
         }
     }
-    std::int32_t sum = 0;
-    for (std::size_t i = 0; i < numbers_; ++i) {
-        out.codes[i] = static_cast<std::int8_t>(values[i]);
-        sum += values[i];
-    }
-    const double product = product_of(turned.numbers.data(), values.data(), numbers_);
-    const double squared = coded_sums_of(turned.numbers.data(), values.data(), numbers_, 1).length;
+    const std::int32_t sum = narrow_values(values.data(), numbers_, out.codes.data());
+    const CodedSums sums(turned.numbers.data(), values);
     // The multiple of the code that lies nearest to the query.
-    const double scale = squared > 0 ? product / squared : 0.0;
-    out.scale = {static_cast<float>(scale) * gain_, bias_of(turned)};
-    if (has_bounds()) {
-        const auto left_out = coded_sums_of(turned.numbers.data(), values.data(), numbers_,
-                                            static_cast<float>(scale));
-        out.bound = {rounded_up(left_out.error), rounded_up(turned.squared_centred)};
-    }
+    const auto scale =
+        static_cast<float>(sums.squared_values > 0 ? sums.product / sums.squared_values : 0.0);
+    out.scale = {scale * gain_, bias_of(turned)};
+    if (has_bounds())
+        out.bound = {rounded_up(sums.squared_error(scale)), rounded_up(turned.squared_centred)};
     out.correction = sum * (options_.bits == 8 ? 128 : (1 << options_.bits) - 1);
 }
 
@@ -347,10 +359,10 @@ bool RowCoder::calibrate(const vec::VectorRows& rows, std::span<const Slot> samp
     const std::size_t n = rows_.dimension();
     std::vector<double> sums(n, 0.0);
     double squared = 0;
-    std::vector<float> row(padded_to(n, 8));
+    std::vector<float> row(padded_to(n, 16));
     for (const Slot slot : sample) {
         rows_.decode(rows.encoded(slot), row.data());
-        const double length = squared_length_of(row.data(), row.size());
+        const double length = squared_length_of(row);
         const bool is_scaled = rows_.datatype() == model::Datatype::kUint8 &&
                                rows_.distance() == Distance::kCosine && length > 0;
         const double unit = is_scaled ? 1 / std::sqrt(length) : 1.0;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What coding a row needs of its numbers, several at a time, with the instructions that every
-// x86-64 has. Sums are of doubles, in an order that does not depend on the machine. `n` is a
-// multiple of 8.
+// x86-64 has. `n` is a multiple of 8.
 #pragma once
 
 #include <emmintrin.h>
@@ -25,22 +24,18 @@ inline float largest_of(const float* numbers, std::size_t n) {
     return _mm_cvtss_f32(_mm_max_ss(two, _mm_shuffle_ps(two, two, 1)));
 }
 
-inline double sum_of(__m128d first, __m128d second) {
-    const __m128d both = _mm_add_pd(first, second);
-    return _mm_cvtsd_f64(_mm_add_sd(both, _mm_unpackhi_pd(both, both)));
+/// Of any `n`.
+inline void subtract(float* numbers, const float* others, std::size_t n) {
+    std::size_t i = 0;
+    for (; i + 4 <= n; i += 4)
+        _mm_storeu_ps(numbers + i, _mm_sub_ps(_mm_loadu_ps(numbers + i), _mm_loadu_ps(others + i)));
+    for (; i < n; ++i)
+        numbers[i] -= others[i];
 }
 
-inline double squared_length_of(const float* numbers, std::size_t n) {
-    __m128d first = _mm_setzero_pd();
-    __m128d second = first;
-    for (std::size_t i = 0; i < n; i += 4) {
-        const __m128 four = _mm_loadu_ps(numbers + i);
-        const __m128d low = _mm_cvtps_pd(four);
-        const __m128d high = _mm_cvtps_pd(_mm_movehl_ps(four, four));
-        first = _mm_add_pd(first, _mm_mul_pd(low, low));
-        second = _mm_add_pd(second, _mm_mul_pd(high, high));
-    }
-    return sum_of(first, second);
+inline std::int32_t sum_of(__m128i four) {
+    const __m128i two = _mm_add_epi32(four, _mm_shuffle_epi32(four, 0x4e));
+    return _mm_cvtsi128_si32(_mm_add_epi32(two, _mm_shuffle_epi32(two, 0xb1)));
 }
 
 /// Numbers times `factor`, rounded to the nearest and cut to -most..most; NaN becomes -most.
@@ -104,44 +99,25 @@ inline void pack_values(const std::int16_t* values, std::size_t bytes, std::uint
     }
 }
 
-/// Squared lengths of `scale` times the values, and of what that leaves out of the numbers.
-struct CodedSums {
-    double error = 0;
-    double length = 0;
-};
-
-inline __m128d two_values(const std::int16_t* values) {
-    return _mm_cvtepi32_pd(_mm_set_epi32(0, 0, values[1], values[0]));
+/// Of at most 131,072 values of -127..127.
+inline std::int32_t squared_length_of(const std::int16_t* values, std::size_t n) {
+    __m128i sums = _mm_setzero_si128();
+    for (std::size_t i = 0; i < n; i += 8) {
+        const __m128i eight = _mm_loadu_si128(reinterpret_cast<const __m128i*>(values + i));
+        sums = _mm_add_epi32(sums, _mm_madd_epi16(eight, eight));
+    }
+    return sum_of(sums);
 }
 
-inline double product_of(const float* numbers, const std::int16_t* values, std::size_t n) {
-    __m128d first = _mm_setzero_pd();
-    __m128d second = first;
-    for (std::size_t i = 0; i < n; i += 4) {
-        const __m128 four = _mm_loadu_ps(numbers + i);
-        first = _mm_add_pd(first, _mm_mul_pd(_mm_cvtps_pd(four), two_values(values + i)));
-        second = _mm_add_pd(second, _mm_mul_pd(_mm_cvtps_pd(_mm_movehl_ps(four, four)),
-                                               two_values(values + i + 2)));
+/// Values of -127..127 as bytes; returns their sum.
+inline std::int32_t narrow_values(const std::int16_t* values, std::size_t n, std::int8_t* out) {
+    __m128i sums = _mm_setzero_si128();
+    for (std::size_t i = 0; i < n; i += 8) {
+        const __m128i eight = _mm_loadu_si128(reinterpret_cast<const __m128i*>(values + i));
+        sums = _mm_add_epi32(sums, _mm_madd_epi16(eight, _mm_set1_epi16(1)));
+        _mm_storel_epi64(reinterpret_cast<__m128i*>(out + i), _mm_packs_epi16(eight, eight));
     }
-    return sum_of(first, second);
-}
-
-inline CodedSums coded_sums_of(const float* numbers, const std::int16_t* values, std::size_t n,
-                               float scale) {
-    const __m128d by = _mm_set1_pd(static_cast<double>(scale));
-    __m128d errors[2] = {_mm_setzero_pd(), _mm_setzero_pd()};
-    __m128d lengths[2] = {_mm_setzero_pd(), _mm_setzero_pd()};
-    for (std::size_t i = 0; i < n; i += 4) {
-        const __m128 four = _mm_loadu_ps(numbers + i);
-        const __m128d pairs[2] = {_mm_cvtps_pd(four), _mm_cvtps_pd(_mm_movehl_ps(four, four))};
-        for (std::size_t j = 0; j < 2; ++j) {
-            const __m128d coded = _mm_mul_pd(by, two_values(values + i + 2 * j));
-            const __m128d error = _mm_sub_pd(pairs[j], coded);
-            errors[j] = _mm_add_pd(errors[j], _mm_mul_pd(error, error));
-            lengths[j] = _mm_add_pd(lengths[j], _mm_mul_pd(coded, coded));
-        }
-    }
-    return {sum_of(errors[0], errors[1]), sum_of(lengths[0], lengths[1])};
+    return sum_of(sums);
 }
 
 }  // namespace qdrantd::index::hnsw

@@ -32,13 +32,22 @@ class VisitedMarks {
         marks_[bound] = epoch_;
     }
     [[nodiscard]] Slot bound() const { return bound_; }
-    /// Marks `slot`; true when it was not marked. Without branches: nobody can foretell them.
-    bool visit(Slot slot) {
-        std::uint8_t& mark = marks_[std::min(slot, bound_)];
-        const bool is_new = mark != epoch_;
-        mark = epoch_;
-        return is_new;
-    }
+    /// For loops: a compiler takes each mark for a change of all that it does not hold itself.
+    struct Marker {
+        std::uint8_t* marks;
+        Slot bound;
+        std::uint8_t epoch;
+
+        /// Marks `slot`; true when it was not marked. Without branches: nobody can foretell them.
+        [[nodiscard]] bool visit(Slot slot) const {
+            std::uint8_t& mark = marks[std::min(slot, bound)];
+            const bool is_new = mark != epoch;
+            mark = epoch;
+            return is_new;
+        }
+    };
+    [[nodiscard]] Marker marker() { return {marks_.data(), bound_, epoch_}; }
+    bool visit(Slot slot) { return marker().visit(slot); }
     [[nodiscard]] std::size_t bytes() const { return marks_.size(); }
 
   private:

@@ -6,12 +6,13 @@
 #include <algorithm>
 #include <array>
 
+#include <qdrantd/common/prefetch.hpp>
+
 namespace qdrantd::index::hnsw {
 namespace {
 
 using Legend = CodedRows::Legend;
 
-constexpr std::size_t kLine = 64;
 constexpr std::size_t kFour = 4;  // rows that the kernels take at once
 
 /// The legends of four rows, by number.
@@ -56,9 +57,8 @@ std::size_t sift(const CodedRows& codes, const QueryCode& query, float floor, Sl
         // A few at a time, with work in between: many at once have to wait for each other.
         for (std::size_t next = i + kSiftedAhead; next < std::min(known, i + kSiftedAhead + kFour);
              ++next) {
-            __builtin_prefetch(legends[next]);
-            for (std::size_t at = 0; at < bytes; at += kLine)
-                __builtin_prefetch(rows[next] + at);
+            prefetch(legends[next]);
+            prefetch(rows[next], bytes);
         }
         kernel(query.codes.data(), rows.data() + i, std::min(kFour, count - i), bytes,
                products.data() + i);

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <span>
 
+#include <qdrantd/common/prefetch.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/row_codec.hpp>
 #include <qdrantd/vector/row_reads.hpp>
@@ -27,8 +28,7 @@ inline constexpr std::size_t kScoreBatch = 32;
 /// first-level cache; what lies behind the start the processor fetches by itself.
 inline void fetch_ahead(const void* memory, std::size_t bytes) {
     constexpr std::size_t kMost = 512;
-    for (std::size_t at = 0; at < std::min(bytes, kMost); at += 64)
-        __builtin_prefetch(static_cast<const std::byte*>(memory) + at);
+    prefetch(memory, std::min(bytes, kMost));
 }
 
 class RowView {
@@ -77,7 +77,7 @@ class CodeView {
 
     void fetch(Slot slot) const {
         fetch_ahead(codes_.code(slot), coder_.bytes());
-        __builtin_prefetch(&codes_.scale(slot));
+        prefetch(&codes_.scale(slot));
     }
     void score(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
@@ -85,16 +85,7 @@ class CodeView {
         score_fetched(slots, count, out);
     }
     void score_fetched(const Slot* slots, std::size_t count, float* out) const {
-        std::array<const std::uint8_t*, kScoreBatch> pointers;
-        std::array<std::int32_t, kScoreBatch> products;
-        for (std::size_t done = 0; done < count; done += kScoreBatch) {
-            const std::size_t batch = std::min(kScoreBatch, count - done);
-            for (std::size_t i = 0; i < batch; ++i)
-                pointers[i] = codes_.code(slots[done + i]);
-            kernel_(query_.codes.data(), pointers.data(), batch, coder_.bytes(), products.data());
-            for (std::size_t i = 0; i < batch; ++i)
-                out[done + i] = coder_.estimate(query_, products[i], codes_.scale(slots[done + i]));
-        }
+        codes_.estimate(kernel_, query_, slots, count, out);
     }
 
   private:

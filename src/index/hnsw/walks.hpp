@@ -31,12 +31,13 @@ struct Scored {
 /// Leaves the linked slots not visited yet in `out`, which has room for `width` and one more.
 inline std::size_t unseen(const Link* links, std::uint32_t width, VisitedMarks& visited,
                           Slot* out) {
+    const VisitedMarks::Marker marker = visited.marker();
     std::size_t count = 0;
     for (std::uint32_t i = 0; i < width; ++i) {
         const Slot next = links[i].load(std::memory_order_acquire);
         if (next == kNoSlot) break;
         out[count] = next;
-        count += visited.visit(next) ? 1U : 0U;
+        count += marker.visit(next) ? 1U : 0U;
     }
     return count;
 }

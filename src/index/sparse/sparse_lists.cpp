@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include <qdrantd/common/assert.hpp>
+#include <qdrantd/common/prefetch.hpp>
 #include <qdrantd/index/sparse_index.hpp>
 #include <qdrantd/vector/half.hpp>
 
@@ -103,8 +104,8 @@ SparseLists::Walk SparseLists::walk(const SparseRow& query) const {
     // All are on their way from memory before the first is needed.
     for (const auto dimension : query.dimensions) {
         const auto at = guess(dimension);
-        __builtin_prefetch(dimensions_.data() + at);
-        __builtin_prefetch(starts_.data() + at);
+        prefetch(dimensions_.data() + at);
+        prefetch(starts_.data() + at);
     }
     for (std::size_t i = 0; i < query.dimensions.size(); ++i) {
         auto list = list_of(query.dimensions[i]);

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 
+#include <qdrantd/common/prefetch.hpp>
 #include <qdrantd/index/sparse_index.hpp>
 #include <qdrantd/vector/half.hpp>
 
@@ -84,12 +85,10 @@ void SparseLists::add_list(const List& list, const WeightAt& weight_at, Scores& 
 void SparseLists::fetch(const List& list) const noexcept {
     // Processors go on by themselves after some lines.
     constexpr std::size_t kEntries = 128;
-    constexpr std::size_t kLine = 64;
     const auto ask = [&](const auto& entries) {
         if (entries.empty()) return;
-        const auto end = std::min(list.end, list.begin + kEntries);
-        for (auto at = list.begin; at < end; at += kLine / sizeof(entries[0]))
-            __builtin_prefetch(&entries[at]);
+        prefetch(&entries[list.begin],
+                 std::min(list.end - list.begin, kEntries) * sizeof(entries[0]));
     };
     ask(places_);
     ask(weights_);

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// An array of plain values that is read here and there, all zeros at first. A large one has huge
+// pages, without which each access would wait for the page table, too; and it goes back to the
+// system at once. Thread safety: as an array. Errors: throws std::bad_alloc.
+#pragma once
+
+#include <cstddef>
+#include <new>
+#include <type_traits>
+
+#include <qdrantd/vector/page_arena.hpp>
+
+namespace qdrantd::index::hnsw {
+
+template <typename T>
+class LargeArray {
+    static_assert(std::is_trivially_destructible_v<T>);
+
+  public:
+    explicit LargeArray(std::size_t size) {
+        const auto memory = arena_.allocate(size * sizeof(T));
+        if (!memory.ok()) throw std::bad_alloc();
+        values_ = reinterpret_cast<T*>(memory->data());
+    }
+
+    [[nodiscard]] T& operator[](std::size_t at) { return values_[at]; }
+    [[nodiscard]] const T& operator[](std::size_t at) const { return values_[at]; }
+
+  private:
+    vec::PageArena arena_{vec::PageArena::Pages::kHuge};
+    T* values_ = nullptr;
+};
+
+}  // namespace qdrantd::index::hnsw
