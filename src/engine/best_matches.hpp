@@ -45,6 +45,13 @@ class BestMatches {
         if (unchecked_ || best_.empty() || best_.size() < limit_) return std::nullopt;
         return best_.front().key;
     }
+    [[nodiscard]] std::size_t limit() const { return limit_; }
+    /// False for a slot that does not count, whatever its key.
+    [[nodiscard]] bool takes(Slot slot) const {
+        // The filter first: what it asks is in the cache, the columns of slots are not.
+        return slot < view_.slots() && (filter_ == nullptr || filter_->may_match(slot)) &&
+               view_.sees(segment_.columns, slot);
+    }
     /// Each slot once.
     void offer(Slot slot, Key key) {
         if (limit_ == 0) return;
@@ -95,11 +102,6 @@ class BestMatches {
     static constexpr std::size_t kCheckedFirst = 32;
     static constexpr std::size_t kCheckedMax = 512;
 
-    [[nodiscard]] bool takes(Slot slot) const {
-        // The filter first: what it asks is in the cache, the columns of slots are not.
-        return slot < view_.slots() && (filter_ == nullptr || filter_->may_match(slot)) &&
-               view_.sees(segment_.columns, slot);
-    }
     [[nodiscard]] auto better() const {
         return [this](const Entry& a, const Entry& b) {
             if (a.key != b.key) return a.key > b.key;

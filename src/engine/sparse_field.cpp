@@ -42,6 +42,9 @@ SparseField::SparseField(const Options& options)
     : RecordField(sparse_vector(options),
                   {options.folder, options.number, sizeof(float), stays_on_disk(options.params)}),
       datatype_(list_datatype(options.params)),
+      // Bounds leave some points to be scored by their rows.
+      bounds_(stays_on_disk(options.params) ? index::SparseLists::Bounds::kNever
+                                            : index::SparseLists::Bounds::kWhereGood),
       lists_(std::make_shared<const Lists>()) {
     if (options.params.uses_idf()) set_counting(true);
 }
@@ -135,7 +138,7 @@ std::size_t SparseField::renew_one(const index::SparseLists::RowOf& row_of) {
         if (one->datatype() == datatype) continue;
         const auto begin = one->begin();
         const auto end = one->end();
-        one = std::make_shared<const index::SparseLists>(begin, end, row_of, datatype);
+        one = std::make_shared<const index::SparseLists>(begin, end, row_of, datatype, bounds_);
         *lists_.lock() = std::make_shared<const Lists>(std::move(next));
         return end - begin;
     }
@@ -166,8 +169,8 @@ std::size_t SparseField::link(std::size_t limit, Slot end,
         while (!next.empty() && next.back()->begin() >= begin)
             next.pop_back();
     }
-    next.push_back(
-        std::make_shared<const index::SparseLists>(begin, listed, row_of, datatype_.load()));
+    next.push_back(std::make_shared<const index::SparseLists>(begin, listed, row_of,
+                                                              datatype_.load(), bounds_));
     *lists_.lock() = std::make_shared<const Lists>(std::move(next));
     covered_.store(listed);
     return listed - covered;

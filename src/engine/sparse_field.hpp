@@ -68,6 +68,7 @@ class SparseField final : public RecordField {
     std::size_t renew_one(const index::SparseLists::RowOf& row_of);
 
     std::atomic<model::Datatype> datatype_;  // of weights in lists
+    const index::SparseLists::Bounds bounds_;
     std::mutex building_;
     Guarded<std::shared_ptr<const Lists>> lists_;
     std::atomic<Slot> covered_{0};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 
+#include <qdrantd/common/prefetch.hpp>
 #include <qdrantd/vector/distance.hpp>
 
 namespace qdrantd::engine {
@@ -13,13 +14,17 @@ namespace {
 constexpr std::size_t kEntriesPerPoint = 500;
 /// And in one step of the deadline.
 constexpr std::size_t kEntriesPerStep = 1024;
+/// Bounds are given up once their points take so many times as long as the lists would.
+constexpr std::size_t kMostScoredTimes = 2;
 
 /// Offers the points of lists, window by window, to the best ones.
 class ListSearch {
   public:
     using Best = BestMatches<float>;
     using Walk = index::SparseLists::Walk;
-    ListSearch(std::optional<float> threshold, Best& best) : threshold_(threshold), best_(best) {}
+    ListSearch(const SparseField& field, const index::SparseQuery& query,
+               std::optional<float> threshold, Best& best)
+        : field_(field), query_(query), threshold_(threshold), best_(best) {}
 
     /// Returns how many points were scored.
     std::size_t search(const index::SparseLists& lists, const Walk& walk) {
@@ -27,10 +32,7 @@ class ListSearch {
         constexpr std::size_t kSlotsPerEntry = 8;
         const bool many = walk.entries * kSlotsPerEntry > lists.end() - lists.begin();
         if (!many || !best_.bounded()) return offer_all(lists, walk);
-        const auto hits = lists.each_from(bar(), walk, scores_, [&](Slot slot, float product) {
-            offer(slot, product);
-            return bar();
-        });
+        const auto hits = offer_above_zero(lists, walk);
         // Points that share a dimension count with products of 0 and below, too, where there are
         // too few others.
         if (threshold_.value_or(-1) >= 0 || best_.least().value_or(0) > 0) return hits;
@@ -38,6 +40,43 @@ class ListSearch {
     }
 
   private:
+    std::size_t offer_above_zero(const index::SparseLists& lists, const Walk& walk) {
+        // Of the best so far, the window has its share; some times as many have bounds like theirs.
+        constexpr std::size_t kScoredPerBest = 4;
+        const std::size_t slots = lists.end() - lists.begin();
+        const std::size_t expected = kScoredPerBest * best_.limit() * slots / lists.end();
+        const std::size_t most = walk.in_columns / kEntriesPerPoint;
+        const bool is_bounded = expected < most && lists.bound(walk, known_bar(), bounds_);
+        std::size_t scored = 0;
+        if (is_bounded && offer_by_bounds(kMostScoredTimes * most, scored)) return scored;
+        return lists.each_from(bar(), walk, scores_, [&](Slot slot, float product) {
+            if (!is_bounded || !bounds_.was_taken(slot)) offer(slot, product);
+            return bar();
+        });
+    }
+    /// False where more than `most` points would have to be scored, as where many are equal.
+    bool offer_by_bounds(std::size_t most, std::size_t& scored) {
+        while (bounds_.take(bar(), slots_)) {
+            std::erase_if(slots_, [&](Slot slot) { return !best_.takes(slot); });
+            scored += slots_.size();
+            if (scored > most) {
+                bounds_.put_back();
+                return false;
+            }
+            for (std::size_t i = 0; i < slots_.size(); ++i) {
+                if (i + 1 < slots_.size()) fetch(field_.row(slots_[i + 1]));
+                float product = 0;
+                if (query_.dot(field_.row(slots_[i]), product) && product > 0)
+                    offer(slots_[i], product);
+            }
+        }
+        return true;
+    }
+    static void fetch(const index::SparseRow& row) {
+        constexpr std::size_t kMostBytes = 512;
+        prefetch(row.dimensions.data(), std::min(row.dimensions.size_bytes(), kMostBytes));
+        prefetch(row.weights.data(), std::min(row.weights.size_bytes(), kMostBytes));
+    }
     static bool any(float /*product*/) { return true; }
     template <typename Counts = bool (*)(float)>
     std::size_t offer_all(const index::SparseLists& lists, const Walk& walk,
@@ -53,15 +92,22 @@ class ListSearch {
         product = vec::finite_raw(product);
         if (!threshold_ || product > *threshold_) best_.offer(slot, product);
     }
-    /// Smaller products do not count; above 0.
+    /// Smaller products do not count; 0 where all above it do.
+    [[nodiscard]] float known_bar() const {
+        return std::max({threshold_.value_or(0), best_.least().value_or(0), 0.0F});
+    }
+    /// The same, above 0.
     [[nodiscard]] float bar() const {
-        const auto least = std::max(threshold_.value_or(0), best_.least().value_or(0));
-        return std::max(least, std::numeric_limits<float>::denorm_min());
+        return std::max(known_bar(), std::numeric_limits<float>::denorm_min());
     }
 
+    const SparseField& field_;
+    const index::SparseQuery& query_;
     const std::optional<float> threshold_;
     Best& best_;
     index::SparseLists::Scores scores_;
+    index::SparseBounds bounds_;
+    std::vector<Slot> slots_;
 };
 
 }  // namespace
@@ -102,7 +148,7 @@ Result<std::vector<BestMatches<float>::Entry>> search_sparse(
         QD_TRY(best.scan(product_of, 1));
         return best.take();
     }
-    ListSearch search(threshold, best);
+    ListSearch search(field, pairs, threshold, best);
     for (std::size_t i = 0; i < walks.size(); ++i) {
         note(search.search(*(*lists)[i], walks[i]));
         QD_TRY(deadline.step(1 + walks[i].entries / kEntriesPerStep));

@@ -9,6 +9,8 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/index/sparse_bounds.hpp>
+
 #include "engine/segment_fixture.hpp"
 
 namespace qdrantd::engine {
@@ -19,7 +21,7 @@ using model::SparseVector;
 
 class SparseSearchTest : public ::testing::Test {
   protected:
-    static constexpr std::uint64_t kPoints = 4500;  // some of them behind the lists
+    static constexpr std::uint64_t kPoints = 17'000;  // two windows with bounds, and some behind
     static constexpr std::uint32_t kDimensions = 40;
 
     struct Kept {
@@ -34,13 +36,14 @@ class SparseSearchTest : public ::testing::Test {
         config.params.sparse_vectors["s"] = {};
         return config;
     }
-    /// Few different weights, so that many products are equal.
+    /// With few steps many products are equal.
     SparseVector vector(double share, bool negative) {
         SparseVector made;
         for (std::uint32_t dimension = 0; dimension < kDimensions; ++dimension) {
             if (!random_.chance(share / (1 + dimension / 4))) continue;
             made.indices.push_back(dimension * 977);
-            made.values.push_back(static_cast<float>(random_.between(negative ? -3 : 0, 3)) / 2.0F);
+            const auto steps = random_.between(negative ? -3 * steps_ : 0, 3 * steps_);
+            made.values.push_back(static_cast<float>(steps) / static_cast<float>(2 * steps_));
         }
         return made;
     }
@@ -96,7 +99,7 @@ class SparseSearchTest : public ::testing::Test {
         ASSERT_EQ(given, wanted) << replay_command(seed_);
     }
     void ask_much(bool negative) {
-        for (int round = 0; round < 20; ++round) {
+        for (int round = 0; round < 9; ++round) {
             const auto query = vector(round % 3 == 0 ? 0.2 : 0.9, negative);
             for (const std::uint64_t limit : {1U, 10U, 5000U}) {
                 for (const std::optional<std::uint64_t> below :
@@ -113,6 +116,7 @@ class SparseSearchTest : public ::testing::Test {
     Random random_;
     SegmentFixture s_;
     std::map<std::uint64_t, Kept> points_;
+    int steps_ = 1;  // of weights, in a half
 };
 
 TEST_F(SparseSearchTest, FindsWhatScoringEveryPointFinds) {
@@ -127,6 +131,34 @@ TEST_F(SparseSearchTest, CountsProductsOfZeroAndBelow) {
     ask_much(true);
     ASSERT_TRUE(s_->create_field_index(path_of("g"), {model::FieldType::kInteger}).ok());
     ask_much(true);
+}
+
+TEST_F(SparseSearchTest, ScoresFewPointsWhereBoundsTellThemApart) {
+    steps_ = 1000;
+    fill(false);
+    ask_much(true);
+    model::QueryRequest request;
+    request.using_vector = "s";
+    request.nearest = model::NearestQuery{vector(4, false)};
+    request.limit = 3;
+    model::ReadReport report;
+    ASSERT_TRUE(s_->query(request, Deadline::never(), nullptr, &report).ok());
+    if (index::SparseBounds::are_fast()) {
+        EXPECT_LT(report.points_scored, kPoints / 10) << replay_command(seed_);
+    }
+}
+
+TEST_F(SparseSearchTest, GivesBoundsUpWhereNearlyAllAreEqual) {
+    PutPoints put;
+    const SparseVector usual{{1, 2, 3, 4}, {1, 1, 1, 1}};
+    for (std::uint64_t id = 0; id < kPoints; ++id) {
+        points_[id].vector = usual;
+        if (id % 3000 == 7) points_[id].vector.values[0] = 5;
+        put.points.push_back({PointId(id), {{"s", points_[id].vector}}, {}});
+    }
+    s_.apply(std::move(put));
+    s_.link_all();
+    expect_exact(usual, 10, {}, {});
 }
 
 TEST_F(SparseSearchTest, ListsMayBeAskedForWhileOthersTakeTheirPlace) {

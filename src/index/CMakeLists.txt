@@ -46,6 +46,7 @@ qd_module(index
     text/text_document.cpp
     text/text_ranking.cpp
     sparse/dimension_counts.cpp
+    sparse/sparse_bounds.cpp
     sparse/sparse_lists.cpp
     sparse/sparse_query.cpp
     sparse/sparse_scores.cpp

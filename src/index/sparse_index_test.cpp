@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Products by lists, by pairs and worked out one by one agree, to the bit.
+#include <cmath>
 #include <cstdlib>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <fmt/core.h>
@@ -123,6 +125,53 @@ TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
                             });
             for (const auto& [slot, product] : wanted)
                 ASSERT_LE(product, most);
+        }
+    }
+}
+
+/// Frequent and rare dimensions, with weights of both signs around `size`.
+Vector spread_vector(Random& random, float size) {
+    Vector vector;
+    for (int i = 0; i < 12; ++i) {
+        const auto dimension = static_cast<std::uint32_t>(random.below(i % 2 == 0 ? 20 : 400));
+        const auto weight = static_cast<float>(std::exp(6 * random.unit() - 3)) * size;
+        vector[dimension] = random.chance(0.1) ? -weight : random.chance(0.05) ? 0 : weight;
+    }
+    return vector;
+}
+
+TEST(SparseIndex, BoundsLeaveOutNoProductThatReachesTheBar) {
+    if (!SparseBounds::are_fast()) GTEST_SKIP() << "lists have no columns on this processor";
+    const char* given = std::getenv("QDRANTD_SEED");
+    const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
+    Random random(seed);
+    constexpr Slot kBegin = 70;
+    SparseLists::Scores scores;
+    SparseBounds bounds;
+    for (const float size : {1.0F, 1e36F, 1e-36F}) {
+        std::vector<Numbers> rows;
+        for (auto left = 8192 + random.below(300); left > 0; --left)
+            rows.emplace_back(spread_vector(random, size));
+        const SparseLists lists(kBegin, kBegin + static_cast<Slot>(rows.size()),
+                                [&](Slot slot) { return rows[slot - kBegin].row(); });
+        for (int round = 0; round < 30; ++round) {
+            const Numbers query(spread_vector(random, 1 / size));
+            const auto walk = lists.walk(query.row());
+            if (walk.in_columns == 0) continue;
+            const auto bar = static_cast<float>(std::exp(9 * random.unit() - 3));
+            ASSERT_TRUE(lists.bound(walk, round % 2 == 0 ? bar : 0, bounds));
+            std::set<Slot> taken;
+            for (std::vector<Slot> some; bounds.take(bar, some);) {
+                for (const Slot slot : some)
+                    ASSERT_TRUE(taken.insert(slot).second) << "taken twice";
+            }
+            lists.each_hit(walk, scores, [&](Slot slot, float product) {
+                EXPECT_TRUE(product < bar || taken.contains(slot)) << product << " for " << bar;
+                EXPECT_EQ(bounds.was_taken(slot), taken.erase(slot) == 1);
+            });
+            EXPECT_EQ(taken.size(), 0U) << "these share no dimension";
+            EXPECT_FALSE(lists.bound(walk, 1e38F, bounds));
         }
     }
 }

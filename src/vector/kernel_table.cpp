@@ -54,6 +54,7 @@ constexpr KernelTable table_of(SimdLevel level) {
     QD_TAKE_CODING_KERNELS(table, avx2);
     QD_TAKE_PRODUCT_KERNELS(table, avx2, kSmallCodeMax);
     table.dot_s8_u8_many = avx2::dot_s8_u8_many;
+    table.add_looked_up = avx2::add_looked_up;
     if (level == SimdLevel::kAvxVnni) {
         QD_TAKE_PRODUCT_KERNELS(table, avxvnni, 127);
     } else if (level == SimdLevel::kAvx512Bw) {

@@ -308,6 +308,36 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
     }
 }
 
+TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
+    if (table_->add_looked_up == nullptr) {
+        EXPECT_EQ(GetParam(), SimdLevel::kSse2);
+        return;
+    }
+    const std::uint64_t seed = test_seed();
+    SCOPED_TRACE(replay(seed));
+    Random random(seed);
+    constexpr std::size_t kBytes = 704;
+    const auto draw = [&](std::size_t count, std::uint64_t below) {
+        std::vector<std::uint8_t> bytes(count);
+        for (auto& byte : bytes)
+            byte = static_cast<std::uint8_t>(random.below(below));
+        return bytes;
+    };
+    const auto codes = draw(4 * kBytes, 256);
+    const auto tables = draw(64, 100);
+    const auto before = draw(2 * kBytes, 100);
+    const std::uint8_t* const columns[] = {codes.data(), &codes[kBytes], &codes[2 * kBytes],
+                                           &codes[3 * kBytes]};
+    auto sums = before;
+    table_->add_looked_up(columns, tables.data(), kBytes, sums.data());
+    for (std::size_t i = 0; i < sums.size(); ++i) {
+        int expected = before[i];
+        for (std::size_t c = 0; c < 4; ++c)
+            expected += tables[16 * c + (columns[c][i % kBytes] >> (i / kBytes * 4) & 15U)];
+        ASSERT_EQ(sums[i], std::min(expected, 255)) << i;
+    }
+}
+
 // Stored rows depend on these bits.
 TEST_P(KernelLevel, HadamardTransformIsThePlainOneToTheBit) {
     const std::uint64_t seed = test_seed();

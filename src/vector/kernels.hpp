@@ -99,7 +99,9 @@ QD_DECLARE_PRODUCT_KERNELS(emulated)  // defined by the tests
 
 namespace avx2 {
 QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)
-}
+void add_looked_up(const std::uint8_t* const* columns, const std::uint8_t* tables,
+                   std::size_t bytes, std::uint8_t* sums) noexcept;
+}  // namespace avx2
 
 }  // namespace qdrantd::vec
 

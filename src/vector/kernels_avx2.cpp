@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <immintrin.h>
 
+#include <qdrantd/common/prefetch.hpp>
+
 #include "vector/coding_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/product_loops.hpp"
@@ -112,6 +114,33 @@ void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, s
             s1 = add_products(s1, load<__m256i>(query + i + 32), load<__m256i>(rows[r] + i + 32));
         }
         out[r] = sum_i32(_mm256_add_epi32(s0, s1)) + offset;
+    }
+}
+
+void add_looked_up(const std::uint8_t* const* columns, const std::uint8_t* tables,
+                   std::size_t bytes, std::uint8_t* sums) noexcept {
+    constexpr std::size_t kAhead = 8 * kCacheLine;
+    const __m256i mask = _mm256_set1_epi8(15);
+    const std::uint8_t* const four[] = {columns[0], columns[1], columns[2], columns[3]};
+    __m256i values[4];
+    for (std::size_t c = 0; c < 4; ++c)
+        values[c] = _mm256_broadcastsi128_si256(load<__m128i>(tables + 16 * c));
+    for (std::size_t line = 0; line < bytes; line += kCacheLine) {
+        for (const std::uint8_t* column : four)
+            prefetch(column + (line + kAhead < bytes ? line + kAhead : line));
+        for (std::size_t at = line; at < line + kCacheLine; at += sizeof(__m256i)) {
+            auto low = load<__m256i>(sums + at);
+            auto high = load<__m256i>(sums + bytes + at);
+            for (std::size_t c = 0; c < 4; ++c) {
+                const auto codes = load<__m256i>(four[c] + at);
+                const __m256i above = _mm256_and_si256(_mm256_srli_epi16(codes, 4), mask);
+                low = _mm256_adds_epu8(
+                    low, _mm256_shuffle_epi8(values[c], _mm256_and_si256(codes, mask)));
+                high = _mm256_adds_epu8(high, _mm256_shuffle_epi8(values[c], above));
+            }
+            store(sums + at, low);
+            store(sums + bytes + at, high);
+        }
     }
 }
 

@@ -10,11 +10,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
+#include <qdrantd/index/sparse_bounds.hpp>
 #include <qdrantd/model/collection_config.hpp>
 
 namespace qdrantd::index {
@@ -63,10 +65,12 @@ class SparseLists {
 
     /// Empty for a slot that is to be left out.
     using RowOf = std::function<SparseRow(Slot)>;
+    enum class Bounds : bool { kNever, kWhereGood };
     /// Of the slots from `begin` up to, but not including, `end`. REQUIRES: kSlotsMax at most;
-    /// weights as float32, float16 or uint8.
+    /// weights as float32, float16 or uint8. Bounds need floats, and many slots.
     SparseLists(Slot begin, Slot end, const RowOf& row_of,
-                model::Datatype weights = model::Datatype::kFloat32);
+                model::Datatype weights = model::Datatype::kFloat32,
+                Bounds bounds = Bounds::kWhereGood);
 
     [[nodiscard]] Slot begin() const { return begin_; }
     [[nodiscard]] Slot end() const { return end_; }
@@ -79,18 +83,23 @@ class SparseLists {
     struct List {
         std::size_t begin = 0, end = 0;
         std::size_t number = 0;
-        float weight = 0;  // that the query gives them
+        float weight = 0;                      // that the query gives them
+        const SparseColumn* column = nullptr;  // where it serves that weight
     };
     /// The lists of a query, in the order of its dimensions.
     struct Walk {
         std::vector<List> lists;
         std::size_t entries = 0;
+        std::size_t in_columns = 0;  // of these
     };
     [[nodiscard]] Walk walk(const SparseRow& query) const;
 
+    /// Bounds the products of all slots, most closely around `bar`, or 0 where none is known. False
+    /// where it cannot. REQUIRES: walk.in_columns > 0.
+    bool bound(const Walk& walk, float bar, SparseBounds& out) const;
+
     /// Products of the slots of one list: zero before and after use.
     struct Scores {
-        Scores() : sums(kSlotsMax), touched(kSlotsMax / 64) {}
         /// Clears the sums from `at` up to the first stride, if any before `end`, that has one of
         /// `bar` or more, and returns where that begins. Adds to `others` the sums that it passed,
         /// the stride's included, unless they are 0.
@@ -151,6 +160,11 @@ class SparseLists {
     void fetch(const List& list) const noexcept;
     /// Takes weights_ over into the smaller datatype.
     void shorten_weights();
+    void make_columns();
+    /// The slots, and those that fill the last lines of a column.
+    [[nodiscard]] std::size_t padded_size() const {
+        return (std::size_t{end_ - begin_} + 127) / 128 * 128;
+    }
 
     const Slot begin_, end_;
     const model::Datatype datatype_;
@@ -161,7 +175,8 @@ class SparseLists {
     std::vector<float> weights_;
     std::vector<std::uint16_t> halves_;
     std::vector<std::uint8_t> bytes_;
-    std::vector<Range> ranges_;  // of the lists, for bytes_
+    std::vector<Range> ranges_;                    // of the lists, for bytes_
+    std::map<std::size_t, SparseColumn> columns_;  // of long lists, by their numbers
 };
 
 /// In how many rows each dimension occurs.

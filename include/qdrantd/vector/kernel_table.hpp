@@ -72,6 +72,11 @@ struct KernelTable {
     void (*hadamard)(float* values, std::size_t n) noexcept;
     double (*squared_length)(const float* numbers, std::size_t n) noexcept;
     double (*dot_values)(const float* numbers, const std::int16_t* values, std::size_t n) noexcept;
+    /// Adds to each of 2 * `bytes` sums, up to 255, what four columns of codes of 4 bits have for
+    /// it, by a table of 16 bytes for each column. Codes lie as those of CodeDotMany; `bytes` is a
+    /// multiple of 64. Null where the processor cannot look up many at once.
+    void (*add_looked_up)(const std::uint8_t* const* columns, const std::uint8_t* tables,
+                          std::size_t bytes, std::uint8_t* sums) noexcept;
     /// Dot, negative squared Euclid, negative Manhattan; codes have the first only.
     PackedMany packed[kPackings][3];
 

@@ -217,7 +217,8 @@ std::size_t JsonValue::size() const {
     return 0;
 }
 
-Status JsonValue::append_floats(std::vector<float>& out) const {
+// Or g++ makes a call for each number.
+__attribute__((flatten)) Status JsonValue::append_floats(std::vector<float>& out) const {
     dom::array array;
     if (element_of(handle_).get_array().get(array) != simdjson::SUCCESS) {
         return wrong_type("a list of numbers");

@@ -11,7 +11,16 @@ namespace qdrantd::index {
 
 using model::Datatype;
 
-SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype weights)
+namespace {
+
+/// Fewer slots are searched soon enough without columns.
+constexpr std::size_t kFewestInColumns = 8192;
+/// A dimension has a column where one slot in so many has it.
+constexpr std::size_t kSlotsPerColumnEntry = 16;
+
+}  // namespace
+
+SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype weights, Bounds bounds)
     : begin_(begin), end_(end), datatype_(weights) {
     QD_ASSERT(begin <= end && end - begin <= kSlotsMax);
     // Counted first, then filled: each list has the room it needs, and slots ascend in it.
@@ -47,7 +56,21 @@ SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype wei
             weights_[at] = row.weights[i];
         }
     }
-    if (datatype_ != Datatype::kFloat32) shorten_weights();
+    if (datatype_ != Datatype::kFloat32) {
+        shorten_weights();
+    } else if (bounds == Bounds::kWhereGood) {
+        make_columns();
+    }
+}
+
+void SparseLists::make_columns() {
+    if (padded_size() < kFewestInColumns || !SparseBounds::are_fast()) return;
+    for (std::size_t list = 0; list < dimensions_.size(); ++list) {
+        const auto size = starts_[list + 1] - starts_[list];
+        if (size * kSlotsPerColumnEntry < padded_size()) continue;
+        columns_.try_emplace(list, padded_size(), std::span(places_).subspan(starts_[list], size),
+                             std::span(weights_).subspan(starts_[list], size));
+    }
 }
 
 void SparseLists::shorten_weights() {
@@ -111,7 +134,12 @@ SparseLists::Walk SparseLists::walk(const SparseRow& query) const {
         auto list = list_of(query.dimensions[i]);
         if (list.begin == list.end) continue;
         list.weight = query.weights[i];
-        walk.entries += list.end - list.begin;
+        const auto size = list.end - list.begin;
+        walk.entries += size;
+        if (list.weight > 0 && size * kSlotsPerColumnEntry >= padded_size() && !columns_.empty()) {
+            list.column = &columns_.at(list.number);
+            walk.in_columns += size;
+        }
         walk.lists.push_back(list);
     }
     return walk;
@@ -125,7 +153,8 @@ std::size_t SparseLists::count(std::uint32_t dimension) const noexcept {
 std::size_t SparseLists::bytes() const {
     return dimensions_.size() * sizeof(std::uint32_t) + starts_.size() * sizeof(std::size_t) +
            places_.size() * sizeof(std::uint16_t) + weights_.size() * sizeof(float) +
-           halves_.size() * sizeof(std::uint16_t) + bytes_.size() + ranges_.size() * sizeof(Range);
+           halves_.size() * sizeof(std::uint16_t) + bytes_.size() + ranges_.size() * sizeof(Range) +
+           columns_.size() * (sizeof(SparseColumn) + padded_size() / 2);
 }
 
 }  // namespace qdrantd::index

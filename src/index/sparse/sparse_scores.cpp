@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Adds up the products of a query over the lists of one window, and looks for the large ones.
+// Adds up the products of a query, or their bounds, over the lists of one window, and looks for the
+// large ones.
 #include <emmintrin.h>
 
 #include <algorithm>
@@ -96,7 +97,42 @@ void SparseLists::fetch(const List& list) const noexcept {
     ask(bytes_);
 }
 
+bool SparseLists::bound(const Walk& walk, float bar, SparseBounds& out) const {
+    // Better products than the bar need not be told apart much farther. Without one, the best are
+    // taken for a few times the largest that one dimension gives.
+    constexpr float kAboveBar = 1.6F;
+    constexpr float kAboveOne = 3;
+    float reach = kAboveBar * bar;
+    for (const auto& list : walk.lists) {
+        if (bar == 0 && list.column != nullptr)
+            reach = std::max(reach, kAboveOne * list.weight * list.column->levels().back());
+    }
+    if (!out.reset(begin_, padded_size(), reach)) return false;
+    const List* last = nullptr;
+    const auto add_last = [&] {
+        if (last == nullptr) return;
+        const auto size = last->end - last->begin;
+        out.add(std::span(places_).subspan(last->begin, size),
+                std::span(weights_).subspan(last->begin, size), last->weight);
+    };
+    for (const auto& list : walk.lists) {
+        if (list.column != nullptr) continue;
+        fetch(list);
+        add_last();
+        last = &list;
+    }
+    add_last();
+    for (const auto& list : walk.lists) {
+        if (list.column != nullptr) out.add(*list.column, list.weight);
+    }
+    return true;
+}
+
 void SparseLists::add(const Walk& walk, Scores& scores, Touched touched) const {
+    if (scores.sums.size() < padded_size()) {
+        scores.touched.resize(padded_size() / 64);
+        scores.sums.resize(padded_size());
+    }
     for (std::size_t i = 0; i < walk.lists.size(); ++i) {
         const auto& list = walk.lists[i];
         if (i + 1 < walk.lists.size()) fetch(walk.lists[i + 1]);
