@@ -5,9 +5,10 @@
 // Ours is built as a server builds the graph of many points that wait for it: all but the first
 // together; inserts one by one are measured beside it. Times are CPU times of the thread, taken in
 // alternation A-B-B-A; medians are compared. Queries per second are interpolated at recall@10 0.95
-// and 0.99. Data: bench_data.hpp.
+// and 0.99. Building is measured with two threads, too. Data: bench_data.hpp.
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cmath>
 #include <cstdio>
@@ -130,32 +131,48 @@ class Bench {
                   const std::function<double(std::size_t)>& seconds);
     void compare_search(const std::string& name, const Searcher& ours, const Searcher* peer);
     void compare(std::uint32_t ef_construct);
+    /// By the clock on the wall.
+    void compare_two_threads(std::uint32_t ef_construct);
 
     const Options options_;
     const BenchData data_;
     Report report_;
 };
 
+void by_threads(unsigned threads, const std::function<void()>& work) {
+    std::vector<std::jthread> helpers;
+    for (unsigned i = 1; i < threads; ++i)
+        helpers.emplace_back(work);
+    work();
+}
+
+void insert_all(Slot count, unsigned threads, const std::function<void(Slot)>& insert) {
+    std::atomic<Slot> next{0};
+    by_threads(threads, [&] {
+        for (Slot slot = 0; (slot = next++) < count;)
+            insert(slot);
+    });
+}
+
 /// Links all slots, by as many threads.
 void link_all(index::HnswIndex& index, Slot count, unsigned threads) {
     const Slot first = std::min<Slot>(count, 2048);
-    for (Slot slot = 0; slot < first; ++slot)
-        index.insert(slot);
+    insert_all(first, threads, [&](Slot slot) { index.insert(slot); });
     std::vector<Slot> others(count - first);
     std::iota(others.begin(), others.end(), first);
     const auto batch = index.begin_batch(std::move(others));
     QD_ASSERT(batch != nullptr);
-    const auto work = [&] {
+    by_threads(threads, [&] {
         while (batch->work()) {
         }
-    };
-    {
-        std::vector<std::jthread> helpers;
-        for (unsigned i = 1; i < threads; ++i)
-            helpers.emplace_back(work);
-        work();
-    }
+    });
     QD_ASSERT(index.adopt(*batch));
+}
+
+double wall_seconds(const std::function<void()>& work) {
+    const auto start = std::chrono::steady_clock::now();
+    work();
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
 std::unique_ptr<Bench::Index> Bench::build(std::uint32_t ef_construct, double& seconds) {
@@ -197,9 +214,22 @@ double Bench::build_wall(std::uint32_t ef_construct, unsigned threads) {
     options.m = kM;
     options.ef_construct = ef_construct;
     Index index(options, *data_.rows);
-    const auto start = std::chrono::steady_clock::now();
-    link_all(index, data_.count, threads);
-    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
+    return wall_seconds([&] { link_all(index, data_.count, threads); });
+}
+
+void Bench::compare_two_threads(std::uint32_t ef_construct) {
+    std::vector<double> ours{build_wall(ef_construct, 2)};
+    const double one = build_wall(ef_construct, 1);
+    ours.push_back(build_wall(ef_construct, 2));
+    double peer_rate = 0;
+    if (options_.peer) {
+        HnswlibPeer peer(data_.dimension, data_.count, kM, ef_construct);
+        const auto insert = [&](Slot slot) { peer.insert(data_.rows->row(slot), slot); };
+        peer_rate = data_.count / wall_seconds([&] { insert_all(data_.count, 2, insert); });
+    }
+    ours.push_back(build_wall(ef_construct, 2));
+    report_.add({"two_thread_build_rate", data_.count / median(ours), "inserts/s", peer_rate});
+    report_.add({"two_thread_build_scaling", one / median(ours), "x", 0});
 }
 
 Searcher Bench::searcher(const Index& index) {
@@ -355,9 +385,7 @@ void Bench::run() {
     const auto floats = insert(first, false, seconds);
     report_.add({"build_rate_float_rows", data_.count / seconds, "inserts/s", 0});
     compare_search("search_float_rows", searcher(*floats), nullptr);
-    const double one = build_wall(first, 1);
-    const double two = build_wall(first, 2);
-    report_.add({"two_thread_build_scaling", one / two, "x", 0});
+    compare_two_threads(first);
 }
 
 Options parse(int argc, char** argv) {

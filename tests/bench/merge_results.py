@@ -53,7 +53,7 @@ def machine() -> str:
     told = Path("/proc/cpuinfo").read_text()
     model = re.search(r"^model name\s*: (.*)", told, re.MULTILINE)
     flags = set(re.findall(r"\w+", (re.search(r"^flags\s*:(.*)", told, re.MULTILINE) or [""])[0]))
-    sets = [name for name in ("avx2", "avx512f", "avx512_vnni") if name in flags]
+    sets = [name for name in ("avx2", "avx_vnni", "avx512f", "avx512_vnni") if name in flags]
     return f"{model[1] if model else platform.machine()}, {len(os.sched_getaffinity(0))} cores, {' '.join(sets)}, Linux {platform.release()}"
 
 
@@ -74,11 +74,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--index", type=Path, required=True)
     parser.add_argument("--server", type=Path, required=True)
-    parser.add_argument("--searches", type=Path, required=True)
+    parser.add_argument("--searches", type=Path, required=True, nargs="+")
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
     index = [figure | {"peer_name": "hnswlib"} for figure in read(args.index)]
-    results = [complete(figure) for figure in index + [with_peer(figure, index) for figure in read(args.server)] + read(args.searches)]
+    searches = [figure for path in args.searches for figure in read(path)]
+    results = [complete(figure) for figure in index + [with_peer(figure, index) for figure in read(args.server)] + searches]
     if not results:
         raise SystemExit("no figures to join")
     args.out.write_text(json.dumps(results, indent=1) + "\n")

@@ -13,6 +13,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any, Optional
 
@@ -65,14 +66,16 @@ class Case:
 
 
 @contextmanager
-def our_server(case: Case) -> Iterator[tuple[Search, Clock]]:
+def our_server(case: Case) -> Iterator[tuple[Search, Search, Clock]]:
+    """Searches of the points, and of a collection without any: what a request costs around its search."""
     folder = Path(tempfile.mkdtemp(prefix="qdrantd-searches-"))
     server = ServerProcess(folder / "server")
     try:
         server.start()
-        collection = server.client.collection("searches")
-        collection.create({"vectors": {"size": case.data.vectors.shape[1], "distance": "Cosine"},
-                           "optimizers_config": {"indexing_threshold": 100}}).result
+        for name in ("empty", "searches"):
+            collection = server.client.collection(name)
+            collection.create({"vectors": {"size": case.data.vectors.shape[1], "distance": "Cosine"},
+                               "optimizers_config": {"indexing_threshold": 100}}).result
         server.client.put("/collections/searches/index?wait=true", {"field_name": "n", "field_schema": "integer"}).result
         for start in range(0, len(case.data), BATCH):
             rows = range(start, min(start + BATCH, len(case.data)))
@@ -80,15 +83,15 @@ def our_server(case: Case) -> Iterator[tuple[Search, Clock]]:
         wait_until(lambda: server.client.get("/collections/searches").result["indexed_vectors_count"] >= len(case.data),
                    "all points indexed", 900, poll=0.2)
 
-        def search(query: int, share: Optional[float], exact: bool) -> Hits:
+        def search(name: str, query: int, share: Optional[float], exact: bool) -> Hits:
             body: dict[str, Any] = {"query": case.data.queries[query].tolist(), "limit": 10}
             if exact:
                 body["params"] = {"exact": True}
             if share is not None:
                 body["filter"] = {"must": [{"key": "n", "range": {"lt": case.bound(share)}}]}
-            return [hit["id"] for hit in server.client.post("/collections/searches/points/query", body).result["points"]]
+            return [hit["id"] for hit in server.client.post(f"/collections/{name}/points/query", body).result["points"]]
 
-        yield search, server.cpu_seconds
+        yield partial(search, "searches"), partial(search, "empty"), server.cpu_seconds
         server.stop()
     finally:
         server.kill()
@@ -187,9 +190,13 @@ def main() -> int:
     print(f"{case.data.name}: {len(case.data)} x {case.data.vectors.shape[1]}, {case.queries} queries")
     here = time.process_time
     scan = faiss_search(case, faiss.IndexFlatIP(case.data.vectors.shape[1])), here
-    with our_server(case) as ours:
-        least = case.recall(ours[0], None, False)
+    with our_server(case) as (search, of_nothing, clock):
+        ours = search, clock
+        least = case.recall(search, None, False)
         with original_engine(case) as original:
+            turns = [(microseconds(of_nothing, clock, case, None, False), microseconds(original, here, case, SHARES[1], False)) for _ in range(5)]
+            mine, other = np.median(turns, axis=0).tolist()
+            figures.add("request to an empty collection", mine, "us", peer=other, peer_name="the original engine, a filter keeps 0.1%")
             more: dict[tuple[Optional[float], bool], dict[str, tuple[Search, Clock]]] = {(None, False): {"faiss, a graph": (faiss_graph(case, least), here)}, (None, True): {"faiss, a scan": scan}}
             for exact in (False, True):
                 for share in SHARES if not exact else (None, 0.1):

@@ -25,6 +25,7 @@ import qdrant_edge as edge
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from support.edge_oracle import edge_filter  # noqa: E402
+from support.figures import Figures  # noqa: E402
 from support.process_costs import anonymous_bytes, cpu_seconds  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import let_run, wait_until  # noqa: E402
@@ -35,6 +36,7 @@ Sparse = tuple[np.ndarray, np.ndarray]  # terms in order, weights
 VOCABULARY = 30_522
 BATCH = 500
 INDEX_SECONDS = 600
+TURNS = 5
 LEARNT_TERMS = (20, 50, 100)
 WORDS = (2, 4, 8)
 K1, B, MEAN_WORDS = 1.2, 0.75, 60
@@ -148,25 +150,26 @@ def expect_same(found: list[tuple[int, float]], wanted: list[tuple[int, float]])
     assert clear[0] == clear[1], f"{found}\n{wanted}"
 
 
-def cpu_of(searches: list[Callable[[], Any]], clock: Callable[[], float], seconds: float) -> tuple[float, int]:
-    """Of whole rounds of `searches`, for that long."""
-    begin, turns, end = clock(), 0, time.monotonic() + seconds
+def microseconds(searches: list[Callable[[], Any]], clock: Callable[[], float], seconds: float) -> float:
+    """Of one search, in whole rounds of `searches` for that long."""
+    begin, rounds, end = clock(), 0, time.monotonic() + seconds
     while time.monotonic() < end:
         for search in searches:
             search()
-        turns += 1
-    return clock() - begin, turns * len(searches)
+        rounds += 1
+    return (clock() - begin) * 1e6 / (rounds * len(searches))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--documents", type=int, default=100_000)
-    parser.add_argument("--quick", action="store_true", help="20,000 documents")
+    parser.add_argument("--json", type=Path, default=Path("build/bench/sparse.json"), help="for the lines without a filter")
+    parser.add_argument("--documents", "--limit", type=int, default=100_000)
     parser.add_argument("--queries", type=int, default=50, help="of each kind")
     parser.add_argument("--seconds", type=float, default=1.0, help="for each engine and line")
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
-    count = 20_000 if args.quick else args.documents
+    count = args.documents
+    figures = Figures(args.json)
     folder = Path(tempfile.mkdtemp(prefix="qdrantd-sparse-"))
     server = None
     try:
@@ -184,11 +187,15 @@ def main() -> int:
                     theirs = [original.search(using, query, filter) for query in queries]
                     for mine, other in zip(ours, theirs, strict=True):
                         expect_same(mine(), other())
-                    spent = [cpu_of(ours, lambda: cpu_seconds(server.pid), args.seconds),
-                             cpu_of(theirs, time.process_time, args.seconds)]
-                    own, peer = (1e6 * cpu / searches for cpu, searches in spent)
+                    turns = [(microseconds(ours, lambda: cpu_seconds(server.pid), args.seconds / TURNS),
+                              microseconds(theirs, time.process_time, args.seconds / TURNS)) for _ in range(TURNS)]
+                    own, peer = np.median(turns, axis=0).tolist()
+                    if filter is None:
+                        figures.note(f"sparse search, {size} {'words' if using == 'words' else 'learnt terms'}", own, "us",
+                                     recall=1, peer=peer, peer_name="the original engine")
                     print(f"{using:8} {size:5} {name:>6} {own:9.0f} {peer:10.0f} {own / peer:6.2f}", flush=True)
         server.process.stop()
+        figures.write()
     finally:
         if server is not None:
             server.process.kill()

@@ -32,6 +32,7 @@ namespace {
 constexpr std::uint32_t kDimension = 384;
 constexpr std::uint64_t kPoints = 4000;
 constexpr std::uint64_t kLinked = 100;  // counted
+constexpr std::uint64_t kLinkedTogether = 12'300;
 constexpr std::size_t kQueries = 20;
 constexpr std::size_t kTerms = 30;
 
@@ -82,6 +83,11 @@ class HotPaths {
         request.filter.emplace().must.emplace_back(model::FieldCondition{number_path(), range});
         run("scan of what a filter keeps", [&] { search(request, "dense", dense_); });
         count_json();
+        put(kLinkedTogether);
+        run(
+            "many points linked together", [this] { link(); }, false);
+        request.filter.reset();
+        run("sparse search by bounds", [&] { search(request, "sparse", sparse_); });
     }
 
   private:

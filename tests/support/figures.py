@@ -10,9 +10,13 @@ class Figures:
         self.path = path
         self.lines = []
 
-    def add(self, name, value, unit, **more):
+    def note(self, name, value, unit, **more):
         """`peer` is what the program `peer_name` needed in the same run."""
         self.lines.append({"name": name, "value": value, "unit": unit, **more})
+
+    def add(self, name, value, unit, **more):
+        """The same, and shows it."""
+        self.note(name, value, unit, **more)
         beside = f", {more['peer_name']} {more['peer']:.4g}" if "peer" in more else ""
         print(f"  {name}: {value:.4g} {unit}{beside}", flush=True)
 

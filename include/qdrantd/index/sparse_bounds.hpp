@@ -30,9 +30,12 @@ class SparseColumn {
     [[nodiscard]] const std::vector<std::uint8_t>& codes() const { return codes_; }
     /// Ascending.
     [[nodiscard]] const std::array<float, kLevels>& levels() const { return levels_; }
+    /// Of the levels of all slots.
+    [[nodiscard]] float mean() const { return mean_; }
 
   private:
     std::array<float, kLevels> levels_{};
+    float mean_ = 0;
     std::vector<std::uint8_t> codes_;
 };
 

@@ -55,8 +55,9 @@ SparseColumn::SparseColumn(std::size_t slots, std::span<const std::uint16_t> pla
     const std::size_t half = codes_.size();
     for (std::size_t i = 0; i < places.size(); ++i) {
         unsigned code = 0;
-        for (const float level : levels_)
-            code += weights[i] > level ? 1U : 0U;
+        for (std::size_t level = 0; level + 1 < kLevels; ++level)
+            code += weights[i] > levels_[level] ? 1U : 0U;
+        mean_ += levels_[code] / static_cast<float>(slots);
         const bool is_high = places[i] >= half;
         codes_[places[i] - (is_high ? half : 0)] |=
             static_cast<std::uint8_t>(code << (is_high ? 4 : 0));

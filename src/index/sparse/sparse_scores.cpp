@@ -15,6 +15,22 @@ namespace qdrantd::index {
 
 using model::Datatype;
 
+namespace {
+
+/// More than all but a few products are: what is usual, and what a few dimensions give at most.
+float guess_best(const SparseLists::Walk& walk) {
+    float usual = 0;
+    float most = 0;
+    for (const auto& list : walk.lists) {
+        if (list.column == nullptr) continue;
+        usual += list.weight * list.column->mean();
+        most = std::max(most, list.weight * list.column->levels().back());
+    }
+    return 2 * usual + 3 * most;
+}
+
+}  // namespace
+
 std::size_t SparseLists::Scores::clear_below(float bar, std::size_t at, std::size_t end,
                                              std::size_t& others) {
     const __m128 least = _mm_set1_ps(bar);
@@ -98,16 +114,10 @@ void SparseLists::fetch(const List& list) const noexcept {
 }
 
 bool SparseLists::bound(const Walk& walk, float bar, SparseBounds& out) const {
-    // Better products than the bar need not be told apart much farther. Without one, the best are
-    // taken for a few times the largest that one dimension gives.
+    // Better products than the bar need not be told apart much farther.
     constexpr float kAboveBar = 1.6F;
-    constexpr float kAboveOne = 3;
-    float reach = kAboveBar * bar;
-    for (const auto& list : walk.lists) {
-        if (bar == 0 && list.column != nullptr)
-            reach = std::max(reach, kAboveOne * list.weight * list.column->levels().back());
-    }
-    if (!out.reset(begin_, padded_size(), reach)) return false;
+    if (!out.reset(begin_, padded_size(), bar > 0 ? kAboveBar * bar : guess_best(walk)))
+        return false;
     const List* last = nullptr;
     const auto add_last = [&] {
         if (last == nullptr) return;
