@@ -75,7 +75,7 @@ void PayloadLoading::give_back(Part part, const Status& loaded) {
         on_done_();
         lock.lock();
         cursors_.clear();
-        slots_ = {};
+        slots_ = std::vector<Slot>();
         next_ = 0;
         done_.store(true, std::memory_order_release);
     }

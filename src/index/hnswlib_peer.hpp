@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // hnswlib (Malkov, Debian's package) behind a face of its own, so that only its source is compiled
-// with -O3 -march=native, and nothing of ours. Used by hnsw_bench only.
+// with -O3 -march=native, and nothing of ours. Used by hnsw_bench only. Thread safety: insert().
 #pragma once
 
 #include <cstddef>

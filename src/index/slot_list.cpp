@@ -59,7 +59,7 @@ void SlotList::add(Slot slot) {
     ++size_;
     if (few.size() > kFew) {
         many_->set.emplace(few.size(), few.data());
-        few = {};
+        few = std::vector<Slot>();
         many_->set_bytes = many_->set->getSizeInBytes(false);
     }
 }

@@ -58,8 +58,10 @@ __attribute__((noinline, optimize("no-tree-pre"))) void compare_four(const CodeB
         const auto biases = load<Floats>(others.biases + from);
         for (std::size_t q = 0; q < 4; ++q) {
             const Floats products = __builtin_convertvector(sums[q][w], Floats);
-            store(out + q * stride + from,
-                  products * (scales * rows.scales[first + q]) + (biases + rows.biases[first + q]));
+            const Floats similarities =
+                products * (scales * rows.scales[first + q]) + (biases + rows.biases[first + q]);
+            // With a place in its last bits, infinity would be NaN.
+            store(out + q * stride + from, P::min(Floats{} + FLT_MAX, similarities));
         }
     }
 }

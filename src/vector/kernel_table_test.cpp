@@ -308,6 +308,20 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
     }
 }
 
+TEST_P(KernelLevel, RowsWhoseSimilaritiesOverflowAreNearest) {
+    Random random(1);
+    const TestBlock rows(random, 3, 64, true);
+    const std::vector<float> scales(CodeBlock::kTile, 1e19F);
+    CodeBlock block = rows.block();
+    block.scales = scales.data();
+    std::vector<float> scratch(block.size * CodeBlock::kScratch);
+    std::vector<float> out(block.size * CodeBlock::kNearest);
+    table_->nearest_in_block(block, 3, scratch.data(), out.data());
+    EXPECT_GT(out[0], 1e38F);
+    EXPECT_GT(out[block.size], 1e38F);
+    EXPECT_EQ(out[2 * block.size], -FLT_MAX);
+}
+
 TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
     if (table_->add_looked_up == nullptr) {
         EXPECT_EQ(GetParam(), SimdLevel::kSse2);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The kernels of each instruction set. Their sources are compiled with flags of their own, so
 // they include nothing that could leave an inline function built with those flags to the others:
-// intrinsics, plain data and this list only. Contracts: kernel_table.hpp.
+// intrinsics, plain data, what is always inlined, and this list only. Contracts: kernel_table.hpp.
 #pragma once
 
 #include <cstddef>

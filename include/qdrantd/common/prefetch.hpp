@@ -9,13 +9,13 @@ namespace qdrantd {
 
 inline constexpr std::size_t kCacheLine = 64;
 
-inline void prefetch(const void* memory) noexcept {
+[[gnu::always_inline]] inline void prefetch(const void* memory) noexcept {
     __builtin_prefetch(memory);
     // To g++ a function that only prefetches has no effect, and it leaves out calls of it.
     asm volatile("");
 }
 
-inline void prefetch(const void* memory, std::size_t bytes) noexcept {
+[[gnu::always_inline]] inline void prefetch(const void* memory, std::size_t bytes) noexcept {
     for (std::size_t at = 0; at < bytes; at += kCacheLine)
         prefetch(static_cast<const std::byte*>(memory) + at);
 }

@@ -137,7 +137,7 @@ void BlockRows::settle() {
     if (lost_ * kRowsPerLost <= slots_.size()) return;
     folded_bytes_ = 0;
     folded_.reset();
-    scales_ = {};
+    scales_ = std::vector<BlockScale>();
 }
 
 BlockScale BlockRows::read_full(std::uint32_t row, std::int8_t* codes) const {

@@ -117,7 +117,7 @@ std::size_t Carver::groups() {
         if (homes_[i] != kNowhere)
             groups_[homes_[i]].push_back(static_cast<std::uint32_t>(i / first_homes_));
     }
-    homes_ = {};
+    homes_ = std::vector<std::uint16_t>();
     tidy(groups_);
     // The largest first, so that no thread is left with one at the end.
     std::reverse(groups_.begin(), groups_.end());
@@ -147,7 +147,7 @@ void Carver::cut(Members members, Cut cut, const Take& take) const {
         }
     }
     const std::size_t most = members.size() - members.size() / 10;
-    members = {};
+    members = Members();
     tidy(parts);
     for (auto& part : parts) {
         const std::size_t in_vain = part.size() > most ? cut.in_vain + 1 : 0;

@@ -8,6 +8,7 @@
 #include <new>
 #include <type_traits>
 
+#include <qdrantd/common/assert.hpp>
 #include <qdrantd/vector/page_arena.hpp>
 
 namespace qdrantd::index::hnsw {
@@ -17,16 +18,23 @@ class LargeArray {
     static_assert(std::is_trivially_destructible_v<T>);
 
   public:
-    explicit LargeArray(std::size_t size) {
+    explicit LargeArray(std::size_t size) : size_(size) {
         const auto memory = arena_.allocate(size * sizeof(T));
         if (!memory.ok()) throw std::bad_alloc();
         values_ = reinterpret_cast<T*>(memory->data());
     }
 
-    [[nodiscard]] T& operator[](std::size_t at) { return values_[at]; }
-    [[nodiscard]] const T& operator[](std::size_t at) const { return values_[at]; }
+    [[nodiscard]] T& operator[](std::size_t at) { return values_[checked(at)]; }
+    [[nodiscard]] const T& operator[](std::size_t at) const { return values_[checked(at)]; }
 
   private:
+    /// Sanitizers do not know where it ends.
+    [[nodiscard]] std::size_t checked(std::size_t at) const {
+        QD_DCHECK(at < size_);
+        return at;
+    }
+
+    const std::size_t size_;
     vec::PageArena arena_{vec::PageArena::Pages::kHuge};
     T* values_ = nullptr;
 };

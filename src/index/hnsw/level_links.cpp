@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kLocatedRows = 512;
 constexpr std::size_t kLinkedRows = 512;
-constexpr std::size_t kAhead = 2;
+constexpr std::size_t kRowsAhead = 2;
 
 std::size_t parts_of(std::size_t rows, std::size_t part) { return (rows + part - 1) / part; }
 
@@ -103,9 +103,9 @@ void LevelLinks::compare(std::span<const std::uint32_t> group) {
         scratch->slots[row] = nodes_.slots[group[row]];
     for (std::size_t row = 0; row < group.size(); ++row) {
         const ByteLock lock(locks_[group[row]]);
-        if (row + kAhead < group.size()) {
-            prefetch(&locks_[group[row + kAhead]]);
-            near_->fetch(group[row + kAhead]);
+        if (row + kRowsAhead < group.size()) {
+            prefetch(&locks_[group[row + kRowsAhead]]);
+            near_->fetch(group[row + kRowsAhead]);
         }
         near_->offer(group[row], scratch->pairs.candidates(row), scratch->slots.data());
     }

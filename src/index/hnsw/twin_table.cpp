@@ -73,7 +73,7 @@ Slot TwinTable::node_of(Slot slot) {
 
 void TwinTable::forget() {
     const std::lock_guard lock(mutex_);
-    entries_ = {};
+    entries_ = std::vector<std::uint64_t>();
     count_ = 0;
 }
 
