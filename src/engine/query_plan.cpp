@@ -20,7 +20,7 @@ double score_cost(std::uint32_t dimension) { return 20 + 0.08 * dimension; }
 constexpr double kShareAskedMax = 0.25;
 
 /// A scan of what a filter leaves finds all of it, wherever it lies: a walk has to be so much
-/// cheaper, and more where few points count, for then it misses more of them.
+/// cheaper, and more where it follows few points alone, for then it misses more of them.
 constexpr double kWalkAdvantage = 1.25;
 constexpr double kWalkAdvantageAmongFew = 2;
 /// Codes of more bytes are in no cache: each waits for memory.
@@ -72,12 +72,16 @@ SearchPlan choose_plan(const PlanInputs& in) {
             return graph && cheaper ? SearchPlan::kGraph : SearchPlan::kScan;
         }
         case FilterKind::kExactCandidates: {
-            const double advantage =
-                share < index::kFewAskedFrom ? kWalkAdvantageAmongFew : kWalkAdvantage;
+            const auto wider = index::filtered_beam(in.limit, beam, share);
+            const double advantage = wider == 0 && share < index::kFewAskedFrom
+                                         ? kWalkAdvantageAmongFew
+                                         : kWalkAdvantage;
+            const double walk = wider == 0 ? graph_cost(beam, in.dimension, share)
+                                           : graph_cost(wider, in.dimension, 1);
             const double bytes = static_cast<double>(in.live) * in.dimension;
             const double waits = bytes > kCachedBytes ? 2.5 : 1;
-            const bool cheaper = advantage * graph_cost(beam, in.dimension, share) <
-                                 waits * sift_cost(in.candidates, in.dimension, true);
+            const bool cheaper =
+                advantage * walk < waits * sift_cost(in.candidates, in.dimension, true);
             const bool many = kib(in.candidates, in.dimension) >= in.full_scan_kib;
             return graph && many && cheaper ? SearchPlan::kGraphCandidates
                                             : SearchPlan::kScanCandidates;

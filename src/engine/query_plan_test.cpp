@@ -62,9 +62,9 @@ TEST(QueryPlan, ScansWhatAFilterLeavesUnlessAWalkIsMuchCheaper) {
         in.candidates = static_cast<std::uint64_t>(share * static_cast<double>(in.live));
         return choose_plan(in);
     };
-    for (const double share : {0.001, 0.01, 0.03, 0.1, 0.3})
+    for (const double share : {0.001, 0.01, 0.03, 0.1, 0.2})
         EXPECT_EQ(plan_at(share), SearchPlan::kScanCandidates) << share;
-    for (const double share : {0.4, 0.5})
+    for (const double share : {0.3, 0.4, 0.5})
         EXPECT_EQ(plan_at(share), SearchPlan::kGraphCandidates) << share;
     in.live = in.linked = 636'660;
     in.ef = 592;

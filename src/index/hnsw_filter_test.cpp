@@ -82,11 +82,43 @@ class HnswFilter : public testing::Test {
 TEST_F(HnswFilter, KeepsItsRecallAtEverySelectivity) {
     SCOPED_TRACE(test::replay(seed_));
     build(4000);
-    for (const double share : {0.01, 0.05, 0.2, 0.5, 0.9, 1.0}) {
+    for (const double share : {0.005, 0.01, 0.05, 0.2, 0.5, 0.9, 1.0}) {
         Accepted accepted(4000);
         for (auto&& slot : accepted)
             slot = data_->random().chance(share);
         EXPECT_GE(recall(accepted, share, 25), 0.95) << "share " << share;
+    }
+}
+
+TEST(FilteredBeam, GrowsMoreSlowlyThanAFilterNarrows) {
+    EXPECT_EQ(filtered_beam(10, 325, 1), 325U);
+    EXPECT_EQ(filtered_beam(10, 325, 0.5), 650U);
+    EXPECT_EQ(filtered_beam(10, 325, 0.1), 1238U);
+    EXPECT_EQ(filtered_beam(50, 325, 0.125), 1600U) << "four for each hit";
+    EXPECT_EQ(filtered_beam(325, 325, 0.125), 2600U) << "no more than ef of the accepted";
+    EXPECT_EQ(filtered_beam(10, 325, 0.001), 0U);
+    EXPECT_EQ(filtered_beam(10, 325, 0), 0U);
+}
+
+TEST_F(HnswFilter, KeepsItsRecallWhereFewerPassNearTheQueryThanElsewhere) {
+    SCOPED_TRACE(test::replay(seed_));
+    constexpr Slot kCount = 6000;
+    build(kCount);
+    for (const double near_share : {0.0, 0.02, 0.08, 0.6}) {
+        std::size_t right = 0;
+        for (int i = 0; i < 20; ++i) {
+            const float* query = data_->query();
+            const float border = data_->exact(query, kCount)[300];
+            Accepted accepted(kCount);
+            for (Slot slot = 0; slot < kCount; ++slot) {
+                const bool is_near = data_->similarity(query, slot) > border;
+                accepted[slot] = data_->random().chance(is_near ? near_share : 0.2);
+            }
+            right += test::count_right(
+                index_->search(query, 10, 100, filter_of(accepted, 0.2)),
+                data_->exact(query, 10, [&](Slot slot) { return accepts(&accepted, slot); }));
+        }
+        EXPECT_GE(right, 188U) << "of 200, where " << near_share << " pass near the query";
     }
 }
 

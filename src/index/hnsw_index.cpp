@@ -7,6 +7,7 @@
 #include <cmath>
 #include <limits>
 #include <mutex>
+#include <optional>
 #include <shared_mutex>
 #include <utility>
 
@@ -40,6 +41,10 @@ constexpr std::size_t kSerialNodes = 256;
 constexpr std::size_t kCalibrationNodes = 1024;
 // A wider one costs more by its order than a queue beside the results.
 constexpr std::size_t kMaxBeam = 2304;
+// The same beside a walk that follows accepted nodes.
+constexpr std::size_t kMaxFilteredBeam = 4096;
+// Standard deviations by which a beam may have fewer accepted nodes than it should, by chance.
+constexpr double kChance = 2.5;
 // Where a filter rejects some of what lies near the query, the walk that follows costs so many
 // times the first. Where it rejects nearly all of that, a scan takes as long, and misses nothing.
 constexpr std::size_t kDetour = 6;
@@ -76,6 +81,20 @@ HnswOptions checked(HnswOptions options) {
 }
 
 }  // namespace
+
+std::size_t filtered_beam(std::size_t k, std::size_t ef, double selectivity) {
+    // Recall depends on the width of a beam far more than on how many of its nodes are asked for,
+    // as long as these are a small part of it (docs/decisions/0034).
+    constexpr double kGrowth = 0.4;
+    constexpr double kKeptPerHit = 4;
+    if (!(selectivity > 0)) return 0;
+    const auto given = static_cast<double>(ef);
+    const double whole = given / selectivity;
+    const double enough = std::max(2 * given / std::pow(2 * selectivity, kGrowth),
+                                   kKeptPerHit * static_cast<double>(k) / selectivity);
+    const double beam = std::ceil(std::min(whole, enough));
+    return beam <= kMaxFilteredBeam ? static_cast<std::size_t>(beam) : 0;
+}
 
 struct HnswIndex::Impl {
     /// Codes in use, and those that are to replace them once every slot has one.
@@ -115,9 +134,16 @@ struct HnswIndex::Impl {
     template <typename View>
     std::span<const Candidate> walk(View& view, Place start, std::size_t k, std::size_t ef,
                                     const SlotFilter& filter, SearchContext& context);
+    /// Walks over all nodes, and leaves out the rejected ones afterwards: that costs less than
+    /// looking at the filter on the way. No nodes: a scan is better. Nothing: another walk is.
+    template <typename View>
+    std::optional<std::span<const Candidate>> walk_and_sort_out(View& view, Scored from,
+                                                                std::size_t k, std::size_t ef,
+                                                                NodeFilter& accepts,
+                                                                SearchContext& context);
     /// Where few are accepted.
     template <typename View>
-    std::span<const Candidate> walk_accepted(View& view, Scored from, std::size_t ef,
+    std::span<const Candidate> walk_accepted(View& view, Scored from, std::size_t k, std::size_t ef,
                                              NodeFilter& accepts, SearchContext& context);
     /// Nodes as the slots that count: accepted ones, twins included.
     void unfold(std::span<const Candidate> nodes, std::size_t k, const SlotFilter& filter,
@@ -313,8 +339,32 @@ std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
 }
 
 template <typename View>
-std::span<const Candidate> HnswIndex::Impl::walk_accepted(View& view, Scored from, std::size_t ef,
-                                                          NodeFilter& accepts,
+std::optional<std::span<const Candidate>> HnswIndex::Impl::walk_and_sort_out(
+    View& view, Scored from, std::size_t k, std::size_t ef, NodeFilter& accepts,
+    SearchContext& context) {
+    const SlotFilter& filter = accepts.slots();
+    const std::size_t width = filtered_beam(k, ef, filter.selectivity);
+    if (width == 0) return std::nullopt;
+    context.visited.start(context.visited.bound());
+    beam(graph, view, from, 0, width, 0, context, filter);
+    const std::size_t left = context.beam.retain(
+        [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
+    const auto found = static_cast<double>(left);
+    const double share = std::min(filter.selectivity, 1.0);
+    const double expected = static_cast<double>(width) * share;
+    const double missing = std::max(expected / 8, kChance * std::sqrt(expected * (1 - share)));
+    // Else the rejected lie just here.
+    if (left >= k && found >= expected - missing)
+        return std::span(context.beam.begin(), context.beam.end());
+    const std::size_t detour = found < expected / 4 ? kFarDetour : kDetour;
+    if (filter.most_work != 0 && detour * context.scored > filter.most_work)
+        return std::span<const Candidate>();
+    return std::nullopt;
+}
+
+template <typename View>
+std::span<const Candidate> HnswIndex::Impl::walk_accepted(View& view, Scored from, std::size_t k,
+                                                          std::size_t ef, NodeFilter& accepts,
                                                           SearchContext& context) {
     const SlotFilter& filter = accepts.slots();
     const Slot bound = context.visited.bound();
@@ -327,6 +377,7 @@ std::span<const Candidate> HnswIndex::Impl::walk_accepted(View& view, Scored fro
     // Where the filter rejects what lies near the query, paths lead to some of the others only.
     const bool is_sure = filter.selectivity >= kAcceptedSeeds / kMostSeeds;
     if (accepted < kFewestSeeds && is_sure && filter.most_work != 0) return {};
+    if (const auto found = walk_and_sort_out(view, from, k, ef, accepts, context)) return *found;
     // Fewer paths lead to each, so more of them are kept.
     const std::size_t width = ef + ef / 2;
     context.visited.start(bound);
@@ -361,22 +412,12 @@ std::span<const Candidate> HnswIndex::Impl::walk(View& view, Place start, std::s
         return {context.beam.begin(), context.beam.end()};
     }
     if (filter.accepts != nullptr && filter.selectivity >= kFewAskedFrom) {
-        // Many are accepted: a wider beam sorted out afterwards costs less than a queue beside the
-        // results. Unless the rejected lie just here.
-        const auto wider =
-            static_cast<std::size_t>(std::ceil(static_cast<double>(ef) / filter.selectivity));
-        if (wider <= kMaxBeam) {
-            beam(graph, view, from, 0, wider, 0, context, filter);
-            const std::size_t left = context.beam.retain(
-                [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
-            if (left >= std::max(k, ef - ef / 8)) return {context.beam.begin(), context.beam.end()};
-            const std::size_t detour = left < ef / 4 ? kFarDetour : kDetour;
-            if (filter.most_work != 0 && detour * context.scored > filter.most_work) return {};
-            context.visited.start(bound);
-        }
+        const auto found = walk_and_sort_out(view, from, k, ef, accepts, context);
+        if (found) return *found;
+        context.visited.start(bound);
     }
     if (filter.accepts != nullptr && filter.selectivity < kFewAskedFrom && ef <= kMaxBeam)
-        return walk_accepted(view, from, ef, accepts, context);
+        return walk_accepted(view, from, k, ef, accepts, context);
     filtered_walk(graph, view, from, ef, accepts, context);
     if (is_overworked(filter, context)) return {};
     return context.results.sorted();

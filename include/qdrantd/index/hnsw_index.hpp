@@ -40,6 +40,10 @@ struct HnswOptions {
 /// From this selectivity on a search asks its filter about hundreds of slots, not thousands.
 inline constexpr double kFewAskedFrom = 0.35;
 
+/// The beam of a walk over all slots that finds the `k` closest of those that a filter accepts, as
+/// well as one of `ef` finds them without a filter. 0 where it would be too wide.
+std::size_t filtered_beam(std::size_t k, std::size_t ef, double selectivity);
+
 struct ScoredSlot {
     Slot slot = kNoSlot;
     float raw = 0;  // raw similarity of the rows, or its estimate by codes; larger is closer
@@ -51,7 +55,7 @@ struct SlotFilter {
     bool (*accepts)(const void* context, Slot slot) noexcept = nullptr;  // nullptr accepts all
     const void* context = nullptr;
     /// Rough share of linked slots accepted, 0..1; selects the walk (from accepted to accepted ones
-    /// where they are few).
+    /// where they are too few for filtered_beam()).
     double selectivity = 1.0;
     /// Asked every few dozen steps; true ends the walk with what it has found. nullptr: never.
     bool (*gives_up)(const void* context) noexcept = nullptr;
