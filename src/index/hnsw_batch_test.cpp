@@ -188,6 +188,28 @@ TEST(HnswIndex, TightClustersAreReached) {
     }
 }
 
+// A zero vector is nearer to each of these rows than any other is, and hides them from each other.
+TEST(HnswIndex, OutliersThatAreInsertedLaterAreReached) {
+    constexpr Slot kTogether = 8000;
+    constexpr Slot kRows = 11'000;
+    TestRows data(100, Distance::kEuclid, 1);
+    for (Slot slot = 0; slot < kRows; ++slot) {
+        data.append([&](float* row) {
+            const double size = slot % 200 == 0 ? 0 : 1 + data.random().unit() / 4;
+            for (std::size_t i = 0; i < 100; ++i)
+                row[i] = static_cast<float>(size * (data.random().unit() - 0.5));
+        });
+    }
+    HnswIndex index(options_of(Distance::kEuclid), data.rows());
+    insert_singly(index, 0, kFirst);
+    add_together(index, kFirst, kTogether);
+    insert_singly(index, kTogether, kRows);
+    std::size_t lost = 0;
+    for (Slot slot = kTogether; slot < kTogether + 1000; ++slot)
+        lost += index.search(data.rows().row(slot), 1, 700, {}).front().raw < 0 ? 1U : 0U;
+    EXPECT_LE(lost, 8U);
+}
+
 TEST(LinkBatch, RowsTooLongToBeComparedAreReached) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));

@@ -11,6 +11,8 @@ namespace qdrantd::index::hnsw {
 namespace {
 
 constexpr std::uint64_t kMostDraws = 1000;
+// So few nodes are scanned, not walked: none of them is lost.
+constexpr std::size_t kScannedNodes = 256;
 constexpr Candidate kNoCandidate = UINT64_MAX;
 
 Slot salt_of(Slot slot) {
@@ -135,6 +137,22 @@ void Linker<View>::add_link_back(Slot base, std::uint32_t level, Slot slot) {
     store_row(base, level);
 }
 
+/// The nearest of an outlier are near to many: their rows fill again and again, and each time lose
+/// their farthest links. Nothing would lead to it without a link from a row that has much room.
+template <typename View>
+void Linker<View>::add_lasting_link(Slot slot, Slot salt) {
+    const std::uint32_t half = graph_.width(0) / 2;
+    const auto is_own = [slot](const Link& link) {
+        return link.load(std::memory_order_relaxed) == slot;
+    };
+    for (const Candidate candidate : context_.beam) {
+        const Slot base = candidate_slot(candidate, salt);
+        const Link* const row = graph_.links0(base);
+        if (row[half].load(std::memory_order_relaxed) != kNoSlot) continue;
+        if (std::none_of(row, row + half, is_own)) return add_link_back(base, 0, slot);
+    }
+}
+
 /// Any node of the level: where many are much alike, nothing would lead from them to others if they
 /// knew each other alone.
 template <typename View>
@@ -190,6 +208,7 @@ void Linker<View>::link(Slot slot, std::uint32_t ef_construct) {
         for (std::size_t i = l == linked ? 0 : ends[l + 1]; i < ends[l]; ++i)
             add_link_back(neighbours[i], l, slot);
     }
+    if (graph_.size() > kScannedNodes) add_lasting_link(slot, salt);
 }
 
 template class Linker<RowView>;

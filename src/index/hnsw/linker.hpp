@@ -44,6 +44,8 @@ class Linker {
     Candidate leave_out_hidden(Candidate taken, Slot slot);
     Slot draw_stranger(Slot slot, std::uint32_t level) const;
     void add_link_back(Slot base, std::uint32_t level, Slot slot);
+    /// REQUIRES: the beam is that of level 0.
+    void add_lasting_link(Slot slot, Slot salt);
     void store_row(Slot slot, std::uint32_t level);
 
     Graph& graph_;
