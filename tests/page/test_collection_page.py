@@ -109,9 +109,11 @@ def test_pages_come_as_one_scrolls(shared_server: ServerProcess, houses: str, op
 
 
 def test_a_busy_browser_still_gets_the_next_page(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    """What comes into sight and leaves it is told late here, and all at once."""
+    """What comes into sight and leaves it is told late here, and all at once; the page looks again when the test says so."""
     page = open_page(shared_server)
     page.evaluate("""() => {
+        const every = window.setInterval.bind(window);
+        window.setInterval = (look, ms) => ms === 250 ? (window.lookAgain = look, 0) : every(look, ms);
         const told = window.told = [];
         window.IntersectionObserver = class extends IntersectionObserver {
             constructor(callback, options) {
@@ -133,6 +135,14 @@ def test_a_busy_browser_still_gets_the_next_page(shared_server: ServerProcess, h
     told(True)
     expect(grid).to_have_attribute("aria-rowcount", "561")
     wait_until(lambda: page.evaluate("told.length") == 1, "the end is out of sight")
+    # It has not been told so, and asks for no more all the same.
+    assert page.evaluate("""() => {
+        const ask = window.fetch;
+        let asked = 0;
+        window.fetch = (...request) => (asked += String(request[0]).includes("/points"), ask(...request));
+        lookAgain();
+        return new Promise((done) => requestAnimationFrame(() => done(asked)));
+    }""") == 0
     grid.press("End")
     told(False, True)
     expect(grid).to_have_attribute("aria-rowcount", "1061")

@@ -122,21 +122,29 @@ function sortedByServer(column: Column<PointRow>, field: PayloadField | undefine
   return { ...column, sortBy: orderable.has(field?.index ?? '') ? ({ place }) => sign * place : undefined };
 }
 
+/** Pixels below the window. */
+const nearBelow = 1200;
+
 /** Stands below the rows; when it comes near, the next page is asked for. */
 function More({ isDone, onSeen }: { isDone: boolean; onSeen: () => void }) {
   const place = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (!place.current || isDone) return;
+    const end = place.current;
+    if (!end || isDone) return;
     let timer: number | undefined;
+    // What a busy browser has told may be over: more rows have come since.
+    const askIfNear = () => {
+      if (end.getBoundingClientRect().top <= window.innerHeight + nearBelow) onSeen();
+    };
     const seen = new IntersectionObserver((moves) => {
       window.clearInterval(timer);
       // A busy browser tells of several at once; only the last still holds.
       if (!moves.at(-1)?.isIntersecting) return;
-      onSeen();
+      askIfNear();
       // A page that is shorter than the window leaves this in sight.
-      timer = window.setInterval(onSeen, 250);
-    }, { rootMargin: '1200px' });
-    seen.observe(place.current);
+      timer = window.setInterval(askIfNear, 250);
+    }, { rootMargin: `${nearBelow}px` });
+    seen.observe(end);
     return () => {
       window.clearInterval(timer);
       seen.disconnect();
