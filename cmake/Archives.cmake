@@ -20,5 +20,3 @@ get_target_property(needed RocksDB::rocksdb INTERFACE_LINK_LIBRARIES)
 target_link_libraries(RocksDB::rocksdb-shared INTERFACE ${needed})
 # One function of RocksDB is ours, the first one that is found (docs/decisions/0017-crc-for-rocksdb.md).
 add_link_options("LINKER:--allow-multiple-definition")
-# libarchive's archive names all its formats in a table that nothing uses, and they want more libraries than tar does.
-add_link_options("LINKER:--gc-sections")

@@ -1,29 +1,68 @@
 # SPDX-License-Identifier: Apache-2.0
-# qd_precompile(<target>) gives a target the precompiled header. One takes 80 MB, 3.6 GB for all targets of a build: with
-# QD_SHARED_PRECOMPILED there are two of them, since g++ takes one only with the settings of -fPIC it was made with.
-option(QD_SHARED_PRECOMPILED "One precompiled header for all libraries, one for all programs" OFF)
+# Precompiled headers (docs/decisions/0039-clang-and-precompiled-headers.md). Most of the time of a translation unit would go into
+# instantiating and compiling the same copy, move and destructor code of the model's variants. Each header of cmake/precompiled does
+# that once: Clang keeps the instantiations in the precompiled header and their machine code in one object file.
 
-if(QD_SHARED_PRECOMPILED)
-  # Some libraries ask for it; those who share must agree.
-  add_compile_options(-pthread)
-  file(WRITE "${CMAKE_BINARY_DIR}/precompiled.cpp.new" "// Only its precompiled header is used.\n")
-  file(COPY_FILE "${CMAKE_BINARY_DIR}/precompiled.cpp.new" "${CMAKE_BINARY_DIR}/precompiled.cpp" ONLY_IF_DIFFERENT)
-  foreach(kind IN ITEMS library program)
-    add_library(qd_precompiled_${kind} OBJECT EXCLUDE_FROM_ALL "${CMAKE_BINARY_DIR}/precompiled.cpp")
-    target_link_libraries(qd_precompiled_${kind} PRIVATE qd_warnings fmt::fmt Threads::Threads)
-    target_precompile_headers(qd_precompiled_${kind} PRIVATE "${CMAKE_SOURCE_DIR}/cmake/precompiled.hpp")
-  endforeach()
-  set_target_properties(qd_precompiled_program PROPERTIES POSITION_INDEPENDENT_CODE OFF)
-  target_compile_options(qd_precompiled_program PRIVATE -fPIE)
-endif()
+# Clang accepts a precompiled header only with the options that it was made with, and some libraries ask for this one.
+add_compile_options(-pthread)
+# The shared object file holds every inline function of its headers, also those that call modules which a program does not link.
+add_link_options("LINKER:--gc-sections")
 
-function(qd_precompile target)
-  get_target_property(type ${target} TYPE)
-  if(NOT QD_SHARED_PRECOMPILED)
-    target_precompile_headers(${target} PRIVATE "${CMAKE_SOURCE_DIR}/cmake/precompiled.hpp")
-  elseif(type STREQUAL "EXECUTABLE")
-    target_precompile_headers(${target} REUSE_FROM qd_precompiled_program)
+# Options of test code. Optimizing tests takes much longer than running them unoptimized.
+set(QD_TEST_OPTIONS -O0)
+
+# qd_add_precompiled(<name> HEADERS … [OPTIONS …])
+function(qd_add_precompiled name)
+  cmake_parse_arguments(ARG "" "" "HEADERS;OPTIONS" ${ARGN})
+  set(target qd_precompiled_${name})
+  file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/precompiled.cpp" CONTENT "// Only the precompiled header of this source is used.\n")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL "${CMAKE_BINARY_DIR}/precompiled.cpp")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
+  target_include_directories(${target} PRIVATE "${CMAKE_SOURCE_DIR}/include")
+  target_link_libraries(${target} PRIVATE qd_warnings fmt::fmt Threads::Threads)
+  target_compile_options(${target} PRIVATE -fpch-codegen ${ARG_OPTIONS})
+  target_precompile_headers(${target} PRIVATE ${ARG_HEADERS})
+
+  set(header "${CMAKE_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch")
+  set(object "${CMAKE_BINARY_DIR}/${target}.o")
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  get_directory_property(options COMPILE_OPTIONS)
+  add_custom_command(
+    OUTPUT "${object}"
+    COMMAND "${CMAKE_CXX_COMPILER}" -std=c++20 ${flags} ${options} ${ARG_OPTIONS} -w -c "${header}" -o "${object}"
+    DEPENDS ${target} "${header}"
+    COMMENT "Compiling the inline functions of ${target}"
+    VERBATIM)
+  add_library(${target}_code STATIC EXCLUDE_FROM_ALL "${object}")
+  set_target_properties(${target}_code PROPERTIES LINKER_LANGUAGE CXX)
+  target_link_libraries(${target}_code PUBLIC fmt::fmt)
+endfunction()
+
+foreach(tier IN ITEMS common model cluster)
+  set(header "${CMAKE_SOURCE_DIR}/cmake/precompiled/${tier}.hpp")
+  qd_add_precompiled(${tier} HEADERS "${header}")
+  qd_add_precompiled(${tier}_test HEADERS "${header}" <gtest/gtest.h> OPTIONS ${QD_TEST_OPTIONS})
+endforeach()
+
+# Sets `out` to the largest precompiled header that holds only what `module` may use.
+function(qd_precompiled_tier module out)
+  qd_layer_uses(${module} uses)
+  if(module MATCHES "^(cluster|api/|p2p|daemon)" AND NOT module STREQUAL "cluster/services")
+    set(${out} cluster PARENT_SCOPE)
+  elseif(module STREQUAL "model" OR "model" IN_LIST uses)
+    set(${out} model PARENT_SCOPE)
   else()
-    target_precompile_headers(${target} REUSE_FROM qd_precompiled_library)
+    set(${out} common PARENT_SCOPE)
   endif()
+endfunction()
+
+# qd_precompile(<target> <common|model|cluster> [TEST]). TEST adds GoogleTest and the options of test code.
+function(qd_precompile target tier)
+  if("TEST" IN_LIST ARGN)
+    string(APPEND tier _test)
+    target_compile_options(${target} PRIVATE ${QD_TEST_OPTIONS})
+  endif()
+  target_precompile_headers(${target} REUSE_FROM qd_precompiled_${tier})
+  target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
 endfunction()

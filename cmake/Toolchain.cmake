@@ -4,8 +4,8 @@
 find_program(QD_CCACHE ccache)
 if(QD_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER
-      env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-      CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${QD_CCACHE})
+      env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${QD_CCACHE})
+  add_compile_options(-Xclang=-fno-pch-timestamp)
 endif()
 find_program(QD_MOLD mold)
 if(QD_MOLD)

@@ -94,7 +94,5 @@ endfunction()
 
 if(CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
-  # What a unit names in its unnamed namespace is its own all the same.
-  add_compile_options(-Wno-subobject-linkage)
   cmake_language(DEFER CALL qd_let_stand_alone)
 endif()

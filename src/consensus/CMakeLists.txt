@@ -11,6 +11,6 @@ target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOUR
 add_executable(consensus_crash_test crash/power_loss_test.cpp node_cluster.cpp)
 target_include_directories(consensus_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
 target_link_libraries(consensus_crash_test PRIVATE qd_consensus qd_store_testing qd_warnings GTest::gtest GTest::gtest_main)
-qd_precompile(consensus_crash_test)
+qd_precompile(consensus_crash_test model TEST)
 add_test(NAME consensus_crash_test COMMAND consensus_crash_test)
 set_tests_properties(consensus_crash_test PROPERTIES LABELS crash TIMEOUT 300)

@@ -7,7 +7,7 @@ namespace qdrantd::raft {
 
 namespace {
 
-std::string quoted(std::string_view bytes) {
+std::string in_quotes(std::string_view bytes) {
     std::string out = "\"";
     for (const char c : bytes) {
         const auto byte = static_cast<unsigned char>(c);
@@ -181,7 +181,7 @@ std::string describe(const Entry& entry) {
         if (!decoded.ok()) return out + " undecodable";
         return out + fmt::format(" {}: {}", describe(decoded->change), describe(decoded->conf));
     }
-    if (!entry.data.empty()) out += " " + quoted(entry.data);
+    if (!entry.data.empty()) out += " " + in_quotes(entry.data);
     return out;
 }
 
@@ -202,13 +202,13 @@ std::string describe(const ConfState& conf) {
 
 std::string describe(const ConfChange& change) {
     auto out = fmt::format("{} {}", describe(change.kind), change.peer.value);
-    if (!change.context.empty()) out += " " + quoted(change.context);
+    if (!change.context.empty()) out += " " + in_quotes(change.context);
     return out;
 }
 
 std::string describe(const Snapshot& snapshot) {
     return fmt::format("{}/{} {} {}", snapshot.term, snapshot.index, describe(snapshot.conf),
-                       quoted(snapshot.data));
+                       in_quotes(snapshot.data));
 }
 
 std::string describe(const Message& message) {

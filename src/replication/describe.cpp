@@ -16,7 +16,7 @@ std::string name_of(Enum value, const std::array<const char*, count>& names) {
     return index < count ? names[index] : fmt::format("{}", index);
 }
 
-std::string quoted(const Effect& effect) {
+std::string in_quotes(const Effect& effect) {
     if (!effect) return "begin";
     std::string out = "\"";
     for (const char c : *effect) {
@@ -54,7 +54,7 @@ std::string describe(LogPosition position) {
 std::string describe(const Entry& entry) {
     auto out = describe(entry.position);
     if (entry.id.origin != 0) out += fmt::format(" {}.{}", entry.id.origin, entry.id.counter);
-    return out + " " + quoted(entry.effect);
+    return out + " " + in_quotes(entry.effect);
 }
 
 std::string describe(const std::vector<EpochStart>& history) {

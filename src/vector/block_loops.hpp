@@ -14,14 +14,11 @@ namespace {
 
 inline constexpr std::size_t kTile = CodeBlock::kTile;
 
-/// Four rows against kWide registers of others, from `from` on. Without the option g++ keeps half
-/// of the sums in memory.
+/// Four rows against kWide registers of others, from `from` on.
 template <typename P, std::size_t kWide>
-__attribute__((noinline, optimize("no-tree-pre"))) void compare_four(const CodeBlock& rows,
-                                                                     std::size_t first,
-                                                                     const CodeBlock& others,
-                                                                     std::size_t from, float* out,
-                                                                     std::size_t stride) noexcept {
+__attribute__((noinline)) void compare_four(const CodeBlock& rows, std::size_t first,
+                                            const CodeBlock& others, std::size_t from, float* out,
+                                            std::size_t stride) noexcept {
     using Ints = typename P::Ints;
     using Floats = typename P::Floats;
     constexpr std::size_t kMostStep = 2 * CodeBlock::kMostCode * 2 * CodeBlock::kMostCode;

@@ -258,9 +258,9 @@ void RowCodec::decode(const std::byte* row, float* vector) const {
 }
 
 RowQuery::Floats RowQuery::floats(std::size_t count) {
-    constexpr std::size_t kAlignment = 64;
-    const std::size_t bytes = whole_units(count * sizeof(float), kAlignment);
-    Floats memory(static_cast<float*>(std::aligned_alloc(kAlignment, bytes)));
+    constexpr std::size_t kCacheLineBytes = 64;
+    const std::size_t bytes = whole_units(count * sizeof(float), kCacheLineBytes);
+    Floats memory(static_cast<float*>(std::aligned_alloc(kCacheLineBytes, bytes)));
     QD_ASSERT(memory != nullptr);
     std::memset(memory.get(), 0, bytes);
     return memory;

@@ -10,7 +10,7 @@ function(qd_mutants module)
   target_include_directories(qd_${module}_mutants
     PUBLIC "${CMAKE_SOURCE_DIR}/include" "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
   target_link_libraries(qd_${module}_mutants PRIVATE qd_warnings PUBLIC qd_common)
-  qd_precompile(qd_${module}_mutants)
+  qd_precompile(qd_${module}_mutants common)
 endfunction()
 
 # qd_simulation(<name> <library> SOURCES …)
@@ -18,7 +18,7 @@ function(qd_simulation name library)
   cmake_parse_arguments(ARG "" "" "SOURCES" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${library} qd_warnings)
-  qd_precompile(${name})
+  qd_precompile(${name} common)
 endfunction()
 
 qd_mutants(raft)
@@ -31,7 +31,7 @@ set_tests_properties(raft_sim PROPERTIES LABELS sim TIMEOUT 900)
 add_test(NAME raft_sim_deterministic COMMAND raft_sim --seeds 50 --start 1 --twice)
 set_tests_properties(raft_sim_deterministic PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME raft_sim_mutants COMMAND raft_sim --mutants --seeds 10000)
-set_tests_properties(raft_sim_mutants PROPERTIES LABELS slow TIMEOUT 7200)
+set_tests_properties(raft_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
 # The same for replication.
 qd_mutants(replication)
@@ -46,7 +46,7 @@ set_tests_properties(replication_sim_resting PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME replication_sim_deterministic COMMAND replication_sim --seeds 20 --start 1 --twice)
 set_tests_properties(replication_sim_deterministic PROPERTIES LABELS sim TIMEOUT 120)
 add_test(NAME replication_sim_mutants COMMAND replication_sim --mutants --seeds 10000)
-set_tests_properties(replication_sim_mutants PROPERTIES LABELS slow TIMEOUT 7200)
+set_tests_properties(replication_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
 # Copies that take writes without a majority.
 qd_simulation(stand_in_sim qd_replication_mutants
@@ -58,7 +58,7 @@ set_tests_properties(stand_in_sim PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME stand_in_sim_deterministic COMMAND stand_in_sim --seeds 20 --start 1 --twice)
 set_tests_properties(stand_in_sim_deterministic PROPERTIES LABELS sim TIMEOUT 120)
 add_test(NAME stand_in_sim_mutants COMMAND stand_in_sim --mutants --seeds 10000)
-set_tests_properties(stand_in_sim_mutants PROPERTIES LABELS slow TIMEOUT 7200)
+set_tests_properties(stand_in_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
 qd_simulation(replication_model qd_replication_mutants
   SOURCES replication_disk.cpp replication_model.cpp replication_model_main.cpp)

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// The precompiled header of the modules that work on points, filters, queries and configuration.
+#pragma once
+
+#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/collection_patch.hpp>
+#include <qdrantd/model/expression.hpp>
+#include <qdrantd/model/filter.hpp>
+#include <qdrantd/model/payload.hpp>
+#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/query.hpp>
+#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/shard_key.hpp>
+#include <qdrantd/model/strict_mode.hpp>
+#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/vector.hpp>
+
+#include "common.hpp"
+
+namespace qdrantd::precompiled {
+
+inline void use_model_types() {
+    use_list<model::PointId>();
+    use_list<model::Condition>();
+    use_list<model::Record>();
+    use_list<model::ScoredPoint>();
+    use_list<model::UpdateOperation>();
+    use_value<model::CollectionConfig>();
+    use_value<model::CountRequest>();
+    use_value<model::FieldSchema>();
+    use_value<model::Filter>();
+    use_value<model::QueryRequest>();
+    use_value<model::RetrieveRequest>();
+    use_value<model::ScrollPage>();
+    use_value<model::ScrollRequest>();
+    use_value<model::UpdateResult>();
+}
+
+}  // namespace qdrantd::precompiled
