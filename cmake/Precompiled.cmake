@@ -11,6 +11,10 @@ add_link_options("LINKER:--gc-sections")
 # Options of test code. Optimizing tests takes much longer than running them unoptimized.
 set(QD_TEST_OPTIONS -O0)
 
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  message(FATAL_ERROR "qdrantd is built with Clang: use a preset, such as `cmake --preset release`")
+endif()
+
 # qd_add_precompiled(<name> HEADERS … [OPTIONS …])
 function(qd_add_precompiled name)
   cmake_parse_arguments(ARG "" "" "HEADERS;OPTIONS" ${ARGN})
@@ -39,10 +43,15 @@ function(qd_add_precompiled name)
   target_link_libraries(${target}_code PUBLIC fmt::fmt)
 endfunction()
 
-foreach(tier IN ITEMS common model cluster)
+# What clang-tidy needs of a build.
+add_custom_target(tidy_inputs)
+
+foreach(tier IN ITEMS base model cluster)
   set(header "${CMAKE_SOURCE_DIR}/cmake/precompiled/${tier}.hpp")
   qd_add_precompiled(${tier} HEADERS "${header}")
   qd_add_precompiled(${tier}_test HEADERS "${header}" <gtest/gtest.h> OPTIONS ${QD_TEST_OPTIONS})
+  target_link_libraries(qd_precompiled_${tier}_test PRIVATE GTest::gtest)
+  add_dependencies(tidy_inputs qd_precompiled_${tier} qd_precompiled_${tier}_test)
 endforeach()
 
 # Sets `out` to the largest precompiled header that holds only what `module` may use.
@@ -53,11 +62,11 @@ function(qd_precompiled_tier module out)
   elseif(module STREQUAL "model" OR "model" IN_LIST uses)
     set(${out} model PARENT_SCOPE)
   else()
-    set(${out} common PARENT_SCOPE)
+    set(${out} base PARENT_SCOPE)
   endif()
 endfunction()
 
-# qd_precompile(<target> <common|model|cluster> [TEST]). TEST adds GoogleTest and the options of test code.
+# qd_precompile(<target> <base|model|cluster> [TEST]). TEST adds GoogleTest and the options of test code.
 function(qd_precompile target tier)
   if("TEST" IN_LIST ARGN)
     string(APPEND tier _test)

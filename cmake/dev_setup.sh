@@ -40,6 +40,12 @@ ensure_packages() {
     fi
 }
 
+# Clang rejects a precompiled header after a package upgrade has changed a system header, and Ninja does not notice such a change, since
+# packages keep the old times of their files. The compiler cache makes the rebuild cheap where nothing has changed.
+drop_stale_precompiled_headers() {
+    [ ! -d "$root/build" ] || find "$root/build" -maxdepth 4 -name cmake_pch.hxx.pch ! -newer /var/lib/dpkg/status -delete
+}
+
 # The web page is built with Node.js; whoever has another one than Debian's keeps it.
 ensure_node() {
     command -v npm >/dev/null && return 0
@@ -79,6 +85,7 @@ build_targets() {
     local preset=$1 log started=$SECONDS
     shift
     configure "$preset"
+    drop_stale_precompiled_headers
     mkdir -p "$logs"
     log=$logs/build-$preset.log
     say "building preset $preset ($*)"

@@ -15,7 +15,7 @@
 #include <qdrantd/model/update.hpp>
 #include <qdrantd/model/vector.hpp>
 
-#include "common.hpp"
+#include "base.hpp"
 
 namespace qdrantd::precompiled {
 

@@ -18,5 +18,6 @@ qd_module(page
 if(QD_FUZZ)
   return()
 endif()
+add_dependencies(tidy_inputs qd_page)
 target_include_directories(qd_page PRIVATE "${CMAKE_BINARY_DIR}/src")
 set_source_files_properties(page_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS "${CMAKE_CURRENT_BINARY_DIR}/page_content.bin")

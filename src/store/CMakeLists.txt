@@ -19,4 +19,4 @@ target_link_options(qd_store INTERFACE "LINKER:--undefined=_ZN7rocksdb6crc32c6Ex
 add_library(qd_store_testing STATIC testing/unreliable_disk.cpp)
 target_include_directories(qd_store_testing PUBLIC "${CMAKE_SOURCE_DIR}/include" PRIVATE "${CMAKE_SOURCE_DIR}/src")
 target_link_libraries(qd_store_testing PUBLIC qd_store PRIVATE qd_warnings RocksDB::rocksdb-shared)
-qd_precompile(qd_store_testing common)
+qd_precompile(qd_store_testing base)

@@ -5,7 +5,7 @@ target_include_directories(replication_script_test PRIVATE "${CMAKE_SOURCE_DIR}"
 target_compile_definitions(replication_script_test
   PRIVATE QD_REPLICATION_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}/scripts")
 target_link_libraries(replication_script_test PRIVATE qd_replication_mutants qd_warnings GTest::gtest GTest::gtest_main)
-qd_precompile(replication_script_test common TEST)
+qd_precompile(replication_script_test base TEST)
 add_test(NAME replication_script_test COMMAND replication_script_test)
 set_tests_properties(replication_script_test PROPERTIES LABELS script TIMEOUT 60)
 
@@ -15,6 +15,6 @@ add_executable(stand_in_story_test
   ../sim/stand_in_load.cpp ../sim/stand_in_network.cpp ../sim/stand_in_rules.cpp ../sim/stand_in_world.cpp)
 target_include_directories(stand_in_story_test PRIVATE "${CMAKE_SOURCE_DIR}")
 target_link_libraries(stand_in_story_test PRIVATE qd_replication_mutants qd_warnings GTest::gtest GTest::gtest_main)
-qd_precompile(stand_in_story_test common TEST)
+qd_precompile(stand_in_story_test base TEST)
 add_test(NAME stand_in_story_test COMMAND stand_in_story_test)
 set_tests_properties(stand_in_story_test PROPERTIES LABELS script TIMEOUT 60)

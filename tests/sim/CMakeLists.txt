@@ -10,7 +10,7 @@ function(qd_mutants module)
   target_include_directories(qd_${module}_mutants
     PUBLIC "${CMAKE_SOURCE_DIR}/include" "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
   target_link_libraries(qd_${module}_mutants PRIVATE qd_warnings PUBLIC qd_common)
-  qd_precompile(qd_${module}_mutants common)
+  qd_precompile(qd_${module}_mutants base)
 endfunction()
 
 # qd_simulation(<name> <library> SOURCES …)
@@ -18,7 +18,7 @@ function(qd_simulation name library)
   cmake_parse_arguments(ARG "" "" "SOURCES" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${library} qd_warnings)
-  qd_precompile(${name} common)
+  qd_precompile(${name} base)
 endfunction()
 
 qd_mutants(raft)
