@@ -1,34 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that run a compiler front end: clang-format, headers that compile alone, clang-tidy.
-
-clang-tidy keeps a stamp for each source that passed, named by the content of the source, of every project header it
-reaches, of .clang-tidy and of its command line; such a source is not looked at again. The others are checked within a
-time budget: the program before its tests, last changed first. What the budget left out is printed and passes: `./dev lint --all` checks it.
-"""
+"""Checks that run a compiler front end: clang-format, clang-tidy, and whether each public header compiles alone."""
 
 from __future__ import annotations
 
 import concurrent.futures
-import hashlib
+import dataclasses
+import functools
 import json
 import pathlib
+import posixpath
 import re
-import shlex
-import shutil
 import subprocess
-import time
+from collections.abc import Callable
 
-from sources import Finding, Tree, is_test
+from ledger import LEDGER, Ledger
+from sources import Finding, Tree
 
-PROJECT_INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]((?:qdrantd/|tests/|[a-z_]+/)[^>"]+)[>"]', re.MULTILINE)
-# Options that clang 14 does not know, or that lead to g++'s precompiled header.
-UNKNOWN_TO_CLANG = ("-Wno-maybe-uninitialized", "-Wno-restrict", "-Wno-stringop-overflow", "-Wno-tsan",
-                    "-Winvalid-pch", "-Werror")
-TIDY = "clang-tidy-14"
+COMPILER = "clang++-22"
+TIDY = "clang-tidy-22"
 FORMAT = "clang-format-14"
+BUILD = "build/tidy"
+INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 
 
-def run(command: list[str], cwd: pathlib.Path) -> subprocess.CompletedProcess:
+def run(command: list[str], cwd: pathlib.Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False)
 
 
@@ -47,140 +42,93 @@ def check_format(tree: Tree, jobs: int) -> list[Finding]:
     return findings
 
 
-def by_age(tree: Tree) -> dict[str, int]:
-    """The files that changed lately, uncommitted ones first, then by the commit that touched them last."""
-    history = run(["git", "log", "--name-only", "--format=", "-n", "300"], tree.root).stdout.split("\n")
-    uncommitted = [line[3:] for line in run(["git", "status", "--porcelain"], tree.root).stdout.split("\n")]
-    rank: dict[str, int] = {}
-    for name in uncommitted + history:
-        rank.setdefault(name, len(rank))
-    return rank
+@dataclasses.dataclass(frozen=True)
+class Unit:
+    """A translation unit of the build, and the files of the repository that it includes, directly or not."""
+
+    path: str
+    files: frozenset[str]
 
 
-def check_headers(tree: Tree, jobs: int, budget_seconds: float | None) -> list[Finding]:
-    """Compiles a source that includes nothing but the header, with the warnings of the build and without its
-    precompiled header: those that changed last, as many as the budget allows. ccache makes the second run cheap."""
-    rank = by_age(tree)
-    faces = [name for name in tree.cpp() if name.endswith(".hpp") and name.startswith("include/")]
-    faces.sort(key=lambda name: (rank.get(name, len(rank)), name))
-    deadline = None if budget_seconds is None else time.monotonic() + budget_seconds
-    left_out: list[str] = []
-    folder = tree.root / "build/lint/headers"
-    folder.mkdir(parents=True, exist_ok=True)
-    launcher = ["ccache"] if shutil.which("ccache") else []
+def read_units(tree: Tree) -> list[Unit]:
+    known = set(tree.cpp())
 
-    def compile_one(name: str) -> list[Finding]:
-        if deadline is not None and time.monotonic() > deadline:
-            left_out.append(name)
-            return []
-        source = folder / (name.removeprefix("include/").replace("/", "_") + ".cpp")
-        text = f"#include <{name.removeprefix('include/')}>\n"
-        if not source.exists() or source.read_text() != text:
-            source.write_text(text)
-        result = run([*launcher, "g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", "-I", "include", "-c",
-                      str(source), "-o", str(source.with_suffix(".o"))], tree.root)
-        return [Finding(name, 0, "does not compile alone:\n" + result.stderr)] if result.returncode else []
+    @functools.cache
+    def included_by(path: str) -> set[str]:
+        folders = (posixpath.dirname(path), "include", "src", "")
+        names = (name.removeprefix(f"{tree.root}/") for name in INCLUDE.findall(tree.text(path)))
+        return {posixpath.join(folder, name) for name in names for folder in folders} & known
 
-    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        results = list(pool.map(compile_one, faces))
-    if left_out:
-        print(f"   {len(faces)} headers, {len(left_out)} left out by the time budget; ./dev lint --all checks them, too")
-    return [finding for findings in results for finding in findings]
-
-
-class TidyRun:
-    """One run of clang-tidy over the sources that need it."""
-
-    def __init__(self, tree: Tree, jobs: int, budget_seconds: float | None):
-        self.tree = tree
-        self.jobs = jobs
-        self.deadline = None if budget_seconds is None else time.monotonic() + budget_seconds
-        self.stamps = tree.root / "build/lint/tidy"
-        self.stamps.mkdir(parents=True, exist_ok=True)
-        self.commands = self.read_commands()
-        version = run([TIDY, "--version"], tree.root).stdout
-        self.base = version + tree.text(".clang-tidy")
-        self.left_out: list[str] = []
-
-    def read_commands(self) -> dict[str, list[str]]:
-        """Source -> its compiler's arguments, as clang understands them."""
-        commands = {}
-        for entry in json.loads((self.tree.root / "build/dev/compile_commands.json").read_text()):
-            try:
-                name = str(pathlib.Path(entry["file"]).relative_to(self.tree.root))
-            except ValueError:
-                continue
-            if name not in self.tree.files:
-                continue  # the source of a precompiled header
-            arguments = shlex.split(entry["command"])
-            kept = ["-std=c++20", "-include", str(self.tree.root / "cmake/precompiled.hpp")]
-            skip = False
-            for argument, following in zip(arguments, arguments[1:] + [""]):
-                if skip:
-                    skip = False
-                elif argument in ("-I", "-isystem"):
-                    kept += [argument, following]
-                    skip = True
-                elif argument.startswith(("-I", "-isystem", "-D", "-m", "-W")):
-                    if argument not in UNKNOWN_TO_CLANG:
-                        kept.append(argument)
-            commands[name] = kept
-        return commands
-
-    def reached(self, name: str) -> list[str]:
-        """The project's files that a source includes, itself among them."""
-        seen: set[str] = set()
-        waiting = [name]
+    units = []
+    for entry in json.loads((tree.root / BUILD / "compile_commands.json").read_text()):
+        path = entry["file"].removeprefix(f"{tree.root}/")
+        reached, waiting = {path}, [path]
         while waiting:
-            current = waiting.pop()
-            if current in seen:
-                continue
-            seen.add(current)
-            for path in PROJECT_INCLUDE.findall(self.tree.text(current)):
-                for candidate in ("include/" + path, "src/" + path, path):
-                    if (self.tree.root / candidate).is_file():
-                        waiting.append(candidate)
-        return sorted(seen)
-
-    def stamp(self, name: str) -> pathlib.Path:
-        digest = hashlib.sha256(self.base.encode())
-        digest.update("\0".join(self.commands[name]).replace(str(self.tree.root), "").encode())
-        for path in self.reached(name):
-            digest.update(path.encode() + b"\0" + (self.tree.root / path).read_bytes())
-        return self.stamps / digest.hexdigest()
-
-    def by_age(self) -> list[str]:
-        """The sources: those of the program before tests and benchmarks, last changed first."""
-        rank = by_age(self.tree)
-        return sorted(self.commands, key=lambda name: (is_test(name), rank.get(name, len(rank)), name))
-
-    def check_one(self, name: str) -> list[Finding]:
-        stamp = self.stamp(name)
-        if stamp.exists():
-            return []
-        if self.deadline is not None and time.monotonic() > self.deadline:
-            self.left_out.append(name)
-            return []
-        result = run([TIDY, "--quiet", name, "--", *self.commands[name]], self.tree.root)
-        if result.returncode == 0:
-            stamp.touch()
-            return []
-        found = re.findall(r"^(\S+?):(\d+):\d+: (?:error|warning): (.*)$", result.stdout, re.MULTILINE)
-        findings = [Finding(path.removeprefix(str(self.tree.root) + "/"), int(line), text)
-                    for path, line, text in found]
-        return findings or [Finding(name, 0, f"{TIDY}: {result.stderr.strip()[-2000:]}")]
+            new = included_by(waiting.pop()) - reached
+            reached |= new
+            waiting += new
+        units.append(Unit(path, frozenset(reached & known)))
+    return units
 
 
-def check_tidy(tree: Tree, jobs: int, budget_seconds: float | None) -> list[Finding]:
-    tidy = TidyRun(tree, jobs, budget_seconds)
-    names = tidy.by_age()
-    if not names:
-        return [Finding("build/dev/compile_commands.json", 0, "names no source of this repository")]
+def units_covering(units: list[Unit], names: set[str]) -> list[Unit]:
+    """A few units that together include all of `names` that any unit includes. Sources come first: most headers come with them."""
+    chosen, left = [], set(names)
+    for name in sorted(names, key=lambda name: (name.endswith(".hpp"), name)):
+        if name in left and (candidates := [unit for unit in units if name in unit.files]):
+            chosen.append(max(candidates, key=lambda unit: len(unit.files & left)))
+            left -= chosen[-1].files
+    return chosen
+
+
+def tidy_unit(tree: Tree, unit: Unit) -> tuple[list[Finding], bool]:
+    """The findings in a unit, and whether clang-tidy could check all of it."""
+    result = run([TIDY, "--quiet", "-p", BUILD, unit.path], tree.root)
+    found = re.findall(r"^(\S+?):(\d+):\d+: (?:error|warning): (.*)$", result.stdout, re.MULTILINE)
+    findings = [Finding(path.removeprefix(f"{tree.root}/"), int(line), text) for path, line, text in found]
+    if result.returncode and not findings:
+        return [Finding(unit.path, 0, f"{TIDY}: {(result.stdout + result.stderr).strip()[-2000:]}")], False
+    return findings, result.returncode in (0, 1) and "[clang-diagnostic-error]" not in result.stdout
+
+
+def compile_alone(tree: Tree, header: str) -> list[Finding]:
+    result = run([COMPILER, "-std=c++20", "-fsyntax-only", "-w", "-I", "include", "-x", "c++", header], tree.root)
+    return [Finding(header, 0, "does not compile alone:\n" + result.stderr)] if result.returncode else []
+
+
+def check_tidy(tree: Tree, jobs: int, prepare_build: Callable[[], list[Finding]]) -> list[Finding]:
+    """Checks every C++ file that the ledger does not list. `prepare_build` makes the compile commands and precompiled headers."""
+    ledger = Ledger(tree, TIDY + tree.text(".clang-tidy"))
+    pending = set(ledger.pending())
+    print(f"   {len(tree.cpp()) - len(pending)} files have passed before ({LEDGER}), {len(pending)} are checked now", flush=True)
+    if not pending:
+        return []
+    if failures := prepare_build():
+        return failures
+    units = units_covering(read_units(tree), pending)
+    findings = {Finding(name, 0, "no translation unit of the build includes this file")
+                for name in pending.difference(*(unit.files for unit in units))}
+
+    def is_public(name: str) -> bool:
+        return name.startswith("include/")
+
+    checked: set[str] = set()
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        results = list(pool.map(tidy.check_one, names))
-    unique = {str(finding): finding for findings in results for finding in findings}
-    print(f"   clang-tidy: {len(names)} sources, {len(tidy.left_out)} left out by the time budget")
-    (tidy.stamps.parent / "left_out.txt").write_text("".join(f"{name}\n" for name in tidy.left_out))
-    if tidy.left_out:
-        print("   they are listed in build/lint/left_out.txt; ./dev lint --all checks them, too")
-    return list(unique.values())
+        for unit, (found, complete) in zip(units, pool.map(lambda unit: tidy_unit(tree, unit), units)):
+            findings.update(found)
+            if complete:
+                checked |= unit.files & pending
+                # Recorded as the run goes, so that an interrupted run is not lost. A header waits for all units that use it.
+                ledger.record({name for name in checked if name.endswith(".cpp")} - {finding.path for finding in findings})
+        for found in pool.map(lambda header: compile_alone(tree, header), filter(is_public, sorted(pending))):
+            findings.update(found)
+    ledger.record(checked - {finding.path for finding in findings})
+    return sorted(findings, key=lambda finding: (finding.path, finding.line))
+
+
+def prepare_tidy_build(tree: Tree, jobs: int) -> list[Finding]:
+    for command in (["cmake", "--preset", "tidy"], ["ninja", "-C", BUILD, "-j", str(jobs), "tidy_inputs"]):
+        result = run(command, tree.root)
+        if result.returncode:
+            return [Finding(BUILD, 0, f"{' '.join(command)} failed:\n{(result.stdout + result.stderr)[-4000:]}")]
+    return []

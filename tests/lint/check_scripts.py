@@ -14,6 +14,7 @@ from sources import Finding, Tree
 RULES = "B,E9,F,PLE"
 EXCEPT = "B018,B023,B905"
 SHELL = "shellcheck"
+IMPORT_ROOTS = ("tests/", "cmake/packaging/python/", "cmake/packaging/", "")
 
 
 def run(tree: Tree, command: list[str], folder: str = ".") -> subprocess.CompletedProcess[str]:
@@ -38,8 +39,17 @@ def check_python(tree: Tree) -> list[Finding]:
 
 
 def check_types(tree: Tree) -> list[Finding]:
-    result = run(tree, [sys.executable, "-m", "mypy", "--config-file", "lint/mypy.ini", "--cache-dir", "../build/lint/mypy", "."], "tests")
-    return findings(result, r"^(\S+?):(\d+): error: (.*)$", "tests/")
+    """Every Python file, in one run of mypy for each directory that imports start from."""
+    found = []
+    left = [name for name in tree.files if name.endswith(".py")]
+    for root in IMPORT_ROOTS:
+        names = [name.removeprefix(root) for name in left if name.startswith(root)]
+        left = [name for name in left if not name.startswith(root)]
+        if names:
+            result = run(tree, [sys.executable, "-m", "mypy", "--config-file", f"{tree.root}/tests/lint/mypy.ini",
+                                "--cache-dir", f"{tree.root}/build/lint/mypy", *names], root)
+            found += findings(result, r"^(\S+?):(\d+): error: (.*)$", root)
+    return found
 
 
 def check_shell(tree: Tree) -> list[Finding]:

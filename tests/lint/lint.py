@@ -17,9 +17,6 @@ import check_scripts
 import check_text
 from sources import Finding, Tree
 
-TIDY_BUDGET_SECONDS = 20.0
-HEADERS_BUDGET_SECONDS = 45.0
-
 
 def check_selftest(tree: Tree) -> list[Finding]:
     """A check that cannot fail is none: each is shown a planted mistake."""
@@ -31,26 +28,22 @@ def check_selftest(tree: Tree) -> list[Finding]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--all", action="store_true", help="headers and clang-tidy without a time budget")
     parser.add_argument("--only", action="append", help="run only this check")
     parser.add_argument("--jobs", type=int, default=2)
     args = parser.parse_args()
 
     tree = Tree(pathlib.Path(__file__).resolve().parents[2])
-    tidy_budget = None if args.all else TIDY_BUDGET_SECONDS
-    headers_budget = None if args.all else HEADERS_BUDGET_SECONDS
     checks = {
         "format": lambda: check_compile.check_format(tree, args.jobs),
         "text": lambda: check_text.check(tree),
         "layers": lambda: check_layers.check(tree),
-        "headers": lambda: check_compile.check_headers(tree, args.jobs, headers_budget),
         "docs": lambda: check_docs.check(tree),
         "python": lambda: check_scripts.check_python(tree),
         "types": lambda: check_scripts.check_types(tree),
         "shell": lambda: check_scripts.check_shell(tree),
         "page": lambda: check_scripts.check_page(tree),
         "selftest": lambda: check_selftest(tree),
-        "tidy": lambda: check_compile.check_tidy(tree, args.jobs, tidy_budget),
+        "tidy": lambda: check_compile.check_tidy(tree, args.jobs, lambda: check_compile.prepare_tidy_build(tree, args.jobs)),
     }
     wanted = args.only or list(checks)
     unknown = [name for name in wanted if name not in checks]

@@ -3,7 +3,6 @@
 
 import json
 import pathlib
-import subprocess
 import sys
 
 import pytest
@@ -15,6 +14,7 @@ import check_docs  # noqa: E402
 import check_layers  # noqa: E402
 import check_scripts  # noqa: E402
 import check_text  # noqa: E402
+import ledger  # noqa: E402
 from sources import Tree  # noqa: E402
 
 SPDX = "// SPDX-License-Identifier: Apache-2.0\n"
@@ -130,31 +130,54 @@ def test_format_finds_bad_layout(plant):
     assert "clang-format" in texts(check_compile.check_format(tree, 1))
 
 
-def test_headers_finds_one_that_leans_on_another(plant):
-    good = SPDX + "#pragma once\n#include <string>\ninline std::string a() { return {}; }\n"
-    tree = plant({"include/qdrantd/store/good.hpp": good,
-                  "include/qdrantd/store/bad.hpp": good.replace("#include <string>\n", "")})
-    findings = check_compile.check_headers(tree, 1, None)
-    assert [finding.path for finding in findings] == ["include/qdrantd/store/bad.hpp"]
-
-
-def test_tidy_finds_a_bad_name_and_remembers_what_passed(plant):
-    root = pathlib.Path(__file__).resolve().parents[2]
-    tree = plant({".clang-tidy": (root / ".clang-tidy").read_text(), "cmake/precompiled.hpp": "#pragma once\n",
-                  "src/store/good.cpp": SPDX + "int good_name() { return 1; }\n",
-                  "src/store/bad.cpp": SPDX + "int BadName() { return 1; }\n"})
-    subprocess.run(["git", "init", "-q"], cwd=tree.root, check=True)
-    entries = [{"directory": str(tree.root), "file": str(tree.root / name), "command": "g++ -c x"}
-               for name in ("src/store/good.cpp", "src/store/bad.cpp")]
-    database = tree.root / "build/dev/compile_commands.json"
-    database.parent.mkdir(parents=True)
+def plant_build(plant, files):
+    """A tree with the project's rules, in which each source is a translation unit."""
+    rules = pathlib.Path(__file__).resolve().parents[2] / ".clang-tidy"
+    tree = plant({".clang-tidy": rules.read_text()} | files)
+    entries = [{"directory": str(tree.root), "file": str(tree.root / name),
+                "command": f"{check_compile.COMPILER} -std=c++20 -I{tree.root}/include -c {tree.root / name}"}
+               for name in tree.files if name.endswith(".cpp")]
+    database = tree.root / check_compile.BUILD / "compile_commands.json"
+    database.parent.mkdir(parents=True, exist_ok=True)
     database.write_text(json.dumps(entries))
+    return tree
+
+
+def tidy(tree):
+    return check_compile.check_tidy(tree, 1, list)
+
+
+def test_tidy_finds_a_header_that_depends_on_its_includer(plant):
+    tree = plant_build(plant, {"include/qdrantd/store/good.hpp": "#pragma once\nstruct Good {};\n",
+                               "include/qdrantd/store/bad.hpp": "#pragma once\nGood make();\n",
+                               "src/store/a.cpp": "#include <qdrantd/store/good.hpp>\n#include <qdrantd/store/bad.hpp>\n"})
+    assert [finding.path for finding in tidy(tree)] == ["include/qdrantd/store/bad.hpp"]
+
+
+def test_tidy_reports_a_bad_name_on_every_run(plant):
+    tree = plant_build(plant, {"src/store/good.cpp": "int good_name() { return 1; }\n",
+                               "src/store/bad.cpp": "int BadName() { return 1; }\n"})
     for _ in range(2):
-        findings = check_compile.check_tidy(tree, 1, None)
+        findings = tidy(tree)
         assert {finding.path for finding in findings} == {"src/store/bad.cpp"}
         assert "BadName" in texts(findings)
-    assert len(list((tree.root / "build/lint/tidy").iterdir())) == 1
-    assert check_compile.check_tidy(tree, 1, -1.0) == []  # nothing is checked past the budget, and it says so
+
+
+def test_tidy_checks_a_file_again_only_after_it_or_the_rules_changed(plant):
+    files = {"src/store/a.hpp": "#pragma once\nint good_name();\n", "src/store/a.cpp": '#include "a.hpp"\n'}
+    assert tidy(plant_build(plant, files)) == []
+    assert check_compile.check_tidy(plant_build(plant, files), 1, lambda: pytest.fail("nothing has changed")) == []
+    rules = "Checks: '-*,modernize-use-trailing-return-type'\nHeaderFilterRegex: src\n"
+    assert "trailing return type" in texts(tidy(plant_build(plant, files | {".clang-tidy": rules})))
+    assert tidy(plant_build(plant, files)) == []
+    assert "BadName" in texts(tidy(plant_build(plant, files | {"src/store/a.hpp": "#pragma once\nint BadName();\n"})))
+
+
+def test_tidy_does_not_pass_what_it_could_not_check(plant):
+    tree = plant_build(plant, {"src/store/unused.hpp": "#pragma once\n", "src/store/used.hpp": "#pragma once\n",
+                               "src/store/broken.cpp": '#include "missing.hpp"\n#include "used.hpp"\n'})
+    assert {finding.path for finding in tidy(tree)} == {"src/store/unused.hpp", "src/store/broken.cpp"}
+    assert (tree.root / ledger.LEDGER).read_text() == ""
 
 
 def test_python_finds_what_is_not_there(plant):
@@ -166,6 +189,7 @@ def test_types_finds_a_wrong_one(plant):
     settings = pathlib.Path(__file__).with_name("mypy.ini").read_text()
     tree = plant({"tests/lint/mypy.ini": settings, "tests/a.py": "def half(n: int) -> int:\n    return n / 2\n"})
     assert texts(check_scripts.check_types(tree)).startswith("tests/a.py:2: Incompatible return value")
+    assert "src/b.py:1: Incompatible types" in texts(check_scripts.check_types(plant({"src/b.py": "name: str = 1\n"})))
 
 
 def test_shell_finds_a_lost_quote(plant):
