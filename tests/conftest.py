@@ -65,10 +65,23 @@ def say(capsys):
     return show
 
 
+def fail_if_skipped(report):
+    """A test that cannot run has shown nothing, so it fails with the reason that it gave."""
+    if report.skipped:
+        report.outcome = "failed"
+        report.longrepr = f"this test cannot run here: {report.longrepr}"
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_make_collect_report():
+    fail_if_skipped((yield).get_result())
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     outcome = yield
     report = outcome.get_result()
+    fail_if_skipped(report)
     if not report.failed:
         return
     used = item.funcargs.get("seed") if hasattr(item, "funcargs") else None

@@ -2,18 +2,17 @@
 # shellcheck shell=bash
 # Sourced by ./dev: the stages of `./dev test`. A stage that cannot run fails; none is left out in silence.
 #
-# Tests of running servers wait more than they compute, so a whole run makes them beside what only computes, which gives way to them. Unit
-# tests come last and have the machine to themselves, as deadlines in them expect.
+# Tests of running servers wait more than they compute, so a whole run has them beside the stages that only compute, at a lower priority.
+# Unit tests come last and have the machine to themselves.
 
 front_stages=(system api clients)
-back_stages=(build lint sanitized)
+back_stages=(build lint)
 test_stages=(server "${front_stages[@]}" "${back_stages[@]}" unit)
 # Long runs, by `./dev test --deep` after the others.
-deep_stages=(integrations deep-clients deep-sim deep-system packages instructions fuzz asan-build asan-unit asan-api tsan-build tsan-unit tsan-api)
-# For the build and the unit tests of the modules whose turn it is.
-sanitized_minutes=${QD_SANITIZED_MINUTES:-4}
+deep_stages=(integrations deep-clients deep-api deep-system upgrades deep-sim mutants packages instructions fuzz
+    asan-build asan-unit asan-api asan-chaos tsan-build tsan-unit tsan-api tsan-chaos)
 reports=$root/build/reports
-# Release and one sanitizer build stand beside each other, with the compiler cache and what tests write.
+# The release build and one sanitizer build, with the compiler cache and what tests write.
 test_disk_gib=15
 
 # Network namespaces and file systems are root's.
@@ -24,6 +23,7 @@ with_root=()
 run_ctest() {
     local preset=$1 labels=$2 seconds=$3
     local out=$reports/$preset-unit
+    [[ $labels == *unit* ]] || out=$reports/$preset-others
     rm -rf "$out"
     mkdir -p "$out"
     (cd "$root/build/$preset" &&
@@ -31,27 +31,34 @@ run_ctest() {
             ctest -L "$labels" --output-on-failure --no-tests=error -j "$jobs")
 }
 
-# run_pytest PRESET NAME SECONDS ARGUMENT...: Python tests against the server of a preset. Other stages run beside it, so a condition that did
-# not come true in time gets a second chance, and is listed; whatever else fails has failed.
+# run_pytest PRESET NAME SECONDS ARGUMENT...: Python tests against the server of a preset. No test gets a second try. A sanitizer's
+# report fails the stage even if no test noticed it, as when the server was about to be killed anyway.
 run_pytest() {
-    local preset=$1 name=$2 seconds=$3
+    local preset=$1 name=$2 seconds=$3 status=0
     shift 3
-    local by=()
-    [[ "$name" != *system ]] || by=("${with_root[@]}")
-    mkdir -p "$reports"
-    rm -f "$reports/$name.xml"
+    local by=() found=$reports/$name-sanitizer
+    [[ "$name" != *system && "$name" != *chaos && "$name" != upgrades ]] || by=("${with_root[@]}")
+    rm -rf "$reports/$name.xml" "$found"
+    mkdir -p "$found"
     (cd "$root" &&
-        "${by[@]}" env QDRANTD_BINARY="$root/build/$preset/qdrantd" \
-            QDRANTD_TEST_SLOWDOWN="$(test_slowdown "$preset")" timeout -k 30 --signal=INT "$seconds" \
-            "$python" -m pytest -q -rfER --reruns 1 --only-rerun DeadlinePassed --only-rerun 'imeout [0-9]+ms' -p no:cacheprovider --junitxml="$reports/$name.xml" "$@")
+        "${by[@]}" env QDRANTD_BINARY="$root/build/$preset/qdrantd" QDRANTD_TEST_SLOWDOWN="$(test_slowdown "$preset")" \
+            ASAN_OPTIONS="log_path='$found/report'" UBSAN_OPTIONS="log_path='$found/report' print_stacktrace=1" \
+            TSAN_OPTIONS="log_path='$found/report' suppressions='$root/cmake/tsan.supp' ignore_noninstrumented_modules=1" \
+            timeout -k 30 --signal=INT "$seconds" \
+            "$python" -m pytest -q -rfE --durations=10 --junitxml="$reports/$name.xml" "$@") || status=$?
+    if ! rmdir "$found" 2>/dev/null; then
+        head -n 60 "$found"/*
+        die "a sanitizer reported errors: $found"
+    fi
+    return "$status"
 }
 
-# How much longer than a release build a sanitized one may take before a wait counts as failed.
+# The factor by which deadlines of tests are stretched. Tests of a release build share the machine with the compiler.
 test_slowdown() {
     case $1 in
         asan) echo 4 ;;
         tsan) echo 8 ;;
-        *) echo 1 ;;
+        *) echo 2 ;;
     esac
 }
 
@@ -78,6 +85,7 @@ stage_system() {
     run_pytest release system 2100 -m "not deep" $folders
 }
 stage_clients() { run_pytest release clients 900 -m "not deep" tests/clients; }
+stage_deep-api() { run_pytest release deep-api 3600 -m deep tests/api; }
 stage_deep-clients() { run_pytest release deep-clients 3600 tests/clients; }
 # Frameworks want packages of their own, which are not those of the other tests.
 stage_integrations() {
@@ -96,7 +104,17 @@ stage_deep-system() {
     # The packages have a stage of their own.
     folders=$(system_test_folders | grep -vx tests/packages) || die "no system tests found under tests/"
     # shellcheck disable=SC2086
-    run_pytest release deep-system 3600 $folders
+    run_pytest release deep-system 7200 --ignore tests/cluster/test_upgrade.py $folders
+}
+# The first run builds the released versions, which takes about an hour of CPU time.
+stage_upgrades() {
+    "$python" "$root/tests/support/released_servers.py"
+    run_pytest release upgrades 1200 tests/cluster/test_upgrade.py
+}
+# Each mutant is a deliberate bug in the Raft or the replication core, which the simulation must find.
+stage_mutants() {
+    build_targets release raft_sim replication_sim stand_in_sim
+    run_ctest release '^mutants$' 7200
 }
 # In bare distributions, and on a container engine.
 stage_packages() {
@@ -113,29 +131,18 @@ stage_instructions() {
     build_targets release hot_paths
     "$python" "$root/tests/instructions/count_instructions.py" "$root/build/release/tests/instructions/hot_paths"
 }
-# Not in tests/packages.txt, since nothing else needs them.
 stage_fuzz() {
-    command -v clang++-14 >/dev/null || die "the fuzz targets need the packages clang-14 and libclang-rt-14-dev"
     build_targets fuzz fuzz
     "$python" "$root/tests/support/fuzz_run.py" --seconds 60
 }
-stage_sanitized() {
-    # AddressSanitizer on one day, ThreadSanitizer on the next.
-    local kind=asan
-    [ $(($(date +%s) / 86400 % 2)) = 0 ] || kind=tsan
-    configure "$kind"
-    "$python" "$root/tests/support/sanitizer_turn.py" --kind "$kind" --minutes "$sanitized_minutes" --jobs "$jobs" \
-        --reports "$reports/$kind-turn"
-}
 stage_asan-build() { QD_KEEP_GOING=1 build_targets asan all; }
-stage_asan-unit() { run_ctest asan '^(unit|script)$' 900; }
-stage_asan-api() { run_pytest asan asan-api 600 -m smoke tests/api; }
+stage_asan-unit() { run_ctest asan '^(unit|script|crash)$' 3600; }
+stage_asan-api() { run_pytest asan asan-api 5400 -m "not deep" tests/api; }
+stage_asan-chaos() { run_pytest asan asan-chaos 1800 -m "not deep" tests/chaos/test_chaos.py; }
 stage_tsan-build() { QD_KEEP_GOING=1 build_targets tsan all; }
-stage_tsan-unit() { run_ctest tsan '^(unit|script)$' 900; }
-stage_tsan-api() {
-    TSAN_OPTIONS="suppressions='$root/cmake/tsan.supp' ignore_noninstrumented_modules=1 halt_on_error=1" \
-        run_pytest tsan tsan-api 600 -m smoke tests/api
-}
+stage_tsan-unit() { run_ctest tsan '^(unit|script|crash)$' 3600; }
+stage_tsan-api() { run_pytest tsan tsan-api 7200 -m "not deep" tests/api; }
+stage_tsan-chaos() { run_pytest tsan tsan-chaos 1800 -m "not deep" tests/chaos/test_chaos.py; }
 
 # ensure_disk GIB: what is built already counts as free.
 ensure_disk() {
@@ -149,8 +156,8 @@ ensure_disk() {
 
 # drop_build STAGE: the build folder of a sanitizer goes when its last stage is done and none of its stages failed.
 drop_build() {
-    local stage=$1 preset=${1%-api}
-    [[ "$stage" == [at]san-api ]] && ! grep -q "^$preset-.*FAILED" "$rows" || return 0
+    local stage=$1 preset=${1%-chaos}
+    [[ "$stage" == [at]san-chaos ]] && ! grep -q "^$preset-.*FAILED" "$rows" || return 0
     rm -rf "$root/build/${preset:?}"
 }
 

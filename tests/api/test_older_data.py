@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What an older build stored opens, whole, and takes writes and what is new."""
+"""What the released versions stored opens whole, and accepts writes and new features."""
 
 from pathlib import Path
 from typing import Any
 
-from support.older_data import described, expected, unpack, unpack_snapshot
+import pytest
+
+from support.older_data import described, expected, search_results, unpack, unpack_snapshot
+from support.released_servers import RELEASES
 from support.rest_client import RestClient
 
 
@@ -16,20 +19,23 @@ def takes_writes(client: RestClient, name: str, vector: Any) -> None:
     collection.delete(points=[9001]).result
 
 
-def test_a_storage_folder_opens_whole(new_server: Any, tmp_path: Path) -> None:
-    server = new_server(storage=unpack("single", tmp_path / "older")).start()
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_storage_folder_opens_whole(new_server: Any, tmp_path: Path, release: str) -> None:
+    server = new_server(storage=unpack(release, "single", tmp_path / "older")).start()
     names = ["plain", "named", "empty"]
     for _ in range(2):
-        assert described(server.client, names) == expected("single")
+        assert described(server.client, names) == expected(release, "single")
         takes_writes(server.client, "also", [1, 2, 3, 4])
         takes_writes(server.client, "named", {"a": [1, 2, 3]})
-        assert "created_at" not in server.client.collection("plain").info().result, "nobody noted it"
+        # The first release did not record when a collection was created.
+        assert ("created_at" in server.client.collection("plain").info().result) == (release != RELEASES[0])
         assert server.stop() == 0
         server.start()
 
 
-def test_older_collections_take_what_is_new(new_server: Any, tmp_path: Path) -> None:
-    server = new_server(storage=unpack("single", tmp_path / "older")).start()
+@pytest.mark.parametrize("release", RELEASES)
+def test_older_collections_take_what_is_new(new_server: Any, tmp_path: Path, release: str) -> None:
+    server = new_server(storage=unpack(release, "single", tmp_path / "older")).start()
     plain = server.client.collection("plain")
     assert server.client.put("/collections/plain/vectors/words?wait=true", {"sparse": {"modifier": "idf"}}).result["status"] == "completed"
     plain.upsert([{"id": 5, "vector": {"": [5, 1, 0, 0.5], "words": {"indices": [3, 1], "values": [1, 2]}}}]).result
@@ -41,10 +47,32 @@ def test_older_collections_take_what_is_new(new_server: Any, tmp_path: Path) -> 
         server.start()
 
 
-def test_a_snapshot_is_recovered(new_server: Any, tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_snapshot_is_recovered(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server().start()
-    snapshot = unpack_snapshot(server.folder / "snapshots" / "older.snapshot")
+    snapshot = unpack_snapshot(release, server.folder / "snapshots" / "older.snapshot")
     assert server.client.put("/collections/plain/snapshots/recover?wait=true", {"location": f"file://{snapshot}"}).result is True
     found = described(server.client, ["plain"])["plain"]
-    assert found == expected("single")["plain"]
+    assert found == expected(release, "single")["plain"]
     takes_writes(server.client, "plain", [1, 2, 3, 4])
+
+
+def assert_is_rich_collection_of(release: str, client: RestClient) -> None:
+    assert described(client, ["rich"]) == expected(release, "rich")["collections"]
+    assert search_results(client) == expected(release, "rich")["searches"]
+
+
+@pytest.mark.parametrize("release", RELEASES[1:])
+def test_every_kind_of_vector_and_index_opens(new_server: Any, tmp_path: Path, release: str) -> None:
+    server = new_server(storage=unpack(release, "rich", tmp_path / "older"))
+    for _ in range(2):
+        assert_is_rich_collection_of(release, server.start().client)
+        assert server.stop() == 0
+
+
+@pytest.mark.parametrize("release", RELEASES[1:])
+def test_a_backup_is_restored(new_server: Any, tmp_path: Path, release: str) -> None:
+    server = new_server(settings={"QDRANT__BACKUPS__FOLDER": str(unpack(release, "rich_backup", tmp_path / "backups"))}).start()
+    [backup] = server.client.get("/backups").result["backups"]
+    server.client.post(f"/backups/{backup['name']}/restore?wait=true").result
+    assert_is_rich_collection_of(release, server.client)

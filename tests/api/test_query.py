@@ -212,9 +212,8 @@ def test_an_empty_collection_answers_nothing(new_collection, distance):
     assert collection.search(vector=QUERY, limit=5).result == []
 
 
+@pytest.mark.parametrize("distance", ["Dot", "Euclid", "Manhattan"])  # Cosine scores cannot overflow.
 def test_scores_that_overflow_are_finite_and_order_no_other_hit_wrongly(new_collection, distance):
-    if distance == "Cosine":
-        pytest.skip("vectors are normalised")
     collection = new_collection(size=2, distance=distance)
     largest = 3.4028234663852886e38
     points = {i: [i, i] for i in range(1, 30)}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Builds the program of each client into build/clients, with the packages that its lock file names.
 
-A toolchain that is missing or too old skips the test and says what it wants. Packages come from the registries that the
+A toolchain that is missing or too old fails the test and says what it wants. Packages come from the registries that the
 user's own settings name, and stay in the caches that the toolchain has for them.
 """
 
@@ -32,25 +32,16 @@ def run(command: list[str | Path], folder: Path, seconds: float) -> str:
     return ended.stdout
 
 
-def fetch(command: list[str | Path], folder: Path, seconds: float) -> None:
-    """Brings packages. A registry that does not answer says nothing about the server: the test is skipped, and says so."""
-    try:
-        run(command, folder, seconds)
-    except (AssertionError, subprocess.TimeoutExpired) as failure:
-        shown = str(failure).strip().splitlines()
-        pytest.skip(f"the client's packages cannot be fetched: {shown[0]} … {shown[-1]}")
-
-
 def need(program: str, *ask_version: str, at_least: tuple[int, int]) -> None:
-    """Skips the test where a program is missing, or older than the client's packages allow."""
+    """Fails the test where a program is missing, or older than the client's packages allow."""
     wanted = f"{program} {'.'.join(map(str, at_least))} or newer"
     if shutil.which(program) is None:
-        pytest.skip(f"the client needs {wanted}; there is none")
+        pytest.fail(f"the client needs {wanted}; there is none")
     told = run([program, *ask_version], SOURCES, 60)
     version = re.search(r"(\d+)\.(\d+)", told)
     assert version, f"{program} does not tell its version: {told}"
     if tuple(map(int, version.groups())) < at_least:
-        pytest.skip(f"the client needs {wanted}, this is {version.group()}")
+        pytest.fail(f"the client needs {wanted}, this is {version.group()}")
 
 
 def folder_of(language: str) -> Path:
@@ -76,7 +67,7 @@ def javascript() -> Path:
         for name in ("package.json", lock.name):
             shutil.copy(source / name, folder)
         # Without peers: the one there is, the compiler of TypeScript, is not for running.
-        fetch(["npm", "ci", "--omit=peer", "--ignore-scripts", "--no-audit", "--no-fund"], folder, 300)
+        run(["npm", "ci", "--omit=peer", "--ignore-scripts", "--no-audit", "--no-fund"], folder, 300)
         shutil.copy(lock, installed)
     for program in source.glob("*.mjs"):
         shutil.copy(program, folder)
@@ -87,7 +78,7 @@ def javascript() -> Path:
 def go() -> list[str | Path]:
     need("go", "version", at_least=(1, 24))
     program = folder_of("go") / "client-check"
-    fetch(["go", "mod", "download"], SOURCES / "go", 300)
+    run(["go", "mod", "download"], SOURCES / "go", 300)
     run(["go", "build", "-o", program, "."], SOURCES / "go", 900)
     return [program]
 
@@ -108,7 +99,7 @@ def java() -> list[str | Path]:
     libraries, classes, fetched = folder / "libraries", folder / "classes", folder / "fetched.xml"
     if not fetched.exists() or fetched.read_bytes() != (source / "pom.xml").read_bytes():
         shutil.rmtree(libraries, ignore_errors=True)
-        fetch(["mvn", "-B", "-q", "dependency:copy-dependencies", f"-DoutputDirectory={libraries}"], source, 600)
+        run(["mvn", "-B", "-q", "dependency:copy-dependencies", f"-DoutputDirectory={libraries}"], source, 600)
         shutil.copy(source / "pom.xml", fetched)
     run(["javac", "--release", "17", "-cp", f"{libraries}/*", "-d", classes, "ClientCheck.java"], source, 300)
     return ["java", "-cp", f"{classes}:{libraries}/*", "ClientCheck"]

@@ -1,11 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of an older build is upgraded peer by peer while clients write and read.
-
-QDRANTD_OLD_BINARY names the older server; without it only what it left on a disk is opened.
-"""
+"""Clusters of the released versions are upgraded peer by peer while clients write and read, and their peers' storage opens."""
 
 import itertools
-import os
 import random
 import threading
 from pathlib import Path
@@ -15,19 +11,15 @@ import pytest
 
 from support.older_data import described, expected, unpack
 from support.peer_process import PeerProcess
+from support.released_servers import RELEASES, released_server
 from support.rest_client import NotAnswering
 from support.waiting import wait_until
 
-OLD_BINARY = os.environ.get("QDRANTD_OLD_BINARY")
 NEW_KINDS: list[dict[str, Any]] = [
     {"vectors": {"size": 2, "distance": "Dot"}, "sparse_vectors": {"words": {}}},
     {"vectors": {"size": 2, "distance": "Dot", "datatype": "uint8"}},
     {"vectors": {"size": 2, "distance": "Dot"}, "quantization_config": {"scalar": {"type": "int8"}}},
 ]
-
-
-class OldPeer(PeerProcess):
-    binary = OLD_BINARY
 
 
 class Clients:
@@ -65,12 +57,9 @@ class Clients:
             thread.join()
 
 
-def assert_only_old_things(peer: PeerProcess, knows_kinds: bool) -> None:
-    """What an older member cannot read is refused, and says why."""
+def assert_rejects_what_the_first_release_cannot_read(peer: PeerProcess) -> None:
     answer = peer.client.post("/collections/busy/cluster", {"start_resharding": {"direction": "up"}})
     assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
-    if knows_kinds:
-        return
     for body in NEW_KINDS:
         answer = peer.client.put("/collections/newer", body)
         assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
@@ -78,16 +67,16 @@ def assert_only_old_things(peer: PeerProcess, knows_kinds: bool) -> None:
     assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
 
 
-def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any) -> None:
-    if not OLD_BINARY:
-        say("SKIPPED: no cluster of an older build was upgraded, for QDRANTD_OLD_BINARY names none")
-        pytest.skip("QDRANTD_OLD_BINARY is not set")
+@pytest.mark.deep
+@pytest.mark.parametrize("release", RELEASES)
+def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any, release: str) -> None:
+    class OldPeer(PeerProcess):
+        binary: str | None = str(released_server(release))
+
     cluster = new_cluster(3, kind=OldPeer)
     busy = cluster[0].client.collection("busy")
     assert busy.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 3}).result is True
     busy.create_index("number", "integer").result
-    # Of several older builds the later ones have all kinds of vectors.
-    knows_kinds = cluster[0].client.put("/collections/words", NEW_KINDS[0]).status == 200
     clients = Clients(list(cluster))
     try:
         for number, peer in enumerate(cluster):
@@ -97,8 +86,8 @@ def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any) ->
             peer.start()
             cluster.wait_formed()
             wait_until(lambda: len(clients.acknowledged) > written + 50, "writes to go on", 60)
-            if number + 1 < len(cluster):
-                assert_only_old_things(peer, knows_kinds)
+            if number + 1 < len(cluster) and release == RELEASES[0]:
+                assert_rejects_what_the_first_release_cannot_read(peer)
             # Both builds take part in what both know.
             for maker, name in ((peer, f"by-new-{number}"), (cluster[-1], f"by-last-{number}")):
                 assert maker.create(name).result is True
@@ -117,16 +106,17 @@ def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any) ->
     say(f"{len(clients.acknowledged)} points were acknowledged while three peers were upgraded, and all are there")
 
 
-def test_the_folder_of_one_peer_opens_whole(new_cluster: Any, tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_folder_of_one_peer_opens_whole(new_cluster: Any, tmp_path: Path, release: str) -> None:
     """Two of three peers are lost; what the third one had copies of serves again."""
     cluster = new_cluster()
-    survivor = cluster.add(storage=unpack("peer_of_three", tmp_path / "older"))
+    survivor = cluster.add(storage=unpack(release, "peer_of_three", tmp_path / "older"))
     survivor.reinit = True
     survivor.start()
     cluster.wait_formed()
     for name in ("copied", "tenants"):
         collection = survivor.client.collection(name)
         wait_until(lambda: collection.count(exact=True).status == 200, f"{name} to serve", 30)
-    assert described(survivor.client, ["copied", "tenants"]) == expected("peer_of_three")
+    assert described(survivor.client, ["copied", "tenants"]) == expected(release, "peer_of_three")
     survivor.client.collection("copied").upsert([{"id": 500, "vector": [1, 2]}]).result
     assert survivor.client.collection("copied").count(exact=True).result["count"] == 61

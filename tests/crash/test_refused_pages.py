@@ -6,12 +6,9 @@ Btrfs does both on request: it answers a block whose checksum is wrong as a disk
 
 import struct
 
-import pytest
 
-from support.file_systems import btrfs, make_btrfs_image, make_quota, why_no_btrfs
+from support.file_systems import btrfs, make_btrfs_image, make_quota
 from support.waiting import Deadline
-
-pytestmark = pytest.mark.skipif(why_no_btrfs() is not None, reason=str(why_no_btrfs()))
 
 SIZE = 512
 VALUE = 12345.5

@@ -9,7 +9,7 @@ import os
 
 import pytest
 
-from support.file_systems import btrfs, ext4, make_btrfs_image, make_ext4_image, make_quota, why_no_btrfs
+from support.file_systems import btrfs, ext4, make_btrfs_image, make_ext4_image, make_quota
 from support.grpc_points import GrpcPoints, client_of
 from support.waiting import wait_until
 
@@ -27,8 +27,6 @@ def disk(request, tmp_path):
         with ext4(tmp_path / "disk", image) as folder:
             yield folder
         return
-    if (missing := why_no_btrfs()) is not None:
-        pytest.skip(missing)
     # So much that its metadata have room, too, which it takes in large pieces.
     make_btrfs_image(image, 4 * DISK_MIB)
     with btrfs(tmp_path / "disk", image) as folder:

@@ -4,12 +4,10 @@
 from __future__ import annotations
 
 import pytest
-
-haystack_qdrant = pytest.importorskip("haystack_integrations.document_stores.qdrant")
-
-from haystack import Document  # noqa: E402
-from haystack.dataclasses import SparseEmbedding  # noqa: E402
-from haystack_integrations.components.retrievers.qdrant import (  # noqa: E402
+from haystack_integrations.document_stores import qdrant as haystack_qdrant
+from haystack import Document
+from haystack.dataclasses import SparseEmbedding
+from haystack_integrations.components.retrievers.qdrant import (
     QdrantEmbeddingRetriever,
     QdrantHybridRetriever,
     QdrantSparseEmbeddingRetriever,

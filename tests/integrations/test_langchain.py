@@ -6,14 +6,11 @@ from __future__ import annotations
 import zlib
 
 import pytest
-
-langchain_qdrant = pytest.importorskip("langchain_qdrant")
-
-from langchain_core.documents import Document  # noqa: E402
-from langchain_core.embeddings import Embeddings  # noqa: E402
-from langchain_qdrant import QdrantVectorStore, RetrievalMode  # noqa: E402
-from langchain_qdrant.sparse_embeddings import SparseEmbeddings, SparseVector  # noqa: E402
-from qdrant_client import models  # noqa: E402
+from langchain_core.documents import Document
+from langchain_core.embeddings import Embeddings
+from langchain_qdrant import QdrantVectorStore, RetrievalMode
+from langchain_qdrant.sparse_embeddings import SparseEmbeddings, SparseVector
+from qdrant_client import models
 
 TEXTS = ["the cat sat on the mat", "a dog and a cat", "ships sail the sea", "the sea is blue", "dogs chase cats"]
 

@@ -5,14 +5,10 @@ from __future__ import annotations
 
 import zlib
 
-import pytest
-
-pytest.importorskip("llama_index.vector_stores.qdrant")
-
-from llama_index.core.schema import TextNode  # noqa: E402
-from llama_index.core.vector_stores.types import VectorStoreQuery, VectorStoreQueryMode  # noqa: E402
-from llama_index.vector_stores.qdrant import QdrantVectorStore  # noqa: E402
-from qdrant_client import QdrantClient  # noqa: E402
+from llama_index.core.schema import TextNode
+from llama_index.core.vector_stores.types import VectorStoreQuery, VectorStoreQueryMode
+from llama_index.vector_stores.qdrant import QdrantVectorStore
+from qdrant_client import QdrantClient
 
 TEXTS = ["the cat sat on the mat", "a dog barks", "ships sail the sea", "blue sea"]
 

@@ -5,11 +5,8 @@ from __future__ import annotations
 
 import uuid
 
-import pytest
-
-mem0_qdrant = pytest.importorskip("mem0.vector_stores.qdrant")
-
-from qdrant_client import QdrantClient  # noqa: E402
+from mem0.vector_stores import qdrant as mem0_qdrant
+from qdrant_client import QdrantClient
 
 
 def test_memories_are_kept_and_found(server_url):

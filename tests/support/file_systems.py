@@ -48,15 +48,6 @@ def ext4(folder, image):
     return mounted(folder, "-o", "loop,commit=600", str(image))
 
 
-def why_no_btrfs():
-    """What is missing for a Btrfs of one's own; nothing where it can be made. Its module may be loaded by the first mount."""
-    if shutil.which("mkfs.btrfs") is None:
-        return "mkfs.btrfs (package btrfs-progs) is not installed"
-    if "btrfs" not in Path("/proc/filesystems").read_text() and subprocess.run([*_AS_ROOT, "modprobe", "btrfs"], capture_output=True).returncode != 0:
-        return "the kernel has no Btrfs"
-    return None
-
-
 def make_btrfs_image(path, mib):
     with open(path, "wb") as image:
         image.truncate(mib << 20)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What an older build wrote (tests/golden/upgrade), and what a server must show of it."""
+"""What the released versions wrote (tests/golden/upgrade), and what a server must show of it."""
 
 import json
 import lzma
@@ -10,6 +10,17 @@ from typing import Any
 from support.rest_client import RestClient
 
 GOLDEN = Path(__file__).resolve().parents[1] / "golden" / "upgrade"
+# One search for each kind of index and vector that the second release added.
+SEARCHES: dict[str, dict[str, Any]] = {
+    "quantized": {"query": [3, 1, 4, 1], "using": "dense"},
+    "bytes": {"query": [7, 3], "using": "bytes"},
+    "multivector": {"query": [[1, 0], [0, 1]], "using": "multi"},
+    "bm25": {"query": {"text": "Wörterbuch topic3", "model": "qdrant/bm25"}, "using": "words"},
+    "text": {"filter": {"must": [{"key": "text", "match": {"text": "wörterbuch topic3"}}]}},
+    "phrase": {"filter": {"must": [{"key": "text", "match": {"phrase": "about topic2"}}]}},
+    "geo": {"filter": {"must": [{"key": "place", "geo_radius": {"center": {"lon": 5, "lat": 5}, "radius": 30000}}]}},
+    "datetime": {"filter": {"must": [{"key": "day", "range": {"gte": "2024-01-27T00:00:00Z"}}]}},
+}
 
 
 def described(client: RestClient, names: list[str]) -> dict[str, Any]:
@@ -24,25 +35,31 @@ def described(client: RestClient, names: list[str]) -> dict[str, Any]:
     return found
 
 
-def expected(name: str) -> dict[str, Any]:
-    return json.loads((GOLDEN / "expected.json").read_text())[name]
+def search_results(client: RestClient) -> dict[str, list[int]]:
+    """The ids that each of SEARCHES finds in the collection `rich`."""
+    rich = client.collection("rich")
+    return {name: [point["id"] for point in rich.query(limit=5, **search).result["points"]] for name, search in SEARCHES.items()}
 
 
-def pack(folder: Path, name: str) -> None:
-    target = GOLDEN / f"{name}.tar.xz"
+def expected(release: str, name: str) -> dict[str, Any]:
+    return json.loads((GOLDEN / release / "expected.json").read_text())[name]
+
+
+def pack(release: str, folder: Path, name: str) -> None:
+    target = GOLDEN / release / f"{name}.tar.xz"
     with tarfile.open(target, "w:xz", preset=9) as archive:
         archive.add(folder, ".")
     print(f"{target.name}: {target.stat().st_size} bytes")
 
 
-def unpack(name: str, folder: Path) -> Path:
+def unpack(release: str, name: str, folder: Path) -> Path:
     folder.mkdir(parents=True)
-    with tarfile.open(GOLDEN / f"{name}.tar.xz") as archive:
+    with tarfile.open(GOLDEN / release / f"{name}.tar.xz") as archive:
         archive.extractall(folder)
     return folder
 
 
-def unpack_snapshot(to: Path) -> Path:
+def unpack_snapshot(release: str, to: Path) -> Path:
     to.parent.mkdir(parents=True, exist_ok=True)
-    to.write_bytes(lzma.decompress((GOLDEN / "plain.snapshot.xz").read_bytes()))
+    to.write_bytes(lzma.decompress((GOLDEN / release / "plain.snapshot.xz").read_bytes()))
     return to

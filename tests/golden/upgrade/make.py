@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the data of an older build that newer ones must open: see README.md beside it.
+"""Writes the data of a released version, which every later one must open: see README.md beside it.
 
-Usage: QDRANTD_BINARY=/path/of/the/older/qdrantd tests/golden/upgrade/make.py
+Usage: QDRANTD_BINARY=SERVER_OF_THE_RELEASE tests/golden/upgrade/make.py COMMIT
 """
 
 import json
@@ -16,11 +16,12 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
 
-from support.older_data import described, pack  # noqa: E402
+from support.older_data import described, pack, search_results  # noqa: E402
 from support.peer_group import PeerGroup  # noqa: E402
 from support.peer_process import PeerProcess  # noqa: E402
 from support.rest_client import RestClient  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
+from support.waiting import wait_until  # noqa: E402
 
 INDEXES: dict[str, Any] = {"word": "keyword", "number": {"type": "integer", "lookup": True, "range": True}, "price": "float",
                            "flag": {"type": "bool"}, "list[].word": {"type": "keyword", "is_tenant": False}}
@@ -57,7 +58,38 @@ def fill_named(client: RestClient) -> None:
     assert client.collection("empty").create({}).result
 
 
-def make_single(folder: Path) -> dict[str, Any]:
+def fill_rich(client: RestClient) -> None:
+    """Every kind of vector, quantization, and text, geo and datetime indexes."""
+    rich = client.collection("rich")
+    assert rich.create({
+        "vectors": {"dense": {"size": 4, "distance": "Euclid", "quantization_config": {"scalar": {"type": "int8"}}},
+                    "bytes": {"size": 2, "distance": "Manhattan", "datatype": "uint8"},
+                    "multi": {"size": 2, "distance": "Dot", "datatype": "float16", "multivector_config": {"comparator": "max_sim"}}},
+        "sparse_vectors": {"words": {"modifier": "idf"}}, "optimizers_config": {"indexing_threshold": 1}}).result
+    for field, schema in (("text", {"type": "text", "phrase_matching": True}), ("place", "geo"), ("day", "datetime")):
+        rich.create_index(field, schema).result
+    texts = {i: f"a Wörterbuch about topic{i % 7}" + " and more" * (i // 7) for i in range(1, 101)}
+    rich.upsert([{"id": i, "vector": {"dense": [i / 7, i % 3, i % 11, 1], "bytes": [2 * i, 0], "multi": [[i, 1], [1, i / 2]],
+                                      "words": {"text": text, "model": "qdrant/bm25"}},
+                  "payload": {"text": text, "place": {"lon": i / 10, "lat": i / 10}, "day": f"2024-01-{i % 28 + 1:02}T12:00:00Z"}}
+                 for i, text in texts.items()]).result
+    wait_until(lambda: rich.info().result["indexed_vectors_count"] > 0 and rich.info().result["status"] == "green", "the indexes")
+
+
+def make_rich(release: str, folder: Path) -> dict[str, Any]:
+    """A storage directory, and a backup of it."""
+    server = ServerProcess(folder, settings={"QDRANT__BACKUPS__FOLDER": str(folder / "backups")}).start()
+    fill_rich(server.client)
+    made = {"collections": described(server.client, ["rich"]), "searches": search_results(server.client)}
+    assert all(made["searches"].values()), made["searches"]
+    assert server.client.post("/backups?wait=true").result["state"] == "complete"
+    assert server.stop() == 0
+    pack(release, server.storage, "rich")
+    pack(release, folder / "backups", "rich_backup")
+    return made
+
+
+def make_single(release: str, folder: Path) -> dict[str, Any]:
     server = ServerProcess(folder).start()
     fill_plain(server.client)
     fill_named(server.client)
@@ -65,12 +97,12 @@ def make_single(folder: Path) -> dict[str, Any]:
     snapshot = server.client.post("/collections/plain/snapshots").result["name"]
     assert server.stop() == 0
     archive = next((folder / "snapshots").rglob(snapshot))
-    (HERE / "plain.snapshot.xz").write_bytes(lzma.compress(archive.read_bytes(), preset=9))
-    pack(server.storage, "single")
+    (HERE / release / "plain.snapshot.xz").write_bytes(lzma.compress(archive.read_bytes(), preset=9))
+    pack(release, server.storage, "single")
     return made
 
 
-def make_peer(folder: Path) -> dict[str, Any]:
+def make_peer(release: str, folder: Path) -> dict[str, Any]:
     """The second of three peers, with a copy of every shard."""
     count = iter(range(9))
     group = PeerGroup(lambda kind=PeerProcess, **options: kind(folder / f"peer{next(count)}", **options), 3)
@@ -89,14 +121,17 @@ def make_peer(folder: Path) -> dict[str, Any]:
     made = described(client, ["copied", "tenants"])
     for peer in reversed(group.peers):
         assert peer.stop() == 0
-    pack(group[1].storage, "peer_of_three")
+    pack(release, group[1].storage, "peer_of_three")
     return made
 
 
 def main() -> None:
+    release = sys.argv[1]
+    (HERE / release).mkdir()
     with tempfile.TemporaryDirectory() as folder:
-        expected = {"single": make_single(Path(folder) / "single"), "peer_of_three": make_peer(Path(folder))}
-    (HERE / "expected.json").write_text(json.dumps(expected, sort_keys=True, separators=(",", ":")) + "\n")
+        expected = {"single": make_single(release, Path(folder) / "single"), "rich": make_rich(release, Path(folder) / "rich"),
+                    "peer_of_three": make_peer(release, Path(folder))}
+    (HERE / release / "expected.json").write_text(json.dumps(expected, sort_keys=True, separators=(",", ":")) + "\n")
 
 
 if __name__ == "__main__":
