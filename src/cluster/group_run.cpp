@@ -38,15 +38,14 @@ std::optional<model::PointId> named_point(const model::GroupId& group) {
         return model::PointId(static_cast<std::uint64_t>(*number));
     }
     if (const auto* number = std::get_if<std::uint64_t>(&group)) return model::PointId(*number);
-    const auto& text = std::get<std::string>(group);
-    const auto id = model::PointId::parse_uuid(text);
-    if (!id.ok() || id->to_string() != text) return std::nullopt;
+    const auto id = model::PointId::parse_uuid(std::get<std::string>(group));
+    if (!id.ok()) return std::nullopt;
     return *id;
 }
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
   public:
-    GroupRun(GroupsPlace place, model::GroupsQuery query, std::vector<model::PointId> left_out,
+    GroupRun(GroupsPlace place, model::GroupsQuery query, std::vector<model::PointKey> left_out,
              Reply<Groups> reply)
         : place_(std::move(place)),
           with_payload_(query.query.with_payload),
@@ -59,7 +58,9 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
     void next() {
         auto query = search_.next();
         if (!query) return show();
-        auto plan = query::make_plan(std::move(*query), left_out_, seed_);
+        auto excluded = search_.excluded();
+        excluded.insert(excluded.end(), left_out_.begin(), left_out_.end());
+        auto plan = query::make_plan(std::move(*query), std::move(excluded), seed_);
         if (!plan.ok()) return reply_(std::move(plan).error());
         order_ = order_of(place_.query.target->config()->params, *plan);
         run_plan(place_.query, std::move(*plan), [self = shared_from_this()](Result<Hits> hits) {
@@ -74,10 +75,10 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
     void show() {
         groups_ = search_.take_groups(order_);
         Hits hits;
-        std::unordered_set<model::PointId> known;
+        std::unordered_set<model::PointKey> known;
         for (const auto& group : groups_) {
             for (const auto& hit : group.hits) {
-                if (known.insert(hit.id).second) hits.push_back(hit);
+                if (known.insert(model::point_key(hit)).second) hits.push_back(hit);
             }
         }
         show_points(place_.query, with_payload_, with_vector_, std::move(hits),
@@ -89,13 +90,14 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
     }
 
     void fill(const Hits& shown) {
-        std::unordered_map<model::PointId, const model::ScoredPoint*> by_id;
+        std::unordered_map<model::PointKey, const model::ScoredPoint*> by_key;
         for (const auto& hit : shown)
-            by_id.emplace(hit.id, &hit);
+            by_key.emplace(model::point_key(hit), &hit);
         for (auto& group : groups_) {
-            std::erase_if(group.hits, [&](const auto& hit) { return !by_id.contains(hit.id); });
+            std::erase_if(group.hits,
+                          [&](const auto& hit) { return !by_key.contains(model::point_key(hit)); });
             for (auto& hit : group.hits) {
-                const auto& with = *by_id.at(hit.id);
+                const auto& with = *by_key.at(model::point_key(hit));
                 hit.payload_json = with.payload_json;
                 hit.vectors = with.vectors;
             }
@@ -114,23 +116,42 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
             std::move(request), place_.lookup.stage("lookup"),
             [self = shared_from_this()](Result<std::vector<model::Record>> records) {
                 if (!records.ok()) return self->reply_(std::move(records).error());
-                std::unordered_map<model::PointId, const model::Record*> by_id;
-                for (const auto& record : *records)
-                    by_id.emplace(record.id, &record);
-                for (auto& group : self->groups_) {
-                    const auto id = named_point(group.id);
-                    const auto found = id ? by_id.find(*id) : by_id.end();
-                    if (found != by_id.end()) group.lookup = *found->second;
-                }
+                self->attach(*records);
                 self->reply_(std::move(self->groups_));
             });
+    }
+
+    void attach(const std::vector<model::Record>& records) {
+        std::unordered_map<model::PointId, std::vector<const model::Record*>> by_id;
+        for (const auto& record : records)
+            by_id[record.id].push_back(&record);
+        for (auto& group : groups_) {
+            const auto id = named_point(group.id);
+            const auto found = id ? by_id.find(*id) : by_id.end();
+            if (found == by_id.end()) continue;
+            if (const auto* record = record_for(group, found->second)) group.lookup = *record;
+        }
+    }
+
+    /// Chooses among records with the same id under different shard keys: the one under the key of
+    /// the group's best hit. Another key's record belongs to another tenant, unless the request
+    /// names that key or the lookup collection does not have the key of the hit at all.
+    [[nodiscard]] const model::Record* record_for(
+        const model::PointGroup& group, const std::vector<const model::Record*>& records) const {
+        const auto& key = group.hits.front().shard_key;
+        for (const auto* record : records) {
+            if (record->shard_key == key) return record;
+        }
+        const bool other_tenant = key && place_.lookup.options.shard_key.empty() &&
+                                  place_.lookup.target->has_shard_key(*key);
+        return other_tenant ? nullptr : records.front();
     }
 
     const GroupsPlace place_;
     const model::PayloadSelector with_payload_;
     const model::VectorSelector with_vector_;
     const std::optional<model::GroupsQuery::Lookup> lookup_;
-    const std::vector<model::PointId> left_out_;
+    const std::vector<model::PointKey> left_out_;
     const std::uint64_t seed_ = Random::entropy();  // one sample for all rounds
     query::GroupSearch search_;
     query::GroupSearch::Order order_ = query::GroupSearch::Order::kAsFound;
@@ -141,7 +162,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
 }  // namespace
 
 void run_groups(const GroupsPlace& place, model::GroupsQuery query,
-                std::vector<model::PointId> left_out, Reply<Groups> reply) {
+                std::vector<model::PointKey> left_out, Reply<Groups> reply) {
     std::make_shared<GroupRun>(place, std::move(query), std::move(left_out), std::move(reply))
         ->next();
 }

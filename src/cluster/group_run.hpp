@@ -14,8 +14,8 @@ struct GroupsPlace {
     QueryPlace lookup;
 };
 
-/// REQUIRES: ids in the query were looked up; `left_out` as of query::make_plan().
+/// REQUIRES: ids in the query were looked up; no group contains a point of `left_out`.
 void run_groups(const GroupsPlace& place, model::GroupsQuery query,
-                std::vector<model::PointId> left_out, Reply<std::vector<model::PointGroup>> reply);
+                std::vector<model::PointKey> left_out, Reply<std::vector<model::PointGroup>> reply);
 
 }  // namespace qdrantd::cluster

@@ -41,16 +41,20 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
                    model::find_vector(*point.vectors, request_.using_vector) == nullptr;
         });
         if (points.size() < 2) return reply_(model::DistanceMatrix());
-        std::sort(points.begin(), points.end(),
-                  [](const auto& a, const auto& b) { return a.id < b.id; });
-        for (const auto& point : points)
+        std::sort(points.begin(), points.end(), [](const auto& a, const auto& b) {
+            return model::point_key(a) < model::point_key(b);
+        });
+        for (const auto& point : points) {
             matrix_.ids.push_back(point.id);
+            sample_[point.shard_key].push_back(point.id);
+        }
         points_ = std::move(points);
         const auto self = shared_from_this();
         BoundedCalls<Hits>::run(
             points_.size(),
             [self, options = place_.stage("neighbours")](std::size_t row, Reply<Hits> reply) {
-                self->place_.target->query(self->neighbours_of(row), options, std::move(reply));
+                self->place_.target->query(self->neighbours_of(row), self->others_than(row),
+                                           options, std::move(reply));
             },
             [self](Result<std::vector<Hits>> rows) {
                 if (!rows.ok()) return self->reply_(std::move(rows).error());
@@ -64,19 +68,25 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
         search.nearest = model::NearestQuery{*vector};
         search.using_vector = request_.using_vector;
         search.limit = request_.limit;
-        auto others = matrix_.ids;
-        others.erase(others.begin() + static_cast<std::ptrdiff_t>(row));
-        search.filter.emplace().must.emplace_back(model::HasIdCondition{std::move(others)});
         return search;
     }
 
+    [[nodiscard]] collection::PointScope others_than(std::size_t row) const {
+        const auto& point = points_[row];
+        auto others = sample_;
+        auto& ids = others.at(point.shard_key);
+        std::erase(ids, point.id);
+        if (ids.empty()) others.erase(point.shard_key);
+        return {std::move(others), {}};
+    }
+
     void finish(const std::vector<Hits>& rows) {
-        std::unordered_map<model::PointId, std::uint32_t> places;
+        std::unordered_map<model::PointKey, std::uint32_t> places;
         for (std::uint32_t i = 0; i < matrix_.ids.size(); ++i)
-            places.emplace(matrix_.ids[i], i);
+            places.emplace(model::point_key(points_[i]), i);
         for (std::uint32_t row = 0; row < rows.size(); ++row) {
             for (const auto& hit : rows[row])
-                matrix_.cells.push_back({row, places.at(hit.id), hit.score});
+                matrix_.cells.push_back({row, places.at(model::point_key(hit)), hit.score});
         }
         reply_(std::move(matrix_));
     }
@@ -85,6 +95,7 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
     model::MatrixRequest request_;
     Reply<model::DistanceMatrix> reply_;
     Hits points_;
+    model::IdsByShardKey sample_;  // the same points
     model::DistanceMatrix matrix_;
 };
 

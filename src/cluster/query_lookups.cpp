@@ -19,13 +19,20 @@ namespace {
 
 using Records = std::vector<model::Record>;
 
+/// What an id refers to.
+struct Example {
+    std::optional<model::VectorValue> vector;  // from the first of `points` that has it
+    std::vector<model::PointKey> points;       // several if the id exists under several shard keys
+};
+
 /// One question to one collection.
 struct Lookup {
     Registry::CollectionPtr target;
     collection::ReadOptions options;
     std::string vector;
     std::vector<model::PointId> ids;  // unique once asked
-    std::unordered_map<model::PointId, std::optional<model::VectorValue>> found;
+    std::unordered_map<model::PointId, Example> found;
+    bool is_searched = false;  // `target` is the searched collection, under any of its names
 };
 
 /// Where the vectors of a stage's ids are.
@@ -41,6 +48,10 @@ std::string word_of(const Source& source) {
         word += model::to_string(key) + ",";
     if (source.keys.fallback) word += "/" + model::to_string(*source.keys.fallback);
     return word;
+}
+
+Error missing_vector(const std::string& name) {
+    return {ErrorCode::kNotFound, fmt::format("Vector with name \"{}\" for point not found", name)};
 }
 
 /// Older endpoints do without such examples.
@@ -106,28 +117,26 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             return found.ok() ? Status() : std::move(found).error();
         };
         QD_TRY(query::each_stage(root, is_there));
-        auto& left_out = looked_up_.left_out[index];
         const auto note = [&](const model::QueryStage& stage, model::VectorInput& input) -> Status {
             const auto* id = std::get_if<model::PointId>(&input);
             if (id == nullptr) return {};
-            const auto source = source_of(index, stage);
-            QD_ASSIGN(auto* lookup, lookup_in(source));
+            QD_ASSIGN(auto* lookup,
+                      lookup_in(source_of(index, stage), stage.lookup_from.has_value()));
             lookup->ids.push_back(*id);
-            if (source.collection == name_) left_out.push_back(*id);
             return {};
         };
-        QD_TRY(query::each_input(root, note));
-        make_unique(left_out);
-        return {};
+        return query::each_input(root, note);
     }
 
-    Result<Lookup*> lookup_in(const Source& source) {
+    Result<Lookup*> lookup_in(const Source& source, bool by_lookup_from) {
         auto& lookup = lookups_[word_of(source)];
         if (lookup.target) return &lookup;
         QD_ASSIGN(lookup.target, registry_.find(source.collection));
-        QD_TRY(model::validate_vector_selector(
-            lookup.target->config()->params,
-            {model::VectorSelector::Kind::kNames, {source.vector}}));
+        auto known =
+            model::validate_vector_selector(lookup.target->config()->params,
+                                            {model::VectorSelector::Kind::kNames, {source.vector}});
+        if (!known.ok()) return by_lookup_from ? missing_vector(source.vector) : known.error();
+        lookup.is_searched = registry_.resolve(source.collection) == registry_.resolve(name_);
         lookup.options = read_options(*lookup.target, context_, "examples");
         lookup.options.shard_key = source.keys;
         lookup.vector = source.vector;
@@ -142,7 +151,8 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
                                          ? model::find_vector(*record.vectors, order_[i]->vector)
                                          : nullptr;
                 auto& found = order_[i]->found[record.id];
-                if (vector != nullptr) found = *vector;
+                found.points.push_back(model::point_key(record));
+                if (vector != nullptr && !found.vector) found.vector = *vector;
             }
         }
         for (std::size_t i = 0; i < looked_up_.queries.size(); ++i) {
@@ -163,13 +173,17 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
                 return Error{ErrorCode::kNotFound,
                              fmt::format("No point with id {} found", id->to_string())};
             }
-            if (found->second) {
-                input = *found->second;
+            const auto& example = found->second;
+            if (lookup.is_searched) {
+                auto& left_out = looked_up_.left_out[index];
+                left_out.insert(left_out.end(), example.points.begin(), example.points.end());
+            }
+            if (example.vector) {
+                input = *example.vector;
                 return {};
             }
             if (may_lack_vectors(asked, stage)) return {};
-            return Error{ErrorCode::kNotFound,
-                         fmt::format("Vector with name \"{}\" for point not found", lookup.vector)};
+            return missing_vector(lookup.vector);
         };
         QD_TRY(query::each_input(asked.root, put));
         if (asked.lenient_examples) query::drop_ids(asked.root);

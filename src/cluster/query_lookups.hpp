@@ -10,6 +10,7 @@
 
 #include <qdrantd/cluster/calls/registry.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
+#include <qdrantd/model/point_key.hpp>
 #include <qdrantd/model/query_tree.hpp>
 
 namespace qdrantd::cluster {
@@ -22,8 +23,8 @@ Result<Registry::CollectionPtr> find_for_lookup(const Registry& registry,
 
 struct LookedUp {
     std::vector<model::Query> queries;  // without ids
-    /// Of each query: points that it names and therefore does not find, sorted and unique.
-    std::vector<std::vector<model::PointId>> left_out;
+    /// Of each query: points that it names and therefore does not find.
+    std::vector<std::vector<model::PointKey>> left_out;
 };
 
 /// `name`: of the searched collection, as the request has it. REQUIRES: `context` has a deadline.

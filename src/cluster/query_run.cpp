@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
+#include <iterator>
 #include <mutex>
 #include <unordered_map>
 
@@ -17,11 +17,43 @@ namespace qdrantd::cluster {
 
 namespace {
 
+using PointRecords = std::vector<model::Record>;
+
+/// Reads exactly these points, each under its own shard key. Those that no longer exist are left
+/// out. The ids of `selectors` are not used.
+void retrieve_points(const QueryPlace& place, std::string_view stage, model::IdsByShardKey points,
+                     model::RetrieveRequest selectors, Reply<PointRecords> reply) {
+    using Part = std::pair<std::optional<model::ShardKey>, std::vector<model::PointId>>;
+    const auto parts = std::make_shared<std::vector<Part>>(std::make_move_iterator(points.begin()),
+                                                           std::make_move_iterator(points.end()));
+    auto retrieve = [target = place.target, options = place.stage(stage), parts,
+                     selectors = std::move(selectors)](std::size_t index,
+                                                       Reply<PointRecords> part) {
+        auto& [key, ids] = (*parts)[index];
+        auto keyed = options;
+        if (key) keyed.shard_key = {{*key}, {}};
+        target->retrieve({std::move(ids), selectors.with_payload, selectors.with_vector},
+                         std::move(keyed), std::move(part));
+    };
+    BoundedCalls<PointRecords>::run(
+        parts->size(), std::move(retrieve),
+        [reply = std::move(reply)](Result<std::vector<PointRecords>> results) mutable {
+            if (!results.ok()) return reply(std::move(results).error());
+            PointRecords records;
+            for (auto& result : *results)
+                std::move(result.begin(), result.end(), std::back_inserter(records));
+            reply(std::move(records));
+        });
+}
+
 /// One plan on its way. A step begins once all its sources have ended, a few steps at a time.
 class PlanRun : public std::enable_shared_from_this<PlanRun> {
   public:
     PlanRun(QueryPlace place, query::Plan plan, Reply<Hits> reply)
-        : place_(std::move(place)), plan_(std::move(plan)), reply_(std::move(reply)) {
+        : place_(std::move(place)),
+          plan_(std::move(plan)),
+          leaf_scope_{std::nullopt, std::move(plan_.excluded)},
+          reply_(std::move(reply)) {
         progress_.resize(plan_.steps.size());
         for (std::size_t i = 0; i < plan_.steps.size(); ++i) {
             const auto& sources = plan_.steps[i].sources;
@@ -111,7 +143,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         const auto config = place_.target->config();
         const auto inputs = query::formula_inputs(*work.formula);
         model::RetrieveRequest request;
-        request.ids = union_of(sources);
+        auto candidates = union_of(sources);
         if (auto keys = inputs.payload_keys(); !keys.empty())
             request.with_payload = {model::PayloadSelector::Kind::kInclude, std::move(keys)};
         auto names = inputs.vector_names();
@@ -137,13 +169,15 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         const bool reads = request.with_payload.kind != model::PayloadSelector::Kind::kNone ||
                            request.with_vector.kind != model::VectorSelector::Kind::kNone;
         if (reads) {
-            place_.target->retrieve(std::move(request), place_.stage("formula"),
-                                    std::move(work_out));
+            retrieve_points(place_, "formula", std::move(candidates), std::move(request),
+                            std::move(work_out));
             return;
         }
-        std::vector<model::Record> records(request.ids.size());
-        for (std::size_t i = 0; i < records.size(); ++i)
-            records[i].id = request.ids[i];
+        PointRecords records;
+        for (const auto& [key, ids] : candidates) {
+            for (const auto& id : ids)
+                records.push_back({id, {}, {}, {}, key});
+        }
         work_out(std::move(records));
     }
 
@@ -158,12 +192,13 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     /// With sources: for their points, whose filter was applied where they were found.
     void ask(std::size_t index, const query::Step& step, model::QueryRequest request,
              const Sources& sources, Reply<Hits> reply) {
+        collection::PointScope candidates;
         if (!step.sources.empty()) {
-            auto ids = union_of(sources);
-            if (ids.empty()) return reply(Hits());
-            request.filter.emplace().must.emplace_back(model::HasIdCondition{std::move(ids)});
+            candidates.only = union_of(sources);
+            if (candidates.only->empty()) return reply(Hits());
         }
-        place_.target->query(std::move(request), place_.stage(name_of(index)), std::move(reply));
+        place_.target->query(std::move(request), step.sources.empty() ? leaf_scope_ : candidates,
+                             place_.stage(name_of(index)), std::move(reply));
     }
 
     /// `work` gives the hits of the step.
@@ -199,6 +234,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
 
     const QueryPlace place_;
     query::Plan plan_;
+    const collection::PointScope leaf_scope_;  // of the steps without sources
     std::mutex mutex_;
     Reply<Hits> reply_;               // empty once given
     std::vector<Progress> progress_;  // of each step
@@ -209,40 +245,20 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     std::optional<Error> error_;
 };
 
-/// Hits of one shard key, by their places in the answer. An id may be under several keys.
-struct KeyHits {
-    std::optional<model::ShardKey> key;
-    std::unordered_map<model::PointId, std::size_t> places;
-};
-
-std::vector<KeyHits> by_shard_key(const Hits& hits) {
-    std::map<std::optional<model::ShardKey>, KeyHits> keys;
-    for (std::size_t i = 0; i < hits.size(); ++i) {
-        auto& one = keys[hits[i].shard_key];
-        one.key = hits[i].shard_key;
-        one.places.emplace(hits[i].id, i);
-    }
-    std::vector<KeyHits> all;
-    for (auto& [key, one] : keys)
-        all.push_back(std::move(one));
-    return all;
-}
-
-Hits with_records(Hits hits, const std::vector<KeyHits>& keys,
-                  std::vector<std::vector<model::Record>> records) {
-    std::vector<bool> found(hits.size());
-    for (std::size_t i = 0; i < keys.size(); ++i) {
-        for (auto& record : records[i]) {
-            const auto place = keys[i].places.at(record.id);
-            found[place] = true;
-            hits[place].payload_json = std::move(record.payload_json);
-            hits[place].vectors = std::move(record.vectors);
-        }
-    }
+/// Leaves out the hits that have no record. REQUIRES: each point is in `hits` once.
+Hits with_records(Hits hits, PointRecords records) {
+    std::unordered_map<model::PointKey, model::Record*> by_key;
+    by_key.reserve(records.size());
+    for (auto& record : records)
+        by_key.emplace(model::point_key(record), &record);
     Hits shown;
     shown.reserve(hits.size());
-    for (std::size_t i = 0; i < hits.size(); ++i) {
-        if (found[i]) shown.push_back(std::move(hits[i]));
+    for (auto& hit : hits) {
+        const auto found = by_key.find(model::point_key(hit));
+        if (found == by_key.end()) continue;
+        hit.payload_json = std::move(found->second->payload_json);
+        hit.vectors = std::move(found->second->vectors);
+        shown.push_back(std::move(hit));
     }
     return shown;
 }
@@ -252,7 +268,8 @@ Hits with_records(Hits hits, const std::vector<KeyHits>& keys,
 void run_plan(const QueryPlace& place, query::Plan plan, Reply<Hits> reply) {
     if (plan.steps.size() == 1 && plan.shown_by_shards()) {
         auto& request = std::get<query::AskShards>(plan.steps.front().work).request;
-        place.target->query(std::move(request), place.stage("query"), std::move(reply));
+        place.target->query(std::move(request), {std::nullopt, std::move(plan.excluded)},
+                            place.stage("query"), std::move(reply));
         return;
     }
     std::make_shared<PlanRun>(place, std::move(plan), std::move(reply))->begin_more();
@@ -263,23 +280,16 @@ void show_points(const QueryPlace& place, const model::PayloadSelector& with_pay
     const bool bare = with_payload.kind == model::PayloadSelector::Kind::kNone &&
                       with_vector.kind == model::VectorSelector::Kind::kNone;
     if (bare || hits.empty()) return reply(std::move(hits));
-    auto keys = std::make_shared<const std::vector<KeyHits>>(by_shard_key(hits));
-    auto retrieve = [place, with_payload, with_vector, keys](
-                        std::size_t index, Reply<std::vector<model::Record>> part) {
-        const auto& one = (*keys)[index];
-        auto options = place.stage("points");
-        if (one.key) options.shard_key = {{*one.key}, {}};
-        model::RetrieveRequest request{{}, with_payload, with_vector};
-        for (const auto& [id, at] : one.places)
-            request.ids.push_back(id);
-        place.target->retrieve(std::move(request), options, std::move(part));
-    };
-    BoundedCalls<std::vector<model::Record>>::run(
-        keys->size(), std::move(retrieve),
-        [keys, hits = std::move(hits), reply = std::move(reply)](
-            Result<std::vector<std::vector<model::Record>>> records) mutable {
+    std::vector<model::PointKey> points;
+    points.reserve(hits.size());
+    for (const auto& hit : hits)
+        points.push_back(model::point_key(hit));
+    retrieve_points(
+        place, "points", model::ids_by_shard_key(std::move(points)),
+        {{}, with_payload, with_vector},
+        [hits = std::move(hits), reply = std::move(reply)](Result<PointRecords> records) mutable {
             if (!records.ok()) return reply(std::move(records).error());
-            reply(with_records(std::move(hits), *keys, std::move(*records)));
+            reply(with_records(std::move(hits), std::move(*records)));
         });
 }
 

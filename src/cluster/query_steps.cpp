@@ -2,6 +2,7 @@
 #include "cluster/query_steps.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include <qdrantd/query/diversity.hpp>
 #include <qdrantd/query/formula.hpp>
@@ -26,12 +27,12 @@ struct Candidates {
         const model::ScoredPoint* hit = nullptr;
         std::vector<std::optional<float>> scores;
     };
-    std::unordered_map<model::PointId, One> by_id;
+    std::unordered_map<model::PointKey, One> by_key;
 
     explicit Candidates(const std::vector<Hits>& sources) {
         for (std::size_t source = 0; source < sources.size(); ++source) {
             for (const auto& hit : sources[source]) {
-                auto& one = by_id[hit.id];
+                auto& one = by_key[model::point_key(hit)];
                 if (one.hit == nullptr) one = {&hit, {}};
                 one.scores.resize(sources.size());
                 if (!one.scores[source]) one.scores[source] = hit.score;
@@ -42,15 +43,13 @@ struct Candidates {
 
 }  // namespace
 
-std::vector<model::PointId> union_of(const std::vector<Hits>& sources) {
-    std::vector<model::PointId> ids;
+model::IdsByShardKey union_of(const std::vector<Hits>& sources) {
+    std::vector<model::PointKey> points;
     for (const auto& hits : sources) {
         for (const auto& hit : hits)
-            ids.push_back(hit.id);
+            points.push_back(model::point_key(hit));
     }
-    std::sort(ids.begin(), ids.end());
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-    return ids;
+    return model::ids_by_shard_key(std::move(points));
 }
 
 Hits keep(const query::Step& step, Hits hits) {
@@ -66,20 +65,22 @@ Hits keep(const query::Step& step, Hits hits) {
 }
 
 Hits draw(const query::Draw& work, std::vector<Hits> sources) {
-    std::unordered_map<model::PointId, std::uint64_t> hashes;
-    Hits drawn;
+    std::map<std::pair<std::uint64_t, model::PointKey>, model::ScoredPoint*> by_hash;
     for (auto& hits : sources) {
         for (auto& hit : hits) {
-            if (!hashes.emplace(hit.id, model::sample_hash(work.seed, hit.id)).second) continue;
-            hit.score = 1;
-            hit.version = 0;
-            hit.order_value.reset();
-            drawn.push_back(std::move(hit));
+            const auto hash =
+                model::sample_hash(model::sample_seed(work.seed, hit.shard_key), hit.id);
+            by_hash.try_emplace({hash, model::point_key(hit)}, &hit);
         }
     }
-    std::sort(drawn.begin(), drawn.end(), [&hashes](const auto& a, const auto& b) {
-        return std::pair(hashes.at(a.id), a.id) < std::pair(hashes.at(b.id), b.id);
-    });
+    Hits drawn;
+    drawn.reserve(by_hash.size());
+    for (const auto& [hash, hit] : by_hash) {
+        hit->score = 1;
+        hit->version = 0;
+        hit->order_value.reset();
+        drawn.push_back(std::move(*hit));
+    }
     return drawn;
 }
 
@@ -119,7 +120,7 @@ Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& 
         const std::function<bool(std::string_view)> has_vector = [&record](std::string_view name) {
             return record.vectors && model::find_vector(*record.vectors, name) != nullptr;
         };
-        const auto& candidate = candidates.by_id.at(record.id);
+        const auto& candidate = candidates.by_key.at(model::point_key(record));
         const std::string_view payload =
             record.payload_json ? std::string_view(*record.payload_json) : "{}";
         QD_ASSIGN(const float score,
@@ -133,7 +134,7 @@ Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& 
     }
     QD_TRY(in_time(deadline));
     std::sort(hits.begin(), hits.end(), [](const auto& a, const auto& b) {
-        return a.score != b.score ? a.score > b.score : a.id > b.id;
+        return a.score != b.score ? a.score > b.score : model::point_key(a) > model::point_key(b);
     });
     return hits;
 }

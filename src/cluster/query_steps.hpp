@@ -13,8 +13,8 @@
 
 namespace qdrantd::cluster {
 
-/// The points of several sources, each once, in the order of their ids.
-std::vector<model::PointId> union_of(const std::vector<Hits>& sources);
+/// The points of several sources, each once.
+model::IdsByShardKey union_of(const std::vector<Hits>& sources);
 
 /// What the step keeps of its result, which is sorted: scores of the threshold and above, then a
 /// page.

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/collection/keyed_shards.hpp>
 #include <qdrantd/common/reply.hpp>
 #include <qdrantd/model/query.hpp>
 
@@ -24,10 +23,9 @@ inline void name_key(model::ScrollPage& page, const model::ShardKey& key) {
     name_key(page.points, key);
 }
 
-/// `part`, given points that name the key of `shard`.
+/// `part`, given points that name `key`, which is null without custom sharding.
 template <typename T>
-Reply<T> with_key(const KeyedShards& keyed, ShardId shard, Reply<T> part) {
-    const auto* key = keyed.key_of(shard);
+Reply<T> with_key(const model::ShardKey* key, Reply<T> part) {
     if (key == nullptr) return part;
     return [key = *key, part = std::move(part)](Result<T> answer) mutable {
         if (answer.ok()) name_key(*answer, key);

@@ -18,6 +18,7 @@
 #include "collection/local_shard.hpp"
 #include "collection/ordered_pages.hpp"
 #include "collection/parallel_tasks.hpp"
+#include "collection/query_fan_out.hpp"
 #include "collection/several_keys_write.hpp"
 #include "collection/shard_cleanup.hpp"
 #include "collection/spread_write.hpp"
@@ -25,13 +26,6 @@
 namespace qdrantd::collection {
 
 namespace {
-
-/// Best points first to ask each shard for: what is skipped at the end is asked for too.
-/// Saturating, for limits come from clients.
-std::uint64_t wanted(const model::QueryRequest& request) {
-    const auto sum = request.limit + request.offset;
-    return sum < request.limit ? UINT64_MAX : sum;
-}
 
 std::shared_ptr<const model::StrictMode> strict_mode_of(const model::CollectionConfig& config) {
     const auto limits = model::parse_strict_mode(config.strict_mode_json);
@@ -143,19 +137,14 @@ class ShardedCollection final : public Collection,
         SpreadWrite::run(std::move(write), std::move(reply));
     }
 
-    void query(model::QueryRequest request, ReadOptions options,
+    void query(model::QueryRequest request, const PointScope& scope, ReadOptions options,
                Reply<std::vector<model::ScoredPoint>> reply) override {
         const auto routes = this->routes();
         reply = keeping(routes, std::move(reply));
-        const auto asked = routes->keyed.for_read(options.shard_key);
-        if (!asked.ok()) return reply(asked.error());
-        if (asked->size() == 1 && request.offset == 0) {
-            const auto id = asked->front();
-            routes->at(id).query(routes->own(id, std::move(request)), options,
-                                 with_key(routes->keyed, id, std::move(reply)));
-            return;
-        }
-        query_all(*routes, *asked, std::move(request), options, std::move(reply));
+        auto targets = query_targets(routes->keyed, routes->all, options.shard_key, scope);
+        if (!targets.ok()) return reply(std::move(targets).error());
+        fan_out_query(config()->params, std::move(*targets), std::move(request), std::move(options),
+                      std::move(reply));
     }
 
     void retrieve(model::RetrieveRequest request, ReadOptions options,
@@ -180,7 +169,7 @@ class ShardedCollection final : public Collection,
         for (auto& [id, ids] : *parts) {
             routes->answering(id, options)
                 .retrieve({std::move(ids), request.with_payload, request.with_vector}, options,
-                          with_key(routes->keyed, id, gather->part(index++)));
+                          with_key(routes->keyed.key_of(id), gather->part(index++)));
         }
     }
 
@@ -201,7 +190,7 @@ class ShardedCollection final : public Collection,
         for (const auto id : *asked)
             routes->answering(id, options)
                 .scroll(routes->asked(id, options, request), options,
-                        with_key(routes->keyed, id, gather->part(index++)));
+                        with_key(routes->keyed.key_of(id), gather->part(index++)));
     }
 
     void count(model::CountRequest request, ReadOptions options,
@@ -296,6 +285,10 @@ class ShardedCollection final : public Collection,
     }
 
     FieldSchemas schema() const override { return *fields_.read(); }
+
+    bool has_shard_key(const model::ShardKey& key) const override {
+        return routes()->keyed.has_key(key);
+    }
 
     std::shared_ptr<const model::StrictMode> strict_mode() const override {
         return *strict_mode_.read();
@@ -748,33 +741,6 @@ class ShardedCollection final : public Collection,
         return std::make_shared<LocalShard>(std::move(shard), std::move(replication),
                                             *options_.searchers, options_.open_shards,
                                             options_.watch);
-    }
-
-    /// Each shard answers with payloads and vectors at once: asked for later, they might belong to
-    /// a newer version of the point than its score does.
-    void query_all(const Routes& routes, const std::vector<ShardId>& asked,
-                   model::QueryRequest request, ReadOptions options,
-                   Reply<std::vector<model::ScoredPoint>> reply) {
-        // Several are better searched at once.
-        options.alone = options.alone && asked.size() == 1;
-        const auto order = hit_order(config()->params, request);
-        const auto offset = request.offset;
-        const auto limit = request.limit;
-        request.limit = wanted(request);
-        request.offset = 0;
-        auto gather = Gather<std::vector<model::ScoredPoint>>::make(
-            asked.size(), [reply = std::move(reply), order, offset, limit](
-                              Result<std::vector<std::vector<model::ScoredPoint>>> parts) mutable {
-                if (parts.ok()) {
-                    reply(merge_hits(std::move(*parts), order, offset, limit));
-                } else {
-                    reply(std::move(parts).error());
-                }
-            });
-        std::size_t index = 0;
-        for (const auto id : asked)
-            routes.at(id).query(routes.own(id, request), options,
-                                with_key(routes.keyed, id, gather->part(index++)));
     }
 
     CollectionOptions options_;

@@ -2,8 +2,11 @@
 #include <qdrantd/collection/query_merge.hpp>
 
 #include <algorithm>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
+
+#include <qdrantd/model/point_key.hpp>
 
 namespace qdrantd::collection {
 
@@ -15,6 +18,12 @@ long double order_value(const model::ScoredPoint& hit) {
     return std::visit([](auto value) { return static_cast<long double>(value); }, *hit.order_value);
 }
 
+/// Orders like model::PointKey without copying the shard key.
+template <typename Point>
+auto identity_of(const Point& point) {
+    return std::tie(point.id, point.shard_key);
+}
+
 class ComesBefore {
   public:
     explicit ComesBefore(HitOrder order) : order_(order) {}
@@ -22,23 +31,31 @@ class ComesBefore {
         using By = HitOrder::By;
         switch (order_.by) {
             case By::kScoreDescending:
-                return a.score != b.score ? a.score > b.score : a.id > b.id;
+                return before(b.score, a.score, b, a);
             case By::kScoreAscending:
-                return a.score != b.score ? a.score < b.score : a.id < b.id;
+                return before(a.score, b.score, a, b);
             case By::kValueAscending:
-                return std::pair(order_value(a), a.id) < std::pair(order_value(b), b.id);
+                return before(order_value(a), order_value(b), a, b);
             case By::kValueDescending:
-                return std::pair(order_value(a), a.id) > std::pair(order_value(b), b.id);
+                return before(order_value(b), order_value(a), b, a);
             case By::kSample:
-                return std::pair(model::sample_hash(order_.seed, a.id), a.id) <
-                       std::pair(model::sample_hash(order_.seed, b.id), b.id);
+                return before(sample_hash(a), sample_hash(b), a, b);
             case By::kId:
                 break;
         }
-        return a.id < b.id;
+        return identity_of(a) < identity_of(b);
     }
 
   private:
+    template <typename Value>
+    static bool before(Value of_a, Value of_b, const model::ScoredPoint& a,
+                       const model::ScoredPoint& b) {
+        return of_a != of_b ? of_a < of_b : identity_of(a) < identity_of(b);
+    }
+    [[nodiscard]] std::uint64_t sample_hash(const model::ScoredPoint& hit) const {
+        return model::sample_hash(model::sample_seed(order_.seed, hit.shard_key), hit.id);
+    }
+
     const HitOrder order_;
 };
 
@@ -48,11 +65,12 @@ void drop_older_versions(std::vector<std::vector<model::ScoredPoint>>& parts) {
         std::uint64_t version = 0;
         std::size_t part = 0;
     };
-    std::unordered_map<model::PointId, Newest> newest;
+    std::unordered_map<model::PointKey, Newest> newest;
     bool shared = false;
     for (std::size_t part = 0; part < parts.size(); ++part) {
         for (const auto& hit : parts[part]) {
-            const auto [found, fresh] = newest.try_emplace(hit.id, Newest{hit.version, part});
+            const auto [found, fresh] =
+                newest.try_emplace(model::point_key(hit), Newest{hit.version, part});
             if (fresh || found->second.part == part) continue;
             shared = true;
             if (hit.version > found->second.version) found->second = {hit.version, part};
@@ -61,7 +79,7 @@ void drop_older_versions(std::vector<std::vector<model::ScoredPoint>>& parts) {
     if (!shared) return;
     for (std::size_t part = 0; part < parts.size(); ++part) {
         std::erase_if(parts[part], [&](const model::ScoredPoint& hit) {
-            return newest.at(hit.id).part != part;
+            return newest.at(model::point_key(hit)).part != part;
         });
     }
 }
@@ -116,7 +134,7 @@ model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_
         if (page.next_offset) note_next(*page.next_offset);
     }
     std::sort(merged.points.begin(), merged.points.end(),
-              [](const auto& a, const auto& b) { return a.id < b.id; });
+              [](const auto& a, const auto& b) { return identity_of(a) < identity_of(b); });
     // The next page begins with an id, so one that several keys have is not cut in two.
     auto end = std::min<std::size_t>(merged.points.size(), limit);
     while (end > 0 && end < merged.points.size() &&
@@ -132,16 +150,22 @@ model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_
 std::vector<model::Record> order_records(std::vector<model::Record> records,
                                          const std::vector<model::PointId>& ids) {
     std::unordered_map<model::PointId, std::size_t> places;
-    places.reserve(records.size());
-    for (std::size_t i = 0; i < records.size(); ++i)
-        places.emplace(records[i].id, i);
+    places.reserve(ids.size());
+    for (std::size_t i = 0; i < ids.size(); ++i)
+        places.emplace(ids[i], i);
+    // Pairs of the position of the id in the request and of the record in `records`.
+    std::vector<std::pair<std::size_t, std::size_t>> order;
+    order.reserve(records.size());
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (const auto found = places.find(records[i].id); found != places.end())
+            order.emplace_back(found->second, i);
+    }
+    std::sort(order.begin(), order.end());
     std::vector<model::Record> ordered;
-    ordered.reserve(records.size());
-    for (const auto& id : ids) {
-        const auto found = places.find(id);
-        if (found == places.end()) continue;
-        ordered.push_back(std::move(records[found->second]));
-        places.erase(found);
+    ordered.reserve(order.size());
+    for (const auto& [place, index] : order) {
+        if (ordered.empty() || identity_of(ordered.back()) != identity_of(records[index]))
+            ordered.push_back(std::move(records[index]));
     }
     return ordered;
 }

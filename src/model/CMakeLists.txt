@@ -26,6 +26,7 @@ qd_module(model
     payload_edit.cpp
     payload_reader.cpp
     point_id.cpp
+    point_key.cpp
     query_rules.cpp
     quota.cpp
     read_report.cpp

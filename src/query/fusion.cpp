@@ -5,6 +5,8 @@
 #include <cmath>
 #include <unordered_map>
 
+#include <qdrantd/model/point_key.hpp>
+
 namespace qdrantd::query {
 
 namespace {
@@ -57,7 +59,7 @@ bool is_larger(const OrderValue& a, const OrderValue& b) {
 Points fuse(std::vector<Points> lists, const model::FusionInput& fusion) {
     const bool by_rank = fusion.kind == model::FusionInput::Kind::kRrf;
     Points fused;
-    std::unordered_map<model::PointId, std::size_t> places;
+    std::unordered_map<model::PointKey, std::size_t> places;
     for (std::size_t i = 0; i < lists.size(); ++i) {
         if (by_rank) {
             score_by_rank(lists[i], fusion.k, fusion.weights ? (*fusion.weights)[i] : 1.0F);
@@ -65,7 +67,7 @@ Points fuse(std::vector<Points> lists, const model::FusionInput& fusion) {
             score_by_distribution(lists[i]);
         }
         for (auto& point : lists[i]) {
-            const auto [found, fresh] = places.try_emplace(point.id, fused.size());
+            const auto [found, fresh] = places.try_emplace(model::point_key(point), fused.size());
             if (fresh) {
                 fused.push_back(std::move(point));
             } else {
@@ -77,7 +79,7 @@ Points fuse(std::vector<Points> lists, const model::FusionInput& fusion) {
         // Values of an order stand above scores of a distribution (search.md §2.6).
         if (!by_rank && is_larger(a.order_value, b.order_value)) return true;
         if (!by_rank && is_larger(b.order_value, a.order_value)) return false;
-        return a.score != b.score ? a.score > b.score : a.id > b.id;
+        return a.score != b.score ? a.score > b.score : model::point_key(a) > model::point_key(b);
     });
     return fused;
 }

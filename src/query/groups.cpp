@@ -82,10 +82,14 @@ std::optional<model::Query> GroupSearch::next() {
     return query;
 }
 
+std::vector<model::PointKey> GroupSearch::excluded() const {
+    if (anew_) return {};
+    return {seen_.begin(), seen_.end()};
+}
+
 void GroupSearch::add_conditions(model::Filter& filter) const {
     filter.must_not.emplace_back(model::IsEmptyCondition{query_.group_by});
     if (anew_) return;
-    if (!seen_.empty()) filter.must_not.emplace_back(model::HasIdCondition{seen_});
     GroupValues values;
     if (phase_ == Phase::kCollect) {
         for (const auto& group : groups_) {
@@ -143,10 +147,9 @@ void GroupSearch::take(std::vector<model::ScoredPoint> hits) {
 /// False when no group grew.
 bool GroupSearch::add(std::vector<model::ScoredPoint> hits) {
     bool added = false;
-    std::set<model::PointId> known(seen_.begin(), seen_.end());
     for (auto& hit : hits) {
         // An order shows a point once for each value, and wider queries find the same ones first.
-        if (!known.insert(hit.id).second) continue;
+        if (!seen_.insert(model::point_key(hit)).second) continue;
         const auto ids = groups_of(hit);
         hit.payload_json.reset();
         for (const auto& id : ids) {
@@ -158,7 +161,6 @@ bool GroupSearch::add(std::vector<model::ScoredPoint> hits) {
             added = true;
         }
     }
-    seen_.assign(known.begin(), known.end());
     return added;
 }
 

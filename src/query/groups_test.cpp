@@ -18,7 +18,8 @@ using model::PointId;
 class GroupsTest : public ::testing::Test {
   protected:
     void add(const std::string& group) { payloads_.push_back(R"({"g":)" + group + "}"); }
-    std::vector<model::ScoredPoint> run(const model::Query& query) const {
+    std::vector<model::ScoredPoint> run(const model::Query& query,
+                                        const std::vector<model::PointKey>& excluded) const {
         const std::function<bool(std::string_view)> has_vector = [](std::string_view) {
             return true;
         };
@@ -26,6 +27,7 @@ class GroupsTest : public ::testing::Test {
         std::vector<model::ScoredPoint> hits;
         for (std::size_t i = 0; i < payloads_.size() && hits.size() < query.root.limit; ++i) {
             const PointId id(i + 1);
+            if (std::count(excluded.begin(), excluded.end(), model::PointKey{id, {}}) > 0) continue;
             if (!filter.matches({id, payloads_[i], &has_vector})) continue;
             model::ScoredPoint hit;
             hit.id = id;
@@ -45,7 +47,7 @@ class GroupsTest : public ::testing::Test {
         wanted.group_size = size;
         GroupSearch search(wanted);
         while (const auto next = search.next()) {
-            search.take(run(*next));
+            search.take(run(*next, search.excluded()));
             ++queries_;
         }
         std::vector<std::pair<std::string, std::vector<std::uint64_t>>> all;

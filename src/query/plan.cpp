@@ -213,17 +213,13 @@ class Planner {
 
 }  // namespace
 
-Result<Plan> make_plan(model::Query query, std::vector<model::PointId> left_out,
+Result<Plan> make_plan(model::Query query, std::vector<model::PointKey> excluded,
                        std::uint64_t seed) {
-    auto& root = query.root;
-    if (!left_out.empty()) {
-        if (!root.filter) root.filter.emplace();
-        root.filter->must_not.emplace_back(model::HasIdCondition{std::move(left_out)});
-    }
     Planner planner(query.lenient_examples, seed);
-    QD_TRY(planner.add(std::move(root), std::nullopt, query.offset));
+    QD_TRY(planner.add(std::move(query.root), std::nullopt, query.offset));
     Plan plan;
     plan.steps = planner.take();
+    plan.excluded = model::ids_by_shard_key(std::move(excluded));
     if (auto* last = std::get_if<AskShards>(&plan.steps.back().work)) {
         last->request.with_payload = std::move(query.with_payload);
         last->request.with_vector = std::move(query.with_vector);

@@ -52,7 +52,7 @@ TEST(Plan, SearchOfOneStageIsOneQuestionToTheShards) {
     query.root.score_threshold = 0.5F;
     query.offset = 2;
     query.with_payload = model::PayloadSelector::all();
-    const auto plan = make_plan(std::move(query), {PointId(9)}, 1);
+    const auto plan = make_plan(std::move(query), {model::PointKey{PointId(9), "a"}}, 1);
     ASSERT_TRUE(plan.ok());
     ASSERT_EQ(plan->steps.size(), 1U);
     EXPECT_TRUE(plan->shown_by_shards());
@@ -62,8 +62,7 @@ TEST(Plan, SearchOfOneStageIsOneQuestionToTheShards) {
     EXPECT_EQ(request.offset, 2U);
     EXPECT_EQ(request.score_threshold, 0.5F);
     EXPECT_EQ(request.with_payload.kind, model::PayloadSelector::Kind::kAll);
-    const auto& left_out = std::get<model::HasIdCondition>(request.filter->must_not.at(0));
-    EXPECT_EQ(left_out.ids, std::vector{PointId(9)});
+    EXPECT_EQ(plan->excluded.at(model::ShardKey("a")), std::vector{PointId(9)});
 }
 
 TEST(Plan, FiltersApplyWherePointsAreFound) {

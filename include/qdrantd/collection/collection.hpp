@@ -27,6 +27,7 @@
 #include <qdrantd/common/executor.hpp>
 #include <qdrantd/common/reply.hpp>
 #include <qdrantd/model/memory_report.hpp>
+#include <qdrantd/model/point_key.hpp>
 #include <qdrantd/model/query.hpp>
 #include <qdrantd/model/shard_key.hpp>
 #include <qdrantd/model/strict_mode.hpp>
@@ -76,6 +77,13 @@ struct CollectionOptions {
     std::shared_ptr<WorkWatch> watch = nullptr;  // told of the work of the shards here; may be null
 };
 
+/// Restricts a query to certain points. A `has_id` condition cannot do that, because it matches its
+/// ids under every shard key.
+struct PointScope {
+    std::optional<model::IdsByShardKey> only;  // absent: all points
+    model::IdsByShardKey excluded;
+};
+
 class Collection {
   public:
     static std::shared_ptr<Collection> make(CollectionOptions options);
@@ -89,8 +97,13 @@ class Collection {
         update(std::move(operation), {}, options, std::move(reply));
     }
     /// REQUIRES: the request is valid for the collection, and names no point instead of its vector.
-    virtual void query(model::QueryRequest request, ReadOptions options,
+    virtual void query(model::QueryRequest request, const PointScope& scope, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
+    void query(model::QueryRequest request, ReadOptions options,
+               Reply<std::vector<model::ScoredPoint>> reply) {
+        query(std::move(request), {}, std::move(options), std::move(reply));
+    }
+    /// An id that exists under several of the selected shard keys yields a record for each.
     virtual void retrieve(model::RetrieveRequest request, ReadOptions options,
                           Reply<std::vector<model::Record>> reply) = 0;
     virtual void scroll(model::ScrollRequest request, ReadOptions options,
@@ -111,6 +124,7 @@ class Collection {
     virtual void info(Deadline deadline, Reply<shard::ShardInfo> reply) = 0;
     [[nodiscard]] virtual std::shared_ptr<const model::CollectionConfig> config() const = 0;
     [[nodiscard]] virtual FieldSchemas schema() const = 0;
+    [[nodiscard]] virtual bool has_shard_key(const model::ShardKey& key) const = 0;
     /// Null unless strict mode is enabled.
     [[nodiscard]] virtual std::shared_ptr<const model::StrictMode> strict_mode() const = 0;
     /// Sums over the shards, as estimates.

@@ -53,6 +53,7 @@ class KeyedShards {
     [[nodiscard]] bool is_held(const model::ShardKeySelector& selector) const;
     /// Null for a shard without a key.
     [[nodiscard]] const model::ShardKey* key_of(ShardId shard) const;
+    [[nodiscard]] bool has_key(const model::ShardKey& key) const { return find(key) != nullptr; }
 
     /// The shards that a read asks, in ascending order. One that names no key does without lost
     /// ones, unless all are lost.

@@ -29,7 +29,8 @@ struct HitOrder {
 HitOrder hit_order(const model::CollectionParams& params, const model::QueryRequest& request);
 
 /// The best `limit` after skipping `offset`. Of a point in several parts only the newest version
-/// stays; one part may have it more than once, with other order values.
+/// stays; one part may have it more than once, with other order values. Equal ids under different
+/// shard keys are different points.
 std::vector<model::ScoredPoint> merge_hits(std::vector<std::vector<model::ScoredPoint>> parts,
                                            HitOrder order, std::uint64_t offset,
                                            std::uint64_t limit);
@@ -37,7 +38,7 @@ std::vector<model::ScoredPoint> merge_hits(std::vector<std::vector<model::Scored
 /// The first `limit` of all pages by id, and where the next page starts.
 model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_t limit);
 
-/// Records in the order of `ids`, each once; ids without a record are skipped.
+/// Records in the order of `ids`, each once per shard key; ids without a record are skipped.
 std::vector<model::Record> order_records(std::vector<model::Record> records,
                                          const std::vector<model::PointId>& ids);
 

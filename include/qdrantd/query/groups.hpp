@@ -9,9 +9,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <unordered_set>
 #include <vector>
 
 #include <qdrantd/model/payload_reader.hpp>
+#include <qdrantd/model/point_key.hpp>
 #include <qdrantd/model/query_tree.hpp>
 
 namespace qdrantd::query {
@@ -30,6 +32,8 @@ class GroupSearch {
 
     /// The next query; it shows the payload that groups are made by.
     std::optional<model::Query> next();
+    /// The points that the next query must not find.
+    [[nodiscard]] std::vector<model::PointKey> excluded() const;
     void take(std::vector<model::ScoredPoint> hits);
     /// Best first, as are the hits of each; without payload.
     std::vector<model::PointGroup> take_groups(Order order);
@@ -58,7 +62,7 @@ class GroupSearch {
     std::uint64_t times_ = 1;  // as many points are asked for as at first
     std::uint64_t asked_ = 0;  // points, by the last query
     std::size_t found_ = 0;    // points, by the last query
-    std::vector<model::PointId> seen_;
+    std::unordered_set<model::PointKey> seen_;
     std::vector<model::PointGroup> groups_;  // in the order they were found
     std::map<model::GroupId, std::size_t> places_;
 };

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <qdrantd/common/result.hpp>
+#include <qdrantd/model/point_key.hpp>
 #include <qdrantd/model/query_tree.hpp>
 
 namespace qdrantd::query {
@@ -51,15 +52,17 @@ struct Plan {
     /// What the answer shows of its points; shards that give the answer show it themselves.
     model::PayloadSelector with_payload;
     model::VectorSelector with_vector;
+    /// Points that no step may find.
+    model::IdsByShardKey excluded;
 
     [[nodiscard]] bool shown_by_shards() const {
         return std::holds_alternative<AskShards>(steps.back().work);
     }
 };
 
-/// `left_out`: points that no step may find, sorted and unique. `seed`: of random samples.
+/// `excluded`: points that no step may find, in any order. `seed`: of random samples.
 /// REQUIRES: every input is a vector.
-Result<Plan> make_plan(model::Query query, std::vector<model::PointId> left_out,
+Result<Plan> make_plan(model::Query query, std::vector<model::PointKey> excluded,
                        std::uint64_t seed);
 
 /// A limit and what is skipped before it, both from clients.
