@@ -12,8 +12,6 @@ namespace qdrantd::query {
 
 namespace {
 
-using Filter = std::optional<model::Filter>;
-
 Error bad_request(std::string message) { return {ErrorCode::kBadRequest, std::move(message)}; }
 Error refused(std::string message) { return {ErrorCode::kBadInput, std::move(message)}; }
 
@@ -40,12 +38,13 @@ class Planner {
     Planner(bool lenient, std::uint64_t seed) : lenient_(lenient), seed_(seed) {}
 
     /// The place of the stage's step. `offset`: of the root.
-    Result<std::size_t> add(model::QueryStage stage, const Filter& outer, std::uint64_t offset) {
+    Result<std::size_t> add(model::QueryStage stage, OuterFilters outer, std::uint64_t offset) {
         QD_TRY(check(stage));
-        auto filter = merge_filters(outer, std::move(stage.filter));
+        if (!stage.prefetch.empty() && stage.filter && !stage.filter->empty())
+            outer.push_back(std::make_shared<const model::Filter>(std::move(*stage.filter)));
         Step step;
         for (auto& prefetch : stage.prefetch) {
-            QD_ASSIGN(const auto source, add(std::move(prefetch), filter, 0));
+            QD_ASSIGN(const auto source, add(std::move(prefetch), outer, 0));
             step.sources.push_back(source);
         }
         step.score_threshold = stage.score_threshold;
@@ -58,7 +57,7 @@ class Planner {
         request_.offset = offset;
         request_.limit = stage.limit;
         // With sources the filter was applied where they were found.
-        if (step.sources.empty()) request_.filter = std::move(filter);
+        if (step.sources.empty()) request_.filter = merge_filters(outer, std::move(stage.filter));
         if (stage.query) {
             QD_TRY(std::visit([&](auto& query) { return plan(step, std::move(query)); },
                               *stage.query));
@@ -216,7 +215,7 @@ class Planner {
 Result<Plan> make_plan(model::Query query, std::vector<model::PointKey> excluded,
                        std::uint64_t seed) {
     Planner planner(query.lenient_examples, seed);
-    QD_TRY(planner.add(std::move(query.root), std::nullopt, query.offset));
+    QD_TRY(planner.add(std::move(query.root), {}, query.offset));
     Plan plan;
     plan.steps = planner.take();
     plan.excluded = model::ids_by_shard_key(std::move(excluded));

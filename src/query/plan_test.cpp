@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/model/filter_eval.hpp>
 #include <qdrantd/query/filter_merge.hpp>
 #include <qdrantd/query/references.hpp>
 
@@ -17,8 +18,9 @@ using model::VectorValue;
 model::Condition has(const std::string& key) {
     return model::IsEmptyCondition{model::JsonPath::key(key)};
 }
-std::string key_of(const model::Condition& condition) {
-    return std::get<model::IsEmptyCondition>(condition).key.to_string();
+bool matches(const model::Filter& filter, std::string_view payload) {
+    const std::function<bool(std::string_view)> has_vector = [](std::string_view) { return true; };
+    return model::FilterEvaluator(filter).matches({PointId(1), payload, &has_vector});
 }
 
 QueryStage nearest(std::uint64_t limit = 10) {
@@ -76,10 +78,12 @@ TEST(Plan, FiltersApplyWherePointsAreFound) {
     EXPECT_EQ(plan->steps[1].sources, std::vector<std::size_t>{0});
     EXPECT_EQ(plan->steps[3].sources, (std::vector<std::size_t>{1, 2}));
     const auto& leaf = std::get<AskShards>(plan->steps[0].work).request.filter;
-    ASSERT_EQ(leaf->should.size(), 2U);  // one of both is enough
+    EXPECT_TRUE(matches(*leaf, "{}"));
+    EXPECT_FALSE(matches(*leaf, R"({"inner":1})"));
+    EXPECT_FALSE(matches(*leaf, R"({"outer":1})"));
     const auto& other = std::get<AskShards>(plan->steps[2].work).request.filter;
-    ASSERT_EQ(other->should.size(), 1U);
-    EXPECT_EQ(key_of(other->should.front()), "outer");
+    EXPECT_TRUE(matches(*other, R"({"inner":1})"));
+    EXPECT_FALSE(matches(*other, R"({"outer":1})"));
 }
 
 TEST(Plan, ScoringAgainAsksForThePointsOfTheSources) {
@@ -172,19 +176,16 @@ TEST(References, AreFoundAtEveryLevel) {
     EXPECT_EQ(ids, (std::vector{PointId(3), PointId(4), PointId(1), PointId(2)}));
 }
 
-TEST(FilterMerge, JoinsClauseByClause) {
-    model::Filter outer;
-    outer.must = {has("a")};
-    outer.min_should = model::MinShould{{has("b")}, 1};
+TEST(FilterMerge, EachMinShouldHoldsByItself) {
+    auto outer = std::make_shared<model::Filter>();
+    outer->min_should = model::MinShould{{has("b")}, 1};
     model::Filter inner;
-    inner.must = {has("c")};
     inner.min_should = model::MinShould{{has("d"), has("e")}, 2};
-    const auto merged = merge_filters(outer, inner);
-    EXPECT_EQ(merged->must.size(), 2U);
-    EXPECT_EQ(merged->min_should->conditions.size(), 3U);
-    EXPECT_EQ(merged->min_should->min_count, 2U);
+    const auto merged = merge_filters({outer}, inner);
+    EXPECT_TRUE(matches(*merged, "{}"));
+    EXPECT_FALSE(matches(*merged, R"({"b":1})"));
+    EXPECT_FALSE(matches(*merged, R"({"d":1})"));
     EXPECT_FALSE(merge_filters({}, {}).has_value());
-    EXPECT_EQ(merge_filters(outer, {})->must.size(), 1U);
 }
 
 }  // namespace

@@ -3,15 +3,22 @@
 // (spec search.md §2.11). Pure. Thread safety: free function.
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <vector>
 
 #include <qdrantd/model/filter.hpp>
 
 namespace qdrantd::query {
 
-/// Joins both clause by clause. So alternatives of both (`should`) become one list, of which one
-/// must hold, as clients of the API know it.
-std::optional<model::Filter> merge_filters(const std::optional<model::Filter>& outer,
-                                           std::optional<model::Filter> inner);
+/// The filters of the enclosing stages. They are shared, because any number of prefetches may
+/// inherit a large one.
+using OuterFilters = std::vector<std::shared_ptr<const model::Filter>>;
+
+/// A filter that matches the points that `own` and every outer filter match. Each outer filter
+/// stays whole: joining two `should` lists would accept a point that only one of the filters
+/// accepts.
+std::optional<model::Filter> merge_filters(const OuterFilters& outer,
+                                           std::optional<model::Filter> own);
 
 }  // namespace qdrantd::query
