@@ -7,6 +7,7 @@
 #include <mutex>
 #include <unordered_map>
 
+#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/query/formula.hpp>
 #include <qdrantd/query/fusion.hpp>
 
@@ -46,6 +47,15 @@ void retrieve_points(const QueryPlace& place, std::string_view stage, model::Ids
         });
 }
 
+/// Whether the scores of the step's hits are distances, of which smaller ones are better.
+bool yields_distances(const model::CollectionParams& params, const query::Step& step) {
+    const model::QueryRequest* request = nullptr;
+    if (const auto* ask = std::get_if<query::AskShards>(&step.work)) request = &ask->request;
+    if (const auto* pick = std::get_if<query::PickDiverse>(&step.work)) request = &pick->candidates;
+    return request != nullptr &&
+           collection::hit_order(params, *request).by == collection::HitOrder::By::kScoreAscending;
+}
+
 /// One plan on its way. A step begins once all its sources have ended, a few steps at a time.
 class PlanRun : public std::enable_shared_from_this<PlanRun> {
   public:
@@ -55,9 +65,11 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
           leaf_scope_{std::nullopt, std::move(plan_.excluded)},
           reply_(std::move(reply)) {
         progress_.resize(plan_.steps.size());
+        const auto config = place_.target->config();
         for (std::size_t i = 0; i < plan_.steps.size(); ++i) {
             const auto& sources = plan_.steps[i].sources;
             progress_[i].open_sources = sources.size();
+            progress_[i].distances = yields_distances(config->params, plan_.steps[i]);
             for (const auto source : sources)
                 progress_[source].user = i;
             if (sources.empty()) ready_.push_back(i);
@@ -94,6 +106,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     struct Progress {
         std::size_t open_sources = 0;
         std::optional<std::size_t> user;  // the step that has this one as a source
+        bool distances = false;           // see yields_distances()
         Hits hits;
     };
     using Sources = std::vector<Hits>;
@@ -128,9 +141,14 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     }
 
     void run(std::size_t index, const query::Step& step, query::Fuse& work, Sources sources) {
-        post(index, [&step, &work, sources = std::move(sources)]() mutable -> Result<Hits> {
-            return keep(step, query::fuse(std::move(sources), work.fusion));
-        });
+        std::vector<bool> distances;
+        for (const auto source : step.sources)
+            distances.push_back(progress_[source].distances);
+        post(index,
+             [&step, &work, sources = std::move(sources),
+              distances = std::move(distances)]() mutable -> Result<Hits> {
+                 return keep(step, query::fuse(std::move(sources), work.fusion, distances));
+             });
     }
 
     void run(std::size_t index, const query::Step& step, query::Draw& work, Sources sources) {

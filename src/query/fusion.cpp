@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <tuple>
 #include <unordered_map>
+#include <unordered_set>
 
 #include <qdrantd/model/point_key.hpp>
 
@@ -44,44 +46,61 @@ void score_by_distribution(Points& list) {
     }
 }
 
-using OrderValue = std::optional<std::variant<std::int64_t, double>>;
+/// An `order_by` list has a point once for each of its values.
+void drop_repeated_points(Points& list) {
+    if (list.empty() || !list.front().order_value) return;
+    std::unordered_set<model::PointKey> seen;
+    Points first;
+    for (auto& point : list) {
+        if (seen.insert(model::point_key(point)).second) first.push_back(std::move(point));
+    }
+    list = std::move(first);
+}
 
-/// Those without a value come behind.
-bool is_larger(const OrderValue& a, const OrderValue& b) {
-    if (!a || !b) return a.has_value() && !b.has_value();
-    // Holds both types exactly: an order that is none would mislead the sorting.
-    const auto exact = [](const auto& value) { return static_cast<long double>(value); };
-    return std::visit(exact, *a) > std::visit(exact, *b);
+struct FusedPoint {
+    model::ScoredPoint* point = nullptr;
+    std::size_t order_rank = SIZE_MAX;  // its best rank in an `order_by` list
+};
+
+bool fused_before(const FusedPoint& a, const FusedPoint& b) {
+    if (a.point->score != b.point->score) return a.point->score > b.point->score;
+    if (a.order_rank != b.order_rank) return a.order_rank < b.order_rank;
+    return std::tie(a.point->id, a.point->shard_key) > std::tie(b.point->id, b.point->shard_key);
 }
 
 }  // namespace
 
-Points fuse(std::vector<Points> lists, const model::FusionInput& fusion) {
+Points fuse(std::vector<Points> lists, const model::FusionInput& fusion,
+            const std::vector<bool>& holds_distances) {
     const bool by_rank = fusion.kind == model::FusionInput::Kind::kRrf;
-    Points fused;
+    std::vector<FusedPoint> fused;
     std::unordered_map<model::PointKey, std::size_t> places;
     for (std::size_t i = 0; i < lists.size(); ++i) {
+        auto& list = lists[i];
+        drop_repeated_points(list);
         if (by_rank) {
-            score_by_rank(lists[i], fusion.k, fusion.weights ? (*fusion.weights)[i] : 1.0F);
+            score_by_rank(list, fusion.k, fusion.weights ? (*fusion.weights)[i] : 1.0F);
         } else {
-            score_by_distribution(lists[i]);
-        }
-        for (auto& point : lists[i]) {
-            const auto [found, fresh] = places.try_emplace(model::point_key(point), fused.size());
-            if (fresh) {
-                fused.push_back(std::move(point));
-            } else {
-                fused[found->second].score += point.score;
+            if (i < holds_distances.size() && holds_distances[i]) {
+                for (auto& point : list)
+                    point.score = -point.score;
             }
+            score_by_distribution(list);
+        }
+        for (std::size_t rank = 0; rank < list.size(); ++rank) {
+            auto& point = list[rank];
+            const auto [found, fresh] = places.try_emplace(model::point_key(point), fused.size());
+            auto& entry = fresh ? fused.emplace_back(FusedPoint{&point}) : fused[found->second];
+            if (!fresh) entry.point->score += point.score;
+            if (!by_rank && point.order_value) entry.order_rank = std::min(entry.order_rank, rank);
         }
     }
-    std::sort(fused.begin(), fused.end(), [by_rank](const auto& a, const auto& b) {
-        // Values of an order stand above scores of a distribution (search.md §2.6).
-        if (!by_rank && is_larger(a.order_value, b.order_value)) return true;
-        if (!by_rank && is_larger(b.order_value, a.order_value)) return false;
-        return a.score != b.score ? a.score > b.score : model::point_key(a) > model::point_key(b);
-    });
-    return fused;
+    std::sort(fused.begin(), fused.end(), fused_before);
+    Points sorted;
+    sorted.reserve(fused.size());
+    for (const auto& entry : fused)
+        sorted.push_back(std::move(*entry.point));
+    return sorted;
 }
 
 }  // namespace qdrantd::query

@@ -88,12 +88,43 @@ TEST(Fusion, EqualScoresAreInTheMiddle) {
         EXPECT_FLOAT_EQ(score, 0.5F) << id;
 }
 
-TEST(Fusion, ValuesOfAnOrderStandAboveScoresOfDistributions) {
-    auto ordered = hit(1, 1);
-    ordered.order_value = std::int64_t{5};
+ScoredPoint ordered(std::uint64_t id, std::int64_t value) {
+    auto point = hit(id, 1);
+    point.order_value = value;
+    return point;
+}
+
+std::vector<std::uint64_t> fused_ids(const std::vector<ScoredPoint>& points) {
+    std::vector<std::uint64_t> ids;
+    for (const auto& point : points)
+        ids.push_back(point.id.number());
+    return ids;
+}
+
+TEST(Fusion, SmallerDistancesAreBetter) {
     const FusionInput fusion{FusionInput::Kind::kDbsf, 2, {}};
-    const auto fused = fuse({{hit(2, 9), hit(3, 1)}, {ordered}}, fusion);
-    EXPECT_EQ(fused.front().id, PointId(1));
+    const auto fused = fuse({{hit(1, 0), hit(2, 1), hit(3, 2)}}, fusion, {true});
+    EXPECT_EQ(fused_ids(fused), (std::vector<std::uint64_t>{1, 2, 3}));
+    EXPECT_NEAR(fused.front().score, 0.6667F, 1e-4F);
+}
+
+TEST(Fusion, AnOrderByListOnlyBreaksTies) {
+    const FusionInput fusion{FusionInput::Kind::kDbsf, 2, {}};
+    const auto fused =
+        fuse({{hit(2, 9), hit(3, 1)}, {ordered(4, 5), ordered(1, 6), ordered(5, 7)}}, fusion);
+    EXPECT_EQ(fused_ids(fused), (std::vector<std::uint64_t>{2, 4, 1, 5, 3}));
+}
+
+TEST(Fusion, APointWithSeveralOrderValuesCountsOnce) {
+    const auto fused = fuse({{ordered(1, 1), ordered(2, 2), ordered(2, 3), ordered(3, 4)}}, {});
+    EXPECT_EQ(scores(fused),
+              (std::map<std::uint64_t, float>{{1, 0.5F}, {2, 1.0F / 3}, {3, 0.25F}}));
+}
+
+TEST(Fusion, EqualIdsUnderDifferentShardKeysAreDifferentPoints) {
+    auto other = hit(1, 1);
+    other.shard_key = "other";
+    EXPECT_EQ(fuse({{hit(1, 1)}, {other}}, {}).size(), 2U);
 }
 
 TEST(Fusion, FirstListTellsWhatElseIsKnownOfAPoint) {

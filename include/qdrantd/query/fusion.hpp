@@ -10,10 +10,16 @@
 
 namespace qdrantd::query {
 
-/// All points of the lists, each once, best first; of equal scores the larger id. What is known of
-/// a point beside its score comes from the first list that has it. REQUIRES: as many weights as
-/// lists, if any.
+/// All points of the lists, each once, by descending fused score. Each list is sorted best first,
+/// and `holds_distances` says for each whether smaller scores are better (empty: for none). A point
+/// counts once per list, at its best rank.
+///
+/// The points of an `order_by` list all have the same score. Distribution-based fusion therefore
+/// breaks ties by the rank in such a list; other ties go to the larger id. The fields of a point
+/// other than its score come from the first list that has it.
+/// REQUIRES: as many weights as lists, if any.
 std::vector<model::ScoredPoint> fuse(std::vector<std::vector<model::ScoredPoint>> lists,
-                                     const model::FusionInput& fusion);
+                                     const model::FusionInput& fusion,
+                                     const std::vector<bool>& holds_distances = {});
 
 }  // namespace qdrantd::query
