@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include <qdrantd/query/diversity.hpp>
 #include <qdrantd/query/formula.hpp>
@@ -113,29 +114,32 @@ Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& 
     constexpr std::size_t kPointsPerLook = 256;
     const Candidates candidates(sources);
     query::FormulaEvaluator evaluator(formula, schema, deadline);
-    Hits hits;
-    hits.reserve(records.size());
+    // Points are ranked before their scores are rounded: a float cannot tell Unix times apart that
+    // are less than two minutes from each other.
+    std::vector<std::pair<double, const model::ScoredPoint*>> ranked;
+    ranked.reserve(records.size());
     for (const auto& record : records) {
-        if (hits.size() % kPointsPerLook == 0) QD_TRY(in_time(deadline));
+        if (ranked.size() % kPointsPerLook == 0) QD_TRY(in_time(deadline));
         const std::function<bool(std::string_view)> has_vector = [&record](std::string_view name) {
             return record.vectors && model::find_vector(*record.vectors, name) != nullptr;
         };
         const auto& candidate = candidates.by_key.at(model::point_key(record));
         const std::string_view payload =
             record.payload_json ? std::string_view(*record.payload_json) : "{}";
-        QD_ASSIGN(const float score,
+        QD_ASSIGN(const double score,
                   evaluator.score({record.id, payload, &has_vector}, candidate.scores));
-        model::ScoredPoint hit;
-        hit.id = record.id;
-        hit.version = candidate.hit->version;
-        hit.score = score;
-        hit.shard_key = candidate.hit->shard_key;
-        hits.push_back(std::move(hit));
+        ranked.emplace_back(score, candidate.hit);
     }
     QD_TRY(in_time(deadline));
-    std::sort(hits.begin(), hits.end(), [](const auto& a, const auto& b) {
-        return a.score != b.score ? a.score > b.score : model::point_key(a) > model::point_key(b);
+    std::sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) {
+        return std::tie(a.first, a.second->id, a.second->shard_key) >
+               std::tie(b.first, b.second->id, b.second->shard_key);
     });
+    Hits hits;
+    hits.reserve(ranked.size());
+    for (const auto& [score, hit] : ranked)
+        hits.push_back(
+            {hit->id, hit->version, static_cast<float>(score), {}, {}, {}, hit->shard_key});
     return hits;
 }
 

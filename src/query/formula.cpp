@@ -161,7 +161,7 @@ struct FormulaEvaluator::Impl {
         return std::visit([this](const auto& node) { return value(node); }, expression.node);
     }
 
-    static Result<double> value(float constant) { return static_cast<double>(constant); }
+    static Result<double> value(double constant) { return constant; }
 
     Result<double> value(const model::ScoreVariable& variable) {
         const auto source = variable.prefetch;
@@ -261,8 +261,7 @@ struct FormulaEvaluator::Impl {
         QD_ASSIGN(const double left, evaluate(*division.left));
         if (left == 0) return 0.0;
         QD_ASSIGN(const double right, evaluate(*division.right));
-        if (right == 0 && division.by_zero_default)
-            return static_cast<double>(*division.by_zero_default);
+        if (right == 0 && division.by_zero_default) return *division.by_zero_default;
         const double result = left / right;
         if (std::isfinite(result)) return result;
         return not_finite(fmt::format("{}/{}", shown(left), shown(right)), result);
@@ -283,7 +282,7 @@ struct FormulaEvaluator::Impl {
             QD_ASSIGN(target, evaluate(*decay.target));
         }
         const double midpoint = decay.midpoint;
-        const double distance = std::abs(x - target) / static_cast<double>(decay.scale);
+        const double distance = std::abs(x - target) / decay.scale;
         switch (decay.kind) {
             case model::Decay::Kind::kLinear:
                 return std::max(0.0, 1.0 - distance * (1.0 - midpoint));
@@ -315,15 +314,15 @@ FormulaEvaluator::FormulaEvaluator(const model::Formula& formula, const model::F
 FormulaEvaluator::~FormulaEvaluator() = default;
 FormulaEvaluator::FormulaEvaluator(FormulaEvaluator&&) noexcept = default;
 
-Result<float> FormulaEvaluator::score(const model::PointFacts& point,
-                                      const std::vector<std::optional<float>>& scores) {
+Result<double> FormulaEvaluator::score(const model::PointFacts& point,
+                                       const std::vector<std::optional<float>>& scores) {
     auto& impl = *impl_;
     if (!impl.payload.read(point.payload_json))
         return Error{ErrorCode::kInternal, "the payload of a point is no JSON"};
     impl.point = &point;
     impl.scores = &scores;
     QD_ASSIGN(const double result, impl.evaluate(impl.formula.root));
-    if (std::abs(result) <= FLT_MAX) return static_cast<float>(result);
+    if (std::abs(result) <= FLT_MAX) return result;
     const double beyond = std::isnan(result) ? result : std::copysign(HUGE_VAL, result);
     return not_finite(shown(result) + " as f32", beyond);
 }

@@ -43,7 +43,7 @@ Status each_expression(const model::Expression& expression, const Visit& visit) 
 }
 
 Status check_decay(const model::Decay& decay) {
-    const float midpoint = decay.midpoint;
+    const double midpoint = decay.midpoint;
     if (decay.kind == model::Decay::Kind::kLinear) {
         if (!(midpoint >= 0 && midpoint <= 1)) {
             return invalid(fmt::format(

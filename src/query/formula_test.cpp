@@ -13,7 +13,7 @@ using model::JsonPath;
 ExpressionPtr share(Expression expression) {
     return std::make_shared<const Expression>(std::move(expression));
 }
-Expression number(float value) { return {value}; }
+Expression number(double value) { return {value}; }
 Expression field(const std::string& path) {
     return {model::PayloadVariable{*JsonPath::parse(path)}};
 }
@@ -23,7 +23,7 @@ Expression unary(model::UnaryExpression::Kind kind, Expression of) {
 Expression list(model::ListExpression::Kind kind, std::vector<Expression> parts) {
     return {model::ListExpression{kind, std::move(parts)}};
 }
-Expression divide(Expression left, Expression right, std::optional<float> by_zero = {}) {
+Expression divide(Expression left, Expression right, std::optional<double> by_zero = {}) {
     return {model::Division{share(std::move(left)), share(std::move(right)), by_zero}};
 }
 
@@ -40,7 +40,9 @@ class FormulaTest : public ::testing::Test {
             return name == "v";
         };
         FormulaEvaluator evaluator(formula, schema, Deadline::never());
-        return evaluator.score({model::PointId(7), payload, &has_vector}, scores);
+        QD_ASSIGN(const double result,
+                  evaluator.score({model::PointId(7), payload, &has_vector}, scores));
+        return static_cast<float>(result);
     }
     std::string error(Expression root, const std::string& payload = "{}") {
         const auto result = score(std::move(root), payload);
@@ -135,6 +137,13 @@ TEST_F(FormulaTest, ResultsAreFinite) {
     EXPECT_EQ(error(unary(Unary::kAcosh, number(0.5F))), text("acosh(0.5) = NaN"));
     EXPECT_EQ(error(unary(Unary::kNeg, {model::Power{share(number(10)), share(number(40))}})),
               text("-10000000000000000303786028427003666890752 as f32 = -inf"));
+}
+
+TEST_F(FormulaTest, ConstantsAreAsPreciseAsPayloads) {
+    const model::Decay decay{model::Decay::Kind::kExponential, share(field("at")),
+                             share(number(1'767'225'660)), 60, 0.5};
+    EXPECT_FLOAT_EQ(*score({decay}, R"({"at":1767225660})"), 1);
+    EXPECT_FLOAT_EQ(*score({decay}, R"({"at":1767225600})"), 0.5F);
 }
 
 TEST_F(FormulaTest, DecaysAreHalfAtTheirScale) {

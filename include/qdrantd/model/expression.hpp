@@ -52,7 +52,7 @@ struct UnaryExpression {
 };
 struct Division {
     ExpressionPtr left, right;
-    std::optional<float> by_zero_default;
+    std::optional<double> by_zero_default;
 };
 struct Power {
     ExpressionPtr base, exponent;
@@ -62,12 +62,12 @@ struct Decay {
     Kind kind = Kind::kLinear;
     ExpressionPtr x;
     ExpressionPtr target;  // null: 0
-    float scale = 1.0F;
-    float midpoint = 0.5F;
+    double scale = 1.0;
+    double midpoint = 0.5;
 };
 
 struct Expression {
-    std::variant<float, ScoreVariable, PayloadVariable, ConditionValue, GeoDistance,
+    std::variant<double, ScoreVariable, PayloadVariable, ConditionValue, GeoDistance,
                  DatetimeConstant, DatetimeVariable, ListExpression, UnaryExpression, Division,
                  Power, Decay>
         node;

@@ -47,9 +47,10 @@ class FormulaEvaluator {
     ~FormulaEvaluator();
     FormulaEvaluator(FormulaEvaluator&&) noexcept;
 
-    /// `scores`: of the point in each source; none where that source lacks it.
-    Result<float> score(const model::PointFacts& point,
-                        const std::vector<std::optional<float>>& scores);
+    /// `scores`: of the point in each source; none where that source lacks it. The result
+    /// is within the range of a float, but not yet rounded to one.
+    Result<double> score(const model::PointFacts& point,
+                         const std::vector<std::optional<float>>& scores);
 
   private:
     struct Impl;

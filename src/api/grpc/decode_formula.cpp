@@ -107,7 +107,7 @@ Result<model::Expression> decode_expression(const qdrant::Expression& expression
     using Decay = model::Decay::Kind;
     switch (expression.variant_case()) {
         case Case::kConstant:
-            return model::Expression{expression.constant()};
+            return model::Expression{static_cast<double>(expression.constant())};
         case Case::kVariable:
             return variable_expression(expression.variable());
         case Case::kCondition:

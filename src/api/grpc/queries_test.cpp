@@ -287,7 +287,7 @@ TEST(FormulaMessages, HoldEveryExpression) {
     using List = model::ListExpression;
     using Unary = model::UnaryExpression;
     using Decay = model::Decay;
-    EXPECT_EQ(node<float>("constant: 0.1"), 0.1F);
+    EXPECT_EQ(node<double>("constant: 0.25"), 0.25);
     EXPECT_EQ(node<model::ScoreVariable>("variable: '$score[2]'").prefetch, 2U);
     EXPECT_EQ(node<model::PayloadVariable>("variable: 'a[].b'").key.to_string(), "a[].b");
     const std::array lists{std::pair{"sum", List::Kind::kSum}, std::pair{"mult", List::Kind::kMult},
@@ -304,7 +304,7 @@ TEST(FormulaMessages, HoldEveryExpression) {
         std::pair{"acosh", Unary::Kind::kAcosh}};
     for (const auto& [name, kind] : unaries) {
         const auto unary = node<Unary>(fmt::format("{} {{ constant: 5 }}", name));
-        EXPECT_TRUE(unary.kind == kind && std::get<float>(unary.of->node) == 5.0F) << name;
+        EXPECT_TRUE(unary.kind == kind && std::get<double>(unary.of->node) == 5.0) << name;
     }
     const std::array decays{std::pair{"lin_decay", Decay::Kind::kLinear},
                             std::pair{"exp_decay", Decay::Kind::kExponential},

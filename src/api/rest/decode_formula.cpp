@@ -45,12 +45,6 @@ constexpr std::size_t kPower = 15;
 constexpr std::size_t kGeoDistance = 16;
 constexpr std::size_t kDatetime = 17;
 
-Result<std::optional<float>> optional_float(const JsonValue* value) {
-    QD_ASSIGN(const auto number, optional_number(value));
-    if (!number) return std::optional<float>();
-    return std::optional<float>(static_cast<float>(*number));
-}
-
 Result<model::Expression> decode_expression(const JsonValue& value, int depth);
 
 /// REQUIRES: `value` is not null.
@@ -83,8 +77,8 @@ Result<model::Expression> decay_expression(const JsonValue& value, model::Decay:
     if (fields[1] != nullptr) {
         QD_ASSIGN(decay.target, decode_operand(*fields[1], depth));
     }
-    QD_ASSIGN(const auto scale, optional_float(fields[2]));
-    QD_ASSIGN(const auto midpoint, optional_float(fields[3]));
+    QD_ASSIGN(const auto scale, optional_number(fields[2]));
+    QD_ASSIGN(const auto midpoint, optional_number(fields[3]));
     decay.scale = scale.value_or(decay.scale);
     decay.midpoint = midpoint.value_or(decay.midpoint);
     return model::Expression{std::move(decay)};
@@ -98,7 +92,7 @@ Result<model::Expression> division_expression(const JsonValue& value, int depth)
     model::Division division;
     QD_ASSIGN(division.left, decode_operand(*fields[0], depth));
     QD_ASSIGN(division.right, decode_operand(*fields[1], depth));
-    QD_ASSIGN(division.by_zero_default, optional_float(fields[2]));
+    QD_ASSIGN(division.by_zero_default, optional_number(fields[2]));
     return model::Expression{std::move(division)};
 }
 
@@ -171,7 +165,7 @@ Result<model::Expression> decode_expression(const JsonValue& value, int depth) {
     }
     if (value.is(Kind::kInteger) || value.is(Kind::kFloat)) {
         QD_ASSIGN(const auto number, value.number());
-        return model::Expression{static_cast<float>(number)};
+        return model::Expression{number};
     }
     if (value.is(Kind::kString)) {
         QD_ASSIGN(const auto text, value.string());

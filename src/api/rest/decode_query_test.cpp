@@ -336,7 +336,7 @@ T node(const std::string& expression) {
 TEST(DecodeFormula, ReadsEveryExpression) {
     using List = model::ListExpression;
     using Unary = model::UnaryExpression;
-    EXPECT_EQ(node<float>("0.1"), 0.1F);
+    EXPECT_EQ(node<double>("0.1"), 0.1);
     EXPECT_EQ(node<model::ScoreVariable>(R"("$score")").prefetch, 0U);
     EXPECT_EQ(node<model::ScoreVariable>(R"("$score[2]")").prefetch, 2U);
     EXPECT_EQ(node<model::PayloadVariable>(R"("a[].b")").key.to_string(), "a[].b");
@@ -353,7 +353,7 @@ TEST(DecodeFormula, ReadsEveryExpression) {
         std::pair{"acosh", Unary::Kind::kAcosh}};
     for (const auto& [name, kind] : unaries) {
         const auto unary = node<Unary>(fmt::format(R"({{"{}":5}})", name));
-        EXPECT_TRUE(unary.kind == kind && std::get<float>(unary.of->node) == 5.0F) << name;
+        EXPECT_TRUE(unary.kind == kind && std::get<double>(unary.of->node) == 5.0) << name;
     }
     const std::array decays{std::pair{"lin_decay", model::Decay::Kind::kLinear},
                             std::pair{"exp_decay", model::Decay::Kind::kExponential},
