@@ -12,7 +12,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-Status in_time(Deadline deadline) {
+Status in_time(const Deadline& deadline) {
     if (!deadline.passed()) return {};
     return Error{ErrorCode::kTimeout, "Timeout error: Operation 'Query' timed out"};
 }
@@ -95,6 +95,7 @@ Result<Hits> diversify(const query::Step& step, const model::CollectionParams& p
         return !hit.vectors || model::find_vector(*hit.vectors, name) == nullptr;
     });
     for (auto& hit : candidates) {
+        QD_TRY(in_time(deadline));
         QD_TRY(vectors.add(*model::find_vector(*hit.vectors, name)));
         hit.vectors.reset();
     }
@@ -111,7 +112,6 @@ Result<Hits> diversify(const query::Step& step, const model::CollectionParams& p
 Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& schema,
                       const std::vector<Hits>& sources, const std::vector<model::Record>& records,
                       Deadline deadline) {
-    constexpr std::size_t kPointsPerLook = 256;
     const Candidates candidates(sources);
     query::FormulaEvaluator evaluator(formula, schema, deadline);
     // Points are ranked before their scores are rounded: a float cannot tell Unix times apart that
@@ -119,7 +119,6 @@ Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& 
     std::vector<std::pair<double, const model::ScoredPoint*>> ranked;
     ranked.reserve(records.size());
     for (const auto& record : records) {
-        if (ranked.size() % kPointsPerLook == 0) QD_TRY(in_time(deadline));
         const std::function<bool(std::string_view)> has_vector = [&record](std::string_view name) {
             return record.vectors && model::find_vector(*record.vectors, name) != nullptr;
         };

@@ -26,7 +26,7 @@ class DeadlineCheck {
     DeadlineCheck(const DeadlineCheck&) = delete;
     DeadlineCheck& operator=(const DeadlineCheck&) = delete;
 
-    /// Counts `steps` of work, each below a microsecond or so; looks at the clock every few
+    /// Counts `steps` of work, each below a microsecond or so; looks at the clock about every
     /// thousand.
     Status step(std::size_t steps = 1) {
         left_ -= std::min(left_, steps);
@@ -34,7 +34,7 @@ class DeadlineCheck {
         left_ = kStepsPerLook;
         return look();
     }
-    [[nodiscard]] Deadline deadline() const { return deadline_; }
+    [[nodiscard]] const Deadline& deadline() const { return deadline_; }
     [[nodiscard]] model::ReadReport& report() const { return *report_; }
     [[nodiscard]] bool passed() const noexcept { return deadline_.passed(); }
     [[nodiscard]] Status look() const {
@@ -47,7 +47,7 @@ class DeadlineCheck {
     }
 
   private:
-    static constexpr std::size_t kStepsPerLook = 4096;
+    static constexpr std::size_t kStepsPerLook = 1024;
 
     const Deadline deadline_;
     const char* const operation_;

@@ -20,9 +20,10 @@ PointFilter::PointFilter(const Segment::Impl& segment, const ReadView& view,
       evaluator_(filter, deadline.deadline(), segment.payload_index.indexed_fields()) {
     if (indexes == Indexes::kUse) {
         candidates_ = segment.kept_candidates.of(filter, view, [&] {
-            return segment.payload_index.candidates(filter, [&](const model::PointId& id) {
-                return segment.directory.slot_at(id, view);
-            });
+            return segment.payload_index.candidates(
+                filter,
+                [&](const model::PointId& id) { return segment.directory.slot_at(id, view); },
+                deadline.deadline());
         });
     }
     has_vector_ = [this](std::string_view name) {
@@ -36,12 +37,13 @@ PointFilter::PointFilter(const Segment::Impl& segment, const ReadView& view,
 
 /// The last filter of a read is the one that chooses its points; others choose what is counted.
 void PointFilter::explain(const model::Filter& filter, model::ReadReport& report) const {
-    const auto fields = segment_.payload_index.fields_of(filter);
+    const auto fields = segment_.payload_index.fields_of(filter, deadline_.deadline());
     for (const auto& [path, type] : fields.indexed)
         report.add_index({path.to_string(), std::string(model::field_type_name(type))});
     for (const auto& path : fields.unindexed)
         report.add_missing(path.to_string());
-    report.estimated = segment_.payload_index.estimate(filter, view_.live()).expected;
+    report.estimated =
+        segment_.payload_index.estimate(filter, view_.live(), deadline_.deadline()).expected;
     report.matched = 0;
     report.matched_all = settled();
     if (!settled()) return;

@@ -149,7 +149,7 @@ struct Segment::Impl {
                                                              const model::PayloadSelector& payload,
                                                              const model::VectorSelector& vectors,
                                                              AnswerRoom* room,
-                                                             model::ReadReport& report) const;
+                                                             DeadlineCheck& deadline) const;
     [[nodiscard]] Result<model::ScrollPage> scroll_by_value(const model::ScrollRequest& request,
                                                             const ReadView& view,
                                                             DeadlineCheck& check,

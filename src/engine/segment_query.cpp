@@ -19,13 +19,13 @@ namespace {
 Result<std::vector<model::ScoredPoint>> shown(const Segment::Impl& segment,
                                               const model::QueryRequest& request,
                                               const std::vector<RankedSlot>& ranked,
-                                              AnswerRoom* room, model::ReadReport& report) {
+                                              AnswerRoom* room, DeadlineCheck& deadline) {
     std::vector<Slot> slots;
     slots.reserve(ranked.size());
     for (const auto& one : ranked)
         slots.push_back(one.slot);
     QD_ASSIGN(auto records, segment.records(std::move(slots), request.with_payload,
-                                            request.with_vector, room, report));
+                                            request.with_vector, room, deadline));
     std::vector<model::ScoredPoint> out(records.size());
     for (std::size_t i = 0; i < out.size(); ++i) {
         out[i].id = records[i].id;
@@ -41,12 +41,12 @@ Result<std::vector<model::ScoredPoint>> shown(const Segment::Impl& segment,
 class RankedQuery {
   public:
     RankedQuery(const Segment::Impl& segment, const ReadView& view,
-                const model::QueryRequest& request, Deadline deadline, model::ReadReport& report)
+                const model::QueryRequest& request, DeadlineCheck& deadline)
         : segment_(segment),
           view_(view),
           request_(request),
           vectors_(segment.vectors()),
-          deadline_(deadline, request.nearest ? "Search" : "Query", &report),
+          deadline_(deadline),
           limit_(static_cast<std::size_t>(std::min<std::uint64_t>(request.limit, view.live()))) {}
 
     Result<std::vector<RankedSlot>> run() {
@@ -198,7 +198,7 @@ class RankedQuery {
     const ReadView& view_;
     const model::QueryRequest& request_;
     const std::shared_ptr<const VectorList> vectors_;
-    DeadlineCheck deadline_;
+    DeadlineCheck& deadline_;
     const std::size_t limit_;
     std::optional<PointFilter> filter_;
 };
@@ -218,11 +218,10 @@ Result<std::vector<model::ScoredPoint>> Segment::query(const model::QueryRequest
                                                        model::ReadReport* report) const {
     const auto& impl = *impl_;
     const auto view = impl.views.take();
-    model::ReadReport unread;
-    auto& done = report == nullptr ? unread : *report;
-    done.points = view.live();
-    QD_ASSIGN(const auto ranked, RankedQuery(impl, view, request, deadline, done).run());
-    QD_ASSIGN(auto points, shown(impl, request, ranked, room, done));
+    DeadlineCheck check(std::move(deadline), request.nearest ? "Search" : "Query", report);
+    check.report().points = view.live();
+    QD_ASSIGN(const auto ranked, RankedQuery(impl, view, request, check).run());
+    QD_ASSIGN(auto points, shown(impl, request, ranked, room, check));
     if (!is_scored(request)) return points;
     for (std::size_t i = 0; i < points.size(); ++i)
         points[i].version = impl.columns.version.load(ranked[i].slot);

@@ -147,7 +147,9 @@ Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slot
                                                           const model::PayloadSelector& payload,
                                                           const model::VectorSelector& vectors,
                                                           AnswerRoom* room,
-                                                          model::ReadReport& report) const {
+                                                          DeadlineCheck& deadline) const {
+    constexpr std::size_t kBytesPerStep = 256;
+    auto& report = deadline.report();
     RoomTaker taker(room);
     QD_TRY(taker.take(slots.size() * sizeof(model::Record)));
     std::vector<model::Record> out(slots.size());
@@ -158,6 +160,7 @@ Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slot
         const auto show = [&](std::size_t i, std::string json) -> Status {
             ++report.payloads_read;
             report.payload_bytes += json.size();
+            QD_TRY(deadline.step(1 + json.size() / kBytesPerStep));
             if (!whole) json = model::select_payload(json, payload);
             QD_TRY(taker.take(json.size()));
             out[i].payload_json = std::move(json);
@@ -173,6 +176,7 @@ Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slot
             report.vectors_read += out[i].vectors->size();
             report.vector_bytes += text / kNumberText * sizeof(float);
             QD_TRY(taker.take(text));
+            QD_TRY(deadline.step(1 + text / kBytesPerStep));
         }
     }
     QD_TRY(taker.finish());
@@ -181,20 +185,22 @@ Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slot
 
 Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveRequest& request,
                                                      AnswerRoom* room, bool hidden_too,
-                                                     model::ReadReport* report) const {
+                                                     model::ReadReport* report,
+                                                     Deadline deadline) const {
     const auto& impl = *impl_;
     const auto view = impl.view(hidden_too);
-    model::ReadReport unread;
-    auto& done = report == nullptr ? unread : *report;
+    DeadlineCheck check(std::move(deadline), "Retrieve", report);
+    auto& done = check.report();
     done.strategy = model::ReadStrategy::kById;
     done.points = view.live();
     std::vector<Slot> slots;
     std::unordered_set<Slot> seen;
     for (const auto& id : request.ids) {
+        QD_TRY(check.step());
         const auto slot = impl.directory.slot_at(id, view);
         if (slot != kNoSlot && seen.insert(slot).second) slots.push_back(slot);
     }
-    return impl.records(std::move(slots), request.with_payload, request.with_vector, room, done);
+    return impl.records(std::move(slots), request.with_payload, request.with_vector, room, check);
 }
 
 /// Without a next page: who goes on begins at the last value.
@@ -209,8 +215,8 @@ Result<model::ScrollPage> Segment::Impl::scroll_by_value(const model::ScrollRequ
     for (const auto& one : ranked)
         slots.push_back(one.slot);
     model::ScrollPage page;
-    QD_ASSIGN(page.points, records(std::move(slots), request.with_payload, request.with_vector,
-                                   room, check.report()));
+    QD_ASSIGN(page.points,
+              records(std::move(slots), request.with_payload, request.with_vector, room, check));
     for (std::size_t i = 0; i < ranked.size(); ++i)
         page.points[i].order_value = ranked[i].order_value;
     return page;
@@ -237,7 +243,7 @@ Result<model::ScrollPage> Segment::scroll(const model::ScrollRequest& request, D
         slots.pop_back();
     }
     QD_ASSIGN(page.points, impl.records(std::move(slots), request.with_payload, request.with_vector,
-                                        room, check.report()));
+                                        room, check));
     return page;
 }
 
@@ -251,7 +257,9 @@ Result<std::uint64_t> Segment::count(const model::CountRequest& request, Deadlin
     if (!request.filter || request.filter->empty()) return view.live();
     if (!request.exact) {
         done.strategy = model::ReadStrategy::kEstimate;
-        done.estimated = impl.payload_index.estimate(*request.filter, view.live()).expected;
+        done.estimated =
+            impl.payload_index.estimate(*request.filter, view.live(), deadline).expected;
+        QD_TRY(check.look());
         return *done.estimated;
     }
     PointFilter filter(impl, view, *request.filter, check);

@@ -262,8 +262,10 @@ Result<std::vector<Hit>> SegmentSearch::best_of(const std::function<Status(TopK&
     const vec::RowReads reads;
     for (const auto& hit : rescored)
         reads.ask_for({field_.rows().encoded(hit.slot), field_.rows().codec().row_bytes()});
-    for (const auto& hit : rescored)
+    for (const auto& hit : rescored) {
         best.push({hit.slot, raw(hit.slot)});
+        QD_TRY(deadline_.step());
+    }
     return best.take();
 }
 

@@ -139,6 +139,7 @@ Result<std::vector<BestMatches<float>::Entry>> search_sparse(
     for (const auto& one : *lists) {
         walks.push_back(one->walk(row));
         entries += walks.back().entries;
+        QD_TRY(deadline.step(query.indices.size()));
     }
     const bool few = filter != nullptr && filter->candidates() &&
                      filter->candidates()->slots.cardinality() * kEntriesPerPoint < entries;

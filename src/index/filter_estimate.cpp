@@ -37,8 +37,9 @@ bool compares_all(const PathIndex& index, const decltype(model::FieldCondition::
 class Estimator {
   public:
     /// `is_long`: set in place of comparing all values of an index; null: that does not matter.
-    Estimator(const PathIndexes& indexes, std::uint64_t total, bool* is_long = nullptr)
-        : indexes_(indexes), total_(total), is_long_(is_long) {}
+    Estimator(const PathIndexes& indexes, std::uint64_t total, Deadline deadline,
+              bool* is_long = nullptr)
+        : indexes_(indexes), total_(total), deadline_(std::move(deadline)), is_long_(is_long) {}
 
     CardinalityEstimate of(const Filter& filter, const model::JsonPath* outer) const {
         std::vector<CardinalityEstimate> parts;
@@ -68,6 +69,7 @@ class Estimator {
 
     /// `outer`: the array whose elements are asked, inside nested; else null.
     CardinalityEstimate of(const Condition& condition, const model::JsonPath* outer) const {
+        if (deadline_.passed()) return unknown();
         const auto at = [&](const model::JsonPath& key) { return outer ? outer->join(key) : key; };
         if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
             return of_field(at(on->key), *on, outer != nullptr);
@@ -220,6 +222,7 @@ class Estimator {
         exactly[0] = 1;
         std::uint64_t sum = 0;
         for (const auto& e : parts) {
+            if (deadline_.passed()) return unknown();
             const double holds = share(e.expected);
             for (std::size_t k = parts.size(); k > 0; --k)
                 exactly[k] = exactly[k] * (1 - holds) + exactly[k - 1] * holds;
@@ -237,20 +240,22 @@ class Estimator {
 
     const PathIndexes& indexes_;
     std::uint64_t total_;
+    const Deadline deadline_;
     bool* const is_long_;
 };
 
 }  // namespace
 
 CardinalityEstimate estimate_filter(const PathIndexes& indexes, const Filter& filter,
-                                    std::uint64_t total) {
-    return Estimator(indexes, total).of(filter, nullptr);
+                                    std::uint64_t total, const Deadline& deadline) {
+    return Estimator(indexes, total, deadline).of(filter, nullptr);
 }
 
 std::optional<CardinalityEstimate> estimate_quickly(const PathIndexes& indexes,
                                                     const Filter& filter, std::uint64_t total) {
     bool is_long = false;
-    const auto estimate = Estimator(indexes, total, &is_long).of(filter, nullptr);
+    const auto estimate =
+        Estimator(indexes, total, Deadline::never(), &is_long).of(filter, nullptr);
     return is_long ? std::nullopt : std::optional(estimate);
 }
 

@@ -107,6 +107,7 @@ SlotSpan FilterPlanner::any_of(const std::vector<model::Condition>& conditions) 
 }
 
 SlotSpan FilterPlanner::span(const model::Condition& condition) const {
+    if (deadline_.passed()) return SlotSpan::open();
     if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
         return field(whole(on->key), *on);
     }
@@ -134,7 +135,7 @@ SlotSpan FilterPlanner::span(const model::Condition& condition) const {
 SlotSpan FilterPlanner::field(const model::JsonPath& path,
                               const model::FieldCondition& field) const {
     const auto* index = ready(path);
-    if (!index) return SlotSpan::open();
+    if (!index || deadline_.passed()) return SlotSpan::open();
     if (const auto* bounds = std::get_if<model::ValuesCount>(&field.clause)) {
         return with_count(*index, *bounds);
     }

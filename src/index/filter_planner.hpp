@@ -21,8 +21,10 @@ using ResolvedIds = std::unordered_map<const model::HasIdCondition*, Roaring>;
 
 class FilterPlanner {
   public:
-    FilterPlanner(const PathIndexes& indexes, const Roaring& universe, const ResolvedIds& ids)
-        : indexes_(indexes), universe_(universe), ids_(ids) {}
+    /// Once `deadline` has passed, no further index is consulted and the spans are open.
+    FilterPlanner(const PathIndexes& indexes, const Roaring& universe, const ResolvedIds& ids,
+                  const Deadline& deadline)
+        : indexes_(indexes), universe_(universe), ids_(ids), deadline_(deadline) {}
 
     [[nodiscard]] SlotSpan span(const model::Filter& filter) const;
     /// Adds the fields that the filter asks about. `array`: whose elements are asked, or null.
@@ -39,6 +41,7 @@ class FilterPlanner {
         : indexes_(outer.indexes_),
           universe_(elements.rows->all()),
           ids_(outer.ids_),
+          deadline_(outer.deadline_),
           elements_(std::move(elements)) {}
 
     void note_field(const model::Condition& condition, const model::JsonPath* array,
@@ -68,6 +71,7 @@ class FilterPlanner {
     const PathIndexes& indexes_;
     const Roaring& universe_;
     const ResolvedIds& ids_;
+    const Deadline& deadline_;
     const std::optional<Elements> elements_;
 };
 
@@ -77,7 +81,7 @@ bool needs_value(const model::FieldCondition& field);
 
 /// The estimate of spec search.md §7.2 over `total` slots.
 CardinalityEstimate estimate_filter(const PathIndexes& indexes, const model::Filter& filter,
-                                    std::uint64_t total);
+                                    std::uint64_t total, const Deadline& deadline);
 /// The same; nothing where an index would have to compare all its values.
 std::optional<CardinalityEstimate> estimate_quickly(const PathIndexes& indexes,
                                                     const model::Filter& filter,

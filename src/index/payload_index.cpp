@@ -207,21 +207,22 @@ void PayloadIndex::put_field(const model::JsonPath& path, Slot slot,
     use.trim(payload_json.size());
 }
 
-std::optional<Candidates> PayloadIndex::candidates(const Filter& filter,
-                                                   const IdToSlot& id_to_slot) const {
+std::optional<Candidates> PayloadIndex::candidates(const Filter& filter, const IdToSlot& id_to_slot,
+                                                   const Deadline& deadline) const {
     if (filter.empty()) return std::nullopt;
     ResolvedIds ids;
     resolve_ids(filter, id_to_slot, ids);
     const auto lock = impl_->read();
-    auto span = FilterPlanner(impl_->paths, impl_->universe, ids).span(filter);
-    if (span.is_open()) return std::nullopt;
+    auto span = FilterPlanner(impl_->paths, impl_->universe, ids, deadline).span(filter);
+    if (span.is_open() || deadline.passed()) return std::nullopt;
     const bool exact = span.is_exact();
     return Candidates{std::move(span).take_maybe(), exact};
 }
 
-CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t total) const {
+CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t total,
+                                           const Deadline& deadline) const {
     const auto lock = impl_->read();
-    return estimate_filter(impl_->paths, filter, total);
+    return estimate_filter(impl_->paths, filter, total, deadline);
 }
 
 std::optional<CardinalityEstimate> PayloadIndex::estimate_at_once(const Filter& filter,
@@ -231,11 +232,12 @@ std::optional<CardinalityEstimate> PayloadIndex::estimate_at_once(const Filter& 
     return estimate_quickly(impl_->paths, filter, total);
 }
 
-FilterFields PayloadIndex::fields_of(const Filter& filter) const {
+FilterFields PayloadIndex::fields_of(const Filter& filter, const Deadline& deadline) const {
     FilterFields fields;
     const ResolvedIds no_ids;
     const auto lock = impl_->read();
-    FilterPlanner(impl_->paths, impl_->universe, no_ids).note_fields(filter, nullptr, fields);
+    FilterPlanner(impl_->paths, impl_->universe, no_ids, deadline)
+        .note_fields(filter, nullptr, fields);
     return fields;
 }
 

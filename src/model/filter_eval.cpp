@@ -19,6 +19,12 @@ namespace {
 
 using simdjson::dom::element;
 
+/// The work of a condition is counted in bytes of payload that take about as long to examine.
+constexpr std::size_t kConditionWork = 64;
+constexpr std::size_t kVertexWork = 8;
+/// Less than a millisecond for most conditions, and about ten for the slowest tokenizer.
+constexpr std::size_t kWorkPerDeadlineCheck = std::size_t{64} << 10;
+
 struct CompiledFilter;
 
 /// What conditions are asked of: elements of the array at `outer` (its whole path), or points where
@@ -38,6 +44,7 @@ struct CompiledCondition {
     std::optional<PresenceClause> presence;  // of is_empty and is_null
     std::unique_ptr<CompiledFilter> sub;     // of nested and sub-filters
     bool reads_payload = true;
+    std::size_t work = kConditionWork;  // in addition to the payload that it reads
 };
 
 struct CompiledFilter {
@@ -84,6 +91,11 @@ CompiledCondition::CompiledCondition(const Condition& condition, const AskedOf& 
     : source(&condition) {
     if (const auto* on = std::get_if<FieldCondition>(&condition)) {
         field.emplace(*on, asked.indexed, asked.outer);
+        if (const auto* polygon = std::get_if<GeoPolygon>(&on->clause)) {
+            work += kVertexWork * polygon->exterior.size();
+            for (const auto& ring : polygon->interiors)
+                work += kVertexWork * ring.size();
+        }
     } else if (const auto* nested = std::get_if<NestedCondition>(&condition)) {
         const auto array = asked.outer ? asked.outer->join(nested->key) : nested->key;
         sub = std::make_unique<CompiledFilter>(*nested->filter, AskedOf{asked.indexed, &array});
@@ -131,7 +143,18 @@ struct FilterEvaluator::Impl {
         return found >= filter.min_count;
     }
 
+    /// Counts the work of one condition; false once the deadline has passed. A single point can
+    /// take seconds, so checking between points would not be enough.
+    bool in_time(const CompiledCondition& condition) {
+        work += condition.work + (condition.reads_payload ? payload_bytes : 0);
+        if (work < kWorkPerDeadlineCheck) return true;
+        gave_up = gave_up || deadline.passed();
+        if (!gave_up) work = 0;
+        return !gave_up;
+    }
+
     bool holds(CompiledCondition& condition, const Subject& subject) {
+        if (!in_time(condition)) return false;
         const auto& source = *condition.source;
         if (std::holds_alternative<SubFilter>(source)) return holds(*condition.sub, subject);
         if (!condition.reads_payload) return subject.point && holds_of(source, *subject.point);
@@ -225,6 +248,8 @@ struct FilterEvaluator::Impl {
     bool reported = false;
     const Deadline deadline;
     bool gave_up = false;
+    std::size_t work = 0;                  // since the deadline was last checked
+    std::size_t payload_bytes = 0;         // of the current point
     std::optional<TopKeys> keys;           // of the filter, once there was a large payload
     std::optional<ByteBudget::Hold> room;  // of the document, when that is large
 };
@@ -238,10 +263,11 @@ FilterEvaluator::FilterEvaluator(FilterEvaluator&&) noexcept = default;
 bool FilterEvaluator::matches(const PointFacts& point) {
     impl_->parsed = false;
     impl_->gave_up = false;
+    impl_->payload_bytes = point.payload_json.size();
     const bool holds = impl_->holds(impl_->compiled, Impl::Subject{&point, nullptr});
     if (impl_->room) impl_->give_back_room();
     // What cannot be read matches nothing, not even a filter of negations.
-    return holds && (!impl_->parsed || impl_->readable);
+    return holds && !impl_->gave_up && (!impl_->parsed || impl_->readable);
 }
 
 bool FilterEvaluator::gave_up() const { return impl_->gave_up; }

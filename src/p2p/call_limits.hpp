@@ -24,6 +24,12 @@ inline constexpr std::size_t kCallsMax = 4096;
 constexpr bool is_urgent(cluster::CallKind kind) {
     return kind == cluster::CallKind::kReport || kind == cluster::CallKind::kPropose;
 }
+/// Reads, which stop when the caller cancels them or its stream ends. Other calls run to their end.
+constexpr bool is_cancellable(cluster::CallKind kind) {
+    using enum cluster::CallKind;
+    return kind == kQuery || kind == kRetrieve || kind == kScroll || kind == kCount ||
+           kind == kFacet;
+}
 /// Waiting to be written to one stream: calls, and messages apart from them.
 inline constexpr std::size_t kWaitingBytesMax = 128U << 20;
 inline constexpr std::size_t kMessagesMax = 4096;

@@ -98,6 +98,15 @@ void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
             if (const auto self = weak.lock()) self->expire(id);
         });
     }
+    if (deadline.token().stop_possible()) {
+        // The callback runs under the locks of whoever cancels, so the timer thread does the work.
+        waiting.on_cancel =
+            std::make_unique<OnCancel>(deadline.token(), [link = weak_from_this(), id] {
+                Timer::instance().after(Duration::zero(), [link, id] {
+                    if (const auto self = link.lock()) self->expire(id);
+                });
+            });
+    }
     call_bytes_ += body.size();
     auto place = calls_.end();
     if (is_urgent(kind)) {
@@ -125,15 +134,21 @@ void CallLink::tell(std::string message) {
 }
 
 void CallLink::expire(std::uint64_t id) {
-    Reply<std::string> reply;
-    {
-        const std::lock_guard lock(mutex_);
-        const auto found = waiting_.find(id);
-        if (found == waiting_.end()) return;
-        reply = std::move(found->second.reply);
-        waiting_.erase(found);
+    Lock lock(mutex_);
+    const auto found = waiting_.find(id);
+    if (found == waiting_.end()) return;
+    auto waiting = std::move(found->second);
+    waiting_.erase(found);
+    // The peer knows the deadline, but it cannot know of a cancellation.
+    if (waiting.sent && waiting.deadline.cancelled() && stage_ == Stage::kOpen) {
+        cancelled_.push_back(id);
+        pump(std::move(lock));
+    } else {
+        lock.unlock();
     }
-    reply(Error{ErrorCode::kTimeout, fmt::format("no answer of peer {} in time", peer_.value)});
+    Timer::instance().cancel(waiting.timer);
+    waiting.reply(
+        Error{ErrorCode::kTimeout, fmt::format("no answer of peer {} in time", peer_.value)});
 }
 
 void CallLink::dial() {
@@ -198,12 +213,20 @@ void CallLink::fill(internal::CallFrame& frame) {
             call.set_kind(static_cast<std::uint32_t>(next.kind));
             call.set_left_ms(milliseconds_left(waiting->second.deadline));
             *call.mutable_body() = std::move(next.body);
+            waiting->second.sent = true;
         }
         call_bytes_ -= size;
         calls_.pop_front();
         return true;
     };
     while (!calls_.empty() && is_urgent(calls_.front().kind) && take_call()) {
+    }
+    // A peer of an older version answers that the kind is unsupported, and nobody waits for that.
+    while (!cancelled_.empty() && fits(0)) {
+        auto& call = *frame.add_calls();
+        call.set_id(cancelled_.front());
+        call.set_kind(static_cast<std::uint32_t>(cluster::CallKind::kCancel));
+        cancelled_.pop_front();
     }
     while (!messages_.empty() && fits(messages_.front().size())) {
         message_bytes_ -= messages_.front().size();
@@ -220,7 +243,8 @@ void CallLink::pump(Lock lock) {
         lock.unlock();
         return dial();
     }
-    if (stage_ != Stage::kOpen || writing_ || (calls_.empty() && messages_.empty())) return;
+    if (stage_ != Stage::kOpen || writing_) return;
+    if (calls_.empty() && cancelled_.empty() && messages_.empty()) return;
     auto& stream = *stream_;
     writing_ = true;
     // It stays empty where all calls have run out of time, which does no harm.
@@ -302,6 +326,7 @@ std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
         replies.push_back(std::move(waiting.reply));
     }
     waiting_ = std::move(kept);
+    cancelled_.clear();
     messages_.clear();
     message_bytes_ = 0;
     return replies;

@@ -19,6 +19,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -64,11 +65,14 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
   private:
     enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kBroken, kPausing, kClosed };
     using Lock = std::unique_lock<std::mutex>;
+    using OnCancel = std::stop_callback<std::function<void()>>;
     struct Waiting {
         Reply<std::string> reply;
         Timer::Ticket timer{};
         Deadline deadline = Deadline::never();
-        std::string body;  // what came of it
+        std::string body;                     // what came of it
+        std::unique_ptr<OnCancel> on_cancel;  // null if the deadline cannot be cancelled
+        bool sent = false;
     };
     struct Outgoing {
         std::uint64_t id = 0;
@@ -84,6 +88,7 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     void pump(Lock lock);
     void fill(internal::CallFrame& frame);
     void connect();
+    /// Ends a call whose deadline has passed or was cancelled.
     void expire(std::uint64_t id);
     /// Forgets what waits, unless it was not sent yet and is to be kept.
     std::vector<Reply<std::string>> take_replies(bool keep_unsent);
@@ -111,7 +116,8 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     std::optional<TimePoint> unknown_since_;  // until a stream is accepted
     std::uint64_t next_id_ = 1;
     std::unordered_map<std::uint64_t, Waiting> waiting_;
-    std::deque<Outgoing> calls_;  // urgent ones in front
+    std::deque<Outgoing> calls_;           // urgent ones in front
+    std::deque<std::uint64_t> cancelled_;  // sent calls that the peer has yet to be told to stop
     std::deque<std::string> messages_;
     std::size_t call_bytes_ = 0;
     std::size_t message_bytes_ = 0;

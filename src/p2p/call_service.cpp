@@ -4,6 +4,8 @@
 #include <deque>
 #include <mutex>
 #include <optional>
+#include <stop_token>
+#include <unordered_map>
 
 #include <grpcpp/support/server_callback.h>
 
@@ -29,6 +31,9 @@ class AnswerBox : public std::enable_shared_from_this<AnswerBox> {
     /// What `frames` carry in front.
     void set_sender(PeerId sender) { sender_ = sender; }
     Reply<std::string> reply_of(std::uint64_t id);
+    /// The token that cancel() and the end of the stream stop, until the call is answered.
+    std::stop_token make_cancellable(std::uint64_t id);
+    void cancel(std::uint64_t id);
     void answer(std::uint64_t id, Result<std::string> result);
     /// The first frame; the reactor calls it once.
     void greet();
@@ -75,6 +80,7 @@ class AnswerBox : public std::enable_shared_from_this<AnswerBox> {
     bool in_parts_ = false;  // one of them was sent in part
     std::size_t waiting_bytes_ = 0;
     std::size_t under_way_ = 0;
+    std::unordered_map<std::uint64_t, std::stop_source> cancellable_;  // by the id of the call
     bool writing_ = false;
     std::optional<grpc::Status> end_;
 };
@@ -137,8 +143,12 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
             incoming_.calls->take(sender_, std::move(message));
         const bool overloaded = in_.calls_size() > 0 && box_->is_overloaded();
         for (auto& call : *in_.mutable_calls()) {
-            auto reply = box_->reply_of(call.id());
             const auto kind = static_cast<cluster::CallKind>(call.kind());
+            if (kind == cluster::CallKind::kCancel) {
+                box_->cancel(call.id());
+                continue;
+            }
+            auto reply = box_->reply_of(call.id());
             if (overloaded && !is_urgent(kind)) {
                 reply(Error{ErrorCode::kUnavailable,
                             fmt::format("too many requests of this peer are under way at peer {}",
@@ -146,11 +156,12 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
                             1});
                 continue;
             }
-            const auto deadline =
-                call.left_ms() == 0
-                    ? Deadline::never()
-                    : Deadline::after(std::chrono::milliseconds(
-                          std::min<std::uint64_t>(call.left_ms(), kLongestCall.count())));
+            auto deadline = call.left_ms() == 0
+                                ? Deadline::never()
+                                : Deadline::after(std::chrono::milliseconds(std::min<std::uint64_t>(
+                                      call.left_ms(), kLongestCall.count())));
+            if (is_cancellable(kind))
+                deadline = deadline.cancelled_by(box_->make_cancellable(call.id()));
             incoming_.calls->handle(sender_, kind, std::move(*call.mutable_body()), deadline,
                                     std::move(reply));
         }
@@ -187,6 +198,17 @@ Reply<std::string> AnswerBox::reply_of(std::uint64_t id) {
     };
 }
 
+std::stop_token AnswerBox::make_cancellable(std::uint64_t id) {
+    const std::lock_guard lock(mutex_);
+    return cancellable_[id].get_token();
+}
+
+void AnswerBox::cancel(std::uint64_t id) {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = cancellable_.find(id); found != cancellable_.end())
+        found->second.request_stop();
+}
+
 void AnswerBox::answer(std::uint64_t id, Result<std::string> result) {
     if (result.ok() && result->size() > kAnswerMax) {
         result =
@@ -207,6 +229,7 @@ void AnswerBox::answer(std::uint64_t id, Result<std::string> result) {
     }
     std::unique_lock lock(mutex_);
     --under_way_;
+    cancellable_.erase(id);
     if (reactor_ == nullptr) return;
     waiting_bytes_ += answer.body().size();
     waiting_.push_back({std::move(answer)});
@@ -292,6 +315,8 @@ void AnswerBox::read_on() {
 
 void AnswerBox::finish(grpc::Status status) {
     std::unique_lock lock(mutex_);
+    for (auto& [id, source] : cancellable_)
+        source.request_stop();
     if (writing_) {
         end_ = std::move(status);
         return;

@@ -63,6 +63,13 @@ Status ComparedVectors::add_rows(const float* values, std::size_t rows, std::siz
     return {};
 }
 
+std::size_t ComparedVectors::cost(std::size_t from, std::size_t to) const {
+    const auto& left = places_[from];
+    const auto& right = places_[to];
+    if (sparse_.empty()) return left.count * right.count * width_;
+    return sparse_[left.first].indices.size() + sparse_[right.first].indices.size();
+}
+
 float ComparedVectors::similarity(std::size_t from, std::size_t to) const {
     const auto& left = places_[from];
     const auto& right = places_[to];

@@ -14,9 +14,20 @@ Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, fl
         float relevance = 0;
         float likeness = -FLT_MAX;  // to the most similar one that was picked
     };
+    // With multivectors the comparisons for a single pick can take seconds.
+    constexpr std::size_t kCostPerCheck = std::size_t{1} << 20;
+    std::size_t cost = 0;
+    const auto charge = [&](std::size_t from, std::size_t to) -> Status {
+        cost += vectors.cost(from, to);
+        if (cost < kCostPerCheck) return {};
+        cost = 0;
+        return keep_going();
+    };
     std::vector<Candidate> left;
-    for (std::size_t i = 1; i < vectors.size(); ++i)
+    for (std::size_t i = 1; i < vectors.size(); ++i) {
+        QD_TRY(charge(0, i));
         left.push_back({i, vectors.similarity(0, i)});
+    }
     const float closeness = 1.0F - diversity;
     std::vector<std::size_t> picked;
     while (!left.empty() && picked.size() < limit) {
@@ -36,8 +47,10 @@ Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, fl
         left.pop_back();
         picked.push_back(place - 1);
         if (picked.size() == limit) break;
-        for (auto& one : left)
+        for (auto& one : left) {
+            QD_TRY(charge(one.place, place));
             one.likeness = std::max(one.likeness, vectors.similarity(one.place, place));
+        }
     }
     return picked;
 }

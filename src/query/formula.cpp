@@ -24,6 +24,11 @@ using model::FieldUse;
 using model::ValueView;
 
 constexpr double kMicros = 1e6;
+constexpr std::size_t kExpressionsPerDeadlineCheck = 16;
+
+Error formula_timed_out() {
+    return {ErrorCode::kTimeout, "Timeout error: Operation 'Query' timed out"};
+}
 
 /// As clients know it from messages: never with an exponent.
 std::string shown(double value) {
@@ -100,8 +105,8 @@ std::optional<std::uint64_t> source_of(std::string_view name) {
 }  // namespace
 
 struct FormulaEvaluator::Impl {
-    Impl(const model::Formula& given, const model::FieldSchemas& fields, Deadline deadline)
-        : formula(given), schema(fields) {
+    Impl(const model::Formula& given, const model::FieldSchemas& fields, Deadline until)
+        : formula(given), schema(fields), deadline(std::move(until)) {
         const auto filters = formula_inputs(formula).conditions;
         const auto indexed = filters.empty() ? nullptr : model::indexed_fields_of(schema);
         for (const auto* filter : filters)
@@ -158,6 +163,8 @@ struct FormulaEvaluator::Impl {
     }
 
     Result<double> evaluate(const model::Expression& expression) {
+        if (++expressions % kExpressionsPerDeadlineCheck == 0 && deadline.passed())
+            return formula_timed_out();
         return std::visit([this](const auto& node) { return value(node); }, expression.node);
     }
 
@@ -178,7 +185,10 @@ struct FormulaEvaluator::Impl {
     }
 
     Result<double> value(const model::ConditionValue& condition) {
-        return conditions.at(condition.filter.get()).matches(*point) ? 1.0 : 0.0;
+        auto& filter = conditions.at(condition.filter.get());
+        const bool matches = filter.matches(*point);
+        if (filter.gave_up()) return formula_timed_out();
+        return matches ? 1.0 : 0.0;
     }
 
     Result<double> value(const model::GeoDistance& distance) {
@@ -296,6 +306,8 @@ struct FormulaEvaluator::Impl {
 
     const model::Formula& formula;
     const model::FieldSchemas& schema;
+    const Deadline deadline;
+    std::size_t expressions = 0;  // evaluated so far
     std::map<const model::Filter*, model::FilterEvaluator> conditions;
     model::PayloadReader defaults;
     std::map<model::JsonPath, ValueView> values_of;  // defaults

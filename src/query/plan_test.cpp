@@ -129,7 +129,7 @@ TEST(Plan, RefusesWhatMeansNothing) {
     expect_refused(over(model::FusionInput{}, {}), ErrorCode::kBadInput,
                    "Validation failed: cannot apply Fusion without prefetches");
     const auto formula =
-        std::make_shared<const model::Formula>(model::Formula{model::Expression{1.0F}, {}});
+        std::make_shared<const model::Formula>(model::Formula{model::Expression{1.0}, {}});
     expect_refused(over(formula, {}), ErrorCode::kBadInput,
                    "Validation failed: cannot apply Formula without prefetches");
     model::FusionInput weighted;

@@ -92,7 +92,7 @@ Result<std::vector<model::Record>> Shard::retrieve(const model::RetrieveRequest&
                                                    model::ReadReport* report) const {
     if (deadline.passed()) return Error{ErrorCode::kTimeout, "the deadline has passed"};
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->retrieve(request, room, hidden_too, report));
+    return impl_->watched(*segment, segment->retrieve(request, room, hidden_too, report, deadline));
 }
 
 Result<model::ScrollPage> Shard::scroll(const model::ScrollRequest& request, Deadline deadline,

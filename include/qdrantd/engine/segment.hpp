@@ -168,7 +168,7 @@ class Segment {
     [[nodiscard]] bool is_short(const model::QueryRequest& request) const;  // 0.3 ms, but for disks
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
         const model::RetrieveRequest& request, AnswerRoom* room = nullptr, bool hidden_too = false,
-        model::ReadReport* report = nullptr) const;
+        model::ReadReport* report = nullptr, Deadline deadline = Deadline::never()) const;
     [[nodiscard]] Result<model::ScrollPage> scroll(const model::ScrollRequest& request,
                                                    Deadline deadline, AnswerRoom* room = nullptr,
                                                    bool hidden_too = false,

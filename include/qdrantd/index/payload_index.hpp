@@ -19,6 +19,7 @@
 
 #include <roaring/roaring.hh>
 
+#include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/model/collection_config.hpp>
@@ -116,20 +117,22 @@ class PayloadIndex {
     [[nodiscard]] bool is_loading(const model::Filter& filter) const;
 
     /// A set for the part of the filter that the ready fields can serve; nullopt when they cannot
-    /// narrow it at all. `id_to_slot` resolves has_id conditions (kNoSlot when unknown).
+    /// narrow it at all, or once `deadline` has passed. `id_to_slot` resolves has_id conditions
+    /// (kNoSlot when unknown).
     [[nodiscard]] std::optional<Candidates> candidates(
-        const model::Filter& filter,
-        const std::function<Slot(const model::PointId&)>& id_to_slot) const;
+        const model::Filter& filter, const std::function<Slot(const model::PointId&)>& id_to_slot,
+        const Deadline& deadline = Deadline::never()) const;
     /// Estimate for `filter` over `total` live slots; unindexed conditions count as (0, total/2,
-    /// total).
-    [[nodiscard]] CardinalityEstimate estimate(const model::Filter& filter,
-                                               std::uint64_t total) const;
+    /// total). The result means nothing once `deadline` has passed, as for fields_of().
+    [[nodiscard]] CardinalityEstimate estimate(const model::Filter& filter, std::uint64_t total,
+                                               const Deadline& deadline = Deadline::never()) const;
     /// The same; nothing where it would have to wait for a writer, or to look at many values.
     [[nodiscard]] std::optional<CardinalityEstimate> estimate_at_once(const model::Filter& filter,
                                                                       std::uint64_t total) const;
 
     /// For who wants to know why a filter costs what it costs; takes as long as candidates().
-    [[nodiscard]] FilterFields fields_of(const model::Filter& filter) const;
+    [[nodiscard]] FilterFields fields_of(const model::Filter& filter,
+                                         const Deadline& deadline = Deadline::never()) const;
 
     // Writers wait while the following work.
 

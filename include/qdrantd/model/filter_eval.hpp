@@ -28,14 +28,15 @@ struct PointFacts {
 
 class FilterEvaluator {
   public:
-    /// `deadline` ends the waiting for a turn. `indexed` says which fields have a text index.
+    /// `deadline` ends an evaluation, and the wait for memory to parse a large payload.
+    /// `indexed` says which fields have a text index.
     explicit FilterEvaluator(const Filter& filter, Deadline deadline = Deadline::never(),
                              const std::shared_ptr<const IndexedFields>& indexed = nullptr);
     ~FilterEvaluator();
     FilterEvaluator(FilterEvaluator&&) noexcept;
 
     [[nodiscard]] bool matches(const PointFacts& point);
-    /// The deadline passed while the last call waited for its turn: its answer means nothing.
+    /// The deadline passed during the last call, whose result therefore means nothing.
     [[nodiscard]] bool gave_up() const;
     /// False when no condition reads the payload; then payload_json may be empty.
     [[nodiscard]] bool needs_payload() const;

@@ -24,6 +24,8 @@ class ComparedVectors {
     [[nodiscard]] std::size_t size() const { return places_.size(); }
     /// Of `from` to `to`: of multivectors each row of `from` finds its best match.
     [[nodiscard]] float similarity(std::size_t from, std::size_t to) const;
+    /// About how many multiplications that similarity takes.
+    [[nodiscard]] std::size_t cost(std::size_t from, std::size_t to) const;
 
   private:
     struct Place {

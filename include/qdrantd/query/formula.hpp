@@ -41,7 +41,7 @@ FormulaInputs formula_inputs(const model::Formula& formula);
 class FormulaEvaluator {
   public:
     /// `schema`: a field with an index has the values that the index holds, so null is none there.
-    /// `deadline`: as of model::FilterEvaluator.
+    /// score() ends with kTimeout once `deadline` has passed.
     FormulaEvaluator(const model::Formula& formula, const model::FieldSchemas& schema,
                      Deadline deadline);
     ~FormulaEvaluator();

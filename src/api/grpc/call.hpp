@@ -8,6 +8,7 @@
 #include <exception>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +46,7 @@ struct Head {
     access::CallerPtr caller = access::anyone();
     std::string collection;                 // as the message names it, once that is decoded
     Deadline deadline = Deadline::never();  // when the client gives up
+    std::stop_token cancelled;              // by the client, or by its disconnect
     std::string affinity;                   // `x-qdrant-route-affinity`
     bool explained = false;                 // the answer is to say what it cost (kExplainAsked)
     /// Names and values of those that models elsewhere may need: `…-api-key`.

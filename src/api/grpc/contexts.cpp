@@ -66,7 +66,8 @@ Result<cluster::ReadContext> make_read_context(const Services& services, const H
                                                const ReadFields& fields) {
     if (fields.timeout_sec == 0U) return no_time();
     cluster::ReadContext context;
-    context.deadline = deadline_of(head, fields.timeout_sec, services.options.read_timeout);
+    context.deadline = deadline_of(head, fields.timeout_sec, services.options.read_timeout)
+                           .cancelled_by(head.cancelled);
     context.timeout_sec = fields.timeout_sec;
     context.affinity = head.affinity;
     context.caller = head.caller;

@@ -70,14 +70,15 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
         }
         begin();
     }
-    /// The facade still answers; gRPC drops it.
-    void OnCancel() override {}
+    /// Reads stop and writes go on. The facade still responds, and gRPC drops the response.
+    void OnCancel() override { cancel_.request_stop(); }
     void OnWriteDone(bool /*ok*/) override {}
     void OnDone() override { delete this; }
 
   private:
     void begin() {
         head_.caller = caller_;
+        head_.cancelled = cancel_.get_token();
         if (auto read = read_head(context_, head_); !read.ok()) return finish(read.error());
         const auto bytes = request_.Length();
         auto room = door_.decoded->take(cost_of(bytes));
@@ -157,6 +158,7 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
     const access::CallerPtr caller_;
     grpc::GenericCallbackServerContext& context_;
     grpc::ByteBuffer request_;
+    std::stop_source cancel_;
     Head head_;
     ByteBudget::Hold room_;
     Sent sent_;

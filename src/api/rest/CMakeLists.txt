@@ -67,6 +67,7 @@ qd_module(api/rest
     service_handler.cpp
     session.cpp
     session_access.cpp
+    session_disconnect.cpp
     session_files.cpp
     short_float.cpp
     snapshots_handler.cpp

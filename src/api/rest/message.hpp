@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,6 +40,7 @@ struct Request {
     /// Of the connection's thread. REQUIRES: used only until the handler returns.
     JsonParser* parser = nullptr;
     TimePoint start{};
+    std::stop_token disconnected;  // stopped once the client has closed the connection
     const Route* route = nullptr;  // null: one that the table of routes lacks
     access::CallerPtr caller = access::anyone();
     /// Headers, as sent; empty when absent.

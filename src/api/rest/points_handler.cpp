@@ -19,6 +19,7 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
                                           Responder& responder) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     QD_ASSIGN(auto context, params.read_context(services.options.read_timeout));
+    context.deadline = context.deadline.cancelled_by(request.disconnected);
     context.affinity = request.route_affinity;
     context.caller = request.caller;
     context.room = services.answers.make();

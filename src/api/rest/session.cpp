@@ -162,6 +162,7 @@ bool Session::stalled_since(TimePoint time) const {
 }
 
 void Session::close() {
+    disconnected_.request_stop();
     if (tls_) tls_->say_end();
     error_code ignored;
     socket_.close(ignored);
@@ -386,7 +387,11 @@ asio::awaitable<void> Session::serve_one() {
     } else if (!is_served) {
         response = empty_not_found();
     } else {
+        request.disconnected = disconnected_.get_token();
+        handling_ = true;
+        worker_.watch_clients();
         response = co_await handle(request, *match->handler);
+        handling_ = false;
     }
     release_body(request.body);
     // The server may have begun to stop meanwhile.
@@ -710,6 +715,7 @@ asio::awaitable<bool> Session::write(const Response& response, bool keep) {
 }
 
 asio::awaitable<bool> Session::write_all(std::string_view head, std::string_view body) {
+    head.remove_prefix(std::exchange(sent_ahead_, 0));
     const auto start = now();
     const auto total = head.size() + body.size();
     for (std::size_t done = 0; done < total;) {

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <optional>
+#include <stop_token>
 #include <string>
 
 #include <boost/asio/awaitable.hpp>
@@ -46,6 +47,9 @@ class Session {
     void end_when_idle();
     /// Ends the running operation and the connection.
     void close();
+    /// Cancels the request that is being handled if its client has disconnected. Returns whether
+    /// there is still a request to watch.
+    bool check_client();
 
   private:
     using Parser = boost::beast::http::request_parser<boost::beast::http::empty_body>;
@@ -128,6 +132,9 @@ class Session {
     bool waits_ = false;
     std::size_t budgeted_ = 0;
     std::size_t line_ends_ = 0;  // bytes of them skipped since the last request
+    std::stop_source disconnected_;
+    bool handling_ = false;       // a handler has the request
+    std::size_t sent_ahead_ = 0;  // bytes of the next response that check_client() has sent
     bool idle_ = true;
     bool served_ = false;  // a request, at least
     bool keep_ = true;

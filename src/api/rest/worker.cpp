@@ -29,6 +29,8 @@ Duration sweep_period(const Options& options) {
 }
 
 constexpr Duration kDrainPeriod = std::chrono::milliseconds(10);
+/// Polling costs short requests nothing, whereas a wait on each socket would cost system calls.
+constexpr Duration kClientCheckPeriod = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -114,6 +116,19 @@ void Worker::sweep() {
     timer_.expires_after(draining_ ? kDrainPeriod : period_);
     timer_.async_wait([this](const boost::system::error_code& code) {
         if (!code) sweep();
+    });
+}
+
+void Worker::watch_clients() {
+    if (std::exchange(watching_clients_, true)) return;
+    client_timer_.expires_after(kClientCheckPeriod);
+    client_timer_.async_wait([this](const boost::system::error_code& code) {
+        watching_clients_ = false;
+        if (code) return;
+        const std::lock_guard lock(mutex_);
+        for (auto* session : sessions_) {
+            if (session->check_client()) watch_clients();
+        }
     });
 }
 

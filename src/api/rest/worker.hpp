@@ -83,6 +83,8 @@ class Worker : public std::enable_shared_from_this<Worker> {
     Place enroll(Session* session);
     /// Also once the worker has ended, from any thread.
     void leave(Place place);
+    /// Checks periodically for disconnected clients, for as long as any request is being handled.
+    void watch_clients();
     [[nodiscard]] const Options& options() const { return services_.options; }
     [[nodiscard]] const Services& services() const { return services_; }
     [[nodiscard]] const Router& router() const { return router_; }
@@ -116,6 +118,8 @@ class Worker : public std::enable_shared_from_this<Worker> {
     boost::asio::io_context context_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     boost::asio::steady_timer timer_;
+    boost::asio::steady_timer client_timer_{context_};
+    bool watching_clients_ = false;
     const Duration period_;
     std::thread thread_;
 };

@@ -269,7 +269,8 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
 
     void answered(const Try& one, Result<T> result, const model::StageReport* report) {
         const bool refused = options_.room && options_.room->refused();
-        if (result.ok() || refused || !is_of_copy(result.error()))
+        // A read that the client cancelled says nothing about the health of the replica.
+        if (result.ok() || refused || options_.deadline.cancelled() || !is_of_copy(result.error()))
             return finish(std::move(result), report);
         const bool later = may_settle(result.error()) ||
                            (is_elsewhere(result.error()) && now() - began_ < kElsewhereMax);

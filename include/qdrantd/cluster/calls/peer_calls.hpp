@@ -57,13 +57,15 @@ enum class CallKind : std::uint8_t {
     kAuditLog = 51,
     kCosts = 52,
     kQuota = 60,
+    kCancel = 85,  // sent by the transport itself, with the id of the call that is to stop
 };
 
 class PeerCalls {
   public:
     virtual ~PeerCalls() = default;
 
-    /// `reply` comes on a thread of the network and must not block.
+    /// `reply` comes on a thread of the network and must not block. Cancelling `deadline` ends the
+    /// call with kTimeout, and stops a read on the other peer.
     virtual void call(PeerId to, CallKind kind, std::string body, Deadline deadline,
                       Reply<std::string> reply) = 0;
     /// One way. May be lost; what arrives keeps its order while the stream lives. Dropped where too
