@@ -21,9 +21,7 @@ query::GroupSearch::Order order_of(const model::CollectionParams& params, const 
     using By = collection::HitOrder::By;
     const auto* last = std::get_if<query::AskShards>(&plan.steps.back().work);
     if (last == nullptr) {
-        const auto& work = plan.steps.back().work;
-        const bool scored = std::holds_alternative<query::Evaluate>(work) ||
-                            std::holds_alternative<query::Fuse>(work);
+        const bool scored = std::holds_alternative<query::Evaluate>(plan.steps.back().work);
         return scored ? Order::kScoreDescending : Order::kAsFound;
     }
     const auto by = collection::hit_order(params, last->request).by;

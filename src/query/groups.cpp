@@ -12,6 +12,8 @@ namespace {
 
 /// Queries of one phase; groups that are not full then stay so.
 constexpr std::size_t kRoundsMax = 10;
+/// MMR takes quadratic time, so without a `candidates_limit` its list doubles only a few times.
+constexpr std::size_t kUnlimitedDiverseRoundsMax = 4;
 
 void widen_prefetches(model::QueryStage& stage, std::uint64_t times) {
     for (auto& prefetch : stage.prefetch) {
@@ -20,16 +22,16 @@ void widen_prefetches(model::QueryStage& stage, std::uint64_t times) {
     }
 }
 
-model::GroupsQuery widened(model::GroupsQuery query) {
-    widen_prefetches(query.query.root, query.group_size);
-    return query;
+template <typename Input>
+const Input* query_as(const model::QueryStage& stage) {
+    return stage.query ? std::get_if<Input>(&*stage.query) : nullptr;
 }
 
-bool scores_by_place(const model::QueryStage& root) {
-    if (!root.query) return false;
-    const auto* nearest = std::get_if<model::NearestInput>(&*root.query);
-    return std::holds_alternative<model::FusionInput>(*root.query) ||
-           (nearest != nullptr && nearest->mmr);
+/// Whether the scores of the stage come from a fusion, directly or through formulas.
+bool has_fused_scores(const model::QueryStage& stage) {
+    if (query_as<model::FusionInput>(stage) != nullptr) return true;
+    return query_as<std::shared_ptr<const model::Formula>>(stage) != nullptr &&
+           std::any_of(stage.prefetch.begin(), stage.prefetch.end(), has_fused_scores);
 }
 
 /// What of a payload has all values of `path`.
@@ -65,31 +67,41 @@ struct GroupValues {
 }  // namespace
 
 GroupSearch::GroupSearch(model::GroupsQuery query)
-    : query_(widened(std::move(query))), anew_(scores_by_place(query_.query.root)) {}
+    : query_(std::move(query)), strategy_(strategy_of(query_.query.root)) {}
+
+GroupSearch::Strategy GroupSearch::strategy_of(const model::QueryStage& root) {
+    if (has_fused_scores(root)) return Strategy::kFusedList;
+    const auto* nearest = query_as<model::NearestInput>(root);
+    return nearest != nullptr && nearest->mmr ? Strategy::kDiverseList : Strategy::kRounds;
+}
 
 std::optional<model::Query> GroupSearch::next() {
     if (phase_ == Phase::kDone) return std::nullopt;
     auto query = query_.query;
-    asked_ =
-        saturating_product(saturating_product(query_.query.root.limit, query_.group_size), times_);
-    query.root.limit = asked_;
     query.offset = 0;
     query.with_payload = {model::PayloadSelector::Kind::kInclude, {part_with(query_.group_by)}};
     query.with_vector = {};
-    if (anew_) widen_prefetches(query.root, times_);
     if (!query.root.filter) query.root.filter.emplace();
+    if (strategy_ == Strategy::kFusedList) {
+        query.root.limit = UINT64_MAX;  // the limits of the prefetches bound the list
+        return query;
+    }
+    asked_ =
+        saturating_product(saturating_product(query_.query.root.limit, query_.group_size), times_);
+    query.root.limit = asked_;
+    widen_prefetches(query.root, query_.group_size);
     add_conditions(*query.root.filter);
     return query;
 }
 
 std::vector<model::PointKey> GroupSearch::excluded() const {
-    if (anew_) return {};
+    if (strategy_ != Strategy::kRounds) return {};
     return {seen_.begin(), seen_.end()};
 }
 
 void GroupSearch::add_conditions(model::Filter& filter) const {
     filter.must_not.emplace_back(model::IsEmptyCondition{query_.group_by});
-    if (anew_) return;
+    if (strategy_ != Strategy::kRounds) return;
     GroupValues values;
     if (phase_ == Phase::kCollect) {
         for (const auto& group : groups_) {
@@ -126,29 +138,41 @@ std::vector<model::GroupId> GroupSearch::groups_of(const model::ScoredPoint& hit
 }
 
 void GroupSearch::take(std::vector<model::ScoredPoint> hits) {
+    if (strategy_ == Strategy::kDiverseList) return take_diverse_list(std::move(hits));
     // Without prefetches all that there is came; with them, all that they lead to.
-    const bool is_all = hits.empty() || (anew_ && hits.size() == found_) ||
+    const bool is_all = strategy_ == Strategy::kFusedList || hits.empty() ||
                         (query_.query.root.prefetch.empty() && hits.size() < asked_);
-    found_ = hits.size();
-    const bool added = add(std::move(hits));
-    if (anew_ || !added) times_ = saturating_product(times_, 2);
+    if (!add(std::move(hits))) times_ = saturating_product(times_, 2);
     const bool ends = ++rounds_ == kRoundsMax;
     const bool enough = groups_.size() >= query_.query.root.limit;
     if (is_all || (enough && best_are_full())) {
         phase_ = Phase::kDone;
-    } else if (anew_ || phase_ == Phase::kFill) {
-        if (ends || (!anew_ && best_are_full())) phase_ = Phase::kDone;
+    } else if (phase_ == Phase::kFill) {
+        if (ends || best_are_full()) phase_ = Phase::kDone;
     } else if (enough || ends) {
         phase_ = Phase::kFill;
         rounds_ = 0;
     }
 }
 
+void GroupSearch::take_diverse_list(std::vector<model::ScoredPoint> hits) {
+    const bool is_all = hits.size() < asked_;
+    seen_.clear();
+    groups_.clear();
+    places_.clear();
+    add(std::move(hits));
+    times_ = saturating_product(times_, 2);
+    const auto& mmr = *query_as<model::NearestInput>(query_.query.root)->mmr;
+    const bool ends = ++rounds_ == (mmr.candidates_limit ? kRoundsMax : kUnlimitedDiverseRoundsMax);
+    if (is_all || ends || (groups_.size() >= query_.query.root.limit && best_are_full()))
+        phase_ = Phase::kDone;
+}
+
 /// False when no group grew.
 bool GroupSearch::add(std::vector<model::ScoredPoint> hits) {
     bool added = false;
     for (auto& hit : hits) {
-        // An order shows a point once for each value, and wider queries find the same ones first.
+        // An order shows a point once for each value.
         if (!seen_.insert(model::point_key(hit)).second) continue;
         const auto ids = groups_of(hit);
         hit.payload_json.reset();
@@ -178,8 +202,7 @@ bool GroupSearch::best_are_full() const {
 }
 
 std::vector<model::PointGroup> GroupSearch::take_groups(Order order) {
-    // A later query may show a better point: graphs when another filter leads to it, fusion where
-    // it sees more ranks.
+    // A later query may find a better point, because another filter leads a graph search to it.
     if (order != Order::kAsFound) sort(order);
     groups_.resize(best_count());
     return std::move(groups_);

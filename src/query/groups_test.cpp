@@ -111,6 +111,26 @@ TEST_F(GroupsTest, FusedScoresOfOneAnswerStayTogether) {
         add(R"("a")");
     add(R"("b")");
     EXPECT_EQ(groups(2, 2, model::FusionInput{}), (Groups{{"a", {1, 2}}, {"b", {21}}}));
+    EXPECT_EQ(queries_, 1U);
+}
+
+TEST_F(GroupsTest, FusionKeepsTheLimitsOfItsPrefetches) {
+    model::GroupsQuery wanted;
+    wanted.query.root.query = model::FusionInput{};
+    wanted.query.root.prefetch.emplace_back().limit = 20;
+    wanted.group_by = model::JsonPath::key("g");
+    const auto query = GroupSearch(wanted).next();
+    EXPECT_EQ(query->root.prefetch.front().limit, 20U);
+    EXPECT_TRUE(query->root.filter->empty());
+}
+
+TEST_F(GroupsTest, DiverseListsStopGrowingWhenNoGroupCanBeFilled) {
+    for (int i = 0; i < 5000; ++i)
+        add(std::to_string(i));
+    model::NearestInput diverse;
+    diverse.mmr.emplace();
+    EXPECT_EQ(groups(2, 2, diverse), (Groups{{"0", {1}}, {"1", {2}}}));
+    EXPECT_EQ(queries_, 4U);
 }
 
 }  // namespace

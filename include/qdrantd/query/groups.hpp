@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Groups of results by the values of a payload field (spec search.md §6.1), found by a few plain
 // queries one after the other: each leaves out what is known already, until the best groups are
-// full. How to use: run what next() gives and take() its answer, until next() gives none; then
+// full. Where scores depend on the other results (fusion, MMR), leaving points out would change
+// them, so all groups come from one list.
+// How to use: run what next() gives and take() its answer, until next() gives none; then
 // take_groups(). Pure. Thread safety: none.
 #pragma once
 
@@ -39,8 +41,15 @@ class GroupSearch {
     std::vector<model::PointGroup> take_groups(Order order);
 
   private:
+    enum class Strategy : std::uint8_t {
+        kRounds,       // each query excludes the points and full groups that are known
+        kFusedList,    // one query for the whole fused list, exactly as it is without groups
+        kDiverseList,  // longer and longer MMR lists, of which only the last one counts
+    };
     enum class Phase : std::uint8_t { kCollect, kFill, kDone };
 
+    static Strategy strategy_of(const model::QueryStage& root);
+    void take_diverse_list(std::vector<model::ScoredPoint> hits);
     bool add(std::vector<model::ScoredPoint> hits);
     [[nodiscard]] std::vector<model::GroupId> groups_of(const model::ScoredPoint& hit);
     [[nodiscard]] bool is_full(const model::PointGroup& group) const;
@@ -50,10 +59,8 @@ class GroupSearch {
     void add_conditions(model::Filter& filter) const;
     void sort(Order order);
 
-    const model::GroupsQuery query_;  // with the limits of its prefetches for all hits of a group
-    /// Ranks give the scores, so no point is left out of a later query, which asks for more
-    /// instead.
-    const bool anew_;
+    const model::GroupsQuery query_;
+    const Strategy strategy_;
     model::PayloadReader reader_;
     model::PathValues values_;
 
@@ -61,7 +68,6 @@ class GroupSearch {
     std::size_t rounds_ = 0;   // of the phase
     std::uint64_t times_ = 1;  // as many points are asked for as at first
     std::uint64_t asked_ = 0;  // points, by the last query
-    std::size_t found_ = 0;    // points, by the last query
     std::unordered_set<model::PointKey> seen_;
     std::vector<model::PointGroup> groups_;  // in the order they were found
     std::map<model::GroupId, std::size_t> places_;
