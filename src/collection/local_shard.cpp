@@ -275,10 +275,7 @@ void LocalShard::abandon() {
 template <typename T, typename Work>
 void LocalShard::run(Executor& on, Deadline deadline, Reply<T> reply, Work work) {
     auto pass = enter();
-    if (!pass) {
-        reply(stopping());
-        return;
-    }
+    if (!pass) return reply(stopping());
     // Shared, for the pool destroys a task that it refuses.
     auto answer = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
     auto posted = on.post([this, answer, deadline, work = std::move(work)]() mutable {
@@ -288,10 +285,7 @@ void LocalShard::run(Executor& on, Deadline deadline, Reply<T> reply, Work work)
             return;
         }
         auto shard = open();
-        if (!shard.ok()) {
-            (*answer)(std::move(shard).error());
-            return;
-        }
+        if (!shard.ok()) return (*answer)(std::move(shard).error());
         answer_loaded<T>(**shard, deadline, answer, std::move(work));
     });
     if (!posted.ok()) (*answer)(std::move(posted).error());
@@ -324,10 +318,7 @@ void LocalShard::read(Executor& on, ReadOptions options, Reply<T> reply, Work wo
     if (!replication_ || options.stale_allowed)
         return run<T>(on, options.deadline, std::move(reply), std::move(work));
     auto pass = enter();
-    if (!pass) {
-        reply(stopping());
-        return;
-    }
+    if (!pass) return reply(stopping());
     auto answer = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
     auto posted =
         on.post([this, answer, deadline = options.deadline, work = std::move(work)]() mutable {
@@ -708,6 +699,15 @@ void LocalShard::query(model::QueryRequest request, ReadOptions options,
             });
     const auto now = SystemClock::instance().now();
     if (stays && now - began > kStall) stalls_until_.store(now + kStallsFor);
+}
+
+/// Not metered: the query that follows is charged against the rate limit.
+void LocalShard::term_statistics(model::QueryRequest request, ReadOptions options,
+                                 Reply<model::TermStatistics> reply) {
+    auto work = [deadline = options.deadline](const auto& shard, const auto& asked) {
+        return shard.term_statistics(asked, deadline);
+    };
+    read(searchers_, std::move(options), std::move(reply), Asking{std::move(request), work});
 }
 
 void LocalShard::retrieve(model::RetrieveRequest request, ReadOptions options,

@@ -50,6 +50,8 @@ class LocalShard final : public ShardClient,
                  Reply<std::unique_ptr<shard::UpdateRoom>> reply) override;
     void query(model::QueryRequest request, ReadOptions options,
                Reply<std::vector<model::ScoredPoint>> reply) override;
+    void term_statistics(model::QueryRequest request, ReadOptions options,
+                         Reply<model::TermStatistics> reply) override;
     void retrieve(model::RetrieveRequest request, ReadOptions options,
                   Reply<std::vector<model::Record>> reply) override;
     void scroll(model::ScrollRequest request, ReadOptions options,

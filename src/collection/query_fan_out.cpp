@@ -7,6 +7,7 @@
 #include <qdrantd/common/gather.hpp>
 
 #include "collection/answer_keys.hpp"
+#include "collection/statistics_request.hpp"
 
 namespace qdrantd::collection {
 
@@ -64,6 +65,56 @@ void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryReques
     }
 }
 
+/// Collects the term statistics of all targets, and then has them all score with the sum. If a peer
+/// of an older version cannot take part, every shard scores with its own statistics instead.
+class TwoPhaseQuery : public std::enable_shared_from_this<TwoPhaseQuery> {
+  public:
+    TwoPhaseQuery(std::vector<QueryTarget> targets, model::QueryRequest request, HitOrder order,
+                  ReadOptions options, Reply<ShardHits> reply)
+        : targets_(std::move(targets)),
+          request_(std::move(request)),
+          order_(order),
+          options_(std::move(options)),
+          reply_(std::move(reply)) {}
+
+    void start(const model::QueryRequest& terms) {
+        const auto gather = Gather<model::TermStatistics>::make(
+            targets_.size(),
+            [self = shared_from_this()](const Result<std::vector<model::TermStatistics>>& parts) {
+                if (!parts.ok()) return self->fail(parts.error());
+                self->query_with(*parts);
+            });
+        auto options = options_;
+        options.report = nullptr;  // the report of a stage has one entry for each shard
+        for (std::size_t i = 0; i < targets_.size(); ++i)
+            targets_[i].shard->term_statistics(terms, options, gather->part(i));
+    }
+
+  private:
+    void query_with(const std::vector<model::TermStatistics>& parts) {
+        auto request = request_;
+        auto& sum = request.statistics.emplace();
+        for (const auto& part : parts)
+            sum.add(part);
+        query_and_merge(targets_, std::move(request), order_, options_,
+                        [self = shared_from_this()](Result<ShardHits> hits) {
+                            if (!hits.ok()) return self->fail(hits.error());
+                            self->reply_(std::move(hits));
+                        });
+    }
+
+    void fail(const Error& error) {
+        if (error.code != ErrorCode::kUnsupported) return reply_(error);
+        query_and_merge(targets_, request_, order_, options_, std::move(reply_));
+    }
+
+    const std::vector<QueryTarget> targets_;
+    const model::QueryRequest request_;
+    const HitOrder order_;
+    const ReadOptions options_;
+    Reply<ShardHits> reply_;
+};
+
 }  // namespace
 
 Result<std::vector<QueryTarget>> query_targets(
@@ -96,7 +147,13 @@ void fan_out_query(const model::CollectionParams& params, std::vector<QueryTarge
     if (targets.size() == 1 && targets.front().searched && request.offset == 0)
         return query_target(targets.front(), std::move(request), options, std::move(reply));
     const auto order = hit_order(params, request);
-    query_and_merge(targets, std::move(request), order, std::move(options), std::move(reply));
+    const auto terms = targets.size() > 1 ? statistics_request(params, request) : std::nullopt;
+    if (!terms)
+        return query_and_merge(targets, std::move(request), order, std::move(options),
+                               std::move(reply));
+    std::make_shared<TwoPhaseQuery>(std::move(targets), std::move(request), order,
+                                    std::move(options), std::move(reply))
+        ->start(*terms);
 }
 
 }  // namespace qdrantd::collection

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends one stage of a query to the shards of a collection and merges their hits.
+// Sends one stage of a query to the shards of a collection and merges their hits. A query that
+// is scored by IDF or BM25 over several shards first collects their term statistics.
 // How to use: query_targets(), then fan_out_query().
 // Thread safety: free functions; the reply comes on any thread.
 // Errors: the first error of any shard; a response is never partial.
@@ -20,7 +21,8 @@ struct QueryTarget {
     std::optional<model::ShardKey> key;
     /// Conditions that this shard applies in addition to the filter of the request.
     std::vector<model::Condition> must, must_not;
-    /// False if the scope of the query leaves no point in this shard.
+    /// False if the scope of the query leaves no point in this shard, which still counts
+    /// towards the term statistics.
     bool searched = true;
 };
 

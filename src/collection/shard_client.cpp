@@ -19,6 +19,11 @@ class RoomWhenUsed final : public shard::UpdateRoom {
 
 }  // namespace
 
+void ShardClient::term_statistics(model::QueryRequest /*request*/, ReadOptions /*options*/,
+                                  Reply<model::TermStatistics> reply) {
+    reply(Error{ErrorCode::kUnsupported, "this replica does not report term statistics"});
+}
+
 void ShardClient::reserve(const model::UpdateOperation& /*operation*/, Deadline /*deadline*/,
                           Reply<std::unique_ptr<shard::UpdateRoom>> reply) {
     reply(std::unique_ptr<shard::UpdateRoom>(std::make_unique<RoomWhenUsed>(*this)));

@@ -185,8 +185,14 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
     question.k = text.k;
     question.b = text.b;
     question.above = request.score_threshold;
-    QD_ASSIGN(question.corpus, slots_in_view(segment, view, request.params.idf_corpus, deadline));
     question.wanted = slots_in_view(segment, view);
+    if (request.statistics) {
+        question.statistics = &*request.statistics;
+        question.corpus = question.wanted;
+    } else {
+        QD_ASSIGN(question.corpus,
+                  slots_in_view(segment, view, request.params.idf_corpus, deadline));
+    }
     std::optional<PointFilter> points;
     make_filter(points, segment, view, request.filter, deadline);
     if (points && points->candidates()) {
@@ -226,6 +232,19 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
         return a.score != b.score ? a.score > b.score : ids[b.slot] < ids[a.slot];
     });
     return best;
+}
+
+Result<model::TermStatistics> text_statistics(const Segment::Impl& segment, const ReadView& view,
+                                              const model::QueryRequest& request,
+                                              const model::TextScore& text,
+                                              DeadlineCheck& deadline) {
+    QD_ASSIGN(const auto path, model::JsonPath::parse(request.using_vector));
+    QD_TRY(check_parameters(text));
+    index::TextQuestion question;
+    question.text = text.text;
+    QD_ASSIGN(question.corpus, slots_in_view(segment, view, request.params.idf_corpus, deadline));
+    question.wanted.among.emplace();  // nothing is ranked
+    return segment.payload_index.text_statistics(path, question);
 }
 
 }  // namespace qdrantd::engine

@@ -28,4 +28,10 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
                                              const model::TextScore& text, std::size_t limit,
                                              DeadlineCheck& deadline);
 
+/// The statistics of this segment that rank_by_text() needs for the request.
+Result<model::TermStatistics> text_statistics(const Segment::Impl& segment, const ReadView& view,
+                                              const model::QueryRequest& request,
+                                              const model::TextScore& text,
+                                              DeadlineCheck& deadline);
+
 }  // namespace qdrantd::engine

@@ -125,8 +125,7 @@ class RankedQuery {
             });
         }
         const auto& field = dynamic_cast<const SparseField&>(column);
-        QD_ASSIGN(const auto weights,
-                  IdfWeights::of(segment_, view_, field, request_.params.idf_corpus, deadline_));
+        QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
         return RankingScore::Compare([&field, weights](const model::VectorValue& example) -> Made {
             QD_ASSIGN(auto given, sparse_given(example));
             return sparse_similarity(weights.weigh(std::move(given)), field);
@@ -186,8 +185,7 @@ class RankedQuery {
     }
     Ranked nearest(const SparseField& field, const model::VectorValue& value) {
         QD_ASSIGN(auto given, sparse_given(value));
-        QD_ASSIGN(const auto weights,
-                  IdfWeights::of(segment_, view_, field, request_.params.idf_corpus, deadline_));
+        QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
         QD_ASSIGN(const auto found,
                   search_sparse(segment_, view_, field, weights.weigh(std::move(given)), filter(),
                                 limit_, request_.score_threshold, deadline_));
@@ -226,6 +224,25 @@ Result<std::vector<model::ScoredPoint>> Segment::query(const model::QueryRequest
     for (std::size_t i = 0; i < points.size(); ++i)
         points[i].version = impl.columns.version.load(ranked[i].slot);
     return points;
+}
+
+Result<model::TermStatistics> Segment::term_statistics(const model::QueryRequest& request,
+                                                       Deadline deadline) const {
+    const auto& impl = *impl_;
+    const auto view = impl.views.take();
+    DeadlineCheck check(std::move(deadline), "Query");
+    if (const auto* text = std::get_if<model::TextScore>(&request.ranking))
+        return text_statistics(impl, view, request, *text, check);
+    const auto vectors = impl.vectors();
+    const auto* field = dynamic_cast<const SparseField*>(vectors->find(request.using_vector));
+    if (field == nullptr) return unknown_vector(request.using_vector);
+    const auto* terms =
+        request.nearest ? std::get_if<model::VectorValue>(&request.nearest->target) : nullptr;
+    if (terms == nullptr)
+        return Error{ErrorCode::kInternal, "a request for term statistics names no terms"};
+    QD_ASSIGN(auto given, sparse_given(*terms));
+    QD_ASSIGN(const auto weights, IdfWeights::of(impl, view, *field, request, check));
+    return weights.statistics(std::move(given.indices));
 }
 
 }  // namespace qdrantd::engine

@@ -142,6 +142,7 @@ class TextSearch {
         asked_.text = question.text;
         asked_.k = question.k;
         asked_.b = question.b;
+        asked_.statistics = question.statistics;
         if (question.corpus.among) {
             corpus_ = documents_of(*question.corpus.among);
             asked_.corpus = &corpus_;
@@ -160,6 +161,10 @@ class TextSearch {
         asked_.search.wanted = [this](Document document) {
             return wanted_.contains(document) == question_.wanted.among.has_value();
         };
+    }
+
+    [[nodiscard]] model::TermStatistics statistics(const TextIndex& index) const {
+        return index.statistics(asked_);
     }
 
     std::vector<TextHit> run(const TextIndex& index) {
@@ -262,6 +267,15 @@ Result<std::vector<TextHit>> PayloadIndex::rank_texts(const model::JsonPath& pat
     }
     if (question.limit == 0) return std::vector<TextHit>();
     return TextSearch(*index, impl_->universe, question).run(*text);
+}
+
+Result<model::TermStatistics> PayloadIndex::text_statistics(const model::JsonPath& path,
+                                                            const TextQuestion& question) const {
+    const auto lock = impl_->read();
+    const auto* index = impl_->ready(path);
+    const auto* text = index ? index->values->text() : nullptr;
+    if (!text || !text->keeps().scores) return no_scores(path, index, impl_->paths.contains(path));
+    return TextSearch(*index, impl_->universe, question).statistics(*text);
 }
 
 std::shared_ptr<const model::IndexedFields> PayloadIndex::indexed_fields() const {

@@ -38,6 +38,7 @@ qd_module(model
     strict_mode.cpp
     strict_mode_check.cpp
     strict_mode_vectors.cpp
+    term_statistics.cpp
     top_keys.cpp
     validate.cpp
     validate_config.cpp

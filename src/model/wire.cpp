@@ -89,7 +89,11 @@ static auto later_members(Is<QueryRequest> auto& v) {
 }
 static bool says_more(const QueryRequest& v) {
     return v.params.ignore_quantization || v.params.rescore || v.params.idf_corpus ||
-           v.ranking.index() != 0;
+           v.ranking.index() != 0 || v.statistics;
+}
+static auto members(Is<TermStatistics::Frequency> auto& v) { return std::tie(v.term, v.documents); }
+static auto members(Is<TermStatistics> auto& v) {
+    return std::tie(v.documents, v.total_length, v.frequencies);
 }
 static auto members(Is<ScrollRequest> auto& v) {
     return std::tie(v.offset, v.limit, v.limit_given, v.filter, v.with_payload, v.with_vector,
@@ -151,6 +155,7 @@ constexpr std::uint8_t number_of(const std::vector<ScoredPoint>* /*type*/) { ret
 constexpr std::uint8_t number_of(const std::vector<Record>* /*type*/) { return 10; }
 constexpr std::uint8_t number_of(const FacetRequest* /*type*/) { return 11; }
 constexpr std::uint8_t number_of(const std::vector<FacetHit>* /*type*/) { return 12; }
+constexpr std::uint8_t number_of(const TermStatistics* /*type*/) { return 13; }
 
 }  // namespace
 
@@ -164,6 +169,8 @@ void append_wire(const T& value, std::string& out) {
     if constexpr (requires { later_members(value); }) {
         if (!says_more(value)) return;
         std::apply([&](const auto&... fields) { (writer.put(fields), ...); }, later_members(value));
+        // Statistics come last and have no presence flag, so that older peers can read the rest.
+        if (value.statistics) writer.put(*value.statistics);
     }
 }
 
@@ -187,6 +194,7 @@ Result<T> read_wire(std::string_view bytes) {
     if constexpr (requires { later_members(value); }) {
         if (in.ok() && !in.at_end())
             std::apply([&](auto&... fields) { (in.take(fields), ...); }, later_members(value));
+        if (in.ok() && !in.at_end()) in.take(value.statistics.emplace());
     }
     if (!in.ok() || !in.at_end())
         return Error{ErrorCode::kFormat, "a message of another peer is damaged"};
@@ -203,6 +211,7 @@ template void append_wire(const StoredSizes&, std::string&);
 template void append_wire(const ScrollPage&, std::string&);
 template void append_wire(const std::vector<ScoredPoint>&, std::string&);
 template void append_wire(const std::vector<Record>&, std::string&);
+template void append_wire(const TermStatistics&, std::string&);
 template void append_wire(const FacetRequest&, std::string&);
 template void append_wire(const std::vector<FacetHit>&, std::string&);
 
@@ -216,6 +225,7 @@ template Result<StoredSizes> read_wire(std::string_view);
 template Result<ScrollPage> read_wire(std::string_view);
 template Result<std::vector<ScoredPoint>> read_wire(std::string_view);
 template Result<std::vector<Record>> read_wire(std::string_view);
+template Result<TermStatistics> read_wire(std::string_view);
 template Result<FacetRequest> read_wire(std::string_view);
 template Result<std::vector<FacetHit>> read_wire(std::string_view);
 

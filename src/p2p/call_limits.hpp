@@ -28,7 +28,7 @@ constexpr bool is_urgent(cluster::CallKind kind) {
 constexpr bool is_cancellable(cluster::CallKind kind) {
     using enum cluster::CallKind;
     return kind == kQuery || kind == kRetrieve || kind == kScroll || kind == kCount ||
-           kind == kFacet;
+           kind == kFacet || kind == kTermStatistics || kind == kQueryWithStatistics;
 }
 /// Waiting to be written to one stream: calls, and messages apart from them.
 inline constexpr std::size_t kWaitingBytesMax = 128U << 20;

@@ -81,6 +81,12 @@ Result<std::vector<model::ScoredPoint>> Shard::query(const model::QueryRequest& 
     return impl_->watched(*segment, segment->query(request, deadline, room, report));
 }
 
+Result<model::TermStatistics> Shard::term_statistics(const model::QueryRequest& request,
+                                                     Deadline deadline) const {
+    QD_ASSIGN(const auto segment, impl_->segment());
+    return impl_->watched(*segment, segment->term_statistics(request, std::move(deadline)));
+}
+
 bool Shard::is_short(const model::QueryRequest& request) const {
     const auto segment = impl_->segment();
     return segment.ok() && (*segment)->is_short(request);

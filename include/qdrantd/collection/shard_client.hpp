@@ -75,6 +75,10 @@ class ShardClient {
                          Reply<std::unique_ptr<shard::UpdateRoom>> reply);
     virtual void query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
+    /// As engine::Segment::term_statistics(). kUnsupported by default, and from peers of older
+    /// versions, which also return it for a query that carries statistics.
+    virtual void term_statistics(model::QueryRequest request, ReadOptions options,
+                                 Reply<model::TermStatistics> reply);
     virtual void retrieve(model::RetrieveRequest request, ReadOptions options,
                           Reply<std::vector<model::Record>> reply) = 0;
     virtual void scroll(model::ScrollRequest request, ReadOptions options,

@@ -156,16 +156,17 @@ class Segment {
     void release_files(const SegmentManifest& durable);
 
     // --- readers ---
-    // Where the configuration prevents what is not optimized, they see the points as they were
-    // before the first one that waits for its index, and with `hidden_too` as they are.
+    // With `prevent_unoptimized`, reads see deferred points only with `hidden_too`. They reserve
+    // memory for their results in `room` and add their work to `report`, if those are given.
 
-    /// Nearest points, or, without `nearest`, points in id order. `request.offset` is ignored; the
-    /// caller asks for limit + offset. Reads take room for what they return, if they are given any,
-    /// and add what they did to a report.
+    /// Runs one stage of a query. `request.offset` is ignored; the caller asks for limit + offset.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
         const model::QueryRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
         model::ReadReport* report = nullptr) const;
     [[nodiscard]] bool is_short(const model::QueryRequest& request) const;  // 0.3 ms, but for disks
+    /// For the words of a text query, or the dimensions of a nearest query with a sparse vector.
+    [[nodiscard]] Result<model::TermStatistics> term_statistics(const model::QueryRequest& request,
+                                                                Deadline deadline) const;
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
         const model::RetrieveRequest& request, AnswerRoom* room = nullptr, bool hidden_too = false,
         model::ReadReport* report = nullptr, Deadline deadline = Deadline::never()) const;
@@ -176,8 +177,7 @@ class Segment {
     [[nodiscard]] Result<std::uint64_t> count(const model::CountRequest& request, Deadline deadline,
                                               bool hidden_too = false,
                                               model::ReadReport* report = nullptr) const;
-    /// The values of an indexed field that most points have, each with the number of these points;
-    /// by that number, then by value. kBadInput where no index of the field tells them.
+    /// The most frequent values of a field, by count, then value. kBadInput without an index.
     [[nodiscard]] Result<std::vector<model::FacetHit>> facet(
         const model::FacetRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
         model::ReadReport* report = nullptr) const;

@@ -25,6 +25,7 @@
 #include <qdrantd/model/collection_config.hpp>
 #include <qdrantd/model/filter.hpp>
 #include <qdrantd/model/indexed_fields.hpp>
+#include <qdrantd/model/term_statistics.hpp>
 
 namespace qdrantd::index {
 
@@ -74,6 +75,7 @@ struct TextQuestion {
     std::size_t limit = 10;
     CountedSlots corpus;  // the statistics are of these
     CountedSlots wanted;
+    const model::TermStatistics* statistics = nullptr;  // replace those of `corpus` if given
     std::function<bool()> go_on;  // asked now and then; false ends the search. Never null
 };
 struct TextHit {
@@ -153,6 +155,9 @@ class PayloadIndex {
     /// Best first. Errors: kBadInput where the field has no index that scores.
     [[nodiscard]] Result<std::vector<TextHit>> rank_texts(const model::JsonPath& path,
                                                           const TextQuestion& question) const;
+    /// The statistics of `question.corpus` for the words of `question.text`. Errors: as above.
+    [[nodiscard]] Result<model::TermStatistics> text_statistics(const model::JsonPath& path,
+                                                                const TextQuestion& question) const;
     /// Fields whose index says what conditions on them mean, for a FilterEvaluator; null: none.
     [[nodiscard]] std::shared_ptr<const model::IndexedFields> indexed_fields() const;
 

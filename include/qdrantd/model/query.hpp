@@ -14,6 +14,7 @@
 #include <qdrantd/model/payload.hpp>
 #include <qdrantd/model/point_id.hpp>
 #include <qdrantd/model/shard_key.hpp>
+#include <qdrantd/model/term_statistics.hpp>
 #include <qdrantd/model/vector.hpp>
 
 namespace qdrantd::model {
@@ -120,6 +121,8 @@ struct QueryRequest {
     PayloadSelector with_payload;
     VectorSelector with_vector;
     Ranking ranking;
+    /// Of all shards that the query covers, for IDF and BM25; absent: the shard uses its own.
+    std::optional<TermStatistics> statistics = {};
 };
 
 struct ScrollRequest {

@@ -2,11 +2,11 @@
 // Requests and answers of points as bytes, from one peer to another (docs/formats/peer-wire.md):
 // version, what it is, then its fields. How to use: append_wire() behind what the message has in
 // front, read_wire<T>() what follows it. T is one of UpdateOperation, QueryRequest,
-// RetrieveRequest, ScrollRequest, CountRequest, UpdateResult, StoredSizes, ScrollPage and lists of
-// ScoredPoint and Record. Thread safety: pure functions. Ownership: values own their data. Errors:
-// kFormat for bytes that are cut, damaged, of another version or of another T; payloads are
-// trusted to be what a peer wrote. Bounds: nothing is allocated by a number that was read and not
-// covered by bytes.
+// RetrieveRequest, ScrollRequest, CountRequest, UpdateResult, StoredSizes, TermStatistics,
+// ScrollPage and lists of ScoredPoint and Record. Thread safety: pure functions. Ownership: values
+// own their data. Errors: kFormat for bytes that are cut, damaged, of another version or of another
+// T; payloads are trusted to be what a peer wrote. Bounds: nothing is allocated by a number that
+// was read and not covered by bytes.
 #pragma once
 
 #include <string>

@@ -106,12 +106,13 @@ class Shard {
     /// Room for an update of update_bytes(). The shard outlives it.
     void reserve(std::size_t bytes, Deadline deadline, Reply<std::unique_ptr<UpdateRoom>> reply);
 
-    /// Reads take room for what they return, if they are given any, and tell a report what they
-    /// did. `hidden_too`: points that wait for their index, as well.
+    /// The reads are those of engine::Segment, which documents their parameters.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
         const model::QueryRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
         model::ReadReport* report = nullptr) const;
     [[nodiscard]] bool is_short(const model::QueryRequest& request) const;  // as of its Segment
+    [[nodiscard]] Result<model::TermStatistics> term_statistics(const model::QueryRequest& request,
+                                                                Deadline deadline) const;
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
         const model::RetrieveRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
         bool hidden_too = false, model::ReadReport* report = nullptr) const;
@@ -130,8 +131,7 @@ class Shard {
     /// Payload indexes are loaded after the opening. Reads that ask for one meanwhile are to wait.
     [[nodiscard]] bool must_load(const model::AskedFields& asked) const;
     void when_loaded(Deadline deadline, Reply<void> reply);
-    /// The payload indexes from now on: others are dropped, missing ones are built on the
-    /// background pool. A building that is not wanted any more ends.
+    /// Builds missing payload indexes in the background, and drops or stops building all others.
     void set_field_indexes(const std::map<model::JsonPath, model::FieldSchema>& fields);
     /// Replies once `path` is indexed as `schema`, or is not wanted so any more; with the error of
     /// its building. A building that failed before is tried again.

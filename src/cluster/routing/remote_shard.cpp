@@ -79,7 +79,14 @@ class RemoteShard final : public collection::ShardClient {
     }
     void query(model::QueryRequest request, collection::ReadOptions options,
                Reply<std::vector<model::ScoredPoint>> reply) override {
-        read(CallKind::kQuery, request, options, reading_wire(std::move(reply)));
+        // An older peer rejects the unknown kind as unsupported, but would take the statistics in
+        // an ordinary query for a corrupt message.
+        const auto kind = request.statistics ? CallKind::kQueryWithStatistics : CallKind::kQuery;
+        read(kind, request, options, reading_wire(std::move(reply)));
+    }
+    void term_statistics(model::QueryRequest request, collection::ReadOptions options,
+                         Reply<model::TermStatistics> reply) override {
+        read(CallKind::kTermStatistics, request, options, reading_wire(std::move(reply)));
     }
     void retrieve(model::RetrieveRequest request, collection::ReadOptions options,
                   Reply<std::vector<model::Record>> reply) override {

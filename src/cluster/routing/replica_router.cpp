@@ -203,6 +203,11 @@ void ReplicaRouter::query(model::QueryRequest request, collection::ReadOptions o
     read(shared_, &ShardClient::query, std::move(request), options, std::move(reply));
 }
 
+void ReplicaRouter::term_statistics(model::QueryRequest request, collection::ReadOptions options,
+                                    Reply<model::TermStatistics> reply) {
+    read(shared_, &ShardClient::term_statistics, std::move(request), options, std::move(reply));
+}
+
 void ReplicaRouter::retrieve(model::RetrieveRequest request, collection::ReadOptions options,
                              Reply<std::vector<model::Record>> reply) {
     read(shared_, &ShardClient::retrieve, std::move(request), options, std::move(reply));

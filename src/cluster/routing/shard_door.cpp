@@ -154,18 +154,32 @@ void ShardDoor::serve_in(CallTable& table) const {
               when_valid(to, std::move(*operation), deadline, model::validate_update,
                          std::move(update), std::move(reply));
           });
-    serve(table, CallKind::kQuery,
+    const auto serve_query = [this](const Found& to, std::string_view bytes, Deadline deadline,
+                                    Answer reply) {
+        auto read = read_of<model::QueryRequest>(bytes, deadline, answers_.make());
+        if (!read.ok()) return reply(std::move(read).error());
+        auto query = [shard = to.shard, options = read->options](model::QueryRequest valid,
+                                                                 Answer answer) mutable {
+            auto written = writing_points<std::vector<model::ScoredPoint>>(
+                options.room, telling(options.report, std::move(answer)));
+            shard->query(std::move(valid), options, std::move(written));
+        };
+        when_valid(to, std::move(read->request), deadline, model::validate_query, std::move(query),
+                   std::move(reply));
+    };
+    serve(table, CallKind::kQuery, serve_query);
+    serve(table, CallKind::kQueryWithStatistics, serve_query);
+    serve(table, CallKind::kTermStatistics,
           [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto read = read_of<model::QueryRequest>(bytes, deadline, answers_.make());
+              auto read = read_of<model::QueryRequest>(bytes, deadline);
               if (!read.ok()) return reply(std::move(read).error());
-              auto query = [shard = to.shard, options = read->options](model::QueryRequest valid,
-                                                                       Answer answer) mutable {
-                  auto written = writing_points<std::vector<model::ScoredPoint>>(
-                      options.room, telling(options.report, std::move(answer)));
-                  shard->query(std::move(valid), options, std::move(written));
+              auto count = [shard = to.shard, options = read->options](model::QueryRequest valid,
+                                                                       Answer answer) {
+                  shard->term_statistics(std::move(valid), options,
+                                         writing_wire<model::TermStatistics>(std::move(answer)));
               };
               when_valid(to, std::move(read->request), deadline, model::validate_query,
-                         std::move(query), std::move(reply));
+                         std::move(count), std::move(reply));
           });
     serve(table, CallKind::kRetrieve,
           [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {

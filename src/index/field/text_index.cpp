@@ -207,8 +207,13 @@ CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
     return {0, most / 2, most};
 }
 
-TextIndex::Statistics TextIndex::statistics(const Question& question) const {
-    Statistics all;
+model::TermStatistics TextIndex::statistics(const Question& question) const {
+    return statistics(question, unique(analyzer_->tokens(question.text, text::Use::kRanking)));
+}
+
+model::TermStatistics TextIndex::statistics(const Question& question,
+                                            const std::vector<std::string>& words) const {
+    model::TermStatistics all;
     const auto length_of = [this](const Roaring& documents) {
         std::uint64_t sum = 0;
         for (const auto document : documents)
@@ -222,25 +227,32 @@ TextIndex::Statistics TextIndex::statistics(const Question& question) const {
         all.documents = documents_.cardinality() - all.documents;
         length = length_ - length;
     }
-    if (all.documents > 0) {
-        all.mean_length = static_cast<double>(length) / static_cast<double>(all.documents);
+    all.total_length = length;
+    for (const auto& word : words) {
+        const auto* postings = postings_of(word);
+        if (postings == nullptr) continue;
+        const auto having = question.corpus ? postings->count_in(*question.corpus)
+                                            : postings->size() - postings->count_in(*question.gone);
+        all.frequencies.push_back({word, having});
     }
     return all;
 }
 
 std::vector<ScoredDocument> TextIndex::rank(const Question& question) const {
-    const auto all = statistics(question);
+    const auto tokens = unique(analyzer_->tokens(question.text, text::Use::kRanking));
+    const auto all = question.statistics ? *question.statistics : statistics(question, tokens);
     std::vector<RankedWord> words;
     std::uint64_t postings_sum = 0;
-    for (const auto& word : unique(analyzer_->tokens(question.text, text::Use::kRanking))) {
+    for (const auto& word : tokens) {
         const auto* postings = postings_of(word);
         if (postings == nullptr) continue;
-        const auto having = question.corpus ? postings->count_in(*question.corpus)
-                                            : postings->size() - postings->count_in(*question.gone);
-        words.push_back({postings, inverse_frequency(all.documents, having)});
+        words.push_back({postings, inverse_frequency(all.documents, all.frequency_of(word))});
         postings_sum += postings->size();
     }
-    const auto weights = Bm25Weights::of(question.k, question.b, all.mean_length);
+    const double mean_length = all.documents == 0 ? 0.0
+                                                  : static_cast<double>(all.total_length) /
+                                                        static_cast<double>(all.documents);
+    const auto weights = Bm25Weights::of(question.k, question.b, mean_length);
     TextRanking ranking(words, weights, lengths_, question.search);
     // To look a document up costs as much as to add up some postings.
     constexpr std::uint64_t kLookUpCost = 16;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include <qdrantd/model/term_statistics.hpp>
 #include <qdrantd/text/analyzer.hpp>
 
 #include "index/field_index.hpp"
@@ -53,8 +54,12 @@ class TextIndex final : public FieldIndex {
         const Roaring* gone = nullptr;
         /// The only ones that are wanted, if they are known; null: those that `search.wanted` says.
         const Roaring* among = nullptr;
+        /// Used instead of those of this index, if given.
+        const model::TermStatistics* statistics = nullptr;
         TextRanking::Options search;
     };
+    /// Of the corpus in this index, for the words of the text. REQUIRES: it keeps scores.
+    [[nodiscard]] model::TermStatistics statistics(const Question& question) const;
     /// The best by BM25. REQUIRES: it keeps scores.
     [[nodiscard]] std::vector<ScoredDocument> rank(const Question& question) const;
 
@@ -81,11 +86,9 @@ class TextIndex final : public FieldIndex {
     [[nodiscard]] Roaring with_phrase(std::string_view phrase) const;
     static bool has_sequence(std::string_view text, std::string_view sequence);
 
-    struct Statistics {
-        std::uint64_t documents = 0;
-        double mean_length = 0;
-    };
-    [[nodiscard]] Statistics statistics(const Question& question) const;
+    /// `words`: sorted and unique.
+    [[nodiscard]] model::TermStatistics statistics(const Question& question,
+                                                   const std::vector<std::string>& words) const;
 
     const std::shared_ptr<const text::Analyzer> analyzer_;
     const Keeps keeps_;

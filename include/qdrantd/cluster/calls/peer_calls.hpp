@@ -58,6 +58,8 @@ enum class CallKind : std::uint8_t {
     kCosts = 52,
     kQuota = 60,
     kCancel = 85,  // sent by the transport itself, with the id of the call that is to stop
+    kTermStatistics = 86,
+    kQueryWithStatistics = 87,
 };
 
 class PeerCalls {

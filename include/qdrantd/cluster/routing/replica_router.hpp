@@ -75,6 +75,8 @@ class ReplicaRouter final : public collection::ShardClient {
                 Reply<model::UpdateResult> reply) override;
     void query(model::QueryRequest request, collection::ReadOptions options,
                Reply<std::vector<model::ScoredPoint>> reply) override;
+    void term_statistics(model::QueryRequest request, collection::ReadOptions options,
+                         Reply<model::TermStatistics> reply) override;
     void retrieve(model::RetrieveRequest request, collection::ReadOptions options,
                   Reply<std::vector<model::Record>> reply) override;
     void scroll(model::ScrollRequest request, collection::ReadOptions options,
