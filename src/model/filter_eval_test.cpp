@@ -408,17 +408,27 @@ TEST(FilterEvaluator, LargeValuesAreParsedInTurn) {
     const auto json = payload(1 << 20);
     const auto named = must(value("k", "v"));
     const auto large = must(value("big", 7));
-    FilterEvaluator reads_large(large, Deadline::after(std::chrono::milliseconds(20)));
-    EXPECT_TRUE(reads_large.matches({PointId(1), json, nullptr}));
+    EXPECT_TRUE(holds(large, json));
     {
+        FilterEvaluator reads_large(large, Deadline::after(std::chrono::milliseconds(20)));
         const auto others = room_to_parse(kParsedBytesMax, Deadline::never());
         EXPECT_FALSE(reads_large.matches({PointId(1), json, nullptr}));
         EXPECT_TRUE(reads_large.gave_up());
         EXPECT_TRUE(holds(named, json));
         EXPECT_TRUE(holds(large, payload(1000)));
     }
-    EXPECT_TRUE(reads_large.matches({PointId(1), json, nullptr}));
-    EXPECT_FALSE(reads_large.gave_up());
+    EXPECT_TRUE(holds(large, json));
+}
+
+TEST(FilterEvaluator, GivesUpWithinOnePointWhenCancelled) {
+    Filter filter;
+    filter.must_not.assign(10'000, value("k", "other"));
+    std::stop_source client;
+    FilterEvaluator evaluator(filter, Deadline::never().cancelled_by(client.get_token()));
+    EXPECT_TRUE(evaluator.matches({PointId(1), R"({"k":"v"})", nullptr}));
+    client.request_stop();
+    EXPECT_FALSE(evaluator.matches({PointId(1), R"({"k":"v"})", nullptr}));
+    EXPECT_TRUE(evaluator.gave_up());
 }
 
 }  // namespace

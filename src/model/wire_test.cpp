@@ -259,6 +259,24 @@ TEST(Wire, ValuesComeBackAsTheyWere) {
     EXPECT_EQ(hits->at(0).score, 0.25F);
 }
 
+TEST(Wire, CarriesTheSumOfTermStatisticsWithAQuery) {
+    QueryRequest query;
+    query.statistics = TermStatistics{3, 30, {{std::string("a"), 1}, {std::string("c"), 2}}};
+    const auto other = read_wire<TermStatistics>(
+        bytes_of(TermStatistics{4, 10, {{std::string("b"), 4}, {std::string("c"), 3}}}));
+    ASSERT_TRUE(other.ok());
+    query.statistics->add(*other);
+    const auto carried = read_wire<QueryRequest>(bytes_of(query));
+    ASSERT_TRUE(carried.ok() && carried->statistics);
+    const auto& sum = *carried->statistics;
+    EXPECT_EQ(sum.documents, 7U);
+    EXPECT_EQ(sum.total_length, 40U);
+    EXPECT_EQ(sum.frequency_of(std::string("a")), 1U);
+    EXPECT_EQ(sum.frequency_of(std::string("b")), 4U);
+    EXPECT_EQ(sum.frequency_of(std::string("c")), 5U);
+    EXPECT_EQ(sum.frequency_of(std::string("d")), 0U);
+}
+
 TEST(Wire, RefusesWhatItCannotMean) {
     const auto count = bytes_of(CountRequest{});
     EXPECT_EQ(read_wire<QueryRequest>(count).error().code, ErrorCode::kFormat);

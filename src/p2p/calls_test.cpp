@@ -115,6 +115,25 @@ class CallsTest : public ::testing::Test {
     cluster::PeerCalls& calls_ = channels_->peer_calls();
 };
 
+TEST_F(CallsTest, CancellationReachesReadsButNotWrites) {
+    std::stop_source client;
+    const auto deadline = Deadline::after(kPatience).cancelled_by(client.get_token());
+    auto read = call("read", deadline);
+    auto write = call("write", deadline, CallKind::kUpdate);
+    auto held = callee_.wait_held(2);
+    ASSERT_EQ(held.size(), 2U);
+    EXPECT_FALSE(held[0].deadline.passed());
+    client.request_stop();
+    EXPECT_EQ(read.wait().error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(write.wait().error().code, ErrorCode::kTimeout);
+    // The stream keeps its order, so the cancellations have arrived before this call.
+    EXPECT_TRUE(call("echo after").wait().ok());
+    EXPECT_TRUE(held[0].deadline.cancelled());
+    EXPECT_FALSE(held[1].deadline.cancelled());
+    for (auto& one : held)
+        one.reply(std::string());
+}
+
 TEST_F(CallsTest, EachAnswerFindsItsCall) {
     std::vector<Expected<std::string>> answers;
     for (int i = 0; i < 500; ++i)

@@ -185,7 +185,8 @@ def test_groups(remote: QdrantClient, name: str) -> None:
     case = CASES[name]
     groups = remote.query_points_groups(NAME, group_by="group", limit=3, group_size=2, **{**case, "with_payload": True}).groups
     assert 1 <= len(groups) <= 3 and len({group.id for group in groups}) == len(groups)
-    if "prefetch" not in case:  # their limits grow with the size of groups
+    # Except in a fusion, the limits of prefetches grow with the size of groups.
+    if "prefetch" not in case or name in ("rrf", "dbsf", "weighted rrf"):
         best = remote.query_points(NAME, **{**case, "limit": 1}).points[0]
         assert groups[0].hits[0].score == pytest.approx(best.score, rel=1e-3, abs=1e-4)
     for group in groups:

@@ -183,3 +183,61 @@ def test_named_points_are_looked_up_elsewhere(collections) -> None:
     here.query(query=5, lookup_from={"collection": "nowhere"}).expect_error(404, "Not found: Collection nowhere not found")
     here.query(query=EAST, lookup_from={"collection": "nowhere"}).expect_error(404, "nowhere")
     here.query(query=5000).expect_error(404, "Not found: No point with id 5000 found")
+
+
+def test_lookup_from_resolves_names(rest, collections) -> None:
+    here = collections[3]
+    assert rest.post("/collections/aliases", {"actions": [{"create_alias": {"collection_name": here.name, "alias_name": "tree-alias"}}]}).result
+    for searched, source in ((here.name, "tree-alias"), ("tree-alias", here.name)):
+        points = rest.collection(searched).query(query=5, limit=POINTS, lookup_from={"collection": source}).result["points"]
+        assert {point["id"] for point in points} == set(range(POINTS)) - {5}
+    here.query(query=5, lookup_from={"collection": here.name, "vector": "absent"}).expect_error(404, 'Vector with name "absent"')
+    here.query(query=5, using="absent").expect_error(400, "absent")
+
+
+def test_group_lookups_accept_any_spelling_of_a_uuid(rest, points) -> None:
+    id = "550e8400-e29b-41d4-a716-446655440000"
+    spellings = [id, id.upper(), id.replace("-", "")]
+    assert points.upsert([{"id": i, "vector": vector(i), "payload": {"doc": text}} for i, text in enumerate(spellings)]).result
+    assert points.upsert([{"id": id, "vector": EAST}]).result
+    groups = rest.post(f"{points.path}/points/query/groups", {"query": EAST, "group_by": "doc", "with_lookup": points.name}).result["groups"]
+    assert {group["id"]: group["lookup"]["id"] for group in groups} == dict.fromkeys(spellings, id)
+
+
+@pytest.mark.parametrize("clause", ["should", "min_should"])
+def test_alternatives_of_every_stage_hold(clause: str, collections) -> None:
+    def any_of(*groups: int) -> Body:
+        conditions = [{"key": "group", "match": {"value": f"g{group}"}} for group in groups]
+        return {clause: conditions if clause == "should" else {"conditions": conditions, "min_count": 1}}
+    middle = nearest(NORTH, POINTS, filter=any_of(2, 3, 4), prefetch=nearest(EAST, POINTS, filter=any_of(1, 3, 4)))
+    points = collections[3].query(query={"fusion": "rrf"}, prefetch=middle, filter=any_of(1, 2, 3), limit=POINTS).result["points"]
+    assert sorted(point["id"] for point in points) == list(range(3, POINTS, 9))
+
+
+@pytest.mark.parametrize("distance", ["Euclid", "Manhattan"])
+def test_distribution_based_fusion_puts_the_nearest_first(distance: str, new_collection) -> None:
+    line = new_collection(size=1, distance=distance)
+    assert line.upsert([{"id": i, "vector": [i]} for i in range(5)]).result
+    for query in ([0], {"nearest": [0], "mmr": {"diversity": 0}}, {"recommend": {"positive": [[0]], "strategy": "best_score"}}):
+        points = line.query(prefetch={"query": query}, query={"fusion": "dbsf"}).result["points"]
+        assert [point["id"] for point in points] == [0, 1, 2, 3, 4], query
+
+
+def test_formulas_tell_unix_times_apart(points) -> None:
+    now = 1_767_225_660
+    assert points.upsert([{"id": i, "vector": EAST, "payload": {"at": now - 10 * i}} for i in range(10)]).result
+    decayed = points.query(prefetch={"query": EAST}, query={"formula": {"exp_decay": {"x": "at", "target": now, "scale": 60}}})
+    assert hits(decayed) == [(i, 0.5 ** (i / 6)) for i in range(10)]
+    assert [id for id, _ in hits(points.query(prefetch={"query": EAST}, query={"formula": "at"}))] == list(range(10))
+
+
+@pytest.mark.parametrize("name", ["rrf", "dbsf", "formula over fusion"])
+@pytest.mark.parametrize("group_by", ["group", "n"])
+def test_groups_equal_those_of_the_fused_list(name: str, group_by: str, rest, collections) -> None:
+    boosted = {"query": {"formula": {"sum": ["$score", {"mult": [0.001, "price"]}]}}, "prefetch": TREES["rrf"]}
+    body = {key: TREES.get(name, boosted)[key] for key in ("query", "prefetch")}
+    expected: dict[Any, list[Body]] = {}
+    for point in collections[3].query(**body, limit=POINTS).result["points"]:
+        expected.setdefault(payload(point["id"])[group_by], []).append(point)
+    groups = rest.post(f"{collections[3].path}/points/query/groups", {**body, "group_by": group_by, "limit": 6, "group_size": 3}).result["groups"]
+    assert [(group["id"], group["hits"]) for group in groups] == [(key, found[:3]) for key, found in expected.items()][:6]

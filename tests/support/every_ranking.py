@@ -6,8 +6,10 @@ Every choice comes from the `random.Random` given, so a seed replays a run.
 
 import math
 import shutil
+import statistics
 import tempfile
 import uuid
+from dataclasses import dataclass
 from random import Random
 from typing import Any, Iterator
 
@@ -106,6 +108,14 @@ class RandomPoints:
             {"should": [field, ids]}, {"must": [{"has_id": []}]}, {"must_not": [{"key": "none", "match": {"value": 1}}]}])
 
 
+@dataclass
+class DistributionFusion:
+    """DBSF over nearest searches, given as REST prefetches. The original engine takes larger distances for better, so it only runs the searches."""
+
+    prefetches: list[Json]
+    limit: int
+
+
 class Original:
     """One shard of the original engine with vectors of every kind.
 
@@ -154,7 +164,21 @@ class Original:
         found, _ = self.shard.scroll(edge.ScrollRequest(limit=100_000, with_payload=True, with_vector=True))
         return {_plain_id(one.id): one for one in found}
 
-    def query(self, request: edge.QueryRequest) -> Hits:
+    def _fused(self, request: DistributionFusion) -> Hits:
+        fused: dict[Any, float] = {}
+        for body in request.prefetches:
+            nearest = edge.Query.Nearest(edge_vector(body["query"]), using=body["using"])
+            hits = self.query(edge.QueryRequest(body["limit"], query=nearest, filter=edge_filter(body.get("filter"))))
+            sign = -1 if (DENSE | ROWS)[body["using"]][1] in ("Euclid", "Manhattan") else 1
+            scores = [score for _, score in hits]
+            width = 6 * statistics.stdev(scores) if len(scores) > 1 else 0
+            for id, score in hits:
+                fused[id] = fused.get(id, 0) + 0.5 + (sign * (score - statistics.fmean(scores)) / width if width else 0)
+        return sorted(fused.items(), key=lambda hit: -hit[1])[:request.limit]
+
+    def query(self, request: edge.QueryRequest | DistributionFusion) -> Hits:
+        if isinstance(request, DistributionFusion):
+            return self._fused(request)
         return [(_plain_id(hit.id), hit.score) for hit in self.shard.query(request)]
 
     def ordered(self, key: str, descending: bool, start: Json, filter: Json, limit: int) -> list[tuple[Any, Any]]:
@@ -228,7 +252,7 @@ class RandomQueries:
         body = {"query": one, "using": name, "limit": limit, **({"filter": where} if where else {})}
         return body, edge.Prefetch(limit, edge.Query.Nearest(edge_vector(one), using=name), filter=edge_filter(where))
 
-    def queries(self) -> Iterator[tuple[Json, edge.QueryRequest]]:
+    def queries(self) -> Iterator[tuple[Json, edge.QueryRequest | DistributionFusion]]:
         """One of each form."""
         rng = self.rng
         for name in rng.sample(sorted(self.points.kinds), 4):
@@ -243,8 +267,11 @@ class RandomQueries:
         bodies, stages = zip(*(self.stage(rng.choice([3, 10, 30])) for _ in range(rng.randint(1, 3))))
         weights = [round(rng.uniform(0.1, 3), 2) for _ in bodies] if rng.random() < 0.5 else None
         k = rng.choice([1, 2, 60])
-        fused = rng.choice([({"fusion": "dbsf"}, edge.Fusion.Dbsf()), ({"rrf": {"k": k, **({"weights": weights} if weights else {})}}, edge.Fusion.Rrf(k, weights))])
-        yield ({"query": fused[0], "prefetch": list(bodies), "limit": 8}, edge.QueryRequest(8, query=fused[1], prefetches=list(stages)))
+        if rng.random() < 0.5:
+            yield {"query": {"fusion": "dbsf"}, "prefetch": list(bodies), "limit": 8}, DistributionFusion(list(bodies), 8)
+        else:
+            yield ({"query": {"rrf": {"k": k, **({"weights": weights} if weights else {})}}, "prefetch": list(bodies), "limit": 8},
+                   edge.QueryRequest(8, query=edge.Fusion.Rrf(k, weights), prefetches=list(stages)))
         name = rng.choice(sorted(self.points.kinds))
         again, same = self.by_vectors(name)
         yield ({"query": again, "using": name, "prefetch": list(bodies), "limit": 12}, edge.QueryRequest(12, query=same, prefetches=list(stages)))

@@ -31,12 +31,11 @@ def _alike(a: list[float], b: list[float]) -> bool:
 
 
 class Comparison:
-    """`shards`: of the collection. With several, words are weighed by what each shard knows, and only the ids of such answers are compared."""
+    """However many shards the collection has, it must respond as the one shard of the original engine does."""
 
-    def __init__(self, collection: Any, rng: Random, shards: int) -> None:
+    def __init__(self, collection: Any, rng: Random) -> None:
         self.collection = collection
         self.rng = rng
-        self.shards = shards
         self.points = RandomPoints(rng)
         self.queries = RandomQueries(self.points)
         self.original = Original()
@@ -83,19 +82,12 @@ class Comparison:
                 assert self.collection.query(**body).status == 400, body
                 continue
             found = [(hit["id"], hit["score"]) for hit in self.collection.query(**body).result["points"]]
-            by_words = "text" in body["query"] or body.get("using") in self.points.rare
-            if by_words and self.shards > 1:
-                assert len(found) == len(wanted), body
-                assert body["limit"] < len(self.records) or dict(found).keys() == dict(wanted).keys(), body
-            else:
-                assert_same_hits(found, wanted, body, TOLERANCE)
+            assert_same_hits(found, wanted, body, TOLERANCE)
 
     def _nearest_by_words(self, body: Json) -> None:
         """The engine's index keeps words of vectors that were replaced, until it is optimized."""
         name = body["using"]
         found = self.collection.query(**body).result["points"]
-        if self.shards > 1 and name in self.points.rare:
-            return
         asked = edge_vector(self.queries.given(name, body["query"].get("nearest", body["query"])))
         for hit in found:
             vector = self.records[hit["id"]].vector[name]
@@ -155,7 +147,7 @@ def run_comparison(collection: Any, rng: Random, shards: int, steps: int, betwee
     assert collection.create({**CONFIG, "shard_number": shards}).result
     for field, schema in INDEXES.items():
         assert collection.create_index(field, schema).result
-    comparison = Comparison(collection, rng, shards)
+    comparison = Comparison(collection, rng)
     try:
         for step in range(1, steps + 1):
             comparison.change()
