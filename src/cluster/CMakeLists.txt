@@ -34,6 +34,7 @@ qd_module(cluster
     shard_work.cpp
     start_keeper.cpp
     strict_request.cpp
+    update_parts.cpp
   TESTS
     audit_search_test.cpp
     bounded_calls_test.cpp

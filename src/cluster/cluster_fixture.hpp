@@ -210,7 +210,7 @@ class TestPeer {
                               placement);
                       }}),
           inference({}, searchers_),
-          points(registry, inference, std::chrono::seconds(30)),
+          points(registry, inference, searchers_, std::chrono::seconds(30)),
           queries({&registry, &searchers_, &inference, std::chrono::seconds(30)}),
           collections({.self = self,
                        .log = &log,

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/local_point_service.hpp"
 
+#include <qdrantd/collection/query_merge.hpp>
+#include <qdrantd/common/large_reply.hpp>
 #include <qdrantd/common/memory_use.hpp>
+#include <qdrantd/common/trampoline.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
 #include "cluster/read_options.hpp"
 #include "cluster/strict_request.hpp"
+#include "cluster/update_parts.hpp"
 
 namespace qdrantd::cluster {
 
@@ -46,33 +50,45 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
     }
 
     void next() {
-        if (results_.size() == operations_.size()) {
-            reply_(std::move(results_));
-            return;
-        }
-        if (!results_.empty()) {
+        trampoline_.run([this] { step(); });
+    }
+
+  private:
+    void step() {
+        const auto index = results_.size();
+        if (index == operations_.size()) return reply_(std::move(results_));
+        if (part_results_.empty()) {
+            // The first operation was validated when the request was admitted.
             auto valid =
-                model::validate_update(target_->config()->params, operations_[results_.size()]);
+                index == 0 ? Status()
+                           : model::validate_update(target_->config()->params, operations_[index]);
             if (!valid.ok()) return reply_(std::move(valid).error());
+            parts_ = split_large_update(std::move(operations_[index]));
         }
-        target_->update(std::move(operations_[results_.size()]), keys_at(keys_, results_.size()),
-                        how_, [self = shared_from_this()](Result<model::UpdateResult> result) {
-                            if (!result.ok()) {
-                                self->reply_(std::move(result).error());
-                                return;
-                            }
-                            self->results_.push_back(*result);
+        target_->update(std::move(parts_[part_results_.size()]), keys_at(keys_, index), how_,
+                        [self = shared_from_this()](Result<model::UpdateResult> result) {
+                            if (!result.ok()) return self->reply_(std::move(result).error());
+                            self->record(*result);
                             self->next();
                         });
     }
 
-  private:
+    void record(const model::UpdateResult& result) {
+        part_results_.push_back(result);
+        if (part_results_.size() < parts_.size()) return;
+        results_.push_back(collection::merge_results(part_results_));
+        part_results_.clear();
+    }
+
     Registry::CollectionPtr target_;
     std::vector<model::UpdateOperation> operations_;
     const std::vector<model::ShardKeySelector> keys_;
     const collection::WriteOptions how_;
     Reply<Results> reply_;
     Results results_;
+    std::vector<model::UpdateOperation> parts_;  // of the current operation
+    Results part_results_;
+    Trampoline trampoline_;
 };
 
 /// The places where the operations have objects instead of vectors.
@@ -225,9 +241,9 @@ void LocalPointService::retrieve(const std::string& collection, model::RetrieveR
         QD_TRY(model::validate_vector_selector(found.config()->params, request.with_vector));
         return StrictRequest(found).check_timeout(context.timeout_sec);
     });
-    if (target)
-        target->retrieve(std::move(request), options_of(*target, context, "points"),
-                         std::move(reply));
+    if (!target) return;
+    target->retrieve(std::move(request), options_of(*target, context, "points"),
+                     offload_if_large(context.room, workers_, std::move(reply)));
 }
 
 void LocalPointService::scroll(const std::string& collection, model::ScrollRequest request,
@@ -237,7 +253,8 @@ void LocalPointService::scroll(const std::string& collection, model::ScrollReque
         return StrictRequest(found).check(request, context.timeout_sec);
     });
     if (!target) return;
-    target->scroll(std::move(request), options_of(*target, context, "scroll"), std::move(reply));
+    target->scroll(std::move(request), options_of(*target, context, "scroll"),
+                   offload_if_large(context.room, workers_, std::move(reply)));
 }
 
 void LocalPointService::count(const std::string& collection, model::CountRequest request,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // PointService over the collections of this process.
-// Thread safety: all methods. Ownership: borrows the registry and the models.
+// Thread safety: all methods. Ownership: borrows the registry, the models and the workers.
 #pragma once
 
 #include <qdrantd/cluster/calls/registry.hpp>
@@ -14,10 +14,11 @@ namespace qdrantd::cluster {
 class LocalPointService final : public PointService {
   public:
     /// `updates_max`: carried out at one time; 0: no limit.
-    LocalPointService(const Registry& registry, Inference& inference, Duration read_timeout,
-                      std::size_t updates_max = 0)
+    LocalPointService(const Registry& registry, Inference& inference, Executor& workers,
+                      Duration read_timeout, std::size_t updates_max = 0)
         : registry_(registry),
           inference_(inference),
+          workers_(workers),
           read_timeout_(read_timeout),
           turns_(updates_max == 0 ? nullptr : std::make_shared<UpdateTurns>(updates_max)) {}
 
@@ -42,6 +43,7 @@ class LocalPointService final : public PointService {
 
     const Registry& registry_;
     Inference& inference_;
+    Executor& workers_;
     const Duration read_timeout_;
     const std::shared_ptr<UpdateTurns> turns_;  // shared with answers; null: no limit
 };

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/common/large_reply.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
@@ -117,6 +118,7 @@ void LocalQueryService::prepare(const std::string& name, std::vector<model::Quer
 
 void LocalQueryService::query(const std::string& collection, std::vector<model::Query> queries,
                               ReadContext context, Reply<std::vector<Hits>> reply) {
+    reply = offload_if_large(context.room, *parts_.workers, std::move(reply));
     if (auto allowed = check_rights(*context.caller, queries); !allowed.ok())
         return reply(std::move(allowed).error());
     auto target = admit(collection, queries, context);
@@ -144,6 +146,7 @@ void LocalQueryService::query(const std::string& collection, std::vector<model::
 
 void LocalQueryService::groups(const std::string& collection, model::GroupsQuery query,
                                ReadContext context, Reply<std::vector<model::PointGroup>> reply) {
+    reply = offload_if_large(context.room, *parts_.workers, std::move(reply));
     std::vector<model::Query> one{query.query};
     auto allowed = check_rights(*context.caller, one);
     if (allowed.ok() && query.lookup)
@@ -176,6 +179,7 @@ void LocalQueryService::groups(const std::string& collection, model::GroupsQuery
 
 void LocalQueryService::matrix(const std::string& collection, model::MatrixRequest request,
                                ReadContext context, Reply<model::DistanceMatrix> reply) {
+    reply = offload_if_large(context.room, *parts_.workers, std::move(reply));
     auto target = admit(collection, request, context);
     if (!target.ok()) return reply(std::move(target).error());
     auto valid = model::validate_vector_selector(
@@ -186,6 +190,7 @@ void LocalQueryService::matrix(const std::string& collection, model::MatrixReque
 
 void LocalQueryService::facet(const std::string& collection, model::FacetRequest request,
                               ReadContext context, Reply<std::vector<model::FacetHit>> reply) {
+    reply = offload_if_large(context.room, *parts_.workers, std::move(reply));
     auto target = admit(collection, request, context);
     if (!target.ok()) return reply(std::move(target).error());
     (*target)->facet(std::move(request), read_options(**target, context, "facet"),

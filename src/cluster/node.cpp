@@ -232,7 +232,7 @@ class LocalNode final : public Node {
                         .queue_capacity = 1000,
                         .nice = 10}),
           inference_(options.inference, searchers_),
-          points_(registry_, inference_, options.read_timeout, options.updates_max),
+          points_(registry_, inference_, searchers_, options.read_timeout, options.updates_max),
           queries_({&registry_, &searchers_, &inference_, options.read_timeout}) {}
 
     /// A full disk must not keep the server from starting: then collections can be deleted.

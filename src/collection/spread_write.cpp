@@ -40,30 +40,16 @@ void SpreadWrite::run(Options options, Reply<model::UpdateResult> reply) {
     write->reserve_next();
 }
 
-/// Goes on in a loop as long as there is room at once, so that many shards make no deep stack; else
-/// in the reply that brings the room.
 void SpreadWrite::reserve_next() {
-    while (rooms_.size() < options_.parts.size()) {
-        enum : int { kAsked, kReturnedFirst, kRepliedFirst };
-        struct Turn {
-            std::atomic<int> state{kAsked};
-            bool taken = false;
-        };
-        auto turn = std::make_shared<Turn>();
+    trampoline_.run([this] {
+        if (rooms_.size() == options_.parts.size()) return queue_all();
         const auto& part = options_.parts[rooms_.size()];
         part.client->reserve(
             part.operation, options_.how.deadline,
-            [self = shared_from_this(), turn](Result<std::unique_ptr<shard::UpdateRoom>> room) {
-                turn->taken = self->take(std::move(room));
-                int expected = kAsked;
-                if (turn->state.compare_exchange_strong(expected, kRepliedFirst)) return;
-                if (turn->taken) self->reserve_next();
+            [self = shared_from_this()](Result<std::unique_ptr<shard::UpdateRoom>> room) {
+                if (self->take(std::move(room))) self->reserve_next();
             });
-        int expected = kAsked;
-        if (turn->state.compare_exchange_strong(expected, kReturnedFirst)) return;
-        if (!turn->taken) return;
-    }
-    queue_all();
+    });
 }
 
 bool SpreadWrite::take(Result<std::unique_ptr<shard::UpdateRoom>> room) {

@@ -9,11 +9,11 @@
 // parts that failed unless all did.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <vector>
 
 #include <qdrantd/collection/shard_client.hpp>
+#include <qdrantd/common/trampoline.hpp>
 
 namespace qdrantd::collection {
 
@@ -41,6 +41,7 @@ class SpreadWrite : public std::enable_shared_from_this<SpreadWrite> {
     Options options_;
     Reply<model::UpdateResult> reply_;
     std::vector<std::unique_ptr<shard::UpdateRoom>> rooms_;
+    Trampoline trampoline_;
 };
 
 }  // namespace qdrantd::collection
