@@ -9,6 +9,7 @@
 
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
+#include <qdrantd/shard/update_size.hpp>
 
 #include "cluster/bounded_calls.hpp"
 #include "cluster/read_options.hpp"
@@ -58,6 +59,18 @@ Error missing_vector(const std::string& name) {
 bool may_lack_vectors(const model::Query& query, const model::QueryStage& stage) {
     return query.lenient_examples && (std::holds_alternative<model::RecommendInput>(*stage.query) ||
                                       std::holds_alternative<model::DiscoverInput>(*stage.query));
+}
+
+/// Each mention of a point id becomes a copy of its vector, so a small request could otherwise take
+/// any amount of memory. The copies count towards the limit of the response. `room` may be null.
+Status reserve_example(AnswerRoom* room, const model::VectorInput& input) {
+    const auto* vector = std::get_if<model::VectorValue>(&input);
+    if (room == nullptr || vector == nullptr) return {};
+    auto reserved = room->take(shard::vector_bytes(*vector));
+    if (reserved.ok() || reserved.error().code != ErrorCode::kBadRequest) return reserved;
+    return Error{ErrorCode::kBadRequest,
+                 "the vectors of the points that the request refers to take too much memory; use "
+                 "fewer examples or split the batch"};
 }
 
 class LookupRun : public std::enable_shared_from_this<LookupRun> {
@@ -185,7 +198,13 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             if (may_lack_vectors(asked, stage)) return {};
             return missing_vector(lookup.vector);
         };
-        QD_TRY(query::each_input(asked.root, put));
+        const auto put_within_limit = [&](const model::QueryStage& stage,
+                                          model::VectorInput& input) -> Status {
+            if (!std::holds_alternative<model::PointId>(input)) return {};
+            QD_TRY(put(stage, input));
+            return reserve_example(context_.room.get(), input);
+        };
+        QD_TRY(query::each_input(asked.root, put_within_limit));
         if (asked.lenient_examples) query::drop_ids(asked.root);
         return {};
     }

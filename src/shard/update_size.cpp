@@ -102,6 +102,8 @@ model::HardwareUsage written_by(const model::UpdateOperation& operation, bool in
 
 std::size_t vectors_bytes(const model::NamedVectors& vectors) { return Bytes{}(vectors); }
 
+std::size_t vector_bytes(const model::VectorValue& vector) { return std::visit(Bytes{}, vector); }
+
 std::size_t update_bytes(const model::UpdateOperation& operation) {
     return kOverhead + std::visit(Bytes{}, operation);
 }

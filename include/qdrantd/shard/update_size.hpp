@@ -13,6 +13,7 @@ namespace qdrantd::shard {
 std::size_t update_bytes(const model::UpdateOperation& operation);
 /// The same of vectors alone.
 std::size_t vectors_bytes(const model::NamedVectors& vectors);
+std::size_t vector_bytes(const model::VectorValue& vector);
 /// What writing it takes. `indexed`: the collection has payload indexes, which read what is
 /// written.
 model::HardwareUsage written_by(const model::UpdateOperation& operation, bool indexed);
