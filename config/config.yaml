@@ -179,8 +179,11 @@ service:
   grpc_port: 6334
   # One more port, which serves /metrics alone and asks nobody for a key; null: there is none (docs/monitoring.md).
   metrics_port: null
-  # Largest request body in MiB.
+  # Largest REST request body in MiB.
   max_request_size_mb: 32
+  # Largest gRPC message in MiB, from 1 to 2047. null: 256 or an eighth of the memory, whichever is less, but at least max_request_size_mb.
+  # With null, a max_request_size_mb below 32 also limits gRPC.
+  grpc_max_request_size_mb: null
   # Threads of the REST API, which also do short searches; 0 or null: one for each CPU.
   max_workers: 0
   # Seconds an idle connection stays open. At least 1.

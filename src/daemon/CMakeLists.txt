@@ -13,3 +13,11 @@ endif()
 target_compile_definitions(daemon_test PRIVATE QD_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 qd_program(qdrantd SOURCES allocation.cpp main.cpp LINK qd_daemon)
+
+# A new commit recompiles only this generated file.
+set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/build_commit.cpp")
+add_custom_target(qd_write_build_commit
+  COMMAND "${CMAKE_COMMAND}" "-DSOURCE_DIR=${CMAKE_SOURCE_DIR}" "-DOUTPUT=${commit_source}" -P "${CMAKE_CURRENT_SOURCE_DIR}/write_build_commit.cmake"
+  BYPRODUCTS "${commit_source}" VERBATIM)
+add_library(qd_build_commit OBJECT "${commit_source}")
+target_link_libraries(qdrantd PRIVATE qd_build_commit)

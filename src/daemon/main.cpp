@@ -5,6 +5,7 @@
 #include <qdrantd/cli/run.hpp>
 
 #include "daemon/allocation.hpp"
+#include "daemon/build_commit.hpp"
 #include "daemon/command_line.hpp"
 #include "daemon/config_tree.hpp"
 #include "daemon/settings.hpp"
@@ -32,5 +33,5 @@ int main(int argc, char** argv) {
         return 1;
     }
     qdrantd::metrics::set_allocator_reader(qdrantd::allocator_statistics);
-    return qdrantd::serve(*loaded, qdrantd::open_file_memory);
+    return qdrantd::serve(*loaded, qdrantd::open_file_memory, qdrantd::build_commit());
 }

@@ -225,6 +225,7 @@ void read_service(SettingsReader& in, ServiceSettings& out) {
     in.read("service.grpc_port", out.grpc_port);
     in.read("service.metrics_port", out.metrics_port);
     in.read("service.max_request_size_mb", out.max_request_size_mb);
+    in.read("service.grpc_max_request_size_mb", out.grpc_max_request_size_mb, 1U, 2047U);
     in.read("service.max_workers", out.max_workers);
     in.read("service.http_keep_alive_timeout_sec", out.http_keep_alive_timeout_sec, kAtLeastOne,
             kNoLimit);

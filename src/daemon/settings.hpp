@@ -148,6 +148,7 @@ struct ServiceSettings {
     std::optional<std::uint16_t> grpc_port = 6334;
     std::optional<std::uint16_t> metrics_port;
     std::uint64_t max_request_size_mb = 32;
+    std::optional<std::uint32_t> grpc_max_request_size_mb;
     std::optional<std::uint32_t> max_workers =
         0;  // 0: CPUs minus one; none: as many as search threads
     std::uint64_t http_keep_alive_timeout_sec = 5;

@@ -126,6 +126,15 @@ AnswerRoom::Limits answers_within(std::uint64_t memory, AnswerRoom::Limits limit
     return limits;
 }
 
+/// Clients use gRPC for batches that are too large for REST, so it has a higher default limit. An
+/// operator who lowered the general limit means both APIs.
+std::size_t grpc_request_limit(const ServiceSettings& service, std::size_t default_bytes) {
+    if (const auto mib = service.grpc_max_request_size_mb) return std::size_t{*mib} << 20;
+    const std::size_t general = service.max_request_size_mb << 20;
+    const bool lowered = service.max_request_size_mb < ServiceSettings().max_request_size_mb;
+    return lowered ? general : std::max(general, default_bytes);
+}
+
 /// Of a start that has ended; one that was told to stop has not failed.
 int end_start(const Error& error, int status) {
     if (error.code == ErrorCode::kCancelled) {
@@ -352,10 +361,11 @@ rpc::Options to_grpc_options(const Settings& settings) {
     options.authenticator = std::make_shared<access::Authenticator>(keys_of(service));
     options.host = service.host;
     options.port = service.grpc_port.value_or(0);
-    options.max_request_bytes = service.max_request_size_mb << 20;
     options.read_timeout = read_timeout(settings);
     options.hardware_reporting = service.hardware_reporting.value_or(false);
     const auto memory = memory_limit();
+    options.max_request_bytes =
+        grpc_request_limit(service, share_of(memory, 8, options.max_request_bytes));
     options.max_decoded_bytes = share_of(memory, 4, options.max_decoded_bytes);
     options.answers = answers_within(memory, options.answers);
     return options;
@@ -418,7 +428,8 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t proce
     return options;
 }
 
-int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder)) {
+int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder),
+          const std::string& commit) {
     const auto& settings = loaded.settings;
     const bool terminal = isatty(STDOUT_FILENO) == 1;
     std::fputs(banner(settings.service, terminal).c_str(), stdout);
@@ -471,6 +482,7 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
         log_warn("daemon", "payload indexes stay in memory", "error={:?}", opened.error().message);
     auto grpc_options = to_grpc_options(settings);
     grpc_options.served = server_options.served;
+    grpc_options.commit = server_options.commit = commit;
     if (settings.service.enable_tls) grpc_options.certificates = *certificates;
     const MemoryGauge mapped_files("mapped_files", metrics::mapped_memory);
     std::optional<rest::Server> metrics_server;
@@ -494,7 +506,7 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
     std::optional<rpc::Server> grpc;
     if (settings.service.grpc_port) {
         grpc.emplace(std::move(grpc_options), (*node)->points(), (*node)->queries(),
-                     (*node)->collections(), (*node)->snapshots());
+                     (*node)->collections(), (*node)->snapshots(), (*node)->cluster());
     }
     int failure = network ? network->exit_status() : 1;
     const Doors doors{server, metrics_server ? &*metrics_server : nullptr, grpc ? &*grpc : nullptr};

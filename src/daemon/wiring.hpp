@@ -21,7 +21,9 @@ rest::Options to_metrics_options(const rest::Options& of_clients, std::uint16_t 
 rpc::Options to_grpc_options(const Settings& settings);
 
 /// Serves until SIGTERM, SIGINT or SIGQUIT. Returns the exit status, 0
-/// also where a signal ended the start. `open_file_memory`: see allocation.hpp.
-int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder));
+/// also where a signal ended the start. `open_file_memory`: see allocation.hpp. `commit`: see
+/// build_commit.hpp.
+int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder),
+          const std::string& commit);
 
 }  // namespace qdrantd

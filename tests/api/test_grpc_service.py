@@ -111,7 +111,7 @@ def test_messages_that_are_refused(channel: grpc.Channel) -> None:
     upsert = unary(channel, "/qdrant.Points/Upsert", api.PointsOperationResponse)
     for message, code in ((b"\xff\xff\xff", grpc.StatusCode.INVALID_ARGUMENT),
                           (gzip.compress(bytes(40 << 20)), grpc.StatusCode.INVALID_ARGUMENT),
-                          (bytes(33 << 20), grpc.StatusCode.RESOURCE_EXHAUSTED)):
+                          (bytes(33 << 20), grpc.StatusCode.INVALID_ARGUMENT)):
         with pytest.raises(grpc.RpcError) as refused:
             upsert(message)
         assert refused.value.code() == code, refused.value

@@ -43,6 +43,8 @@ qd_module(api/grpc
     tuning_codec.cpp
     unary_call.cpp
     vectors_config_codec.cpp
+    readiness_monitor.cpp
+    vector_form.cpp
   TESTS codec_test.cpp collections_test.cpp queries_test.cpp
   FUZZ message_fuzz.cpp
   FUZZED

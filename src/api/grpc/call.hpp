@@ -25,6 +25,8 @@
 #include <qdrantd/common/unique_function.hpp>
 #include <qdrantd/model/explain_json.hpp>
 
+#include "api/grpc/vector_form.hpp"
+
 namespace qdrant {
 class HardwareUsage;
 }
@@ -49,6 +51,7 @@ struct Head {
     std::stop_token cancelled;              // by the client, or by its disconnect
     std::string affinity;                   // `x-qdrant-route-affinity`
     bool explained = false;                 // the answer is to say what it cost (kExplainAsked)
+    VectorForm vector_form = VectorForm::kCurrentAndFlat;
     /// Names and values of those that models elsewhere may need: `…-api-key`.
     std::vector<std::pair<std::string, std::string>> model_keys;
 };

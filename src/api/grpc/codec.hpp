@@ -22,6 +22,7 @@
 #include <qdrantd/model/update.hpp>
 #include <qdrantd/model/vector.hpp>
 
+#include "api/grpc/vector_form.hpp"
 #include "qdrant/points.pb.h"
 #include "qdrant/queries.pb.h"
 
@@ -63,10 +64,12 @@ void encode(const model::PointId& id, qdrant::PointId& out);
 /// `json` is an object that a shard wrote. Integers above the largest i64 become doubles, for a
 /// message has no others.
 Status encode_payload(const std::string& json, PayloadMap& out);
-void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out);
+void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out,
+            VectorForm form = VectorForm::kCurrent);
 void encode(const model::ShardKey& key, qdrant::ShardKey& out);
 void encode(const model::UpdateResult& result, qdrant::UpdateResult& out);
-Status encode(const model::Record& record, qdrant::RetrievedPoint& out);
-Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out);
+Status encode(const model::Record& record, qdrant::RetrievedPoint& out,
+              VectorForm form = VectorForm::kCurrent);
+Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorForm form);
 
 }  // namespace qdrantd::rpc

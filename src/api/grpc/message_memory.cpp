@@ -7,14 +7,14 @@ namespace qdrantd::rpc {
 
 namespace {
 
-/// The largest request with vectors needs a tenth of it.
+/// A message of vectors at the default size limit needs about half of it.
 constexpr std::size_t kMostBytes = std::size_t{512} << 20;
 
-thread_local std::size_t taken = 0;
+thread_local std::size_t arena_bytes = 0;
 
 void* take_block(std::size_t bytes) {
-    if (bytes > kMostBytes - taken) throw std::bad_alloc();
-    taken += bytes;
+    if (bytes > kMostBytes - arena_bytes) throw std::bad_alloc();
+    arena_bytes += bytes;
     return ::operator new(bytes);
 }
 
@@ -23,7 +23,7 @@ void give_block(void* block, std::size_t /*bytes*/) { ::operator delete(block); 
 }  // namespace
 
 google::protobuf::ArenaOptions message_memory() {
-    taken = 0;
+    arena_bytes = 0;
     google::protobuf::ArenaOptions options;
     options.block_alloc = take_block;
     options.block_dealloc = give_block;

@@ -64,10 +64,10 @@ Result<model::CountRequest> decode_count(const qdrant::CountPoints& message) {
 
 /// Frees point by point, so that a large answer is not in memory twice.
 template <typename Response>
-Status put_records(std::vector<model::Record>& records, Response& response) {
+Status put_records(std::vector<model::Record>& records, Response& response, VectorForm form) {
     response.mutable_result()->Reserve(static_cast<int>(records.size()));
     for (auto& record : records) {
-        QD_TRY(encode(record, *response.add_result()));
+        QD_TRY(encode(record, *response.add_result(), form));
         record.payload_json.reset();
         record.vectors.reset();
     }
@@ -80,13 +80,14 @@ void get(const Services& services, const Head& head, qdrant::GetPoints& request,
     if (!context.ok()) return answer.error(std::move(context).error());
     auto wanted = decode_get(request);
     if (!wanted.ok()) return answer.error(std::move(wanted).error());
-    services.points.retrieve(
-        request.collection_name(), *std::move(wanted), *std::move(context),
-        [answer = std::move(answer)](Result<std::vector<model::Record>> records) mutable {
-            if (!records.ok()) return answer.error(std::move(records).error());
-            answer.ok(
-                [&](qdrant::GetResponse& response) { return put_records(*records, response); });
-        });
+    services.points.retrieve(request.collection_name(), *std::move(wanted), *std::move(context),
+                             [answer = std::move(answer), form = head.vector_form](
+                                 Result<std::vector<model::Record>> records) mutable {
+                                 if (!records.ok()) return answer.error(std::move(records).error());
+                                 answer.ok([&](qdrant::GetResponse& response) {
+                                     return put_records(*records, response, form);
+                                 });
+                             });
 }
 
 void scroll(const Services& services, const Head& head, qdrant::ScrollPoints& request,
@@ -97,13 +98,14 @@ void scroll(const Services& services, const Head& head, qdrant::ScrollPoints& re
     auto wanted = decode_scroll(request);
     if (!wanted.ok()) return answer.error(std::move(wanted).error());
     services.points.scroll(request.collection_name(), *std::move(wanted), *std::move(context),
-                           [answer = std::move(answer)](Result<model::ScrollPage> page) mutable {
+                           [answer = std::move(answer),
+                            form = head.vector_form](Result<model::ScrollPage> page) mutable {
                                if (!page.ok()) return answer.error(std::move(page).error());
                                answer.ok([&](qdrant::ScrollResponse& response) {
                                    if (page->next_offset)
                                        encode(*page->next_offset,
                                               *response.mutable_next_page_offset());
-                                   return put_records(page->points, response);
+                                   return put_records(page->points, response, form);
                                });
                            });
 }

@@ -22,21 +22,23 @@ struct PutGroupId {
 }  // namespace
 
 Status encode_points(std::vector<model::ScoredPoint> points,
-                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out) {
+                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out,
+                     VectorForm form) {
     out.Reserve(static_cast<int>(points.size()));
     for (auto& point : points) {
         const auto taken = std::move(point);
-        QD_TRY(encode(taken, *out.Add()));
+        QD_TRY(encode(taken, *out.Add(), form));
     }
     return {};
 }
 
-Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out) {
+Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out,
+                     VectorForm form) {
     for (auto& group : groups) {
         auto& added = *out.add_groups();
         std::visit(PutGroupId{*added.mutable_id()}, group.id);
-        QD_TRY(encode_points(std::move(group.hits), *added.mutable_hits()));
-        if (group.lookup) QD_TRY(encode(*group.lookup, *added.mutable_lookup()));
+        QD_TRY(encode_points(std::move(group.hits), *added.mutable_hits(), form));
+        if (group.lookup) QD_TRY(encode(*group.lookup, *added.mutable_lookup(), form));
         group.lookup.reset();
     }
     return {};

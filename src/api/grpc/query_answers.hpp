@@ -18,8 +18,9 @@ using PointLists = std::vector<std::vector<model::ScoredPoint>>;
 
 /// Both free the points one by one.
 Status encode_points(std::vector<model::ScoredPoint> points,
-                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out);
-Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out);
+                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out, VectorForm form);
+Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out,
+                     VectorForm form);
 
 inline const auto& searches_of(const qdrant::QueryBatchPoints& batch) {
     return batch.query_points();
@@ -62,8 +63,9 @@ void answer_query(const Services& services, const Head& head, Request& request,
     std::vector<model::Query> queries;
     queries.push_back(*std::move(query));
     ask_queries(services, request.collection_name(), std::move(queries), *std::move(context),
-                std::move(answer), [](PointLists lists, Response& response) {
-                    return encode_points(std::move(lists.front()), *response.mutable_result());
+                std::move(answer), [form = head.vector_form](PointLists lists, Response& response) {
+                    return encode_points(std::move(lists.front()), *response.mutable_result(),
+                                         form);
                 });
 }
 
@@ -83,10 +85,11 @@ void answer_query_batch(const Services& services, const Head& head, Batch& batch
         context->keys.push_back(*std::move(keys));
     }
     ask_queries(services, batch.collection_name(), *std::move(queries), *std::move(context),
-                std::move(answer), [](PointLists lists, Response& response) -> Status {
+                std::move(answer),
+                [form = head.vector_form](PointLists lists, Response& response) -> Status {
                     for (auto& points : lists) {
                         auto& result = *response.add_result()->mutable_result();
-                        QD_TRY(encode_points(std::move(points), result));
+                        QD_TRY(encode_points(std::move(points), result, form));
                     }
                     return {};
                 });
@@ -116,11 +119,11 @@ void answer_call(const Services& services, const Head& head, const Request& requ
 template <auto kDecode, typename Request, typename Response>
 void answer_groups(const Services& services, const Head& head, Request& request,
                    Answer<Response> answer) {
-    answer_call(services, head, request, std::move(answer), +kDecode,
-                &cluster::QueryService::groups,
-                [](std::vector<model::PointGroup> groups, Response& response) {
-                    return encode_groups(std::move(groups), *response.mutable_result());
-                });
+    answer_call(
+        services, head, request, std::move(answer), +kDecode, &cluster::QueryService::groups,
+        [form = head.vector_form](std::vector<model::PointGroup> groups, Response& response) {
+            return encode_groups(std::move(groups), *response.mutable_result(), form);
+        });
 }
 
 }  // namespace qdrantd::rpc

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/api/grpc/server.hpp>
 
+#include <future>
 #include <optional>
 
 #include <absl/synchronization/mutex.h>
+#include <grpc/grpc.h>
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -25,9 +27,8 @@ namespace {
 /// Finds the handler of each call by its path: one place for all of them.
 class AllMethods final : public grpc::CallbackGenericService {
   public:
-    AllMethods(const Door& door, OpenStreams& streams,
-               const cluster::CollectionService& collections)
-        : door_(door), streams_(streams), collections_(collections) {}
+    AllMethods(const Door& door, OpenStreams& streams, ReadinessMonitor& readiness)
+        : door_(door), streams_(streams), readiness_(readiness) {}
 
     grpc::ServerGenericBidiReactor* CreateReactor(
         grpc::GenericCallbackServerContext* context) override {
@@ -44,14 +45,14 @@ class AllMethods final : public grpc::CallbackGenericService {
         if (const auto* method = door_.methods.find(path)) {
             return make_unary_call(door_, *method, *std::move(caller), *context);
         }
-        if (auto* stream = make_stream(path, streams_, collections_)) return stream;
+        if (auto* stream = make_stream(path, streams_, readiness_)) return stream;
         return make_refusal({grpc::StatusCode::UNIMPLEMENTED, "unknown method " + path});
     }
 
   private:
     const Door& door_;
     OpenStreams& streams_;
-    const cluster::CollectionService& collections_;
+    ReadinessMonitor& readiness_;
 };
 
 void apply_limits(const Options& options, grpc::ServerBuilder& builder) {
@@ -76,23 +77,47 @@ void apply_limits(const Options& options, grpc::ServerBuilder& builder) {
     builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
     builder.AddChannelArgument(GRPC_ARG_MAX_CHANNEL_TRACE_EVENT_MEMORY_PER_NODE, 0);
     // Clients ping to keep their way through firewalls open, some without calls.
-    builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
+    // Zero strikes means that no rate of pings ends the connection.
+    builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+}
+
+/// Lets running calls finish. gRPC would then wait 20 s for each idle client that does not
+/// acknowledge the GOAWAY, so the connections are closed once no call has run for a second.
+void drain(grpc::Server& server, std::chrono::milliseconds timeout,
+           const std::atomic<std::size_t>& active_calls) {
+    constexpr auto kIdleGrace = std::chrono::seconds(1);
+    constexpr auto kPollInterval = std::chrono::milliseconds(50);
+    auto* const core = server.c_server();
+    auto shutdown = std::async(std::launch::async, [&server, timeout] {
+        server.Shutdown(std::chrono::system_clock::now() + timeout);
+    });
+    auto idle_deadline = Deadline::after(kIdleGrace);
+    while (shutdown.wait_for(kPollInterval) != std::future_status::ready) {
+        if (active_calls.load() > 0) idle_deadline = Deadline::after(kIdleGrace);
+        if (!idle_deadline.passed()) continue;
+        grpc_server_cancel_all_calls(core);
+        break;
+    }
+    shutdown.get();
 }
 
 }  // namespace
 
 struct Server::Impl {
     Impl(Options given, cluster::PointService& points, cluster::QueryService& queries,
-         cluster::CollectionService& collections, cluster::SnapshotService& snapshots)
+         cluster::CollectionService& collections, cluster::SnapshotService& snapshots,
+         cluster::ClusterService& cluster)
         : options(std::move(given)),
           answers(options.answers),
           services{points, queries, collections, snapshots, options, answers},
           methods(services),
           decoders(
               {.name = "grpc-decode", .threads = options.decode_threads, .queue_capacity = 256}),
-          door{options, methods, points, ByteBudget::make(options.max_decoded_bytes), decoders},
-          service(door, streams, collections),
+          door{options,  methods,     points, ByteBudget::make(options.max_decoded_bytes),
+               decoders, active_calls},
+          readiness(std::make_shared<ReadinessMonitor>(cluster)),
+          service(door, streams, *readiness),
           port({.host = options.host,
                 .port = options.port,
                 .certificates = options.certificates,
@@ -113,18 +138,22 @@ struct Server::Impl {
     const Services services;
     Methods methods;
     ThreadPool decoders;
+    std::atomic<std::size_t> active_calls{0};
     const Door door;
     const QueueGauge queue{"grpc_decode", decoders};
     const MemoryGauge bytes{"grpc_requests", [decoded = door.decoded] { return decoded->used(); }};
     OpenStreams streams;
+    const std::shared_ptr<ReadinessMonitor> readiness;
     AllMethods service;
     net::GrpcPort port;
     std::unique_ptr<grpc::Server> server;
 };
 
 Server::Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
-               cluster::CollectionService& collections, cluster::SnapshotService& snapshots)
-    : impl_(std::make_unique<Impl>(std::move(options), points, queries, collections, snapshots)) {}
+               cluster::CollectionService& collections, cluster::SnapshotService& snapshots,
+               cluster::ClusterService& cluster)
+    : impl_(std::make_unique<Impl>(std::move(options), points, queries, collections, snapshots,
+                                   cluster)) {}
 
 Server::~Server() { stop(); }
 
@@ -149,7 +178,8 @@ void Server::stop() {
     if (!impl.server) return;
     impl.port.stop();
     impl.streams.end();
-    impl.server->Shutdown(std::chrono::system_clock::now() + impl.options.drain_timeout);
+    impl.readiness->stop();
+    drain(*impl.server, impl.options.drain_timeout, impl.active_calls);
     impl.server->Wait();
     impl.server.reset();
     impl.decoders.stop();

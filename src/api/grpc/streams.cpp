@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/streams.hpp"
 
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -119,34 +120,49 @@ bool is_served(const std::string& service) {
     return false;
 }
 
-/// Once every collection can serve, they all do, for good: so there is nothing to tell later that
-/// a client could not have waited for by asking again.
+/// Check sends the current status. Watch also sends every change, which the health checking of
+/// clients waits for.
 class Health final : public Stream {
   public:
-    Health(bool watches, OpenStreams& all, const cluster::CollectionService& collections)
-        : Stream(all), watches_(watches), collections_(collections) {
+    Health(bool watches, OpenStreams& all, ReadinessMonitor& readiness)
+        : Stream(all), watches_(watches), readiness_(readiness) {
         read();
     }
+    ~Health() override { readiness_.unsubscribe(this); }
 
   private:
+    using Response = grpc::health::v1::HealthCheckResponse;
+
     void taken(grpc::ByteBuffer* bytes) override {
         grpc::health::v1::HealthCheckRequest request;
         if (bytes == nullptr || !parse_message(*bytes, request)) return end(kUnreadable);
-        using Answer = grpc::health::v1::HealthCheckResponse;
-        const bool known = is_served(request.service());
-        if (!known && !watches_) return end({grpc::StatusCode::NOT_FOUND, "unknown service"});
-        Answer answer;
-        answer.set_status(!known                 ? Answer::SERVICE_UNKNOWN
-                          : collections_.ready() ? Answer::SERVING
-                                                 : Answer::NOT_SERVING);
-        write(answer);
+        if (is_served(request.service())) {
+            readiness_.subscribe(this, [this](bool ready) {
+                report(ready ? Response::SERVING : Response::NOT_SERVING);
+            });
+        } else if (watches_) {
+            report(Response::SERVICE_UNKNOWN);
+        } else {
+            end({grpc::StatusCode::NOT_FOUND, "unknown service"});
+        }
+    }
+    /// A change during a write is not lost, because the monitor reports the status again.
+    void report(Response::ServingStatus status) {
+        if (status == sent_ || busy_.exchange(true)) return;
+        sent_ = status;
+        Response response;
+        response.set_status(status);
+        write(response);
     }
     void written() override {
-        if (!watches_) end(grpc::Status::OK);
+        if (!watches_) return end(grpc::Status::OK);
+        busy_ = false;
     }
 
     const bool watches_;
-    const cluster::CollectionService& collections_;
+    ReadinessMonitor& readiness_;
+    Response::ServingStatus sent_ = Response::UNKNOWN;
+    std::atomic<bool> busy_{false};
 };
 
 }  // namespace
@@ -171,13 +187,13 @@ void OpenStreams::remove(Stream& stream) {
 }
 
 grpc::ServerGenericBidiReactor* make_stream(const std::string& method, OpenStreams& open,
-                                            const cluster::CollectionService& collections) {
+                                            ReadinessMonitor& readiness) {
     if (method == "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo" ||
         method == "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo") {
         return new Reflection(open);
     }
-    if (method == "/grpc.health.v1.Health/Check") return new Health(false, open, collections);
-    if (method == "/grpc.health.v1.Health/Watch") return new Health(true, open, collections);
+    if (method == "/grpc.health.v1.Health/Check") return new Health(false, open, readiness);
+    if (method == "/grpc.health.v1.Health/Watch") return new Health(true, open, readiness);
     return nullptr;
 }
 

@@ -2,7 +2,7 @@
 // The calls with more than one message: server reflection, and health with its Watch. They stay
 // open until the client leaves, which may be never; so the server ends them when it stops.
 // Thread safety: all methods. Ownership: streams delete themselves when gRPC is done with them;
-// they borrow `collections` and OpenStreams.
+// they borrow `readiness` and OpenStreams.
 #pragma once
 
 #include <mutex>
@@ -11,7 +11,7 @@
 
 #include <grpcpp/generic/async_generic_service.h>
 
-#include <qdrantd/cluster/services/collection_service.hpp>
+#include "api/grpc/readiness_monitor.hpp"
 
 namespace qdrantd::rpc {
 
@@ -34,6 +34,6 @@ class OpenStreams {
 
 /// Null: `method` is none of them.
 grpc::ServerGenericBidiReactor* make_stream(const std::string& method, OpenStreams& open,
-                                            const cluster::CollectionService& collections);
+                                            ReadinessMonitor& readiness);
 
 }  // namespace qdrantd::rpc

@@ -34,6 +34,8 @@ Status read_head(const grpc::GenericCallbackServerContext& context, Head& head) 
         const std::string_view text(value.data(), value.size());
         if (word == "x-qdrant-route-affinity") {
             head.affinity = text;
+        } else if (word == "user-agent") {
+            head.vector_form = vector_form_for(text);
         } else if (word == kExplainAsked) {
             head.explained = text == "true";
             if (!head.explained && text != "false") {
@@ -52,6 +54,7 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
     UnaryCall(const Door& door, const Method& method, access::CallerPtr caller,
               grpc::GenericCallbackServerContext& context)
         : door_(door), method_(method), caller_(std::move(caller)), context_(context) {
+        door_.active_calls.fetch_add(1);
         const auto* info = find_method(context.method());
         if (info == nullptr || info->right != access::Right::kOpen) {
             StartRead(&request_);
@@ -63,6 +66,8 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
         request_ = grpc::ByteBuffer(&nothing, 1);
         begin();
     }
+
+    ~UnaryCall() override { door_.active_calls.fetch_sub(1); }
 
     void OnReadDone(bool ok) override {
         if (!ok) {
@@ -81,9 +86,7 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
         head_.cancelled = cancel_.get_token();
         if (auto read = read_head(context_, head_); !read.ok()) return finish(read.error());
         const auto bytes = request_.Length();
-        auto room = door_.decoded->take(cost_of(bytes));
-        if (!room) return finish({ErrorCode::kUnavailable, "too many requests are in work", 1});
-        room_ = std::move(*room);
+        if (auto reserved = reserve_memory(); !reserved.ok()) return finish(reserved.error());
         compressed_ = is_compressed(request_);
         if (!caller_->required) return serve_aside(bytes);
         cluster::look_for_required(door_.points, *caller_, head_.deadline,
@@ -91,6 +94,15 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
                                        if (!found.ok()) return finish(found.error());
                                        serve_aside(bytes);
                                    });
+    }
+
+    /// Replaces the reservation by one for the message at its current size.
+    Status reserve_memory() {
+        room_.shrink(0);
+        auto room = door_.decoded->take(cost_of(request_.Length()));
+        if (!room) return Error{ErrorCode::kUnavailable, "too many requests are in work", 1};
+        room_ = std::move(*room);
+        return {};
     }
 
     /// Where it is large, on a thread of its own.
@@ -109,6 +121,8 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
                 auto inflated = inflate_message(request_, door_.options.max_request_bytes);
                 if (!inflated.ok()) return finish(inflated.error());
                 request_.Swap(&*inflated);
+                if (auto reserved = reserve_memory(); !reserved.ok())
+                    return finish(reserved.error());
             }
             method_(head_, request_, [this](Result<Sent> sent) { answer(std::move(sent)); });
         } catch (const std::bad_alloc&) {

@@ -4,6 +4,8 @@
 // Door.
 #pragma once
 
+#include <atomic>
+
 #include <grpcpp/generic/async_generic_service.h>
 
 #include <qdrantd/common/byte_budget.hpp>
@@ -21,6 +23,7 @@ struct Door {
     cluster::PointService& points;
     std::shared_ptr<ByteBudget> decoded;
     ThreadPool& decoders;
+    std::atomic<std::size_t>& active_calls;
 };
 
 grpc::ServerGenericBidiReactor* make_unary_call(const Door& door, const Method& method,

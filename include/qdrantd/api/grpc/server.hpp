@@ -36,7 +36,7 @@ struct Options {
     std::string host = "0.0.0.0";
     std::uint16_t port = 6334;  // 0: any free one
     /// Of a message, after decompression.
-    std::size_t max_request_bytes = std::size_t{32} * 1024 * 1024;
+    std::size_t max_request_bytes = std::size_t{256} * 1024 * 1024;
     /// Of all requests that are not answered yet, as they take memory; past it one is answered
     /// UNAVAILABLE.
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
@@ -60,7 +60,8 @@ struct Options {
 class Server {
   public:
     Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
-           cluster::CollectionService& collections, cluster::SnapshotService& snapshots);
+           cluster::CollectionService& collections, cluster::SnapshotService& snapshots,
+           cluster::ClusterService& cluster);
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;

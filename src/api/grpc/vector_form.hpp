@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Chooses the fields in which a response carries vectors. Older clients read only the deprecated
+// flat fields (`data`, `indices`, `vectors_count`) and take their absence for an empty vector.
+// Thread safety: free function.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace qdrantd::rpc {
+
+enum class VectorForm : std::uint8_t { kCurrent, kCurrentAndFlat };
+
+/// The flat fields double the size of a response, so clients that are known not to need them are
+/// spared. Any other client gets both forms.
+[[nodiscard]] VectorForm vector_form_for(std::string_view user_agent);
+
+}  // namespace qdrantd::rpc
