@@ -8,6 +8,8 @@ import zlib
 
 import pytest
 
+from support.server_process import REPOSITORY
+
 pytestmark = pytest.mark.smoke
 
 
@@ -17,7 +19,8 @@ def test_root_names_the_api_version(rest):
     document = answer.json
     assert document["title"] == "qdrant - vector search engine"
     assert document["version"] == "1.20.3"
-    assert "commit" not in document or re.fullmatch("[0-9a-f]{40}", document["commit"])
+    if (REPOSITORY / ".git").exists():
+        assert re.fullmatch("[0-9a-f]{40}", document["commit"])
     assert "status" not in document
 
 
@@ -26,6 +29,13 @@ def test_root_names_the_api_version(rest):
 def test_probes(rest, path, text):
     answer = rest.get(path)
     assert (answer.status, answer.text) == (200, text)
+
+
+@pytest.mark.parametrize("path", ["/", "/healthz", "/livez", "/readyz", "/metrics", "/cluster/health"])
+def test_probes_by_head(rest, path):
+    head, get = rest.request("HEAD", path), rest.get(path)
+    assert (head.status, head.body, head.headers["Content-Type"]) == (200, b"", get.headers["Content-Type"])
+    assert get.status == 200
 
 
 @pytest.mark.parametrize("method, path", [

@@ -150,7 +150,10 @@ void add_cluster_routes(Router& router, const Services& services) {
         add_route(router, services, method, pattern, handler);
     };
     add(Method::kGet, "/cluster", cluster_info);
-    if (services.health != nullptr) add(Method::kGet, "/cluster/health", cluster_health);
+    if (services.health != nullptr) {
+        add(Method::kGet, "/cluster/health", cluster_health);
+        add(Method::kHead, "/cluster/health", cluster_health);
+    }
     add(Method::kPost, "/cluster/recover", recover);
     add(Method::kDelete, "/cluster/peer/{peer_id}", remove_peer);
     add(Method::kGet, "/cluster/metadata/keys", list_keys);

@@ -71,10 +71,9 @@ void tell_metrics(const Services& services, KeptCopies& copies, const Request& r
 
 void add_metrics_routes(Router& router, const Services& services) {
     const auto copies = std::make_shared<KeptCopies>(services.collections);
-    router.add(Method::kGet, "/metrics",
-               [&services, copies](Request& request, Responder responder) {
-                   tell_metrics(services, *copies, request, std::move(responder));
-               });
+    router.add_probe("/metrics", [&services, copies](Request& request, Responder responder) {
+        tell_metrics(services, *copies, request, std::move(responder));
+    });
 }
 
 }  // namespace qdrantd::rest

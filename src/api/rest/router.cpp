@@ -93,6 +93,11 @@ void Router::add_tree(Method method, std::string_view pattern, const Handler& ha
     node_of(pattern).is_tree = true;
 }
 
+void Router::add_probe(std::string_view pattern, const Handler& handler) {
+    add(Method::kGet, pattern, handler);
+    add(Method::kHead, pattern, handler);
+}
+
 void Router::add_upload(std::string_view pattern, UploadTarget target, Handler handler) {
     add(Method::kPost, pattern, std::move(handler));
     node_of(pattern).upload = std::move(target);

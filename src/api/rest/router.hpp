@@ -45,6 +45,8 @@ class Router {
     void add(Method method, std::string_view pattern, Handler handler);
     /// Serves all paths below the pattern, too, as long as no other one fits.
     void add_tree(Method method, std::string_view pattern, const Handler& handler);
+    /// A GET that monitors also send as HEAD.
+    void add_probe(std::string_view pattern, const Handler& handler);
     /// A POST whose body is a file.
     void add_upload(std::string_view pattern, UploadTarget target, Handler handler);
     /// Errors: kFormat when a parameter's percent-encoding is broken, kValidation when it is no

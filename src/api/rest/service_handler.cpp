@@ -52,15 +52,14 @@ void ready(const Services& services, Responder responder) {
 }  // namespace
 
 void add_service_routes(Router& router, const Services& services) {
-    router.add(Method::kGet, "/", [&services](Request&, Responder responder) {
-        root(services, std::move(responder));
-    });
+    router.add_probe(
+        "/", [&services](Request&, Responder responder) { root(services, std::move(responder)); });
     for (const auto* path : {"/healthz", "/livez"}) {
-        router.add(Method::kGet, path, [](Request&, Responder responder) {
+        router.add_probe(path, [](Request&, Responder responder) {
             send_text(responder, 200, "healthz check passed");
         });
     }
-    router.add(Method::kGet, "/readyz", [&services](Request&, Responder responder) {
+    router.add_probe("/readyz", [&services](Request&, Responder responder) {
         ready(services, std::move(responder));
     });
 }
