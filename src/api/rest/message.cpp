@@ -48,6 +48,17 @@ void append_usage(std::string& out, const model::RequestReport* hardware,
 
 }  // namespace
 
+void append_warnings(std::string& out, const std::vector<std::string>& warnings) {
+    if (warnings.empty()) return;
+    out += R"(,"warnings":[)";
+    for (std::size_t i = 0; i < warnings.size(); ++i) {
+        out += i > 0 ? R"(,{"message":)" : R"({"message":)";
+        append_json_string(out, warnings[i]);
+        out.push_back('}');
+    }
+    out.push_back(']');
+}
+
 Responder::~Responder() {
     if (!send_) return;
     if (std::uncaught_exceptions() > exceptions_) {
@@ -80,6 +91,7 @@ void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_
         append(response.body);
         response.body += R"(,"status":"ok","time":)";
         append_f64(response.body, seconds());
+        append_warnings(response.body, warnings_);
         append_usage(response.body, shows_hardware_ ? report_.get() : nullptr, models_.get());
         if (report_ && report_->detailed()) {
             response.body += R"(,"explain":)";

@@ -95,6 +95,8 @@ class Responder {
         report_ = std::move(report);
         shows_hardware_ = shows_hardware;
     }
+    /// Adds `warnings` beside the result of a successful response, unless the list is empty.
+    void warn(std::vector<std::string> warnings) { warnings_ = std::move(warnings); }
     void send(Response response);
     /// `append` writes the result's JSON into the string it is given.
     void ok(const std::function<void(std::string&)>& append, std::uint32_t status = 200);
@@ -112,7 +114,11 @@ class Responder {
     std::shared_ptr<const cluster::ModelUse> models_;
     std::shared_ptr<const model::RequestReport> report_;
     bool shows_hardware_ = false;
+    std::vector<std::string> warnings_;
 };
+
+/// Appends `,"warnings":[{"message":…}]` to the fields of an object, unless the list is empty.
+void append_warnings(std::string& out, const std::vector<std::string>& warnings);
 
 /// For the context of a request that may have objects for models.
 std::shared_ptr<cluster::ModelUse> model_use(const Request& request, Responder& responder);

@@ -39,10 +39,13 @@ void append_description(std::string& out, const cluster::SnapshotDescription& sn
 /// Answers with what comes, or at once where the client does not wait; then errors are logged.
 template <typename T>
 Reply<T> reply_or_accept(bool wait, Responder responder,
-                         void (*append)(std::string&, const T& result)) {
+                         void (*append)(std::string&, const T& result),
+                         std::shared_ptr<std::vector<std::string>> warnings = nullptr) {
     if (!wait) return accept<T>(responder);
-    return [responder = std::move(responder), append](Result<T> result) mutable {
+    return [responder = std::move(responder), append,
+            warnings = std::move(warnings)](Result<T> result) mutable {
         if (!result.ok()) return responder.error(result.error());
+        if (warnings) responder.warn(std::move(*warnings));
         responder.ok([&](std::string& out) { append(out, *result); });
     };
 }
@@ -55,8 +58,15 @@ void create(const Services& services, Scope scope, Request& request, Responder r
     if (!subject.ok()) return responder.refuse(subject.error());
     const auto wait = wait_of(request);
     if (!wait.ok()) return responder.refuse(wait.error());
-    services.snapshots->create(*subject, reply_or_accept<cluster::SnapshotDescription>(
-                                             *wait, std::move(responder), append_description));
+    if (!*wait)
+        return services.snapshots->create(*subject,
+                                          accept<cluster::SnapshotDescription>(responder));
+    services.snapshots->create(*subject, [responder = std::move(responder)](
+                                             Result<cluster::SnapshotDescription> made) mutable {
+        if (!made.ok()) return responder.error(made.error());
+        responder.warn(std::move(made->warnings));
+        responder.ok([&](std::string& out) { append_description(out, *made); });
+    });
 }
 
 void list(const Services& services, Scope scope, Request& request, Responder responder) {
@@ -238,18 +248,21 @@ void recover(const Services& services, Scope scope, Request& request, Responder 
     if (!wait.ok()) return responder.refuse(wait.error());
     auto decoded = decode_body(request, decode_recover);
     if (!decoded.ok()) return responder.refuse(decoded.error());
-    services.snapshots->recover(*subject, std::move(decoded->location), std::move(decoded->how),
-                                reply_or_accept<bool>(*wait, std::move(responder), append_true));
+    const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
+    services.snapshots->recover(
+        *subject, std::move(decoded->location), std::move(decoded->how),
+        reply_or_accept<bool>(*wait, std::move(responder), append_true, warnings));
 }
 
 void upload(const Services& services, Scope scope, Request& request, Responder responder) {
     auto decoded = decode_upload(scope, request);
     if (!decoded.ok()) return responder.refuse(decoded.error());
     const auto name = request.upload->name();
+    const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
     services.snapshots->recover_upload(
         decoded->subject, {request.upload->take(), name}, std::move(decoded->how),
         reply_or_accept<bool>(decoded->wait, std::move(responder),
-                              scope == Scope::kShard ? append_null : append_true));
+                              scope == Scope::kShard ? append_null : append_true, warnings));
 }
 
 using ScopeHandler = void (*)(const Services&, Scope, Request&, Responder);

@@ -9,5 +9,6 @@ qd_module(cluster/snapshots
     snapshot_manifest.cpp
     snapshot_recovery.cpp
     snapshot_start.cpp
+    partial_restore.cpp
   FUZZ snapshot_fuzz.cpp
   FUZZED collection_archive.cpp snapshot_manifest.cpp)

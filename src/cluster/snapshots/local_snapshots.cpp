@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/long_work.hpp>
+#include <qdrantd/cluster/snapshots/partial_restore.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
@@ -113,7 +114,9 @@ Result<SnapshotSubject> LocalSnapshots::resolve(SnapshotSubject subject) const {
 Result<LocalSnapshots::CollectionPtr> LocalSnapshots::open_subject(
     const SnapshotSubject& subject) const {
     QD_ASSIGN(auto collection, parts_.registry->find(subject.collection));
-    QD_TRY(check_open(subject, *collection));
+    const auto open = check_open(subject, *collection);
+    if (is_gone(subject.collection, *collection)) return no_collection(subject.collection);
+    QD_TRY(open);
     if (subject.shard && !collection->shards_here().contains(*subject.shard)) {
         return Error{
             ErrorCode::kBadInput,
@@ -238,9 +241,33 @@ Result<SnapshotDescription> LocalSnapshots::make(const SnapshotSubject& subject)
     if (!added.ok()) ignore_result(store::remove_file(temporary), "the error says more");
     if (!added.ok()) return added;
     log_info("cluster", "snapshot_created", "name={:?} bytes={}", name, summary.bytes);
+    added->warnings = warn_of_remote_shards(subject);
     const std::lock_guard lock(mutex_);
     ++counts_[subject.collection].created;
     return added;
+}
+
+std::vector<std::string> LocalSnapshots::warn_of_remote_shards(
+    const SnapshotSubject& subject) const {
+    constexpr std::size_t kWarningsMax = 20;
+    std::vector<std::string> warnings;
+    if (subject.shard) return warnings;
+    const auto now = parts_.log->published();
+    for (const auto& [name, record] : now->state.collections()) {
+        if (!subject.collection.empty() && name != subject.collection) continue;
+        std::set<ShardId> remote;
+        for (const auto& placement : record->shards) {
+            if (!placement.has(parts_.self)) remote.insert(placement.shard);
+        }
+        if (remote.empty()) continue;
+        warnings.push_back(
+            fmt::format("the snapshot lacks {} of collection `{}`, because a snapshot holds only "
+                        "the shards of one peer. "
+                        "Take snapshots on the other peers too, or use a backup",
+                        describe_shards(remote), name));
+        if (warnings.size() == kWarningsMax) break;
+    }
+    return warnings;
 }
 
 std::map<std::string, SnapshotCounts> LocalSnapshots::counts() {
@@ -302,23 +329,29 @@ Result<ArchiveHead> LocalSnapshots::head_of(const std::string& name,
 
 Status LocalSnapshots::pack(const SnapshotSubject& subject, collection::Collection& collection,
                             store::ArchiveWriter& archive, const SnapshotManifest* have) const {
-    QD_ASSIGN(const auto resharded, last_resharding(subject.collection));
-    QD_ASSIGN(const auto head, head_of(subject.collection, collection));
-    auto shards = collection.shards_here();
-    if (subject.shard) shards = {*subject.shard};
-    QD_TRY(add_head(archive, head, shards));
-    QD_ASSIGN(const auto folder, work_path(storage_work()));
-    for (const auto id : shards) {
-        QD_TRY(keep_going());
-        const Leftover linked(folder);
-        let_settle(collection, id);
-        QD_ASSIGN(const auto list,
-                  collection.snapshot(id, folder, [this] { return keep_going(); }));
-        const auto prefix = subject.shard ? std::string() : fmt::format("{}/", id.value);
-        QD_TRY(add_shard(archive, prefix, folder, list, have));
-    }
-    QD_ASSIGN(const auto now, last_resharding(subject.collection));
-    return now == resharded ? Status() : Status(points_move());
+    const auto pack_shards = [&]() -> Status {
+        QD_ASSIGN(const auto resharded, last_resharding(subject.collection));
+        QD_ASSIGN(const auto head, head_of(subject.collection, collection));
+        auto shards = collection.shards_here();
+        if (subject.shard) shards = {*subject.shard};
+        QD_TRY(add_head(archive, head, shards));
+        QD_ASSIGN(const auto folder, work_path(storage_work()));
+        for (const auto id : shards) {
+            QD_TRY(keep_going());
+            const Leftover linked(folder);
+            let_settle(collection, id);
+            QD_ASSIGN(const auto list,
+                      collection.snapshot(id, folder, [this] { return keep_going(); }));
+            const auto prefix = subject.shard ? std::string() : fmt::format("{}/", id.value);
+            QD_TRY(add_shard(archive, prefix, folder, list, have));
+        }
+        QD_ASSIGN(const auto now, last_resharding(subject.collection));
+        return now == resharded ? Status() : Status(points_move());
+    };
+    auto packed = pack_shards();
+    // A deletion closes the shards. That fails the packing, or leaves shards out of the archive.
+    if (is_gone(subject.collection, collection)) return no_collection(subject.collection);
+    return packed;
 }
 
 /// Tells whether points went from shard to shard meanwhile. They must not while shards are packed
@@ -343,7 +376,7 @@ Status LocalSnapshots::pack_everything(store::ArchiveWriter& archive, std::int64
         const Leftover left(temporary);
         const auto packed = pack_apart({name, {}}, *collection, temporary);
         // One that was closed meanwhile may also have been packed, without its shards.
-        if (is_gone(*table, name)) {
+        if (is_gone(name, *collection)) {
             contents.collections.erase(name);
             std::erase_if(contents.aliases,
                           [&gone = name](const auto& alias) { return alias.second == gone; });
@@ -365,11 +398,10 @@ Result<store::ArchiveSummary> LocalSnapshots::pack_apart(const SnapshotSubject& 
     return archive->finish();
 }
 
-bool LocalSnapshots::is_gone(const Registry::Table& table, const std::string& name) const {
+bool LocalSnapshots::is_gone(const std::string& name,
+                             const collection::Collection& collection) const {
     const auto record = parts_.log->published()->state.collection(name);
-    if (!record) return true;
-    const auto life = table.lives.find({record->uid, record->incarnation});
-    return life == table.lives.end() || life->second != table.collections.at(name);
+    return !record || parts_.registry->find(record->uid, record->incarnation).get() != &collection;
 }
 
 }  // namespace qdrantd::cluster

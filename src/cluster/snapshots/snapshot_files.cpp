@@ -10,6 +10,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/common/checksum.hpp>
 #include <qdrantd/store/file.hpp>
 
 namespace qdrantd::cluster {
@@ -37,6 +38,17 @@ std::string formatted(std::int64_t seconds, const char* format) {
 bool is_plain_name(const std::string& name) {
     return !name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos &&
            name.find('\\') == std::string::npos && name.find('\0') == std::string::npos;
+}
+
+/// Stands in for a collection name that does not fit into a file name: its beginning, cut at a
+/// character boundary, and a hash of the whole name.
+std::string shortened_name(std::string_view name) {
+    constexpr std::size_t kKeptBytes = 128;
+    auto kept = name.substr(0, kKeptBytes);
+    while (!kept.empty() && kept.size() < name.size() &&
+           (static_cast<unsigned char>(name[kept.size()]) & 0xC0U) == 0x80U)
+        kept.remove_suffix(1);
+    return fmt::format("{}-{:016x}", kept, checksum64(name));
 }
 
 Error no_snapshot(const std::string& name) {
@@ -104,7 +116,10 @@ Result<std::string> SnapshotFiles::folder_of(const SnapshotSubject& subject) con
             ErrorCode::kBadInput,
             fmt::format("a collection called `{}` cannot have snapshots", subject.collection)};
     }
-    auto folder = root_ + "/" + subject.collection;
+    // No collection name contains a colon, so the shortened name is not that of another collection.
+    const auto& name = subject.collection;
+    auto folder =
+        root_ + "/" + (name.size() <= kFileNameMax ? name : "long:" + shortened_name(name));
     if (subject.shard) folder += fmt::format("/shards/{}", subject.shard->value);
     return folder;
 }
@@ -112,21 +127,17 @@ Result<std::string> SnapshotFiles::folder_of(const SnapshotSubject& subject) con
 Result<std::string> SnapshotFiles::new_name(const SnapshotSubject& subject, PeerId self,
                                             std::int64_t now_sec) const {
     QD_ASSIGN(const auto folder, folder_of(subject));
-    std::string prefix = "full-snapshot";
-    if (subject.shard) {
-        prefix = fmt::format("{}-shard-{}", subject.collection, subject.shard->value);
-    } else if (!subject.collection.empty()) {
-        prefix = fmt::format("{}-{}", subject.collection, self.value);
-    }
+    std::string stem = subject.collection.empty() ? "full" : subject.collection;
+    // Lists leave out hidden files.
+    if (stem.starts_with('.')) stem = "_" + shortened_name(stem);
+    const auto scope = subject.shard                ? fmt::format("shard-{}", subject.shard->value)
+                       : subject.collection.empty() ? std::string("snapshot")
+                                                    : std::to_string(self.value);
     for (int i = 0; i < kNameTries; ++i) {
-        auto name =
-            fmt::format("{}-{}{}", prefix, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
-        if (name.size() + kLongestEnd.size() > kFileNameMax) {
-            return Error{ErrorCode::kBadInput,
-                         fmt::format("the name of collection `{}` is too long for the name of a "
-                                     "snapshot file",
-                                     subject.collection)};
-        }
+        const auto suffix =
+            fmt::format("-{}-{}{}", scope, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
+        const bool fits = stem.size() + suffix.size() + kLongestEnd.size() <= kFileNameMax;
+        auto name = (fits ? stem : shortened_name(stem)) + suffix;
         if (!store::file_exists(fmt::format("{}/{}", folder, name))) return name;
     }
     return Error{ErrorCode::kUnavailable, "too many snapshots were made in the last hour"};

@@ -6,6 +6,7 @@
 #include <qdrantd/cluster/calls/long_work.hpp>
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
+#include <qdrantd/cluster/snapshots/partial_restore.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/common/url_scheme.hpp>
 
@@ -25,6 +26,12 @@ std::string lower(std::string_view text) {
 /// Epochs that may pass while a snapshot is made ready, which begins in the last of them.
 constexpr std::uint64_t kEpochsAhead = 8;
 constexpr int kReignTries = 5;
+
+std::set<ShardId> absent_shards(const UnpackedArchive& archive) {
+    auto absent = archive.head.all_shards();
+    std::erase_if(absent, [&archive](ShardId shard) { return archive.shards.contains(shard); });
+    return absent;
+}
 
 bool is_url(const std::string& text) { return text.find("://") != std::string::npos; }
 bool is_remote(const std::string& text) {
@@ -119,7 +126,7 @@ Status LocalSnapshots::recover_path(const SnapshotSubject& subject, const std::s
                                      *how.checksum, computed)};
         }
     }
-    return recover_file(real, path, how.priority);
+    return recover_file(real, path, how);
 }
 
 void LocalSnapshots::recover_upload(SnapshotSubject subject, UploadedSnapshot file,
@@ -136,7 +143,7 @@ void LocalSnapshots::recover_upload(SnapshotSubject subject, UploadedSnapshot fi
                     QD_ASSIGN(real, resolve(subject));
                 }
                 QD_TRY(check_upload(file.path, how));
-                QD_TRY(recover_file(real, file.path, how.priority));
+                QD_TRY(recover_file(real, file.path, how));
                 if (!subject.shard) keep_upload(subject, file);
                 return true;
             }());
@@ -184,14 +191,23 @@ Result<LocalSnapshots::Unpacked> LocalSnapshots::unpack(const std::string& path,
 }
 
 Status LocalSnapshots::recover_file(const SnapshotSubject& subject, const std::string& path,
-                                    SnapshotPriority priority) {
+                                    const SnapshotRecovery& how) {
     QD_ASSIGN(const auto unpacked, unpack(path, subject.shard));
     if (unpacked.archive.shards.empty() && !unpacked.archive.head.config.params.custom_sharding) {
         return Error{ErrorCode::kInternal,
                      "No shard found: the snapshot was made on a peer without shards of the "
                      "collection"};
     }
-    return recover_unpacked(subject, unpacked, priority);
+    QD_TRY(recover_unpacked(subject, unpacked, how.priority));
+    const auto absent = absent_shards(unpacked.archive);
+    if (how.warnings && !subject.shard && !absent.empty()) {
+        how.warnings->push_back(fmt::format(
+            "the snapshot holds only {} of the {} shards of collection `{}`, and lacks {}. "
+            "Restore the snapshots of the other peers too",
+            unpacked.archive.shards.size(), unpacked.archive.shards.size() + absent.size(),
+            subject.collection, describe_shards(absent)));
+    }
+    return {};
 }
 
 Status LocalSnapshots::recover_unpacked(const SnapshotSubject& subject, const Unpacked& unpacked,
@@ -207,13 +223,28 @@ Status LocalSnapshots::recover_unpacked(const SnapshotSubject& subject, const Un
         name = subject.collection;
         QD_ASSIGN(made, make_collection(name, archive.head));
     }
-    auto status = recover_into(name, archive, priority);
+    const auto absent = subject.shard ? std::set<ShardId>() : absent_shards(archive);
+    auto status =
+        made && !absent.empty() ? begin_partial_restore(*parts_.log, parts_.self, *made) : Status();
+    if (status.ok()) status = recover_into(name, archive, priority);
     if (!status.ok() && made) undo_creation(name, *made);
-    if (status.ok()) {
-        log_info("cluster", "snapshot_recovered", "collection={:?} shards={}", name,
-                 archive.shards.size());
+    QD_TRY(status);
+    log_info("cluster", "snapshot_recovered", "collection={:?} shards={}", name,
+             archive.shards.size());
+    if (!absent.empty()) {
+        log_warn("cluster", "snapshot_lacks_shards", "collection={:?} missing={:?}", name,
+                 describe_shards(absent));
     }
-    return status;
+    std::set<ShardId> restored;
+    for (const auto& [id, folder] : archive.shards)
+        restored.insert(id);
+    // The data is in place, so a failure only leaves a stale warning on the collection.
+    if (const auto recorded = record_restored_shards(*parts_.log, parts_.self, name, restored);
+        !recorded.ok()) {
+        log_warn("cluster", "restored_shards_not_recorded", "collection={:?} error={:?}", name,
+                 describe(recorded.error()));
+    }
+    return {};
 }
 
 Status LocalSnapshots::verify(const std::string& folder) const {

@@ -31,6 +31,8 @@ struct SnapshotDescription {
     std::optional<std::string> creation_time;  // 2026-01-02T03:04:05, UTC
     std::uint64_t size = 0;
     std::optional<std::string> checksum;  // SHA-256, lower-case hex
+    /// Set only by create(): the shards that the snapshot lacks, because other peers hold them.
+    std::vector<std::string> warnings = {};
 };
 
 /// A snapshot as a file that may be read.
@@ -50,6 +52,8 @@ struct SnapshotRecovery {
     SnapshotPriority priority = SnapshotPriority::kSnapshot;
     std::optional<std::string> checksum;  // 64 hex digits
     std::string api_key;                  // for the host of a URL
+    /// Receives, before the reply, a warning if the snapshot lacks shards. May be null.
+    std::shared_ptr<std::vector<std::string>> warnings = nullptr;
 };
 
 struct UploadedSnapshot {

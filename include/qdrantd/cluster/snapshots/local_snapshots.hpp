@@ -138,8 +138,11 @@ class LocalSnapshots final : public SnapshotService {
     [[nodiscard]] Result<store::ArchiveSummary> pack_apart(const SnapshotSubject& subject,
                                                            collection::Collection& collection,
                                                            const std::string& path) const;
-    /// Removed since `table` was taken, whatever has its name by now.
-    [[nodiscard]] bool is_gone(const Registry::Table& table, const std::string& name) const;
+    /// Whether `collection` was deleted, even if another collection has its name by now.
+    [[nodiscard]] bool is_gone(const std::string& name,
+                               const collection::Collection& collection) const;
+    [[nodiscard]] std::vector<std::string> warn_of_remote_shards(
+        const SnapshotSubject& subject) const;
 
     /// The file that `location` names, which is no remote one.
     [[nodiscard]] Result<std::string> file_of(const SnapshotSubject& subject,
@@ -148,7 +151,7 @@ class LocalSnapshots final : public SnapshotService {
                         const SnapshotRecovery& how);
     [[nodiscard]] Status check_upload(const std::string& path, const SnapshotRecovery& how) const;
     Status recover_file(const SnapshotSubject& subject, const std::string& path,
-                        SnapshotPriority priority);
+                        const SnapshotRecovery& how);
     /// The files of a shard here as they are now, in a folder that goes with it.
     struct Linked {
         std::unique_ptr<Leftover> folder;

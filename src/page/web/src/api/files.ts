@@ -32,8 +32,8 @@ function save(address: string, name: string): void {
   link.remove();
 }
 
-/** Sends a file as part `snapshot`; `onProgress` gets the share that is sent. */
-export function upload(path: string, file: File, onProgress: (share: number) => void, signal: AbortSignal): Promise<void> {
+/** Sends a file as part `snapshot`; `onProgress` gets the share that is sent. Resolves to the JSON of the response. */
+export function upload(path: string, file: File, onProgress: (share: number) => void, signal: AbortSignal): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const sending = new XMLHttpRequest();
     sending.open('POST', apiPrefix + path);
@@ -43,7 +43,7 @@ export function upload(path: string, file: File, onProgress: (share: number) => 
     sending.onabort = () => reject(new ApiError('Stopped.', 0));
     sending.onload = () => {
       const text = sending.responseText;
-      if (sending.status < 300) resolve();
+      if (sending.status < 300) resolve(jsonOf(text));
       else reject(new ApiError(errorWords({ status: sending.status, text, json: jsonOf(text) }), sending.status));
     };
     signal.addEventListener('abort', () => sending.abort());

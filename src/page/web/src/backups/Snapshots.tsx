@@ -18,6 +18,8 @@ interface Snapshot { name: string; creation_time: string | null; size: number; c
 
 type Asked = { what: 'make' | 'upload' } | { what: 'delete'; snapshot: Snapshot } | undefined;
 
+const ONE_PEER_ONLY = 'A snapshot holds only the shards of this peer. To save all points, take a snapshot on every peer, or use a backup.';
+
 /** Files with what this server holds of a collection, or of all. */
 export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; mayManage: boolean }) {
   const collections = useAnswer<{ collections: { name: string }[] }>(ofCollection ? { method: 'GET', path: '/collections' } : undefined);
@@ -26,6 +28,9 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
   const collection = wanted === '' ? names[0] : wanted;
   const place = !ofCollection ? '/snapshots' : collection === undefined ? undefined : `${path('collections', collection)}/snapshots`;
   const { data, error, loading, reload } = useAnswer<Snapshot[]>(place === undefined ? undefined : { method: 'GET', path: place }, { every: 15_000 });
+  const cluster = useAnswer<{ peers?: Record<string, unknown> }>({ method: 'GET', path: '/cluster' });
+  // A key that may not read /cluster cannot rule out other peers.
+  const isCluster = Boolean(cluster.error) || Object.keys(cluster.data?.peers ?? {}).length > 1;
   const [asked, setAsked] = useState<Asked>();
   const close = () => setAsked(undefined);
 
@@ -53,9 +58,10 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
     <>
       <p className="lead">
         {ofCollection
-          ? 'A file with the shards of the collection that this server holds. It can be taken to any other server.'
+          ? 'A file with one collection. It can be restored on any other server.'
           : 'A file with all collections of this server. It is restored when a server starts: qdrantd --storage-snapshot FILE.'}
       </p>
+      {isCluster && <p className="lead" role="note"><b>{ONE_PEER_ONLY}</b></p>}
       <div className="backup-tools">
         {ofCollection && names.length > 0 && (
           <Field label="Collection">{(id) => <Select id={id} value={collection ?? ''} options={names} onChange={setCollection} />}</Field>
@@ -72,7 +78,7 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
       {data && data.length > 0 && <Table label="Snapshots" columns={columns} rows={data} rowKey={(one) => one.name} />}
       {asked?.what === 'make' && place !== undefined && (
         <Confirm title={ofCollection ? `Make a snapshot of ${collection}` : 'Make a snapshot of this server'} verb="Make it" request={{ method: 'POST', path: place }} done="The snapshot is there." onDone={reload} onClose={close}>
-          Reads and writes go on meanwhile.
+          Reads and writes go on meanwhile. {isCluster && ONE_PEER_ONLY}
         </Confirm>
       )}
       {asked?.what === 'delete' && (

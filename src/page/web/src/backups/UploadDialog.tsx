@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useRef, useState } from 'react';
-import { curlOf, send, wordsOf } from '../api/client';
+import { curlOf, sendWhole, wordsOf } from '../api/client';
 import { upload } from '../api/files';
 import { path, withQuery, type ApiRequest } from '../api/request';
 import { Dialog } from '../ui/Dialog';
@@ -31,9 +31,10 @@ export function UploadDialog({ collection, existing, onDone, onClose }: Props) {
     setShare(0);
     const stop = (sending.current = new AbortController());
     try {
-      if (from === 'file' && file) await upload(uploadPath, file, setShare, stop.signal);
-      else await send(fetchRequest, { signal: stop.signal });
-      toast(`${name} is as the snapshot says.`);
+      const response = from === 'file' && file ? await upload(uploadPath, file, setShare, stop.signal) : await sendWhole<unknown>(fetchRequest, { signal: stop.signal });
+      const warning = (response as { warnings?: { message: string }[] } | undefined)?.warnings?.[0];
+      if (warning) toast(`${name} was restored in part: ${warning.message}.`, 'failed');
+      else toast(`${name} is as the snapshot says.`);
       onDone();
       onClose();
     } catch (error) {
