@@ -352,6 +352,7 @@ void CollectionCluster::info(const std::string& name, Deadline deadline,
             for (std::size_t i = 0; i < looks->size(); ++i) {
                 info.local[i].points = (*looks)[i].points;
                 info.local[i].waiting = (*looks)[i].queue_length;
+                info.local[i].applied = (*looks)[i].applied;
                 info.local[i].deferred = (*looks)[i].hidden_points;
                 info.local[i].fed = std::move((*looks)[i].fed);
                 info.local[i].vectors = std::move((*looks)[i].vectors);

@@ -382,12 +382,21 @@ bool Reconciler::opens_ahead(const Local& local) const {
 /// Opens at least one shard, then makes way for what is newer (kCancelled).
 Status Reconciler::open(Local& local, std::uint64_t index) {
     bool first = true;
-    return local.target->open([this, index, &first]() -> Status {
+    const auto start = SystemClock::instance().now();
+    auto opened = local.target->open([this, index, &first]() -> Status {
         const bool go_on = !stopping() && (first || !is_newer(index));
         first = false;
         if (go_on) return {};
         return Error{ErrorCode::kCancelled, "something newer is to be done first"};
     });
+    local.open_time = local.open_time.load() + (SystemClock::instance().now() - start);
+    return opened;
+}
+
+Duration Reconciler::open_time(std::uint64_t uid) const {
+    const std::lock_guard lock(mutex_);
+    const auto local = locals_.find(uid);
+    return local == locals_.end() ? Duration() : local->second->open_time.load();
 }
 
 bool Reconciler::is_newer(std::uint64_t index) const {

@@ -8,6 +8,7 @@
 // touched by the lane alone; a collection is removed from the metadata before its files are.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -83,6 +84,9 @@ class Reconciler final : public consensus::MetaObserver {
     /// kUnavailable.
     void when_settled(std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply);
 
+    /// The time spent opening the shards of collection `uid` ahead of their first use.
+    [[nodiscard]] Duration open_time(std::uint64_t uid) const;
+
     /// Ends work on the lane that takes long; answers all who wait.
     void refuse();
     /// Closes all collections. REQUIRES: the lane has ended.
@@ -97,6 +101,7 @@ class Reconciler final : public consensus::MetaObserver {
         meta::CollectionPtr record;
         std::uint64_t settled = 0;
         std::optional<Error> failure;
+        std::atomic<Duration> open_time{};
         meta::CollectionPtr told;  // what the shards know of
         bool from_start = false;   // opened when nothing else is to do
         bool opened = false;

@@ -8,6 +8,7 @@
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_marks.hpp>
+#include <qdrantd/cluster/snapshots/partial_restore.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
@@ -73,6 +74,7 @@ CollectionInfo info_of(const meta::CollectionRecord& record, const shard::ShardI
     info.indexed_vectors_count = state.indexed_vectors;
     info.segments_count = state.segments;
     info.update_queue_length = state.queue_length;
+    info.last_operation = state.applied.value;
     if (record.config.optimizers.prevent_unoptimized.value_or(false))
         info.deferred_points = state.hidden_points;
     info.optimizer_error = state.failure;
@@ -423,15 +425,18 @@ void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
         reply(missing(name));
         return;
     }
-    (*target)->info(Deadline::after(kInfoWait),
-                    [this, real, record, target = *target,
-                     reply = std::move(reply)](const Result<shard::ShardInfo>& state) mutable {
-                        if (!state.ok()) return reply(state.error());
-                        auto info = info_of(*record, *state);
-                        if (parts_.findings_of) add_findings(info, parts_.findings_of(real));
-                        if (parts_.notes_of) add_notes(info, parts_.notes_of(record->uid));
-                        reply(std::move(info));
-                    });
+    (*target)->info(Deadline::after(kInfoWait), [this, real, record, target = *target,
+                                                 reply = std::move(reply)](
+                                                    const Result<shard::ShardInfo>& state) mutable {
+        if (!state.ok()) return reply(state.error());
+        auto info = info_of(*record, *state);
+        info.init_time_ms = static_cast<std::uint64_t>(parts_.reconciler->open_time(record->uid) /
+                                                       std::chrono::milliseconds(1));
+        add_notes(info, partial_restore_warnings(parts_.log->published()->state, *record));
+        if (parts_.findings_of) add_findings(info, parts_.findings_of(real));
+        if (parts_.notes_of) add_notes(info, parts_.notes_of(record->uid));
+        reply(std::move(info));
+    });
 }
 
 void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {

@@ -688,7 +688,7 @@ bool LocalShard::ends_soon(const model::QueryRequest& request) {
 
 void LocalShard::query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) {
-    const auto cost = 1 + model::count_conditions(request.filter);
+    const auto cost = query_cost(request);
     const auto began = SystemClock::instance().now();
     const auto pass = gate_.enter();  // This lives until the end.
     const bool stays = options.alone && pass && EventThread::here() && ends_soon(request);

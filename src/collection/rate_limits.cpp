@@ -39,6 +39,40 @@ struct Chosen {
     }
 };
 
+/// A multivector costs one token per vector, a sparse vector one per 64 indices.
+std::uint64_t vector_cost(const model::VectorValue& vector) {
+    constexpr std::uint64_t kIndicesPerToken = 64;
+    if (const auto* multi = std::get_if<model::MultiVector>(&vector))
+        return multi->values.size() / std::max(multi->dimension, 1U);
+    if (const auto* sparse = std::get_if<model::SparseVector>(&vector))
+        return (sparse->indices.size() + kIndicesPerToken - 1) / kIndicesPerToken;
+    return 1;
+}
+
+struct RankingCost {
+    std::uint64_t operator()(const model::ExampleScore& score) const {
+        std::uint64_t cost = 0;
+        for (const auto* examples : {&score.positive, &score.negative}) {
+            for (const auto& example : *examples)
+                cost += vector_cost(example);
+        }
+        return cost;
+    }
+    std::uint64_t operator()(const model::ContextScore& score) const {
+        std::uint64_t cost = score.target ? vector_cost(*score.target) : 0;
+        for (const auto& pair : score.pairs)
+            cost += vector_cost(pair.positive) + vector_cost(pair.negative);
+        return cost;
+    }
+    std::uint64_t operator()(const model::FeedbackScore& score) const {
+        auto cost = vector_cost(score.target);
+        for (const auto& item : score.items)
+            cost += vector_cost(item.example);
+        return cost;
+    }
+    std::uint64_t operator()(const auto& /*without_vectors*/) const { return 0; }
+};
+
 }  // namespace
 
 TokenBucket::TokenBucket(std::uint64_t per_minute, TimePoint now)
@@ -97,6 +131,14 @@ Status RateLimits::charge_write(std::uint64_t tokens) {
     const std::lock_guard lock(mutex_);
     if (!writes_.bucket) return {};
     return writes_.bucket->take(tokens, clock_.now(), "Write");
+}
+
+std::uint64_t query_cost(const model::QueryRequest& request) {
+    const auto* target =
+        request.nearest ? std::get_if<model::VectorValue>(&request.nearest->target) : nullptr;
+    const auto vectors =
+        target != nullptr ? vector_cost(*target) : std::visit(RankingCost{}, request.ranking);
+    return std::max<std::uint64_t>(vectors, 1) + model::count_conditions(request.filter);
 }
 
 std::optional<std::uint64_t> points_named(const model::UpdateOperation& operation) {

@@ -56,6 +56,9 @@ class RateLimits {
     Side writes_;
 };
 
+/// The read tokens of one query stage: those of its vectors, at least 1, plus its filter
+/// conditions.
+[[nodiscard]] std::uint64_t query_cost(const model::QueryRequest& request);
 /// Points that the operation names, at least 1; none where a filter chooses them.
 [[nodiscard]] std::optional<std::uint64_t> points_named(const model::UpdateOperation& operation);
 /// The filter that chooses the points, where points_named() is none.

@@ -44,6 +44,7 @@ qd_module(model
     validate_config.cpp
     vector_lives.cpp
     wire.cpp
+    ignored_settings.cpp
   TESTS
     config_checks_test.cpp
     datetime_test.cpp

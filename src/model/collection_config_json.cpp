@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/model/collection_config_json.hpp>
 
+#include <qdrantd/model/effective_config.hpp>
 #include <qdrantd/model/quantization_json.hpp>
 
 #include "model/json_fields.hpp"
@@ -333,7 +334,11 @@ std::string show_segment_config(const CollectionConfig& config,
 }
 
 std::string show_collection_config(const CollectionConfig& config) {
-    return encode_config(config).dump();
+    auto json = encode_config(config);
+    // Stored configurations and the defaults of the settings may hold unknown keys.
+    if (!config.strict_mode_json.empty())
+        json["strict_mode_config"] = Json::parse(without_unknown_limits(config.strict_mode_json));
+    return json.dump();
 }
 
 std::string encode_collection_config(const CollectionConfig& config) {

@@ -181,18 +181,23 @@ std::uint32_t vector_size(std::uint64_t given) {
 }
 
 std::vector<std::string> warnings_of(const CollectionConfig& config) {
-    std::vector<std::string> warnings;
+    std::string names;
+    std::size_t count = 0;
+    bool unquantized = false;
+    bool multivector = false;
     for (const auto& [name, vector] : config.params.vectors.by_name) {
         const auto hnsw = vector.hnsw_config.value_or(HnswConfigDiff()).over(config.hnsw);
-        if (!hnsw.inline_storage.value_or(false)) continue;
-        const auto warn = [&warnings, &name = name](std::string_view why) {
-            warnings.push_back(
-                fmt::format("`inline_storage` of vector `{}` has no effect: {}", name, why));
-        };
-        if (!vector.quantization && !config.quantization) warn("it needs quantization");
-        if (vector.multivector) warn("it does not work with multivectors");
+        const bool quantized = vector.quantization || config.quantization;
+        if (!hnsw.inline_storage.value_or(false) || (quantized && !vector.multivector)) continue;
+        names += fmt::format("{}`{}`", count++ > 0 ? ", " : "", name);
+        if (!quantized) unquantized = true;
+        if (vector.multivector) multivector = true;
     }
-    return warnings;
+    if (count == 0) return {};
+    return {fmt::format(
+        "`inline_storage` of {} {} has no effect: {}{}{}", count > 1 ? "vectors" : "vector", names,
+        unquantized ? "it needs quantization" : "", unquantized && multivector ? ", and " : "",
+        multivector ? "it does not work with multivectors" : "")};
 }
 
 }  // namespace qdrantd::model

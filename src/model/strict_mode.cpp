@@ -2,7 +2,10 @@
 // Reading the limits of a configuration.
 #include <qdrantd/model/strict_mode.hpp>
 
+#include <algorithm>
 #include <array>
+
+#include <qdrantd/model/effective_config.hpp>
 
 #include "model/json_fields.hpp"
 
@@ -43,6 +46,36 @@ constexpr std::array<FlagField, 4> kFlags{{
     {"unindexed_filtering_retrieve", &StrictMode::unindexed_filtering_retrieve},
     {"unindexed_filtering_update", &StrictMode::unindexed_filtering_update},
 }};
+
+constexpr const char* kOversamplingLimit = "search_max_oversampling";
+
+/// A section of the form `{vector name: {limit: number}}`.
+struct PerVectorField {
+    const char* name;
+    const char* limit;
+    std::map<std::string, std::uint64_t> StrictMode::*member;
+};
+constexpr std::array<PerVectorField, 2> kPerVector{{
+    {"multivector_config", "max_vectors", &StrictMode::max_rows},
+    {"sparse_config", "max_length", &StrictMode::max_indices},
+}};
+
+bool is_enforced_limit(std::string_view name) {
+    const auto named = [name](const auto& field) { return name == field.name; };
+    return name == kOversamplingLimit || std::ranges::any_of(kCounts, named) ||
+           std::ranges::any_of(kFlags, named) || std::ranges::any_of(kPerVector, named);
+}
+
+/// Removes the keys of an object that `keep` rejects. Other values are left for validation.
+template <typename Keep>
+void keep_keys(Json& json, Keep keep) {
+    if (!json.is_object()) return;
+    auto kept = Json::object();
+    for (const auto& item : json.items()) {
+        if (keep(item.key())) kept[item.key()] = std::move(item.value());
+    }
+    json = std::move(kept);
+}
 
 Error wrong_type(std::string_view name, const char* wanted) {
     return {ErrorCode::kFormat,
@@ -109,8 +142,8 @@ Result<StrictMode> parse_strict_mode(std::string_view text) {
         QD_TRY(read_count(json, field, limits));
     for (const auto& field : kFlags)
         QD_TRY(read_flag(json, field, limits));
-    if (const auto* value = given(json, "search_max_oversampling")) {
-        if (!value->is_number()) return wrong_type("search_max_oversampling", "a number");
+    if (const auto* value = given(json, kOversamplingLimit)) {
+        if (!value->is_number()) return wrong_type(kOversamplingLimit, "a number");
         limits.search_max_oversampling = value->get<double>();
     }
     if (limits.max_resident_memory_percent.value_or(0) > 100) {
@@ -120,9 +153,22 @@ Result<StrictMode> parse_strict_mode(std::string_view text) {
                         "must be from 1 to 100",
                         *limits.max_resident_memory_percent)};
     }
-    QD_TRY(read_by_vector(json, "multivector_config", "max_vectors", limits.max_rows));
-    QD_TRY(read_by_vector(json, "sparse_config", "max_length", limits.max_indices));
+    for (const auto& field : kPerVector)
+        QD_TRY(read_by_vector(json, field.name, field.limit, limits.*field.member));
     return limits;
+}
+
+std::string without_unknown_limits(std::string_view strict_mode_json) {
+    auto json = Json::parse(strict_mode_json, nullptr, false);
+    if (!json.is_object()) return std::string(strict_mode_json);
+    keep_keys(json, is_enforced_limit);
+    for (const auto& field : kPerVector) {
+        const auto section = json.find(field.name);
+        if (section == json.end()) continue;
+        for (auto& limits : *section)
+            keep_keys(limits, [&field](const std::string& key) { return key == field.limit; });
+    }
+    return json.dump();
 }
 
 bool has_newer_limits(const StrictMode& limits) {

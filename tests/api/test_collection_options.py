@@ -159,3 +159,19 @@ def test_optimizations_are_those_of_the_shards(client: QdrantClient, name: str, 
 def test_useless_options_give_warnings(client: QdrantClient, name: str) -> None:
     client.create_collection(name, vectors_config=DENSE["plain"], hnsw_config=models.HnswConfigDiff(inline_storage=True))
     assert "inline_storage" in client.get_collection(name).warnings[0].message
+
+
+def test_one_warning_covers_the_inline_storage_of_all_vectors(new_collection):
+    vectors = {"a": {"size": 2, "distance": "Dot"}, "b": {"size": 2, "distance": "Dot", "multivector_config": {"comparator": "max_sim"}}}
+    collection = new_collection({"vectors": vectors, "hnsw_config": {"inline_storage": True}})
+    assert collection.info().result["warnings"] == [
+        {"message": "`inline_storage` of vectors `a`, `b` has no effect: it needs quantization, and it does not work with multivectors"}]
+
+
+def test_settings_without_effect_are_listed(new_collection):
+    collection = new_collection({"vectors": {"a": {"size": 2, "distance": "Dot"}}})
+    assert "ignored_settings" not in collection.info().result
+    collection.patch({"vectors": {"a": {"hnsw_config": {"payload_m": 8}}},
+                      "optimizers_config": {"default_segment_number": 4, "max_segment_size": 1000, "indexing_threshold": 5}}).result
+    assert collection.info().result["ignored_settings"] == [
+        "params.vectors.a.hnsw_config.payload_m", "optimizer_config.default_segment_number", "optimizer_config.max_segment_size"]

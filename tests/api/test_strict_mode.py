@@ -152,3 +152,21 @@ def test_rates(strict):
     set_limits(c, enabled=False)
     c.upsert(SOME).result
     post("", {"ids": [1, 2, 3, 4, 5]}).result
+
+
+def test_a_query_is_charged_for_each_of_its_vectors(new_collection):
+    c = new_collection({"vectors": {"size": 2, "distance": "Dot", "multivector_config": {"comparator": "max_sim"}}, "sparse_vectors": {"s": {}},
+                        "strict_mode_config": {"enabled": True, "read_rate_limit": 4}})
+    examples = {"recommend": {"positive": [[[1, 0]] * 3], "negative": [[[0, 1]] * 2], "strategy": "best_score"}}
+    for body in ({"query": [[1, 0]] * 5}, {"query": examples}, {"query": {"indices": list(range(257)), "values": [1] * 257}, "using": "s"}):
+        c.query(**body).expect_error(429, "request larger than rate limiter capacity")
+    c.query(query=[[1, 0]] * 4).result
+    c.query(query=[[1, 0]] * 4).expect_error(429, "Operation requires 4 tokens")
+
+
+def test_limits_that_are_not_enforced_are_not_shown(new_server):
+    server = new_server(settings={"QDRANT__STORAGE__COLLECTION__STRICT_MODE__FROM_SETTINGS": "1"}).start()
+    c = server.client.collection("c")
+    c.create({"vectors": {"size": 2, "distance": "Dot"}, "strict_mode_config": {"enabled": True, "require_tenant_filter": True}}).result
+    set_limits(c, made_up=1, sparse_config={"s": {"max_length": 5, "max_weight": 1}})
+    assert c.info().result["config"]["strict_mode_config"] == {"enabled": True, "sparse_config": {"s": {"max_length": 5}}}

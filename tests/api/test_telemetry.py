@@ -64,3 +64,18 @@ def test_anonymous_telemetry_has_no_names(points: Any, rest: Any) -> None:
     assert answer.status == 200
     assert points.name not in str(answer.result)
     models.TelemetryData.model_validate(answer.result)
+
+
+def test_load_time_and_last_operation_are_reported(rest, new_collection):
+    collection = new_collection(shard_number=1)
+    operation = collection.upsert([{"id": 1, "vector": [1, 2, 3, 4]}]).result["operation_id"]
+    assert collection.info().result["update_queue"]["op_num"] == operation
+    collections = rest.get("/telemetry", details_level=3).result["collections"]["collections"]
+    reported = next(one for one in collections if one["id"] == collection.name)
+    assert reported["shards"][0]["local"]["update_queue"]["op_num"] == operation
+    assert 0 <= reported["init_time_ms"] < 600_000
+
+
+def test_optimization_lists_may_be_separated_by_spaces(rest, points):
+    lists = rest.get(f"{points.path}/optimizations", **{"with": "queued, completed ,"}).result
+    assert {"queued", "completed"} <= lists.keys() and "idle_segments" not in lists

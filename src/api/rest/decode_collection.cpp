@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/decode_collection.hpp"
 
+#include <qdrantd/model/effective_config.hpp>
+
 #include "api/rest/decode_common.hpp"
 #include "api/rest/decode_config.hpp"
 #include "api/rest/decode_vector_config.hpp"
@@ -18,6 +20,11 @@ Status decode_wal(const JsonValue* value, model::CreateCollection& request) {
     QD_ASSIGN(request.wal_segments_ahead, optional_u64(fields[1]));
     QD_ASSIGN(request.wal_retain_closed, optional_u64(fields[2]));
     return {};
+}
+
+Result<std::string> decode_strict_mode(const JsonValue* value) {
+    QD_ASSIGN(const auto text, optional_object_text(value));
+    return model::without_unknown_limits(text);
 }
 
 /// Whether it is custom.
@@ -82,7 +89,7 @@ Result<model::CreateCollection> decode_create_collection(const JsonValue& value)
     QD_TRY(decode_wal(fields[10], request));
     QD_ASSIGN(request.quantization, decode_quantization(fields[11]));
     QD_ASSIGN(request.id_tracker_memory, optional_id_tracker_memory(fields[15]));
-    QD_ASSIGN(request.strict_mode_json, optional_object_text(fields[12]));
+    QD_ASSIGN(request.strict_mode_json, decode_strict_mode(fields[12]));
     QD_ASSIGN(request.metadata_json, optional_object_text(fields[13]));
     model::check(request, issues_of(value));
     return request;
@@ -105,7 +112,7 @@ Result<model::CollectionPatch> decode_collection_patch(const JsonValue& value) {
     QD_ASSIGN(patch.hnsw, decode_hnsw(fields[3]));
     QD_ASSIGN(patch.optimizers, decode_optimizers(fields[4]));
     QD_ASSIGN(patch.quantization, decode_quantization_patch(fields[5]));
-    QD_ASSIGN(patch.strict_mode_json, optional_object_text(fields[6]));
+    QD_ASSIGN(patch.strict_mode_json, decode_strict_mode(fields[6]));
     QD_ASSIGN(patch.metadata_json, optional_object_text(fields[7]));
     model::check(patch, issues_of(value));
     return patch;

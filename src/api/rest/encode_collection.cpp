@@ -6,8 +6,10 @@
 #include <qdrantd/common/public_text.hpp>
 #include <qdrantd/model/collection_config_json.hpp>
 #include <qdrantd/model/config_checks.hpp>
+#include <qdrantd/model/effective_config.hpp>
 
 #include "api/rest/json_text.hpp"
+#include "api/rest/message.hpp"
 
 namespace qdrantd::rest {
 
@@ -25,6 +27,17 @@ std::string_view status_word(cluster::CollectionStatus status) {
             return "red";
     }
     return "red";
+}
+
+void append_ignored_settings(std::string& out, const model::CollectionConfig& config) {
+    const auto paths = model::ignored_settings(config);
+    if (paths.empty()) return;
+    out += R"(,"ignored_settings":[)";
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+        if (i > 0) out.push_back(',');
+        append_json_string(out, paths[i]);
+    }
+    out.push_back(']');
 }
 
 }  // namespace
@@ -56,15 +69,8 @@ void append_collection_info(std::string& out, const cluster::CollectionInfo& inf
     auto warnings = info.warnings;
     for (auto& warning : model::warnings_of(info.config))
         warnings.push_back(std::move(warning));
-    if (!warnings.empty()) {
-        out += R"(,"warnings":[)";
-        for (std::size_t i = 0; i < warnings.size(); ++i) {
-            out += i > 0 ? R"(,{"message":)" : R"({"message":)";
-            append_json_string(out, warnings[i]);
-            out.push_back('}');
-        }
-        out.push_back(']');
-    }
+    append_warnings(out, warnings);
+    append_ignored_settings(out, info.config);
     out += R"(,"indexed_vectors_count":)";
     append_int(out, info.indexed_vectors_count);
     out += R"(,"points_count":)";
@@ -84,6 +90,10 @@ void append_collection_info(std::string& out, const cluster::CollectionInfo& inf
     }
     out += R"(},"update_queue":{"length":)";
     append_int(out, info.update_queue_length);
+    if (info.last_operation) {
+        out += R"(,"op_num":)";
+        append_int(out, *info.last_operation);
+    }
     if (info.deferred_points) {
         out += R"(,"deferred_points":)";
         append_int(out, *info.deferred_points);

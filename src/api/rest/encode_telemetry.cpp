@@ -295,6 +295,7 @@ void append_copy_here(std::string& out, const ShardCopyInfo& copy, const Collect
 
     TelemetryObject queue(object.field("update_queue"));
     queue.number("length", copy.waiting);
+    queue.number("op_num", copy.applied.value);
     queue.number("deferred_points", copy.deferred);
     queue.end();
     if (level >= 4) {
@@ -345,6 +346,7 @@ void append_set(std::string& out, ShardId shard, const CollectionTold& told, std
 void append_collection(std::string& out, const CollectionTold& told, std::uint64_t level) {
     TelemetryObject object(out);
     object.text("id", told.name);
+    object.number("init_time_ms", told.info->init_time_ms);
     object.field("config") += model::show_collection_config(told.info->config);
     if (level >= 3 && told.copies) {
         std::set<ShardId> shards;

@@ -32,8 +32,11 @@ Result<WantedLists> wanted_lists(const Request& request) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     std::string_view rest = params.find("with").value_or("");
     while (!rest.empty()) {
-        const auto word = rest.substr(0, rest.find(','));
+        auto word = rest.substr(0, rest.find(','));
         rest.remove_prefix(std::min(rest.size(), word.size() + 1));
+        word.remove_prefix(std::min(word.size(), word.find_first_not_of(' ')));
+        word = word.substr(0, word.find_last_not_of(' ') + 1);
+        if (word.empty()) continue;
         if (word == "queued") {
             lists.queued = true;
         } else if (word == "idle_segments") {

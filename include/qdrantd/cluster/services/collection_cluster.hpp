@@ -60,6 +60,7 @@ struct ShardCopyInfo {
     std::map<std::string, model::VectorCounts> vectors = {};
     std::uint64_t disk_bytes = 0;
     bool optimizing = false;
+    OpSeq applied = {};
 };
 
 struct CollectionClusterInfo {

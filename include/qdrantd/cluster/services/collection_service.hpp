@@ -47,6 +47,10 @@ struct CollectionInfo {
     std::uint64_t points_count = 0;
     std::uint64_t segments_count = 0;
     std::uint64_t update_queue_length = 0;
+    /// The highest sequence number that any of the shards has applied.
+    std::optional<std::uint64_t> last_operation;
+    /// The time that this peer spent opening the collection's shards at its start or at creation.
+    std::uint64_t init_time_ms = 0;
     /// Points that wait for their index; nothing where the configuration does not ask for that.
     std::optional<std::uint64_t> deferred_points;
     model::CollectionConfig config;

@@ -28,16 +28,16 @@ export const settingGroups: readonly SettingGroup[] = [
     settings: [
       graph('m', 'Links of each vector (m)', 'More find better, and take more memory'),
       graph('ef_construct', 'Width while building', 'More find better, and build longer'),
-      graph('payload_m', 'Links within a value', 'For filters that most searches have, such as a customer'),
+      graph('payload_m', 'payload_m', 'Does not change the index. With m = 0, strict mode requires it to be above 0'),
       graph('full_scan_threshold', 'Compare all below (KiB)', 'What a filter leaves of vectors that is quicker to compare one by one'),
     ],
   },
   {
-    title: 'Optimizer', about: 'Puts points into segments and builds their indexes, in the background.',
+    title: 'Optimizer', about: 'Builds indexes and removes deleted points in the background. Each shard is one segment.',
     settings: [
       optimizer('indexing_threshold', 'Graph from (KiB)', 'Segments with fewer vectors have none; 0: no graphs at all'),
-      optimizer('default_segment_number', 'Segments', '0: by the number of processors'),
-      optimizer('max_segment_size', 'Largest segment (KiB)', 'Larger ones are quicker to search and slower to build'),
+      optimizer('default_segment_number', 'default_segment_number', 'No effect: each shard is one segment'),
+      optimizer('max_segment_size', 'max_segment_size (KiB)', 'No effect: a segment grows with its shard'),
       optimizer('deleted_threshold', 'Tidy up from', 'Part of a segment that is deleted, 0 to 1', 'share'),
       optimizer('flush_interval_sec', 'Write to the disk every (s)', 'The log holds what is younger'),
     ],
