@@ -44,6 +44,7 @@ enum class Kind : std::uint8_t {
     kStartResharding = 30,
     kStepResharding = 31,
     kAbortResharding = 32,
+    kFinishRestore = 70,
 };
 enum class AliasKind : std::uint8_t { kPut = 1, kRemove = 2, kRename = 3 };
 
@@ -192,6 +193,15 @@ struct Encoder {
     }
     void operator()(const AbortResharding& change) const {
         of_collection(Kind::kAbortResharding, change);
+    }
+    void operator()(const FinishRestore& change) const {
+        kind(Kind::kFinishRestore);
+        out.u64(change.restore);
+        out.u8(change.commit ? 1 : 0);
+        out.u8(change.overwrite ? 1 : 0);
+        out.varint(change.collections);
+        write_texts(out, change.aliases);
+        write_texts(out, change.cluster_keys);
     }
 
   private:
@@ -360,6 +370,17 @@ Result<Change> read_resharding_change(Kind kind, ByteReader& in) {
     }
 }
 
+FinishRestore read_finish_restore(ByteReader& in) {
+    FinishRestore change;
+    change.restore = in.u64();
+    change.commit = in.u8() != 0;
+    change.overwrite = in.u8() != 0;
+    change.collections = in.varint();
+    change.aliases = read_texts(in);
+    change.cluster_keys = read_texts(in);
+    return change;
+}
+
 template <typename T>
 Result<Change> as_change(Result<T> read) {
     if (!read.ok()) return std::move(read).error();
@@ -421,6 +442,8 @@ Result<Change> read_change(ByteReader& in, std::uint8_t version) {
         case Kind::kStepResharding:
         case Kind::kAbortResharding:
             return read_resharding_change(static_cast<Kind>(kind), in);
+        case Kind::kFinishRestore:
+            return Change(read_finish_restore(in));
         case Kind::kSetClusterKey: {
             SetClusterKey change;
             change.key = in.str();

@@ -70,6 +70,7 @@ std::vector<Command> one_of_each() {
         {{1, 22},
          SetShardStage{"c", 77, one_transfer(), ShardStage::kPartial, ShardStage::kClosing, 300}},
         {{1, 23}, FillTransfer{"c", 77, one_transfer()}},
+        {{1, 70}, FinishRestore{9, true, true, 2, {{"a", "c"}}, {{"k", "1"}}}},
         {{1, 15}, CreateCollection{"d", config(4), {keyed(3, "a"), keyed(4, 5U)}, 78}},
     };
 }

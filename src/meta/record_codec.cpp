@@ -246,6 +246,23 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     return record;
 }
 
+void write_texts(ByteWriter& out, const std::map<std::string, std::string>& texts) {
+    out.varint(texts.size());
+    for (const auto& [key, value] : texts) {
+        out.str(key);
+        out.str(value);
+    }
+}
+
+std::map<std::string, std::string> read_texts(ByteReader& in) {
+    std::map<std::string, std::string> texts;
+    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+        auto key = std::string(in.str());
+        texts[std::move(key)] = in.str();
+    }
+    return texts;
+}
+
 void write_answer(ByteWriter& out, const RememberedAnswer& answer) {
     out.u64(answer.id.origin);
     out.u64(answer.id.counter);

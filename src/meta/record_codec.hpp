@@ -28,6 +28,8 @@ Result<Transfer> read_transfer(ByteReader& in, bool staged);
 Result<ReshardingStage> read_resharding_stage(ByteReader& in);
 void write_collection(ByteWriter& out, const CollectionRecord& record);
 Result<CollectionRecord> read_collection(ByteReader& in);
+void write_texts(ByteWriter& out, const std::map<std::string, std::string>& texts);
+std::map<std::string, std::string> read_texts(ByteReader& in);
 void write_answer(ByteWriter& out, const RememberedAnswer& answer);
 RememberedAnswer read_answer(ByteReader& in);
 

@@ -111,6 +111,11 @@ struct State::Applier {
 
     Result<bool> operator()(const CreateCollection& change) const {
         if (state.collections_->contains(change.name)) return taken(change.name);
+        if (is_staged(change.name) && !state.cluster_keys_->contains(restore_key_of(change.name))) {
+            return Error{ErrorCode::kCancelled,
+                         fmt::format("the restore of collection `{}` was rolled back",
+                                     published_name(change.name))};
+        }
         if (state.aliases_->contains(change.name)) {
             return Error{
                 ErrorCode::kBadInput,
@@ -342,6 +347,62 @@ struct State::Applier {
         }
         deltas.emplace_back(ClusterKeysChanged{});
         return true;
+    }
+
+    Result<bool> operator()(const FinishRestore& change) const {
+        const auto key = restore_key(change.restore);
+        if (!state.cluster_keys_->contains(key)) return false;
+        std::map<std::string, CollectionPtr> staged;
+        for (const auto& [name, record] : *state.collections_) {
+            if (is_staged(name) && restore_key_of(name) == key) staged.emplace(name, record);
+        }
+        if (change.commit) QD_TRY(check_commit(change, staged));
+        for (const auto& [name, record] : staged) {
+            if (change.commit) {
+                publish_staged(name, *record);
+            } else {
+                QD_TRY((*this)(RemoveCollection{name}));
+            }
+        }
+        if (change.commit) {
+            for (const auto& [alias, collection] : change.aliases)
+                ignore_result((*this)(PutAlias{alias, collection}), "a collection keeps its name");
+            deltas.emplace_back(AliasesChanged{});
+            for (const auto& [other_key, value] : change.cluster_keys)
+                state.cluster_keys_.edit()[other_key] = value;
+        }
+        return (*this)(SetClusterKey{key, std::nullopt});
+    }
+
+    [[nodiscard]] Status check_commit(const FinishRestore& change,
+                                      const std::map<std::string, CollectionPtr>& staged) const {
+        if (staged.size() != change.collections) {
+            return Error{ErrorCode::kCancelled,
+                         "a staged collection was deleted during the restore; restore again"};
+        }
+        for (const auto& [name, record] : staged) {
+            const std::string published(published_name(name));
+            const bool exists = state.collections_->contains(published);
+            if (state.aliases_->contains(published) || (exists && !change.overwrite))
+                return taken(published);
+        }
+        return {};
+    }
+
+    /// The record keeps its uid, and with it its files and replicas. Aliases refer to names, so
+    /// those of the replaced collection lead to the restored one.
+    void publish_staged(const std::string& name, const CollectionRecord& record) const {
+        const std::string published(published_name(name));
+        auto& collections = state.collections_.edit();
+        auto& place = collections[published];
+        if (place) deltas.emplace_back(CollectionRemoved{published, place->uid});
+        // Observers that cache the name notice a change by the address of the record.
+        place = std::make_shared<const CollectionRecord>(record);
+        collections.erase(name);
+        for (auto& [alias, collection] : state.aliases_.edit()) {
+            if (collection == name) collection = published;
+        }
+        deltas.emplace_back(CollectionCreated{published});
     }
 };
 

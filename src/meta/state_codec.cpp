@@ -19,23 +19,6 @@ constexpr std::uint8_t kBeforeLevels = 3;
 constexpr std::uint8_t kOldestVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
-void write_texts(ByteWriter& out, const std::map<std::string, std::string>& texts) {
-    out.varint(texts.size());
-    for (const auto& [key, value] : texts) {
-        out.str(key);
-        out.str(value);
-    }
-}
-
-std::map<std::string, std::string> read_texts(ByteReader& in) {
-    std::map<std::string, std::string> texts;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        auto key = std::string(in.str());
-        texts[std::move(key)] = in.str();
-    }
-    return texts;
-}
-
 }  // namespace
 
 std::string State::encode() const {

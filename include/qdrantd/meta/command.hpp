@@ -18,6 +18,7 @@
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/meta/resharding.hpp>
+#include <qdrantd/meta/restore.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
 #include <qdrantd/model/collection_config.hpp>
 
@@ -215,7 +216,7 @@ using Change =
                  RemoveCollection, SetFieldIndex, ChangeAliases, SetClusterKey, AdmitPeer,
                  PeerStarted, ChangeReplicas, CreateShardKey, RemoveShardKey, StartTransfer,
                  AbortTransfer, RestartTransfer, DropReplica, SetShardStage, FillTransfer,
-                 RaiseLevel, StartResharding, StepResharding, AbortResharding>;
+                 RaiseLevel, StartResharding, StepResharding, AbortResharding, FinishRestore>;
 
 struct Command {
     ProposalId id;

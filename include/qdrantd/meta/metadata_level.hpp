@@ -21,8 +21,10 @@ inline constexpr std::uint32_t kLevelOfAllKinds = 1;
 /// resharding (StartResharding), and with it conditions on the hash of an id in reads; cluster keys
 /// of our own, which tell zones, drains and a pause of the autopilot (cluster/placement).
 inline constexpr std::uint32_t kLevelOfStandIns = 2;
+/// Restores that are staged beside the live collections (FinishRestore).
+inline constexpr std::uint32_t kLevelOfSafeOperations = 3;
 /// Of this build.
-inline constexpr std::uint32_t kMetadataLevel = kLevelOfStandIns;
+inline constexpr std::uint32_t kMetadataLevel = kLevelOfSafeOperations;
 
 /// The least level whose builds read all that is said.
 [[nodiscard]] std::uint32_t level_needed(const model::CollectionConfig& config);
