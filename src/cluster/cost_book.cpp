@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <atomic>
 
+#include <qdrantd/meta/restore.hpp>
+
 namespace qdrantd::cluster {
 
 namespace {
@@ -103,7 +105,8 @@ class CostBook::Watch final : public collection::WorkWatch {
 };
 
 std::shared_ptr<collection::WorkWatch> CostBook::watch(const std::string& collection) {
-    auto watch = std::make_shared<Watch>(collection, slow_query_, clock_);
+    auto watch =
+        std::make_shared<Watch>(std::string(meta::published_name(collection)), slow_query_, clock_);
     const auto known = watches_.lock();
     std::erase_if(*known, [](const auto& one) { return one.second.expired(); });
     (*known)[collection] = watch;

@@ -91,7 +91,7 @@ void Reconciler::adopt(PublishedPtr now) {
         auto& local = locals_[record->uid];
         if (!local) local = make_local(name, record, now->state, !started_);
         local->record = record;
-        table.collections.emplace(name, local->target);
+        (meta::is_staged(name) ? table.staged : table.collections).emplace(name, local->target);
         table.lives.emplace(std::pair(record->uid, record->incarnation), local->target);
     }
     for (const auto& [alias, target] : now->state.aliases())
@@ -104,7 +104,7 @@ Reconciler::LocalPtr Reconciler::make_local(const std::string& name,
                                             const meta::CollectionPtr& record,
                                             const meta::State& state, bool from_start) const {
     collection::CollectionOptions options;
-    options.name = name;
+    options.name = meta::published_name(name);
     options.folder = folders_.of(*record);
     options.config = config_of(*record);
     options.schema = record->schema;
@@ -126,7 +126,7 @@ Reconciler::LocalPtr Reconciler::make_local(const std::string& name,
     auto local = std::make_shared<Local>();
     local->closed = stays_closed(*record, from_start);
     options.placing = placing_of(name, *record, is_member(state, options_.self), local->closed);
-    local->name = name;
+    local->name = meta::published_name(name);
     local->target = collection::Collection::make(std::move(options));
     local->record = record;
     local->from_start = from_start;

@@ -2,6 +2,7 @@
 #include "cluster/replicated_collections.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -118,6 +119,15 @@ bool is_of_state(const Error& refusal) {
            refusal.code == ErrorCode::kBadRequest;
 }
 
+/// The number of collections once `added` exists. A staged collection and the collection that it
+/// will replace count as one.
+std::size_t count_with(const meta::State& state, std::string_view added) {
+    std::set<std::string_view> names{meta::published_name(added)};
+    for (const auto& [name, record] : state.collections())
+        names.insert(meta::published_name(name));
+    return names.size();
+}
+
 bool all_on(PeerId peer, const meta::CollectionRecord& record) {
     for (const auto& placement : record.shards) {
         if (!placement.is_only_on(peer)) return false;
@@ -182,9 +192,11 @@ Status ReplicatedCollections::check_room(const std::vector<meta::ShardPlacement>
 
 Result<meta::CreateCollection> ReplicatedCollections::plan(
     const std::string& name, const model::CreateCollection& request) const {
-    QD_TRY(model::validate_collection_name(name));
     const auto now = parts_.log->published();
     const auto& state = now->state;
+    const bool staged =
+        meta::is_staged(name) && state.cluster_keys().contains(meta::restore_key_of(name));
+    QD_TRY(model::validate_collection_name(staged ? meta::published_name(name) : name));
     if (state.collections().contains(name)) {
         return Error{ErrorCode::kAlreadyExists,
                      fmt::format("Collection `{}` already exists!", name)};
@@ -196,7 +208,7 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
                 "Can't create collection with name {}. Alias with the same name already exists",
                 name)};
     }
-    if (parts_.max_collections != 0 && state.collections().size() >= parts_.max_collections) {
+    if (parts_.max_collections != 0 && count_with(state, name) > parts_.max_collections) {
         return Error{
             ErrorCode::kBadRequest,
             fmt::format("Can't create collection with name {}. Max collections limit reached: {}",

@@ -14,6 +14,8 @@ Result<Registry::CollectionPtr> Registry::find(std::string_view name) const {
         }
     }
     if (found == current->collections.end()) {
+        if (const auto staged = current->staged.find(name); staged != current->staged.end())
+            return staged->second;
         return Error{ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
     }
     return found->second;
@@ -27,7 +29,8 @@ Registry::CollectionPtr Registry::find(std::uint64_t uid, std::uint64_t incarnat
 
 std::string Registry::resolve(std::string_view name) const {
     const auto current = table();
-    if (current->collections.contains(name)) return std::string(name);
+    if (current->collections.contains(name) || current->staged.contains(name))
+        return std::string(name);
     const auto alias = current->aliases.find(name);
     return alias == current->aliases.end() ? std::string() : alias->second;
 }

@@ -17,6 +17,8 @@ class Registry {
     using CollectionPtr = std::shared_ptr<collection::Collection>;
     struct Table {
         std::map<std::string, CollectionPtr, std::less<>> collections;
+        /// Collections that a restore is filling. They are found by name, but never listed.
+        std::map<std::string, CollectionPtr, std::less<>> staged;
         std::map<std::string, std::string, std::less<>> aliases;
         /// For other peers: by uid and incarnation.
         std::map<std::pair<std::uint64_t, std::uint64_t>, CollectionPtr> lives;
