@@ -311,10 +311,11 @@ backups:
     secret_key: null
   # An interval such as 30m, 6h or 2d, or a time of day (UTC) such as "02:30"; null: only on request.
   schedule: null
-  # So many of the newest backups stay; 0: all.
+  # The number of this cluster's newest backups to keep; 0 keeps all. Backups of other clusters are never removed.
   keep: 0
-  # Read every new backup back, all of it, and compare checksums.
-  verify: false
+  # Read every new backup back and compare checksums before it counts as complete. With false, a backup is read back
+  # only if `keep` is about to remove an older one.
+  verify: true
 
 # Accepted. This program reports to nobody.
 telemetry_disabled: false

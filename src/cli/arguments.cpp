@@ -296,8 +296,14 @@ void Commands::add_backup() {
     };
     auto* backup =
         add(&app, "backup", "Make a backup of the whole cluster, or look after them", "backup");
-    backup->callback([this] {
-        if (!parsed_.run) parsed_.run = make_backup;
+    auto collections = std::make_shared<std::vector<std::string>>();
+    auto* only = backup->add_option("--collection", *collections, "Only this one; may be repeated");
+    only->expected(1)->take_all()->allow_extra_args(false);
+    backup->callback([this, collections] {
+        if (parsed_.run) return;
+        parsed_.run = [collections](const Context& context) {
+            return make_backup(context, *collections);
+        };
     });
     auto* list = add(backup, "list", "All backups, the newest first", "backup list");
     auto named = std::make_shared<Named>();
@@ -315,6 +321,8 @@ void Commands::add_backup() {
     runs<Named>(remove, named, [](const Context& context, const Named& options) {
         return delete_backup(context, options.name, options.yes);
     });
+    for (auto* command : {list, verify, remove})
+        command->excludes(only);
 }
 
 void Commands::add_restore() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/backups.hpp"
 
+#include <set>
 #include <thread>
 
 #include <fmt/format.h>
@@ -19,6 +20,7 @@ std::string backup_path(std::string_view name) { return "/backups/" + path_part(
 
 std::uint64_t figure(const Json& value) { return static_cast<std::uint64_t>(value.integer()); }
 
+/// Resolves `latest` to the newest complete backup.
 Result<std::string> name_of(Server& server, const std::string& asked) {
     if (asked != "latest") return asked;
     QD_ASSIGN(const auto answer, server.get("/backups"));
@@ -26,6 +28,47 @@ Result<std::string> name_of(Server& server, const std::string& asked) {
         if (backup["state"].text() == "complete") return backup["name"].text();
     }
     return Error{ErrorCode::kNotFound, "there is no complete backup"};
+}
+
+/// Resolves `latest` to the newest complete backup that has what the restore asks for. The newest
+/// backup of all may be that of an empty replacement server, or hold other collections.
+Result<std::string> name_to_restore(Server& server, const RestoreOptions& options) {
+    if (options.name != "latest") return options.name;
+    QD_ASSIGN(const auto answer, server.get("/backups"));
+    for (const auto& backup : answer["result"]["backups"].items()) {
+        // Older servers do not report the count.
+        if (backup["state"].text() != "complete" || backup["collection_count"].integer(1) == 0)
+            continue;
+        const auto name = backup["name"].text();
+        if (options.collections.empty()) {
+            if (backup["partial"].boolean()) continue;
+            return name;
+        }
+        QD_ASSIGN(const auto contents, server.get(backup_path(name)));
+        std::set<std::string> missing(options.collections.begin(), options.collections.end());
+        for (const auto& collection : contents["result"]["collections"].items())
+            missing.erase(collection["name"].text());
+        if (missing.empty()) return name;
+    }
+    return Error{ErrorCode::kNotFound,
+                 "there is no complete backup of the collections to restore; name one of those "
+                 "that `qdrantd backup list` shows"};
+}
+
+void add_collection_names(ObjectText& body, const std::vector<std::string>& collections) {
+    if (collections.empty()) return;
+    std::vector<std::string> names;
+    for (const auto& collection : collections)
+        names.push_back(json_string(collection));
+    body.add_json("collections", array_of(names));
+}
+
+std::string contents_text(const Json& backup) {
+    if (backup["state"].text() != "complete" || !backup["collection_count"].given()) return "";
+    return fmt::format("{}{}{}{}", counted(figure(backup["collection_count"]), "collection"),
+                       backup["partial"].boolean() ? ", partial" : "",
+                       backup["without_quorum"].boolean() ? ", without quorum" : "",
+                       backup["this_cluster"].boolean() ? "" : ", other cluster");
 }
 
 /// Shows how far the work on a backup is until it has ended; gives the backup then. `kind`: of the
@@ -68,9 +111,11 @@ Result<int> tell(const Context& context, const Json& backup, const std::string& 
 
 }  // namespace
 
-Result<int> make_backup(const Context& context) {
+Result<int> make_backup(const Context& context, const std::vector<std::string>& collections) {
     Server server(context.server);
-    QD_ASSIGN(const auto begun, server.post("/backups"));
+    ObjectText body;
+    add_collection_names(body, collections);
+    QD_ASSIGN(const auto begun, server.post("/backups", body.done()));
     QD_ASSIGN(const auto backup, follow(server, begun["result"]["name"].text(), "make"));
     return tell(context, backup,
                 fmt::format("{}: {} in {}, {} of them new", backup["name"].text(),
@@ -87,11 +132,11 @@ Result<int> list_backups(const Context& context) {
         print(answer["result"].dump() + "\n");
         return kDone;
     }
-    Table table({"backup", "time (UTC)", ">size", ">new", "state", "verified"});
+    Table table({"backup", "time (UTC)", ">size", ">new", "state", "verified", "contents"});
     for (const auto& backup : backups) {
         table.add({backup["name"].text(), age_of(backup), bytes_text(figure(backup["size"])),
                    bytes_text(figure(backup["new_bytes"])), backup["state"].text(),
-                   verified_text(backup["verified"])});
+                   verified_text(backup["verified"]), contents_text(backup)});
     }
     print(table.empty() ? "no backups\n" : table.text(terminal_columns()));
     return kDone;
@@ -119,15 +164,10 @@ Result<int> delete_backup(const Context& context, const std::string& name, bool 
 
 Result<int> restore_backup(const Context& context, const RestoreOptions& options) {
     Server server(context.server);
-    QD_ASSIGN(const auto name, name_of(server, options.name));
+    QD_ASSIGN(const auto name, name_to_restore(server, options));
     ObjectText how;
     how.add("overwrite", options.overwrite);
-    if (!options.collections.empty()) {
-        std::vector<std::string> names;
-        for (const auto& collection : options.collections)
-            names.push_back(json_string(collection));
-        how.add_json("collections", array_of(names));
-    }
+    add_collection_names(how, options.collections);
     ObjectText renamed;
     for (const auto& pair : options.rename) {
         const auto sign = pair.find('=');

@@ -17,7 +17,8 @@ struct RestoreOptions {
     bool overwrite = false;
 };
 
-Result<int> make_backup(const Context& context);
+/// No `collections` means all of them.
+Result<int> make_backup(const Context& context, const std::vector<std::string>& collections);
 Result<int> list_backups(const Context& context);
 Result<int> verify_backup(const Context& context, const std::string& name);
 Result<int> delete_backup(const Context& context, const std::string& name, bool yes);

@@ -133,22 +133,33 @@ Diagnoses judge_issues(const Json& issues) {
 }
 
 Diagnoses judge_backups(const Json& backups, std::chrono::hours oldest, WallTime now) {
+    const std::string make_one =
+        "Make one with `qdrantd backup`, and set backups.schedule, as in docs/backups.md.";
+    Diagnoses all;
     for (const auto& backup : backups["backups"].items()) {
-        if (backup["state"].text() != "complete") continue;
+        if (backup["state"].text() != "complete" || backup["partial"].boolean()) continue;
         const auto time = time_of(backup["time"].text());
         if (!time) continue;
+        if (*time - now > kClockDifference) {
+            all.push_back({Weight::kProblem,
+                           fmt::format("backup {} is dated {} in the future, so its age is unknown",
+                                       backup["name"].text(), duration_text(*time - now)),
+                           "Check the clocks of all peers, then make a new backup."});
+            continue;
+        }
         const auto text = fmt::format("the newest backup is of {} ago", duration_text(now - *time));
         if (backup["verified"].given() && !backup["verified"]["intact"].boolean()) {
-            return {{Weight::kProblem, text + ", and parts of it are damaged",
-                     "Make another one: qdrantd backup"}};
+            all.push_back({Weight::kProblem, text + ", and parts of it are damaged",
+                           "Make another one: qdrantd backup"});
+        } else if (now - *time <= oldest) {
+            all.push_back({Weight::kGood, text, ""});
+        } else {
+            all.push_back({Weight::kProblem, text, make_one});
         }
-        if (now - *time <= oldest) return {{Weight::kGood, text, ""}};
-        return {
-            {Weight::kProblem, text,
-             "Make one with `qdrantd backup`, and set backups.schedule, as in docs/backups.md."}};
+        return all;
     }
-    return {{Weight::kProblem, "there is no backup yet",
-             "Make one with `qdrantd backup`, and set backups.schedule, as in docs/backups.md."}};
+    if (all.empty()) all.push_back({Weight::kProblem, "there is no backup yet", make_one});
+    return all;
 }
 
 Diagnoses judge_collection(const std::string& name, const std::string& state,

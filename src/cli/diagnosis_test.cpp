@@ -78,6 +78,18 @@ TEST(Diagnosis, Backups) {
     EXPECT_EQ(worst(judged(old)), Weight::kProblem);
 }
 
+TEST(Diagnosis, BackupsFromTheFutureAndPartialBackupsDoNotCountAsFresh) {
+    const auto found = judge_backups(json(R"({"backups":[
+        {"name":"ahead","state":"complete","time":"2027-05-04T02:30:00Z"},
+        {"state":"complete","partial":true,"time":"2026-05-04T02:30:00Z"},
+        {"state":"complete","time":"2026-04-30T02:30:00Z"}]})"),
+                                     hours(48), kNow);
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_EQ(found[0].weight, Weight::kProblem);
+    EXPECT_TRUE(found[0].what.starts_with("backup ahead is dated")) << found[0].what;
+    EXPECT_EQ(found[1].what, "the newest backup is of 4 days ago");
+}
+
 TEST(Diagnosis, SlowFiltersComeWithTheCallThatHelps) {
     const auto found = judge_issues(json(
         R"({"issues":[{"description":"d","solution":{"immediate":{"action":

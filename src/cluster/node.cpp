@@ -518,6 +518,7 @@ class LocalNode final : public Node {
         parts.own.published = [this] { return log_->published(); };
         parts.own.opened = [this] { return reconciler_->ready(); };
         parts.own.recovery_mode = options_.recovery_mode;
+        parts.backup_findings = [this] { return backups_->findings(); };
         if (options_.cluster) parts.version = options_.cluster->version;
         if (has_copies()) {
             parts.calls = options_.cluster->calls;
@@ -645,8 +646,9 @@ class LocalNode final : public Node {
         parts.snapshots = snapshots_.get();
         parts.shared = &shared_;
         parts.pause = write_pause_;
-        parts.keeps_schedule = [this] {
-            return consensus_ == nullptr || consensus_->status().leader == self_;
+        parts.leader = [this] { return consensus_ ? consensus_->status().leader : self_; };
+        parts.cluster_id = [this] {
+            return consensus_ ? consensus_->status().identity.cluster_id : self_.value;
         };
         backups_ = ClusterBackups::open(std::move(parts));
         backups_->serve_in(call_table_);

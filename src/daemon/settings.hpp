@@ -239,7 +239,7 @@ struct BackupSettings {
     std::optional<std::string> s3_access_key, s3_secret_key;
     std::optional<cluster::BackupSchedule> schedule;
     std::uint32_t keep = 0;  // 0: all
-    bool verify = false;
+    bool verify = true;
     bool operator==(const BackupSettings&) const = default;
 };
 

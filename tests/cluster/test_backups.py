@@ -190,7 +190,7 @@ def test_a_peer_killed_in_the_middle_costs_no_backup(new_cluster, tmp_path: Path
     cluster[0].kill()
 
     def last():
-        backup = back_up(cluster[2])
-        return backup["name"] if backup["state"] == "complete" else None
+        response = cluster[2].client.post("/backups", wait=True)
+        return response.result["name"] if response.status == 200 else None
     for name in (earlier, without_one["name"], wait_until(last, "another peer leads a backup", seconds=60)):
         assert cluster[2].client.post(f"/backups/{name}/verify", wait=True).result["verified"]["intact"] is True

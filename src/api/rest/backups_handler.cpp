@@ -47,6 +47,9 @@ void append_backup(std::string& out, const BackupDescription& backup) {
     append_number(out, "size", backup.bytes);
     append_number(out, "new_bytes", backup.new_bytes);
     append_number(out, "write_pause_ms", backup.pause_ms);
+    append_number(out, "collection_count", backup.collection_count);
+    out += fmt::format(R"(,"partial":{},"without_quorum":{},"this_cluster":{})", backup.partial,
+                       backup.without_quorum, backup.this_cluster);
     out += R"(,"verified":)";
     if (backup.verified) {
         out += R"({"time":)";
@@ -105,6 +108,26 @@ Result<bool> waits(const Request& request) {
     return params.flag("wait", false);
 }
 
+Result<std::set<std::string>> decode_collection_names(const JsonValue& value) {
+    if (!value.is(JsonValue::Kind::kArray)) return value.wrong_type("a sequence");
+    if (value.size() == 0) return value.fail("expected at least one name");
+    std::set<std::string> collections;
+    JsonArray names(value);
+    for (JsonValue name; names.next(name);) {
+        QD_ASSIGN(auto text, decode_string(name));
+        collections.insert(std::move(text));
+    }
+    return collections;
+}
+
+Result<std::set<std::string>> decode_create_backup(const JsonValue& root) {
+    constexpr std::array<Field, 1> kNames{{{"collections"}}};
+    QD_ASSIGN(const auto fields,
+              read_fields(root, kNames, "struct CreateBackup", UnknownFields::kReject));
+    if (fields[0] == nullptr) return std::set<std::string>();
+    return decode_collection_names(*fields[0]);
+}
+
 Result<cluster::BackupRestore> decode_restore(const JsonValue& root) {
     constexpr std::array<Field, 3> kNames{{{"collections"}, {"rename"}, {"overwrite"}}};
     // A slip in the name of one would bring back more than is wanted.
@@ -112,13 +135,7 @@ Result<cluster::BackupRestore> decode_restore(const JsonValue& root) {
               read_fields(root, kNames, "struct RestoreBackup", UnknownFields::kReject));
     cluster::BackupRestore how;
     if (fields[0] != nullptr) {
-        if (!fields[0]->is(JsonValue::Kind::kArray)) return fields[0]->wrong_type("a sequence");
-        if (fields[0]->size() == 0) return fields[0]->fail("expected at least one name");
-        JsonArray names(*fields[0]);
-        for (JsonValue name; names.next(name);) {
-            QD_ASSIGN(auto text, decode_string(name));
-            how.collections.insert(std::move(text));
-        }
+        QD_ASSIGN(how.collections, decode_collection_names(*fields[0]));
     }
     if (fields[1] != nullptr) {
         if (!fields[1]->is(JsonValue::Kind::kObject)) return fields[1]->wrong_type("a map");
@@ -137,7 +154,13 @@ Result<cluster::BackupRestore> decode_restore(const JsonValue& root) {
 void make_backup(const Services& services, Request& request, Responder responder) {
     const auto wait = waits(request);
     if (!wait.ok()) return responder.refuse(wait.error());
-    services.backups->make(*wait, reply_backup(std::move(responder)));
+    std::set<std::string> collections;
+    if (!request.body.empty()) {
+        auto decoded = decode_body(request, decode_create_backup);
+        if (!decoded.ok()) return responder.refuse(decoded.error());
+        collections = *std::move(decoded);
+    }
+    services.backups->make(std::move(collections), *wait, reply_backup(std::move(responder)));
 }
 
 void list_backups(const Services& services, Request& /*request*/, Responder responder) {

@@ -3,9 +3,16 @@ qd_module(cluster/backups
   SOURCES
     backup_options.cpp
     backup_wire.cpp
+    catalog.cpp
     cluster_backups.cpp
     cut.cpp
     folder_store.cpp
+    job_journal.cpp
+    job_record.cpp
+    job_supervisor.cpp
+    linked_replicas.cpp
+    listing.cpp
+    making.cpp
     manifest.cpp
     peer_part.cpp
     peers.cpp
@@ -17,6 +24,6 @@ qd_module(cluster/backups
     s3_store.cpp
     stored_shard.cpp
     verifying.cpp
-  TESTS backups_test.cpp
+  TESTS backups_test.cpp jobs_test.cpp
   FUZZ backup_fuzz.cpp
-  FUZZED backup_options.cpp backup_wire.cpp manifest.cpp s3_answers.cpp)
+  FUZZED backup_options.cpp backup_wire.cpp job_record.cpp manifest.cpp s3_answers.cpp)

@@ -3,6 +3,7 @@
 #include <qdrantd/cluster/backups/backup_options.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
+#include "cluster/backups/job_record.hpp"
 #include "cluster/backups/manifest.hpp"
 #include "cluster/backups/s3_answers.hpp"
 #include "tests/support/fuzzing.hpp"
@@ -25,6 +26,9 @@ QD_FUZZ_TARGET(backup_fuzz) {
     }
     static_cast<void>(decode_verdict(input));
     static_cast<void>(decode_run(input));
+    if (const auto job = decode_job(input)) QD_HOLDS(decode_job(encode(*job)).has_value());
+    if (const auto restore = decode_restore_record(input))
+        QD_HOLDS(decode_restore_record(encode(*restore)) == restore);
     if (const auto list = read_s3_list(input, "backups/"); list.ok()) {
         for (const auto& [key, bytes] : list->sizes)
             QD_HOLDS(key.starts_with("backups/"));

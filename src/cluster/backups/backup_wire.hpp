@@ -14,15 +14,16 @@ namespace qdrantd::cluster {
 
 /// In the order in which they are asked for. Written to the wire: do not renumber.
 enum class BackupStep : std::uint8_t {
-    kReady = 1,     // write out what can be before the cut
-    kPause = 2,     // hold new writes
-    kLink = 3,      // link the files of these shards
-    kGoOn = 4,      // let writes go on
-    kStore = 5,     // begin to store what was linked
-    kRestore = 6,   // begin to restore these shards
-    kProgress = 7,  // of the work that was begun
-    kEnd = 8,       // forget the run, and what is left of it
-    kIsLed = 9,     // whether this process leads the run
+    kReady = 1,               // write out what can be before the cut
+    kPause = 2,               // hold new writes
+    kLink = 3,                // link the files of these shards
+    kGoOn = 4,                // let writes go on
+    kStore = 5,               // begin to store what was linked
+    kRestore = 6,             // begin to restore these shards
+    kProgress = 7,            // of the work that was begun
+    kEnd = 8,                 // forget the run, and what is left of it
+    kIsLed = 9,               // whether this process leads the run
+    kLinkWithoutQuorum = 10,  // in the place of kLink, where no read barrier is possible
 };
 
 struct ShardToRestore {
@@ -53,6 +54,7 @@ struct BackupAnswer {
     bool yes = false;         // kGoOn: writes were held until now; kIsLed; kProgress: it has ended
     std::uint64_t index = 0;  // kPause: of the metadata
     std::uint64_t done = 0, all = 0, fresh = 0;  // bytes
+    /// kReady: the replicas of this peer that are unusable. kProgress: what it has stored.
     std::vector<ShardInBackup> shards;
     bool operator==(const BackupAnswer&) const = default;
 };

@@ -25,6 +25,8 @@ namespace fs = std::filesystem;
 
 constexpr std::int64_t kDaySec = 24L * 60 * 60;
 const auto kGoOn = [] { return Status(); };
+const std::string kMonday = "2026-01-05-00-00-00-000";
+const std::string kTuesday = "2026-01-06-00-00-00-000";
 
 TEST(BackupScheduleTest, IntervalsAndTimesOfDay) {
     EXPECT_EQ(next_backup(parse_schedule("6h").value(), 1000), 1000 + 6 * 3600);
@@ -176,18 +178,167 @@ TEST_F(BackupTargetTest, WhatNoBackupNamesGoes) {
     std::uint64_t fresh = 0;
     const auto old = store("a", files("a", {{"store/1", "old"}, {"store/2", "both"}}), fresh);
     const auto now = store("b", files("b", {{"store/1", "new"}, {"store/2", "both"}}), fresh);
-    keep(backup("2026-01-01", old.value()));
-    keep(backup("2026-01-02", now.value()));
+    keep(backup(kMonday, old.value()));
+    keep(backup(kTuesday, now.value()));
     EXPECT_EQ(parts(), 5U);
     EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 0U);
-    EXPECT_EQ(surplus_of({"3", "1", "2"}, 1), (std::vector<std::string>{"1", "2"}));
-    EXPECT_TRUE(surplus_of({"1", "2"}, 0).empty());
-    ASSERT_TRUE(forget_backup(*target_, "2026-01-01").ok());
+    ASSERT_TRUE(forget_backup(*target_, kMonday).ok());
     EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 2U);
-    EXPECT_EQ(read_manifest(*target_, "2026-01-01").error().code, ErrorCode::kNotFound);
-    EXPECT_EQ(
-        count_damaged(*target_, read_manifest(*target_, "2026-01-02").value(), moving_).value(),
-        0U);
+    EXPECT_EQ(read_manifest(*target_, kMonday).error().code, ErrorCode::kNotFound);
+    EXPECT_EQ(count_damaged(*target_, read_manifest(*target_, kTuesday).value(), moving_).value(),
+              0U);
+}
+
+TEST_F(BackupTargetTest, KeepsTheFilesOfOtherPrograms) {
+    const std::vector<std::string> foreign{
+        "objects/photos/cat.jpg", "objects/ab/cdef",    "objects/" + std::string(64, 'a'),
+        "damaged/report.txt",     "backups/2024-01-01", "running/log"};
+    for (const auto& key : foreign)
+        ASSERT_TRUE(target_->put(key, "theirs").ok());
+    ASSERT_TRUE(adopt_target(*target_).ok());
+    ASSERT_TRUE(Objects(*target_).put("an orphan of ours").ok());
+    ASSERT_TRUE(adopt_target(*target_).ok()) << "the marker vouches for the orphan";
+    EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 1U);
+    for (const auto& key : foreign)
+        EXPECT_TRUE(target_->get(key).ok()) << key;
+}
+
+TEST_F(BackupTargetTest, RejectsAnUnmarkedContentStoreUnlessItHoldsABackup) {
+    std::uint64_t fresh = 0;
+    const auto sum = store("a", files("a", {{"store/1", "one"}}), fresh);
+    const auto rejected = adopt_target(*target_);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kBadRequest);
+    EXPECT_FALSE(target_->get(kTargetMarker).ok());
+    keep(backup(kMonday, sum.value()));
+    EXPECT_TRUE(adopt_target(*target_).ok());
+    EXPECT_TRUE(target_->get(kTargetMarker).ok());
+}
+
+TEST_F(BackupTargetTest, OrdersBackupsBySequenceAndIgnoresTimesInTheFuture) {
+    auto ahead = backup(kTuesday, "s");
+    ahead.cluster = 7;
+    ahead.sequence = 1;
+    ahead.time_sec = 9000;
+    keep(ahead);
+    EXPECT_EQ(read_catalog(*target_, 7, {})->last_full_sec(100, true), 0);
+    auto later = backup(kMonday, "s");
+    later.cluster = 7;
+    later.sequence = 2;
+    keep(later);
+    const auto catalog = read_catalog(*target_, 7, {}).value();
+    EXPECT_EQ(catalog.next_sequence(), 3U);
+    EXPECT_EQ(catalog.last_full_sec(100, true), later.time_sec);
+    EXPECT_EQ(expired_backups(catalog.entries, 1), std::vector{kTuesday});
+    EXPECT_TRUE(expired_backups(read_catalog(*target_, 8, {})->entries, 1).empty());
+}
+
+TEST_F(BackupTargetTest, AnOlderManifestBelongsToTheClusterThatStillHasItsCollection) {
+    auto manifest = backup(kMonday, "s");
+    manifest.collections.front().head.config.created_at = 41;
+    const auto state_with = [](std::int64_t created_at) {
+        meta::CreateCollection create;
+        create.name = "c";
+        create.config.created_at = created_at;
+        meta::State state;
+        EXPECT_TRUE(state.apply({{}, create}).answer.ok());
+        return state;
+    };
+    EXPECT_TRUE(is_made_by(manifest, 7, state_with(41)));
+    EXPECT_FALSE(is_made_by(manifest, 7, state_with(42)));
+    EXPECT_FALSE(is_made_by(manifest, 7, {}));
+}
+
+/// A target with the faults of a full bucket and of lifecycle rules.
+class FaultyStore final : public BackupStore {
+  public:
+    explicit FaultyStore(BackupStore& below) : below_(below) {}
+    Status put(const std::string& key, std::string_view bytes) override {
+        if (full) return Error{ErrorCode::kInsufficientStorage, "full"};
+        if (key == archived) archived.clear();
+        return below_.put(key, bytes);
+    }
+    Result<std::string> get(const std::string& key) override {
+        if (key == archived) return Error{ErrorCode::kInternal, "archived"};
+        return below_.get(key);
+    }
+    Status remove(const std::string& key) override { return below_.remove(key); }
+    Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
+        QD_ASSIGN(auto keys, below_.list(prefix));
+        keys.erase(archived);
+        return keys;
+    }
+    [[nodiscard]] std::string name() const override { return below_.name(); }
+
+    bool full = false;
+    std::string archived;
+
+  private:
+    BackupStore& below_;
+};
+
+TEST_F(BackupTargetTest, AnArchivedPartCountsAsAbsent) {
+    std::uint64_t fresh = 0;
+    const auto manifest =
+        backup(kMonday, store("a", files("a", {{"store/1", "one"}}), fresh).value());
+    FaultyStore faulty(*target_);
+    faulty.archived = Objects::key_of(store::sha256_of("one"));
+    for (const auto depth : {VerifyDepth::kListing, VerifyDepth::kContent})
+        EXPECT_EQ(count_damaged(faulty, manifest, moving_, depth).value(), 1U);
+    Objects objects(faulty);
+    ASSERT_TRUE(objects.learn().ok());
+    ASSERT_TRUE(objects.put("one").ok());
+    EXPECT_EQ(count_damaged(faulty, manifest, moving_).value(), 0U);
+}
+
+TEST_F(BackupTargetTest, AFullTargetAllowsDeletingButStillExcludesOtherWriters) {
+    const auto alive = [](const BackupRun&) { return false; };
+    FaultyStore faulty(*target_);
+    faulty.full = true;
+    BackupRun making;
+    making.number = 1;
+    making.name = kMonday;
+    EXPECT_EQ(RunClaim::take(faulty, making, alive).error().code, ErrorCode::kInsufficientStorage);
+    BackupRun deleting;
+    deleting.number = 2;
+    const auto claim = RunClaim::take(faulty, deleting, alive);
+    ASSERT_TRUE(claim.ok());
+    EXPECT_TRUE((*claim)->renew(0, 0).ok());
+    const auto other = RunClaim::take(*target_, making, alive);
+    ASSERT_TRUE(other.ok());
+    EXPECT_EQ((*claim)->renew(0, 0).error().code, ErrorCode::kAlreadyExists);
+}
+
+TEST_F(BackupTargetTest, AWriterNoticesThatItsClaimWasTakenOver) {
+    BackupRun run;
+    run.number = 1;
+    run.cluster = 7;
+    run.name = kMonday;
+    const auto gone = [](const BackupRun&) { return true; };
+    const auto slow = RunClaim::take(*target_, run, gone);
+    EXPECT_TRUE((*slow)->confirm().ok());
+    run.number = 2;
+    ASSERT_TRUE(RunClaim::take(*target_, run, gone).ok());
+    EXPECT_EQ((*slow)->confirm().error().code, ErrorCode::kCancelled);
+    run.renewed_sec = 1000;
+    EXPECT_FALSE(is_stale(run, 1030));
+    EXPECT_TRUE(is_stale(run, 1100));
+    EXPECT_TRUE(is_stale(run, 900)) << "the clock of its owner was ahead";
+}
+
+TEST_F(BackupTargetTest, ARestorePinsItsBackupWithoutExcludingWriters) {
+    BackupOptions options;
+    options.folder = target_->name();
+    BackupRun run;
+    run.number = 1;
+    run.name = kMonday;
+    auto pin = std::make_unique<BackupPin>(options, run);
+    run.number = 2;
+    const auto claim = RunClaim::take(*target_, run, [](const BackupRun&) { return false; });
+    ASSERT_TRUE(claim.ok());
+    EXPECT_EQ((*claim)->pinned_backups().value(), std::set{kMonday});
+    pin.reset();
+    EXPECT_TRUE((*claim)->pinned_backups()->empty());
 }
 
 TEST_F(BackupTargetTest, ADamagedPartIsFoundAndStoredAnew) {

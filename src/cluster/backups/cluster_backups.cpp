@@ -8,38 +8,32 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/cluster/calls/long_work.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/common/timer.hpp>
 
-#include "cluster/backups/cut.hpp"
-#include "cluster/backups/peers.hpp"
-#include "cluster/backups/restore_plan.hpp"
+#include "cluster/backups/job_supervisor.hpp"
+#include "cluster/backups/listing.hpp"
+#include "cluster/backups/making.hpp"
 #include "cluster/backups/restoring.hpp"
 #include "cluster/backups/retention.hpp"
-#include "cluster/backups/run_claim.hpp"
+#include "cluster/backups/schedule_timer.hpp"
+#include "cluster/backups/ticker.hpp"
 #include "cluster/backups/verifying.hpp"
 
 namespace qdrantd::cluster {
 
 namespace {
 
-using Kind = BackupWork::Kind;
-using State = BackupWork::State;
+constexpr Duration kUpkeepPause = std::chrono::seconds(1);
+constexpr Duration kCatalogRetry = std::chrono::minutes(1);
+/// A request that does not wait gets its response after this, even if the target is slow.
+constexpr Duration kAdmissionTime = std::chrono::seconds(5);
+constexpr std::int64_t kClockSkewSec = 60;
 
-constexpr Duration kScheduleLook = std::chrono::seconds(1);
-constexpr std::int64_t kAfterFailureSec = 60;
-constexpr Duration kShortAnswer = std::chrono::seconds(5);
-constexpr std::size_t kEndedMax = 100;
-/// A peer may die while it stores its part; the others then have what is needed.
-constexpr int kMakeTries = 3;
-
-std::int64_t now_sec() { return SystemClock::instance().wall_micros() / 1'000'000; }
-
-std::string_view word_of(Kind kind) {
-    if (kind == Kind::kVerify) return "verify";
-    return kind == Kind::kRestore ? "restore" : "make";
+std::string_view word_of(BackupWork::Kind kind) {
+    if (kind == BackupWork::Kind::kVerify) return "verify";
+    return kind == BackupWork::Kind::kRestore ? "restore" : "make";
 }
 
 Error no_target() {
@@ -47,17 +41,28 @@ Error no_target() {
             "backups have no target: set backups.folder or backups.s3.bucket on every peer"};
 }
 
-/// What every method answers where no target is set.
+JobSupervisor::Dependencies supervision_of(const ClusterBackups::Parts& parts,
+                                           std::function<bool(const std::string&)> is_published) {
+    return {parts.self,   parts.calls,      parts.log,
+            parts.leader, parts.cluster_id, std::move(is_published)};
+}
+
+/// Rejects every request, because no target is set. It still rolls back abandoned restores.
 class NoBackups final : public ClusterBackups {
   public:
+    explicit NoBackups(const Parts& parts) : supervisor_(supervision_of(parts, nullptr)) {}
+
     void serve_in(CallTable& table) override {
         table.serve(CallKind::kBackup, [](PeerId, const std::string&, Deadline,
                                           Reply<std::string> reply) { reply(no_target()); });
     }
-    void start() override {}
+    void start() override { upkeep_.start(); }
+    [[nodiscard]] std::vector<Finding> findings() const override { return {}; }
     void refuse() override {}
-    void stop() override {}
-    void make(bool, Reply<BackupDescription> reply) override { reply(no_target()); }
+    void stop() override { upkeep_.stop(); }
+    void make(std::set<std::string>, bool, Reply<BackupDescription> reply) override {
+        reply(no_target());
+    }
     void list(Reply<std::vector<BackupDescription>> reply) override { reply(no_target()); }
     void find(std::string, Reply<BackupDescription> reply) override { reply(no_target()); }
     void remove(std::string, Reply<bool> reply) override { reply(no_target()); }
@@ -65,18 +70,29 @@ class NoBackups final : public ClusterBackups {
     void restore(std::string, BackupRestore, bool, Reply<BackupDescription> reply) override {
         reply(no_target());
     }
+
+  private:
+    JobSupervisor supervisor_;
+    Ticker upkeep_{"backup-upkeep", kUpkeepPause, [this] { supervisor_.tick(); }};
 };
 
 class LeadingBackups final : public ClusterBackups {
+    using Kind = BackupWork::Kind;
+    using State = BackupWork::State;
+
   public:
     explicit LeadingBackups(Parts parts)
         : parts_(std::move(parts)),
           target_(open_store(parts_.options, [this] { return keep_going(); })),
+          supervisor_(supervision_of(
+              parts_,
+              [this](const std::string& name) { return read_manifest(*target_, name).ok(); })),
           own_(std::make_shared<PeerPart>(part_of(parts_))),
           peers_(parts_.self, parts_.calls, *own_, *parts_.log),
           work_({.name = "backup-lead", .threads = 1, .queue_capacity = 4, .nice = 10}),
-          quick_(std::make_shared<ThreadPool>(
-              ThreadPool::Options{.name = "backup-list", .threads = 2, .queue_capacity = 100})) {}
+          quick_({.name = "backup-list", .threads = 2, .queue_capacity = 100}) {
+        if (parts_.options.schedule) schedule_.emplace(*parts_.options.schedule, wall_sec());
+    }
     ~LeadingBackups() override { stop(); }
 
     void serve_in(CallTable& table) override {
@@ -87,7 +103,14 @@ class LeadingBackups final : public ClusterBackups {
     }
 
     void start() override {
-        if (parts_.options.schedule) look_later();
+        upkeep_.start();
+        scheduling_.start();
+    }
+    [[nodiscard]] std::vector<Finding> findings() const override {
+        auto finding =
+            find_failing_backups(supervisor_.jobs(), parts_.options.schedule.has_value());
+        if (!finding) return {};
+        return {*std::move(finding)};
     }
     void refuse() override {
         stopping_.store(true);
@@ -95,14 +118,29 @@ class LeadingBackups final : public ClusterBackups {
     }
     void stop() override {
         refuse();
-        Timer::instance().cancel(timer_);
+        scheduling_.stop();
+        upkeep_.stop();
+        quick_.stop();
         work_.stop();
-        quick_->stop();
         own_->stop();
     }
 
-    void make(bool wait, Reply<BackupDescription> reply) override {
-        begin(Kind::kMake, {}, wait, std::move(reply), [this](Job& job) { return make_now(job); });
+    void make(std::set<std::string> collections, bool wait,
+              Reply<BackupDescription> reply) override {
+        const auto now = parts_.log->published();
+        std::set<std::string> chosen;
+        for (const auto& name : collections) {
+            const auto alias = now->state.aliases().find(name);
+            const auto& real = alias == now->state.aliases().end() ? name : alias->second;
+            if (!now->state.collection(real) || meta::is_staged(real))
+                return reply(no_collection(name));
+            chosen.insert(real);
+        }
+        JobRecord record;
+        record.name = name_of_time(SystemClock::instance().wall_micros() / 1000);
+        record.scope = scope_of(chosen);
+        begin(std::move(record), wait, std::move(reply),
+              [this, chosen](Job& job) { return make_now(job, chosen); });
     }
     void verify(std::string name, bool wait, Reply<BackupDescription> reply) override {
         begin_with(
@@ -115,8 +153,8 @@ class LeadingBackups final : public ClusterBackups {
         begin_with(
             Kind::kRestore, std::move(name), wait, std::move(reply),
             [this, how](const BackupManifest& manifest) -> Status {
-                QD_TRY(choose_collections(manifest, how, parts_.log->published()->state));
-                return {};
+                QD_TRY(check_no_restore_elsewhere());
+                return check_restore(manifest, how, parts_.log->published()->state, peers_.alone());
             },
             [this, how](Job& job) { return restore_now(job, how); });
     }
@@ -135,19 +173,46 @@ class LeadingBackups final : public ClusterBackups {
     }
 
   private:
+    /// The response to the request that began a job.
+    class Response {
+      public:
+        explicit Response(Reply<BackupDescription> reply) : reply_(std::move(reply)) {}
+        /// False if it was sent before.
+        bool send(Result<BackupDescription> result) {
+            auto waiting = std::exchange(*reply_.lock(), {});
+            if (!waiting) return false;
+            waiting(std::move(result));
+            return true;
+        }
+
+      private:
+        Guarded<Reply<BackupDescription>> reply_;
+    };
+
     /// Work that takes long, one at a time.
     struct Job {
-        Kind kind = Kind::kMake;
-        std::string name;
-        std::int64_t begun_sec = 0;
+        explicit Job(JobSupervisor& supervisor) : active(supervisor) {}
+
+        [[nodiscard]] JobRecord current() const {
+            auto now = record;
+            now.work.done = done.load();
+            now.work.all = all.load();
+            return now;
+        }
+
+        JobSupervisor::Active active;
+        JobRecord record;  // as of its start
+        bool wait = false;
+        std::shared_ptr<Response> response;
+        std::atomic<bool> admitted{false};
         std::atomic<std::uint64_t> done{0}, all{0};
     };
     using JobPtr = std::shared_ptr<Job>;
+    using JobWork = std::function<Result<BackupDescription>(Job&)>;
 
     PeerPart::Parts part_of(const Parts& parts) {
         PeerPart::Parts part;
         part.self = parts.self;
-        part.alone = parts.calls == nullptr;
         part.folder = parts.storage_path + "/tmp";
         part.target = target_.get();
         part.registry = parts.registry;
@@ -155,10 +220,7 @@ class LeadingBackups final : public ClusterBackups {
         part.snapshots = parts.snapshots;
         part.shared = parts.shared;
         part.pause = parts.pause;
-        part.leads = [this](std::uint64_t run) {
-            const std::lock_guard lock(mutex_);
-            return runs_.contains(run);
-        };
+        part.leads = [this](std::uint64_t run) { return supervisor_.is_responsible_for(run); };
         return part;
     }
 
@@ -171,444 +233,396 @@ class LeadingBackups final : public ClusterBackups {
     void quickly(Reply<T> reply, Work work) {
         auto answer = std::make_shared<Reply<T>>(std::move(reply));
         const auto posted =
-            quick_->post([answer, work = std::move(work)]() mutable { (*answer)(work()); });
+            quick_.post([answer, work = std::move(work)]() mutable { (*answer)(work()); });
         if (!posted.ok()) (*answer)(posted.error());
     }
 
     // --- jobs ---
 
-    Result<JobPtr> take_job(Kind kind, std::string name) {
-        const std::lock_guard lock(mutex_);
-        if (job_) {
+    void begin(JobRecord record, bool wait, Reply<BackupDescription> reply, JobWork work) {
+        auto job = std::make_shared<Job>(supervisor_);
+        job->record = std::move(record);
+        job->record.run = job->active.run();
+        job->record.coordinator = parts_.self;
+        job->record.begun_sec = wall_sec();
+        supervisor_.journal().place_last(job->record);
+        job->wait = wait;
+        job->response = std::make_shared<Response>(std::move(reply));
+        auto begun = occupy(job);
+        if (begun.ok()) {
+            begun = work_.post([this, job, work = std::move(work)] { end(*job, work(*job)); });
+            if (!begun.ok()) job_.lock()->reset();
+        }
+        if (!begun.ok()) {
+            job->response->send(begun.error());
+        } else if (!wait) {
+            Timer::instance().after(kAdmissionTime,
+                                    [response = job->response, running = describe(job->record)] {
+                                        response->send(running);
+                                    });
+        }
+    }
+
+    Status occupy(const JobPtr& job) {
+        const auto current = job_.lock();
+        if (*current) {
+            const auto& other = (*current)->record;
             return Error{ErrorCode::kAlreadyExists,
                          fmt::format("backup {} is under way here ({}); try again when that has "
                                      "ended",
-                                     job_->name, word_of(job_->kind))};
+                                     other.name, word_of(other.work.kind))};
         }
-        job_ = std::make_shared<Job>();
-        job_->kind = kind;
-        job_->begun_sec = now_sec();
-        if (kind == Kind::kMake) {
-            // Names tell the time, and no two are alike.
-            last_ms_ = std::max(last_ms_ + 1, SystemClock::instance().wall_micros() / 1000);
-            name = name_of_time(last_ms_);
-        }
-        job_->name = std::move(name);
-        return job_;
-    }
-
-    void begin(Kind kind, std::string name, bool wait, Reply<BackupDescription> reply,
-               std::function<Result<BackupDescription>(Job&)> work) {
-        auto job = take_job(kind, std::move(name));
-        if (!job.ok()) return reply(job.error());
-        auto answer = std::make_shared<Reply<BackupDescription>>(std::move(reply));
-        const auto posted = work_.post([this, job = *job, wait, answer, work = std::move(work)] {
-            auto ended = work(*job);
-            end_job(job, ended.ok() ? Status() : Status(ended.error()));
-            if (wait) (*answer)(std::move(ended));
-        });
-        if (!posted.ok()) {
-            end_job(*job, posted);
-            return (*answer)(posted.error());
-        }
-        if (!wait) (*answer)(shown(**job));
+        *current = job;
+        return {};
     }
 
     /// The same for a backup that has to be there. What is asked wrongly is refused at once.
     void begin_with(Kind kind, std::string name, bool wait, Reply<BackupDescription> reply,
-                    std::function<Status(const BackupManifest&)> check,
-                    std::function<Result<BackupDescription>(Job&)> work) {
+                    std::function<Status(const BackupManifest&)> check, JobWork work) {
         auto answer = std::make_shared<Reply<BackupDescription>>(std::move(reply));
-        const auto posted = quick_->post([this, kind, name = std::move(name), wait, answer,
-                                          check = std::move(check), work = std::move(work)] {
+        const auto posted = quick_.post([this, kind, name = std::move(name), wait, answer,
+                                         check = std::move(check), work = std::move(work)] {
             const auto manifest = read_manifest(*target_, name);
             const auto checked = manifest.ok() ? check(*manifest) : Status(manifest.error());
             if (!checked.ok()) return (*answer)(checked.error());
-            begin(kind, name, wait, std::move(*answer), work);
+            JobRecord record;
+            record.name = name;
+            record.work.kind = kind;
+            begin(std::move(record), wait, std::move(*answer), work);
         });
         if (!posted.ok()) (*answer)(posted.error());
     }
 
-    void end_job(const JobPtr& job, const Status& status) {
-        if (status.ok()) {
-            log_info("cluster", "backup", "what={} name={} bytes={}", word_of(job->kind), job->name,
-                     job->done.load());
+    /// From here on the job is part of the history.
+    void admit(Job& job) {
+        job.admitted.store(true);
+        supervisor_.publish(job.record);
+        if (!job.wait) job.response->send(describe(job.record));
+    }
+
+    void end(Job& job, Result<BackupDescription> result) {
+        // A request that lost to another peer's is rejected; no backup has failed.
+        if (!result.ok() && !job.admitted.load() &&
+            result.error().code == ErrorCode::kAlreadyExists) {
+            job_.lock()->reset();
+            if (job.response->send(result)) return;
+        }
+        auto record = job.current();
+        record.work.state = result.ok() ? State::kDone : State::kFailed;
+        if (result.ok()) {
+            if (result->verified) record.damaged = result->verified->damaged;
+            log_info("cluster", "backup", "what={} name={} bytes={}", word_of(record.work.kind),
+                     record.name, record.work.done);
         } else {
-            log_warn("cluster", "backup_failed", "what={} name={} error={:?}", word_of(job->kind),
-                     job->name, describe(status.error()));
+            record.work.error = result.error().message;
+            log_warn("cluster", "backup_failed", "what={} name={} error={:?}",
+                     word_of(record.work.kind), record.name, describe(result.error()));
             counter("qdrantd_cluster_backups_failed_total",
                     "Backups, verifications and restorations that failed.")
                 .add();
         }
-        BackupWork work = work_of(*job);
-        work.state = status.ok() ? State::kDone : State::kFailed;
-        if (!status.ok()) work.error = status.error().message;
-        const std::lock_guard lock(mutex_);
-        if (ended_.size() >= kEndedMax) ended_.erase(ended_.begin());
-        ended_[job->name] = {job->begun_sec, std::move(work)};
-        job_.reset();
+        supervisor_.publish(record);
+        update_gauges();
+        if (const auto current = job_.lock(); current->get() == &job) current->reset();
+        job.response->send(job.wait ? std::move(result)
+                                    : Result<BackupDescription>(describe(record)));
     }
 
-    static BackupWork work_of(const Job& job) {
-        return {job.kind, State::kRunning, job.done.load(), job.all.load(), {}};
-    }
-    static BackupDescription shown(const Job& job) {
-        BackupDescription backup;
-        backup.name = job.name;
-        backup.time_sec = job.begun_sec;
-        backup.complete = job.kind != Kind::kMake;
-        backup.work = work_of(job);
-        return backup;
+    Status report_progress(Job& job, std::uint64_t done, std::uint64_t all) const {
+        job.done.store(done);
+        job.all.store(all);
+        return keep_going();
     }
 
     // --- claims ---
 
-    /// Of this process, for as long as it lives.
-    class Leading {
-      public:
-        Leading(LeadingBackups& owner, std::uint64_t run) : owner_(owner), run_(run) {
-            const std::lock_guard lock(owner_.mutex_);
-            owner_.runs_.insert(run_);
-        }
-        ~Leading() {
-            const std::lock_guard lock(owner_.mutex_);
-            owner_.runs_.erase(run_);
-        }
-        Leading(const Leading&) = delete;
-        Leading& operator=(const Leading&) = delete;
-
-      private:
-        LeadingBackups& owner_;
-        const std::uint64_t run_;
-    };
-    struct Claimed {
-        std::unique_ptr<Leading> leading;
-        std::unique_ptr<RunClaim> claim;  // goes first
-    };
-
-    Result<Claimed> claim(const std::string& name) {
-        BackupRun run;
-        run.number = Random::entropy();
-        run.peer = parts_.self;
-        run.name = name;
-        Claimed claimed;
-        claimed.leading = std::make_unique<Leading>(*this, run.number);
-        QD_ASSIGN(claimed.claim, RunClaim::take(*target_, run, [this](const BackupRun& other) {
-                      return is_gone(other);
-                  }));
-        return claimed;
+    [[nodiscard]] BackupRun claim_for(std::uint64_t run, const std::string& name) const {
+        BackupRun claim;
+        claim.number = run;
+        claim.peer = parts_.self;
+        claim.cluster = parts_.cluster_id();
+        claim.name = name;
+        return claim;
     }
 
-    /// Its peer knows nothing of it, or its process is gone.
-    bool is_gone(const BackupRun& run) {
-        if (run.peer == parts_.self) {
-            const std::lock_guard lock(mutex_);
-            return !runs_.contains(run.number);
+    /// Another cluster may use the same peer ids.
+    [[nodiscard]] bool may_be_ours(const BackupRun& claim) const {
+        return claim.cluster == 0 || claim.cluster == parts_.cluster_id();
+    }
+
+    Result<std::unique_ptr<RunClaim>> take_claim(std::uint64_t run, const std::string& name) {
+        return RunClaim::take(*target_, claim_for(run, name), [this](const BackupRun& other) {
+            using Liveness = JobSupervisor::Liveness;
+            const auto liveness = may_be_ours(other) ? supervisor_.probe(other.peer, other.number)
+                                                     : Liveness::kUnknown;
+            return liveness == Liveness::kUnknown ? is_stale(other, wall_sec())
+                                                  : liveness == Liveness::kGone;
+        });
+    }
+
+    [[nodiscard]] Status check_no_restore_elsewhere() const {
+        for (const auto& job : supervisor_.jobs()) {
+            if (!job.is(Kind::kRestore, State::kRunning) || job.coordinator == parts_.self)
+                continue;
+            return Error{ErrorCode::kAlreadyExists,
+                         fmt::format("peer {} is restoring backup {}; try again when it has ended",
+                                     job.coordinator.value, job.name)};
         }
-        const auto now = parts_.log->published();
-        if (peers_.alone() || !now->state.peers().contains(run.peer)) return false;
-        if (peers_.is_gone(run.peer)) return true;
-        BackupCall call;
-        call.step = BackupStep::kIsLed;
-        call.run = run.number;
-        const auto answers = peers_.ask_all({run.peer}, call, kShortAnswer);
-        return answers.begin()->second.ok() && !answers.begin()->second->yes;
+        return {};
     }
 
     // --- the work ---
 
-    Result<BackupDescription> make_now(Job& job) {
-        QD_ASSIGN(const auto claimed, claim(job.name));
-        const auto run = claimed.claim->run().number;
-        const auto look = [&](std::uint64_t done, std::uint64_t all) -> Status {
-            job.done.store(done);
-            job.all.store(all);
-            QD_TRY(keep_going());
-            return claimed.claim->renew(done, all);
-        };
-        Result<BackupManifest> made(Error{});
-        for (int tries = 1; tries <= kMakeTries; ++tries) {
-            made = gather(run, look);
-            peers_.end(peers_.members(), run);
-            const bool may_pass = !made.ok() && (made.error().code == ErrorCode::kUnavailable ||
-                                                 made.error().code == ErrorCode::kNotFound);
-            if (!may_pass || !keep_going().ok()) break;
-            log_warn("cluster", "backup_again", "name={} error={:?}", job.name,
-                     describe(made.error()));
-        }
-        QD_TRY(made);
-        made->name = job.name;
-        made->time_sec = job.begun_sec;
-        // From here on it is there.
-        QD_TRY(target_->put(kManifests + job.name, encode(*made)));
-        gauge("qdrantd_cluster_last_backup_seconds",
-              "When the newest backup that this peer led was begun, in seconds since 1970.")
-            .set(job.begun_sec);
-        const auto going = [&] { return look(job.done.load(), job.all.load()); };
-        const auto tidied = tidy(going);
-        if (!tidied.ok())
-            log_warn("cluster", "backups_not_tidied", "error={:?}", describe(tidied.error()));
-        auto backup = describe(*made, true);
-        if (parts_.options.verify) {
-            std::atomic<std::uint64_t> read{0};
-            QD_ASSIGN(backup.verified, read_back(*made, read, going));
-        }
+    Result<BackupDescription> make_now(Job& job, const std::set<std::string>& collections) {
+        QD_ASSIGN(const auto claim, take_claim(job.record.run, job.record.name));
+        admit(job);
+        return make_backup({target_.get(), &parts_.options, &peers_, parts_.log, &own_->movers(),
+                            claim.get(), job.record, collections,
+                            [&](std::uint64_t done, std::uint64_t all) -> Status {
+                                QD_TRY(report_progress(job, done, all));
+                                return claim->renew(done, all);
+                            }});
+    }
+
+    Result<BackupDescription> verify_now(Job& job) {
+        admit(job);
+        QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
+        job.all.store(manifest.bytes());
+        const Moving reading{&own_->movers(), [this] { return keep_going(); }, &job.done};
+        QD_ASSIGN(const auto damaged, count_damaged(*target_, manifest, reading));
+        auto backup = describe_here(manifest);
+        backup.verified = {wall_sec(), damaged};
+        store_verdict(*target_, job.record.name, *backup.verified);
         return backup;
     }
 
-    /// One cut, and what the peers store of it.
-    Result<BackupManifest> gather(std::uint64_t run,
-                                  const std::function<Status(std::uint64_t, std::uint64_t)>& look) {
-        QD_ASSIGN(const auto cut,
-                  make_cut(peers_, parts_.self, *parts_.log, run, [&] { return look(0, 0); }));
-        std::vector<PeerId> storing;
-        for (const auto& [peer, shards] : cut.shards)
-            storing.push_back(peer);
-        BackupCall store;
-        store.step = BackupStep::kStore;
-        store.run = run;
-        QD_TRY(all_agree(peers_.ask_all(storing, store, kShortAnswer)));
-        QD_ASSIGN(const auto answers,
-                  peers_.wait_for_work(storing, run, [&](const BackupAnswer& sums) {
-                      return look(sums.done, sums.all);
-                  }));
-        BackupManifest manifest;
-        std::vector<ShardInBackup> stored;
-        for (const auto& [peer, answer] : answers) {
-            stored.insert(stored.end(), answer.shards.begin(), answer.shards.end());
-            manifest.new_bytes += answer.fresh;
-        }
-        QD_ASSIGN(manifest.collections, check_shards(cut, stored, peers_.alone()));
-        manifest.aliases = cut.metadata->state.aliases();
-        manifest.pause_ms = cut.pause_ms;
-        return manifest;
-    }
-
-    /// Old backups go, and what only they named.
-    Status tidy(const std::function<Status()>& going) {
-        QD_ASSIGN(auto names, list_backups(*target_));
-        for (const auto& name : surplus_of(std::move(names), parts_.options.keep)) {
-            QD_TRY(forget_backup(*target_, name));
-            log_info("cluster", "backup_removed", "name={}", name);
-        }
-        QD_TRY(remove_unnamed(*target_, going));
-        return {};
+    Result<BackupDescription> restore_now(Job& job, const BackupRestore& how) {
+        admit(job);
+        BackupPin pin(parts_.options, claim_for(job.record.run, job.record.name));
+        QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
+        const auto look = [&](std::uint64_t done, std::uint64_t all) {
+            pin.renew();
+            return report_progress(job, done, all);
+        };
+        QD_TRY(restore_backup(
+            {target_.get(), &peers_, parts_.log, parts_.collections, job.record, look}, manifest,
+            how));
+        return describe_here(manifest);
     }
 
     Status remove_now(const std::string& name) {
         QD_ASSIGN(const auto names, list_backups(*target_));
         if (std::find(names.begin(), names.end(), name) == names.end())
-            return Error{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
-        QD_ASSIGN(const auto claimed, claim({}));
+            return dismiss_failure(name);
+        const JobSupervisor::Active active(supervisor_);
+        QD_ASSIGN(const auto claim, take_claim(active.run(), {}));
+        QD_ASSIGN(const auto pinned, claim->pinned_backups());
+        if (pinned.contains(name)) {
+            return Error{ErrorCode::kAlreadyExists,
+                         fmt::format("backup {} is being restored; delete it afterwards", name)};
+        }
+        QD_TRY(adopt_target(*target_));
         QD_TRY(forget_backup(*target_, name));
         // Gone it is; what stays of it goes with the next one.
         const auto removed = remove_unnamed(*target_, [&]() -> Status {
             QD_TRY(keep_going());
-            return claimed.claim->renew(0, 0);
+            return claim->renew(0, 0);
         });
         if (!removed.ok())
             log_warn("cluster", "backups_not_tidied", "error={:?}", describe(removed.error()));
         return {};
     }
 
-    Result<BackupDescription> verify_now(Job& job) {
-        QD_ASSIGN(const auto manifest, read_manifest(*target_, job.name));
-        job.all.store(manifest.bytes());
-        auto backup = describe(manifest, true);
-        QD_ASSIGN(backup.verified, read_back(manifest, job.done, [this] { return keep_going(); }));
-        return backup;
-    }
-
-    Result<BackupDescription::Verified> read_back(const BackupManifest& manifest,
-                                                  std::atomic<std::uint64_t>& done,
-                                                  const std::function<Status()>& going) {
-        QD_ASSIGN(const auto damaged,
-                  count_damaged(*target_, manifest, {&own_->movers(), going, &done}));
-        const BackupDescription::Verified verdict{now_sec(), damaged};
-        QD_TRY(target_->put(kVerdicts + manifest.name, encode(verdict)));
-        return verdict;
-    }
-
-    Result<BackupDescription> restore_now(Job& job, const BackupRestore& how) {
-        QD_ASSIGN(const auto manifest, read_manifest(*target_, job.name));
-        QD_ASSIGN(const auto claimed, claim(job.name));
-        Restoring with;
-        with.target = target_.get();
-        with.peers = &peers_;
-        with.self = parts_.self;
-        with.log = parts_.log;
-        with.collections = parts_.collections;
-        with.run = claimed.claim->run().number;
-        with.look = [&](std::uint64_t done, std::uint64_t all) -> Status {
-            job.done.store(done);
-            job.all.store(all);
-            QD_TRY(keep_going());
-            return claimed.claim->renew(done, all);
-        };
-        QD_TRY(restore_backup(with, manifest, how));
-        return describe(manifest, true);
+    /// Dismisses a failed backup, and the failed attempts at the same backup before it.
+    Status dismiss_failure(const std::string& name) {
+        const auto jobs = supervisor_.jobs();
+        const auto named = std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
+            return job.name == name && job.is(Kind::kMake, State::kFailed);
+        });
+        if (named == jobs.end())
+            return Error{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
+        for (const auto& failed : outstanding_failures({jobs.begin(), named})) {
+            if (failed.scope == named->scope) QD_TRY(supervisor_.journal().erase(failed.run));
+        }
+        QD_TRY(supervisor_.journal().erase(named->run));
+        update_gauges();
+        return {};
     }
 
     // --- looking ---
 
-    void add_verdict(BackupDescription& backup) {
+    [[nodiscard]] Result<Catalog> catalog() const {
+        return read_catalog(*target_, parts_.cluster_id(), parts_.log->published()->state);
+    }
+
+    [[nodiscard]] BackupDescription describe_here(const BackupManifest& manifest) const {
+        auto backup = describe(manifest, true);
+        backup.this_cluster =
+            is_made_by(manifest, parts_.cluster_id(), parts_.log->published()->state);
+        return backup;
+    }
+
+    void add_verdict(BackupDescription& backup) const {
         const auto verdict = target_->get(kVerdicts + backup.name);
         if (verdict.ok()) backup.verified = decode_verdict(*verdict);
     }
 
-    /// What was done here with it last, or is done.
-    void add_work(BackupDescription& backup) {
-        const std::lock_guard lock(mutex_);
-        if (job_ && job_->name == backup.name) {
-            backup.work = work_of(*job_);
-            // Old ones are being removed, or it is read back.
-            backup.complete = job_->kind != Kind::kMake;
-        } else if (const auto ended = ended_.find(backup.name); ended != ended_.end()) {
-            backup.work = ended->second.work;
-        }
+    /// The history, in which the job of this process runs until the next one can begin.
+    [[nodiscard]] std::vector<JobRecord> jobs_with_progress() const {
+        const JobPtr here = *job_.read();
+        auto jobs = supervisor_.jobs();
+        if (!here) return jobs;
+        std::erase_if(jobs, [&](const JobRecord& job) { return job.run == here->record.run; });
+        jobs.push_back(here->current());
+        return jobs;
     }
 
-    /// Those that are made, here or elsewhere, and those that failed here.
-    Result<std::map<std::string, BackupDescription>> incomplete() {
-        std::map<std::string, BackupDescription> found;
-        QD_ASSIGN(const auto runs, list_runs(*target_));
-        for (const auto& run : runs) {
-            if (run.name.empty() || run.peer == parts_.self || is_stale(run, now_sec())) continue;
-            BackupDescription backup;
-            backup.name = run.name;
-            backup.time_sec = run.begun_sec;
-            backup.work = BackupWork{Kind::kMake, State::kRunning, run.done, run.all, {}};
-            found.emplace(run.name, std::move(backup));
+    /// Claims tell the progress of other peers' backups, and of backups that are missing from the
+    /// history because an older version or another cluster makes them.
+    Status add_claims(std::vector<JobRecord>& jobs) const {
+        QD_ASSIGN(const auto claims, list_runs(*target_));
+        for (const auto& claim : claims) {
+            if (claim.name.empty() || claim.reads_only) continue;
+            const BackupWork work{Kind::kMake, State::kRunning, claim.done, claim.all, {}};
+            const auto known = std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
+                return job.run == claim.number;
+            });
+            if (known != jobs.end()) {
+                if (known->coordinator != parts_.self && known->work.state == State::kRunning)
+                    known->work = work;
+                continue;
+            }
+            if (is_stale(claim, wall_sec()) ||
+                (may_be_ours(claim) && supervisor_.has_stopped(claim.peer, claim.number)) ||
+                target_->get(kManifests + claim.name).ok())
+                continue;
+            auto& job = jobs.emplace_back();
+            job.name = claim.name;
+            job.begun_sec = claim.begun_sec;
+            job.work = work;
         }
-        const std::lock_guard lock(mutex_);
-        for (const auto& [name, ended] : ended_) {
-            if (ended.work.kind != Kind::kMake || ended.work.state != State::kFailed) continue;
-            BackupDescription backup;
-            backup.name = name;
-            backup.time_sec = ended.begun_sec;
-            backup.work = ended.work;
-            found.insert_or_assign(name, std::move(backup));
-        }
-        if (job_ && job_->kind == Kind::kMake) found.insert_or_assign(job_->name, shown(*job_));
-        return found;
+        return {};
     }
 
     Result<std::vector<BackupDescription>> list_now() {
-        // First, for one that ends meanwhile is whole then.
-        QD_ASSIGN(auto all, incomplete());
-        QD_ASSIGN(const auto names, list_backups(*target_));
-        for (const auto& name : names) {
-            const auto manifest = read_manifest(*target_, name);
-            if (!manifest.ok() && manifest.error().code == ErrorCode::kNotFound) continue;
-            BackupDescription backup;
-            backup.name = name;
-            if (manifest.ok()) {
-                backup = describe(*manifest, false);
-                add_verdict(backup);
-                add_work(backup);
-            } else {
-                backup.work =
-                    BackupWork{Kind::kVerify, State::kFailed, 0, 0, manifest.error().message};
-            }
-            all.insert_or_assign(name, std::move(backup));
-        }
-        std::vector<BackupDescription> backups;
-        for (auto& one : all)
-            backups.push_back(std::move(one.second));
-        std::reverse(backups.begin(), backups.end());
-        return backups;
+        // The jobs come first, because a backup that ends meanwhile is then in the catalog.
+        auto jobs = jobs_with_progress();
+        QD_TRY(add_claims(jobs));
+        QD_ASSIGN(auto stored, catalog());
+        for (auto& entry : stored.entries)
+            add_verdict(entry.backup);
+        return merge_listing(stored, jobs);
     }
 
     Result<BackupDescription> find_now(const std::string& name) {
-        {
-            // Who waits for it asks often; the target need not hear of that.
-            const std::lock_guard lock(mutex_);
-            if (job_ && job_->name == name && job_->kind == Kind::kMake) return shown(*job_);
-        }
+        auto jobs = jobs_with_progress();
+        const auto incomplete = [&] {
+            return std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
+                return job.name == name && is_incomplete_backup(job);
+            });
+        };
+        // A client that waits for a backup polls often, and the target need not see that.
+        if (const auto job = incomplete(); job != jobs.end() && job->coordinator == parts_.self &&
+                                           job->work.state == State::kRunning)
+            return describe(*job);
         auto manifest = read_manifest(*target_, name);
         if (manifest.ok()) {
-            auto backup = describe(*manifest, true);
+            auto backup = describe_here(*manifest);
             add_verdict(backup);
-            add_work(backup);
+            add_newest_job(backup, jobs);
             return backup;
         }
-        QD_ASSIGN(auto others, incomplete());
-        const auto found = others.find(name);
-        if (found == others.end()) return std::move(manifest).error();
-        return std::move(found->second);
+        ignore_result(add_claims(jobs), "the history, or the error of the manifest, says more");
+        const auto job = incomplete();
+        if (job == jobs.end()) return std::move(manifest).error();
+        return describe(*job);
     }
 
-    // --- the schedule ---
+    // --- metrics and the schedule ---
 
-    void look_later() {
-        const std::lock_guard lock(timing_);
-        if (stopping_.load()) return;
-        timer_ = Timer::instance().after(kScheduleLook, [this, pool = quick_] {
-            // A pool that has stopped refuses, and this may be gone then.
-            ignore_result(pool->post([this] {
-                keep_schedule();
-                look_later();
-            }),
-                          "it is stopping");
-        });
+    void update_gauges() {
+        const std::lock_guard in_order(gauges_mutex_);
+        const auto jobs = supervisor_.jobs();
+        gauge("qdrantd_cluster_backup_failures", "Consecutive failed backups of the cluster.")
+            .set(static_cast<std::int64_t>(outstanding_failures(jobs).size()));
+        const auto latest = wall_sec() + kClockSkewSec;
+        const auto recorded = last_success_sec(jobs, latest);
+        if (recorded != 0) last_backup_sec_.store(recorded);
+        if (const auto last = last_backup_sec_.load(); last != 0) {
+            gauge("qdrantd_cluster_last_backup_seconds",
+                  "When the cluster began its newest complete backup of all collections, in "
+                  "seconds since 1970.")
+                .set(last);
+        }
     }
 
-    void keep_schedule() {
-        const auto now = now_sec();
-        if (!parts_.keeps_schedule()) {
-            due_sec_ = 0;
+    /// The history does not reach back to backups of earlier versions, so the target is read once.
+    void read_last_backup() {
+        if (!catalog_due_.passed()) return;
+        const auto stored = catalog();
+        catalog_due_ = stored.ok() ? Deadline::never() : Deadline::after(kCatalogRetry);
+        if (!stored.ok()) {
+            log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
             return;
         }
-        if (now < due_sec_) return;
-        const auto newest = newest_time();
-        if (!newest.ok()) {
-            log_warn("cluster", "backup_target", "error={:?}", describe(newest.error()));
-            due_sec_ = now + kAfterFailureSec;
-            return;
+        const auto latest = wall_sec() + kClockSkewSec;
+        for (const auto& entry : stored->entries) {
+            if (entry.backup.time_sec > latest)
+                log_warn("cluster", "backup_dated_in_future", "name={}", entry.backup.name);
         }
-        due_sec_ = next_backup(*parts_.options.schedule, *newest);
-        if (now < due_sec_) return;
-        due_sec_ = now + std::min(kAfterFailureSec, parts_.options.schedule->every.count());
-        // It is logged, and shown by list().
-        make(true, [](const Result<BackupDescription>&) {});
+        std::int64_t unknown = 0;
+        last_backup_sec_.compare_exchange_strong(unknown, stored->last_full_sec(latest, false));
     }
 
-    /// Where there is none, one is due by its interval at once, and by a time of day when that
-    /// comes.
-    Result<std::int64_t> newest_time() {
-        QD_ASSIGN(const auto names, list_backups(*target_));
-        if (names.empty()) return parts_.options.schedule->at ? started_sec_ : 0;
-        QD_ASSIGN(const auto manifest, read_manifest(*target_, names.back()));
-        return manifest.time_sec;
+    /// The leader follows the schedule. Without a quorum there is none, and the reachable peer with
+    /// the lowest id does.
+    void follow_schedule() {
+        const auto reachable = peers_.members();
+        const bool has_quorum = peers_.is_quorum(reachable);
+        const auto responsible =
+            has_quorum ? parts_.leader() : *std::min_element(reachable.begin(), reachable.end());
+        if (responsible != parts_.self) return schedule_->reset();
+        const auto last_backup_sec = [&] {
+            const auto stored = catalog();
+            if (stored.ok()) return stored->last_full_sec(wall_sec(), has_quorum);
+            // The backup is attempted when it is due all the same, so that its failure is reported.
+            log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
+            return last_success_sec(supervisor_.jobs(), wall_sec());
+        };
+        // The outcome is logged and recorded.
+        if (schedule_->is_due(wall_sec(), last_backup_sec))
+            make({}, true, [](const Result<BackupDescription>&) {});
     }
-
-    struct Ended {
-        std::int64_t begun_sec = 0;
-        BackupWork work;
-    };
 
     const Parts parts_;
     std::atomic<bool> stopping_{false};
     const std::unique_ptr<BackupStore> target_;
-    std::mutex mutex_;  // guards the next five
-    std::set<std::uint64_t> runs_;
-    JobPtr job_;
-    std::map<std::string, Ended> ended_;
-    std::int64_t last_ms_ = 0;  // of the newest name
-    const std::int64_t started_sec_ = now_sec();
-    std::mutex timing_;
-    Timer::Ticket timer_{};
-    std::int64_t due_sec_ = 0;  // of the thread that keeps the schedule
+    JobSupervisor supervisor_;
+    Guarded<JobPtr> job_;
+    std::mutex gauges_mutex_;
+    std::atomic<std::int64_t> last_backup_sec_{0};
+    // Only scheduling_ uses these two.
+    std::optional<ScheduleTimer> schedule_;
+    Deadline catalog_due_ = Deadline::after({});
     const std::shared_ptr<PeerPart> own_;
     const BackupPeers peers_;
     ThreadPool work_;
-    const std::shared_ptr<ThreadPool> quick_;  // shared with the timer
+    ThreadPool quick_;
+    Ticker upkeep_{"backup-upkeep", kUpkeepPause, [this] {
+                       update_gauges();
+                       supervisor_.tick();
+                   }};
+    /// Apart from upkeep_, because it waits for the target.
+    Ticker scheduling_{"backup-schedule", kUpkeepPause, [this] {
+                           read_last_backup();
+                           if (schedule_) follow_schedule();
+                       }};
 };
 
 }  // namespace
 
 std::unique_ptr<ClusterBackups> ClusterBackups::open(Parts parts) {
-    if (!parts.options.has_target()) return std::make_unique<NoBackups>();
+    if (!parts.options.has_target()) return std::make_unique<NoBackups>(parts);
     return std::make_unique<LeadingBackups>(std::move(parts));
 }
 

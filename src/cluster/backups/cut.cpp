@@ -18,7 +18,8 @@ constexpr Duration kBetweenTries = std::chrono::seconds(1);
 /// Writing out what is in memory takes as long as that is large.
 constexpr Duration kReadyTime = std::chrono::minutes(15);
 constexpr std::uint32_t kFirstPauseMs = 1000;
-constexpr std::uint32_t kLongestPauseMs = 4000;
+/// The pause doubles after each timeout, up to this.
+constexpr std::uint32_t kLongestPauseMs = 16'000;
 constexpr Duration kShortCall = std::chrono::seconds(5);
 constexpr Duration kMetadataLook = std::chrono::milliseconds(1);
 
@@ -71,31 +72,77 @@ class HeldWrites {
     bool ended_ = false;
 };
 
-Result<Cut> try_cut(const BackupPeers& peers, PeerId self, const consensus::MetaLog& log,
-                    std::uint64_t run, std::uint32_t pause_ms) {
-    const auto members = peers.members();
-    const auto alone = peers.alone() ? self : PeerId();
-    QD_TRY(choose_shards(*log.published(), alone, members));
-    BackupCall ready;
-    ready.step = BackupStep::kReady;
-    ready.run = run;
-    QD_TRY(all_agree(peers.ask_all(members, ready, kReadyTime)));
+bool is_unusable(const CutScope& scope, PeerId peer, const ShardAddress& shard) {
+    const auto found = scope.unusable.find(peer);
+    return found != scope.unusable.end() &&
+           std::find(found->second.begin(), found->second.end(), shard) != found->second.end();
+}
+
+/// 0 if no replica can be read.
+PeerId choose_replica(const meta::ShardPlacement& placement, const ShardAddress& shard,
+                      const CutScope& scope) {
+    if (placement.is_lost()) return {};
+    if (scope.standalone != PeerId()) return scope.standalone;
+    const auto is_reachable = [&scope](PeerId peer) {
+        return std::find(scope.reachable.begin(), scope.reachable.end(), peer) !=
+               scope.reachable.end();
+    };
+    const auto primary = is_reachable(placement.set.primary) ? placement.set.primary : PeerId();
+    // With a quorum, a failover is about to replace a primary that is unreachable.
+    if (primary == PeerId() ? scope.has_quorum : !is_unusable(scope, primary, shard))
+        return primary;
+    for (const auto& copy : placement.set.copies) {
+        if (copy.in_sync && is_reachable(copy.peer) && !is_unusable(scope, copy.peer, shard))
+            return copy.peer;
+    }
+    // Reading it fails with the reason why it is unusable.
+    return primary;
+}
+
+/// Has every peer link its replicas while writes go on, and learns which are unusable.
+Status prepare_peers(const BackupPeers& peers, const meta::State& state, std::uint64_t run,
+                     CutScope& scope) {
+    QD_ASSIGN(auto chosen, choose_shards(state, scope));
+    std::map<PeerId, BackupCall> calls;
+    for (const auto peer : scope.reachable)
+        calls[peer] = {BackupStep::kReady, run, 0, std::move(chosen[peer]), {}};
+    const auto answers = peers.ask(calls, kReadyTime);
+    QD_TRY(all_agree(answers));
+    for (const auto& [peer, answer] : answers) {
+        for (const auto& one : answer->shards)
+            scope.unusable[peer].push_back(one.shard);
+    }
+    return {};
+}
+
+Result<Cut> try_cut(const BackupPeers& peers, const consensus::MetaLog& log, std::uint64_t run,
+                    std::uint32_t pause_ms, CutScope& scope) {
+    scope.reachable = peers.members();
+    scope.has_quorum = peers.is_quorum(scope.reachable);
+    QD_TRY(prepare_peers(peers, log.published()->state, run, scope));
     const auto begun = SystemClock::instance().now();
-    const auto deadline = Deadline::after(std::chrono::milliseconds(pause_ms));
-    HeldWrites held(peers, members, run);
+    const std::chrono::milliseconds pause(pause_ms);
+    const auto deadline = Deadline::after(pause);
+    HeldWrites held(peers, scope.reachable, run);
     QD_ASSIGN(const auto index, held.begin(pause_ms));
     Cut cut;
+    cut.scope = scope;
     for (cut.metadata = log.published(); cut.metadata->index < index;
          cut.metadata = log.published()) {
         if (deadline.passed())
             return Error{ErrorCode::kTimeout, "the newest metadata did not come in time"};
         std::this_thread::sleep_for(kMetadataLook);
     }
-    QD_ASSIGN(cut.shards, choose_shards(*cut.metadata, alone, members));
+    QD_ASSIGN(cut.shards, choose_shards(cut.metadata->state, scope));
+    const auto step = scope.has_quorum ? BackupStep::kLink : BackupStep::kLinkWithoutQuorum;
     std::map<PeerId, BackupCall> links;
     for (const auto& [peer, shards] : cut.shards)
-        links[peer] = {BackupStep::kLink, run, 0, shards, {}};
-    QD_TRY(all_agree(peers.ask(links, kShortCall)));
+        links[peer] = {step, run, 0, shards, {}};
+    auto linked = all_agree(peers.ask(links, pause + kShortCall));
+    // A replica that runs out of time reports that it cannot pass the read barrier.
+    if (!linked.ok() && passes_by(linked.error()) && deadline.passed())
+        linked.error().code = ErrorCode::kTimeout;
+    QD_TRY(linked);
     QD_TRY(held.end());
     const auto held_for = SystemClock::instance().now() - begun;
     cut.pause_ms = static_cast<std::uint64_t>(
@@ -115,10 +162,15 @@ std::vector<ShardId> numbers_with_gaps(const meta::CollectionRecord& record) {
 
 }  // namespace
 
-Result<ShardsOfPeers> choose_shards(const consensus::Published& now, PeerId alone,
-                                    const std::vector<PeerId>& peers) {
+Result<ShardsOfPeers> choose_shards(const meta::State& state, const CutScope& scope) {
+    for (const auto& name : scope.collections) {
+        if (state.collection(name)) continue;
+        return Error{ErrorCode::kBadRequest,
+                     fmt::format("collection `{}` was deleted during the backup", name)};
+    }
     ShardsOfPeers chosen;
-    for (const auto& [name, record] : now.state.collections()) {
+    for (const auto& [name, record] : state.collections()) {
+        if (!scope.covers(name)) continue;
         if (record->resharding && !record->resharding->over()) {
             return Error{ErrorCode::kUnavailable,
                          fmt::format("the number of shards of collection {} is being changed; try "
@@ -126,38 +178,45 @@ Result<ShardsOfPeers> choose_shards(const consensus::Published& now, PeerId alon
                                      name)};
         }
         for (const auto& placement : record->shards) {
-            const auto primary = alone.value != 0 ? alone : placement.set.primary;
-            const bool there = std::find(peers.begin(), peers.end(), primary) != peers.end();
-            if (!there || placement.is_lost()) {
+            const ShardAddress shard{record->uid, record->incarnation, placement.shard};
+            const auto peer = choose_replica(placement, shard, scope);
+            if (peer == PeerId()) {
                 return Error{ErrorCode::kUnavailable,
                              fmt::format("shard {} of collection {} has no primary that can be "
                                          "reached",
                                          placement.shard.value, name)};
             }
-            chosen[primary].push_back({record->uid, record->incarnation, placement.shard});
+            chosen[peer].push_back(shard);
         }
     }
     return chosen;
 }
 
 Result<Cut> make_cut(const BackupPeers& peers, PeerId self, const consensus::MetaLog& log,
-                     std::uint64_t run, const std::function<Status()>& keep_going) {
+                     std::uint64_t run, const std::set<std::string>& collections,
+                     const std::function<Status()>& keep_going) {
+    CutScope scope{collections, peers.alone() ? self : PeerId()};
     auto pause_ms = kFirstPauseMs;
     for (int tries = 1;; ++tries) {
         QD_TRY(keep_going());
-        auto cut = try_cut(peers, self, log, run, pause_ms);
+        auto cut = try_cut(peers, log, run, pause_ms, scope);
         if (cut.ok() || tries == kCutTries || !passes_by(cut.error())) return cut;
+        if (cut.error().code == ErrorCode::kTimeout) {
+            if (pause_ms >= kLongestPauseMs) return cut;
+            pause_ms *= 2;
+        }
         log_warn("cluster", "backup_cut_again", "error={:?}", describe(cut.error()));
-        if (cut.error().code == ErrorCode::kTimeout)
-            pause_ms = std::min(2 * pause_ms, kLongestPauseMs);
         std::this_thread::sleep_for(kBetweenTries);
     }
 }
 
 Result<std::vector<BackupManifest::Collection>> check_shards(
-    const Cut& cut, const std::vector<ShardInBackup>& stored, bool alone) {
+    const Cut& cut, const std::vector<ShardInBackup>& stored) {
+    // A degraded primary writes in an epoch that the metadata does not know yet.
+    const bool epochs_known = cut.scope.standalone == PeerId() && cut.scope.has_quorum;
     std::vector<BackupManifest::Collection> collections;
     for (const auto& [name, record] : cut.metadata->state.collections()) {
+        if (!cut.scope.covers(name)) continue;
         BackupManifest::Collection collection{name, {record->config, record->schema, {}}, {}};
         collection.head.keys = record->keys();
         collection.head.numbers = numbers_with_gaps(*record);
@@ -165,7 +224,7 @@ Result<std::vector<BackupManifest::Collection>> check_shards(
             const ShardAddress address{record->uid, record->incarnation, placement.shard};
             const auto found = std::find_if(stored.begin(), stored.end(),
                                             [&](const auto& one) { return one.shard == address; });
-            if (found == stored.end() || (!alone && found->epoch > placement.set.epoch)) {
+            if (found == stored.end() || (epochs_known && found->epoch > placement.set.epoch)) {
                 return Error{ErrorCode::kUnavailable,
                              fmt::format("the primary of shard {} of collection {} changed while "
                                          "the backup was made",

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include <qdrantd/consensus/meta_log.hpp>
@@ -23,22 +24,37 @@ namespace qdrantd::cluster {
 using MetadataPtr = std::shared_ptr<const consensus::Published>;
 using ShardsOfPeers = std::map<PeerId, std::vector<ShardAddress>>;
 
-/// Which peer links which shard: the primary does. `alone`: the peer that stands alone, or 0.
-/// kUnavailable where one has no primary among `peers`.
-Result<ShardsOfPeers> choose_shards(const consensus::Published& now, PeerId alone,
-                                    const std::vector<PeerId>& peers);
+/// What a cut covers, and which replicas it may read.
+struct CutScope {
+    std::set<std::string> collections = {};  // empty: all
+    PeerId standalone = {};                  // the id of a single node, otherwise 0
+    std::vector<PeerId> reachable = {};
+    bool has_quorum = true;
+    ShardsOfPeers unusable = {};  // replicas that are corrupt or have failed
+
+    [[nodiscard]] bool covers(const std::string& collection) const {
+        return collections.empty() ? !meta::is_staged(collection)
+                                   : collections.contains(collection);
+    }
+};
+
+/// Which peer links which shard. That is the primary, or another in-sync replica if the primary is
+/// unusable, or is unreachable while no failover can happen. kUnavailable if there is none.
+Result<ShardsOfPeers> choose_shards(const meta::State& state, const CutScope& scope);
 
 struct Cut {
     MetadataPtr metadata;
+    CutScope scope;
     ShardsOfPeers shards;
     std::uint64_t pause_ms = 0;
 };
 Result<Cut> make_cut(const BackupPeers& peers, PeerId self, const consensus::MetaLog& log,
-                     std::uint64_t run, const std::function<Status()>& keep_going);
+                     std::uint64_t run, const std::set<std::string>& collections,
+                     const std::function<Status()>& keep_going);
 
 /// What the backup has, by collection. kUnavailable where a shard is missing, or another copy
 /// became its primary during the cut: that one may have taken writes.
 Result<std::vector<BackupManifest::Collection>> check_shards(
-    const Cut& cut, const std::vector<ShardInBackup>& stored, bool alone);
+    const Cut& cut, const std::vector<ShardInBackup>& stored);
 
 }  // namespace qdrantd::cluster

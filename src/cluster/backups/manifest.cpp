@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/backups/manifest.hpp"
 
+#include <algorithm>
 #include <ctime>
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
-#include <qdrantd/model/json_depth.hpp>
+#include <qdrantd/common/clock.hpp>
 #include <qdrantd/store/archive.hpp>
+
+#include "cluster/backups/json_members.hpp"
 
 namespace qdrantd::cluster {
 
@@ -15,44 +17,6 @@ namespace {
 
 constexpr std::uint64_t kManifestVersion = 1;
 constexpr std::size_t kSumDigits = 64;
-
-/// Reads members of objects; one that is missing or of another kind makes ok() false for good.
-class Members {
-  public:
-    [[nodiscard]] bool ok() const { return ok_; }
-    void fail() { ok_ = false; }
-
-    std::uint64_t number(const nlohmann::json& object, const char* name) {
-        const auto* value = find(object, name);
-        if (value == nullptr || !value->is_number_unsigned()) return fail(), 0;
-        return value->get<std::uint64_t>();
-    }
-    std::string text(const nlohmann::json& object, const char* name) {
-        const auto* value = find(object, name);
-        if (value == nullptr || !value->is_string()) return fail(), std::string();
-        return value->get<std::string>();
-    }
-    /// An empty array where there is none.
-    const nlohmann::json& list(const nlohmann::json& object, const char* name) {
-        static const nlohmann::json kNone = nlohmann::json::array();
-        const auto* value = find(object, name);
-        if (value == nullptr || !value->is_array()) return fail(), kNone;
-        return *value;
-    }
-
-  private:
-    static const nlohmann::json* find(const nlohmann::json& object, const char* name) {
-        if (!object.is_object()) return nullptr;
-        const auto found = object.find(name);
-        return found == object.end() ? nullptr : &*found;
-    }
-    bool ok_ = true;
-};
-
-nlohmann::json parsed(std::string_view text) {
-    if (!model::nests_within(text)) return nlohmann::json::value_t::discarded;
-    return nlohmann::json::parse(text, nullptr, false);
-}
 
 Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, Members& in) {
     BackupManifest::Collection collection;
@@ -96,6 +60,10 @@ std::string encode(const BackupManifest& manifest) {
     const auto body = nlohmann::json{{"version", kManifestVersion},
                                      {"name", manifest.name},
                                      {"time", static_cast<std::uint64_t>(manifest.time_sec)},
+                                     {"cluster", manifest.cluster},
+                                     {"sequence", manifest.sequence},
+                                     {"partial", manifest.partial},
+                                     {"without_quorum", manifest.without_quorum},
                                      {"pause_ms", manifest.pause_ms},
                                      {"new_bytes", manifest.new_bytes},
                                      {"collections", std::move(collections)},
@@ -121,6 +89,10 @@ Result<BackupManifest> decode_manifest(std::string_view bytes) {
     BackupManifest manifest;
     manifest.name = in.text(json, "name");
     manifest.time_sec = static_cast<std::int64_t>(in.number(json, "time"));
+    manifest.cluster = in.optional_number(json, "cluster");
+    manifest.sequence = in.optional_number(json, "sequence");
+    manifest.partial = in.flag(json, "partial");
+    manifest.without_quorum = in.flag(json, "without_quorum");
     manifest.pause_ms = in.number(json, "pause_ms");
     manifest.new_bytes = in.number(json, "new_bytes");
     for (const auto& one : in.list(json, "collections")) {
@@ -144,6 +116,9 @@ BackupDescription describe(const BackupManifest& manifest, bool contents) {
     backup.new_bytes = manifest.new_bytes;
     backup.pause_ms = manifest.pause_ms;
     backup.complete = true;
+    backup.collection_count = manifest.collections.size();
+    backup.partial = manifest.partial;
+    backup.without_quorum = manifest.without_quorum;
     if (!contents) return backup;
     backup.aliases = manifest.aliases;
     for (const auto& collection : manifest.collections) {
@@ -173,6 +148,8 @@ std::optional<BackupDescription::Verified> decode_verdict(std::string_view bytes
 std::string encode(const BackupRun& run) {
     return nlohmann::json{{"number", run.number},
                           {"peer", run.peer.value},
+                          {"cluster", run.cluster},
+                          {"reads_only", run.reads_only},
                           {"name", run.name},
                           {"begun", static_cast<std::uint64_t>(run.begun_sec)},
                           {"renewed", static_cast<std::uint64_t>(run.renewed_sec)},
@@ -187,6 +164,8 @@ std::optional<BackupRun> decode_run(std::string_view bytes) {
     BackupRun run;
     run.number = in.number(json, "number");
     run.peer = PeerId(in.number(json, "peer"));
+    run.cluster = in.optional_number(json, "cluster");
+    run.reads_only = in.flag(json, "reads_only");
     run.name = in.text(json, "name");
     run.begun_sec = static_cast<std::int64_t>(in.number(json, "begun"));
     run.renewed_sec = static_cast<std::int64_t>(in.number(json, "renewed"));
@@ -208,8 +187,13 @@ std::string name_of_time(std::int64_t milliseconds) {
 }
 
 bool is_backup_name(std::string_view name) {
-    return !name.empty() && name.size() <= 64 &&
-           name.find_first_not_of("0123456789-") == std::string_view::npos;
+    constexpr std::string_view kPattern = "0000-00-00-00-00-00-000";
+    return std::equal(name.begin(), name.end(), kPattern.begin(), kPattern.end(),
+                      [](char given, char wanted) {
+                          return wanted == '-' ? given == '-' : given >= '0' && given <= '9';
+                      });
 }
+
+std::int64_t wall_sec() { return SystemClock::instance().wall_micros() / 1'000'000; }
 
 }  // namespace qdrantd::cluster

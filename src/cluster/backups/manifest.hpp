@@ -34,6 +34,12 @@ struct BackupManifest {
     };
     std::string name;
     std::int64_t time_sec = 0;  // when it was begun, since 1970
+    std::uint64_t cluster = 0;  // the id of the cluster that made it; 0 in older manifests
+    /// Higher than that of every earlier backup in the target, whatever the clocks said. It is 0 in
+    /// older manifests.
+    std::uint64_t sequence = 0;
+    bool partial = false;
+    bool without_quorum = false;
     std::uint64_t pause_ms = 0;
     std::uint64_t new_bytes = 0;
     std::vector<Collection> collections;
@@ -51,9 +57,11 @@ std::optional<BackupDescription::Verified> decode_verdict(std::string_view bytes
 
 /// Who works on the target just now, kept there and renewed while that lasts.
 struct BackupRun {
-    std::uint64_t number = 0;  // drawn
-    PeerId peer;               // where it is led
-    std::string name;          // of the backup; empty: backups are removed
+    std::uint64_t number = 0;   // drawn
+    PeerId peer;                // where it is led
+    std::uint64_t cluster = 0;  // of that peer; 0 if an older version wrote the claim
+    bool reads_only = false;    // a restore, which only keeps its backup from being removed
+    std::string name;           // of the backup; empty: backups are removed
     std::int64_t begun_sec = 0, renewed_sec = 0;
     std::uint64_t done = 0, all = 0;  // bytes
 };
@@ -63,7 +71,9 @@ std::string key_of_run(std::uint64_t number);
 
 /// `2026-01-02-03-04-05-678`, UTC.
 std::string name_of_time(std::int64_t milliseconds);
-/// Whether a backup can have that name.
+/// Whether name_of_time() can give that name. Other keys below kManifests are not ours.
 bool is_backup_name(std::string_view name);
+/// The wall clock, in seconds since 1970. It may jump in either direction.
+std::int64_t wall_sec();
 
 }  // namespace qdrantd::cluster

@@ -10,10 +10,10 @@
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/common/timer.hpp>
+#include <qdrantd/shard/snapshot_check.hpp>
 
 #include "cluster/backups/manifest.hpp"
 #include "cluster/backups/stored_shard.hpp"
-#include "cluster/backups/window.hpp"
 
 namespace qdrantd::cluster {
 
@@ -21,8 +21,8 @@ namespace {
 
 /// Who leads asks several times a second.
 constexpr Duration kForgottenAfter = std::chrono::minutes(2);
+constexpr Duration kPrepareTimeMax = std::chrono::minutes(15);
 constexpr Duration kLookAgain = std::chrono::seconds(20);
-constexpr std::size_t kLinkers = 8;
 /// For what serves there.
 constexpr std::uint64_t kFreeBytesMin = 128UL << 20;
 constexpr Duration kOpenTime = std::chrono::seconds(60);
@@ -35,7 +35,7 @@ TimePoint this_moment() { return SystemClock::instance().now(); }
 PeerPart::PeerPart(Parts parts)
     : parts_(std::move(parts)),
       calls_({.name = "backup-call", .threads = 3, .queue_capacity = 100}),
-      linkers_({.name = "backup-link", .threads = kLinkers, .queue_capacity = 100}),
+      linkers_({.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
       movers_({.name = "backup-move", .threads = 4, .queue_capacity = 100, .nice = 10}),
       work_({.name = "backup", .threads = 1, .queue_capacity = 10, .nice = 10}) {}
 
@@ -75,6 +75,14 @@ PeerPart::SessionPtr PeerPart::session(std::uint64_t run, bool make) {
         if (!found && make && !stopping_.load()) {
             found = std::make_shared<Session>();
             found->folder = fmt::format("{}/backup-{:016x}", parts_.folder, Random::entropy());
+            const auto not_stopping = [this]() -> Status {
+                if (!stopping_.load()) return {};
+                return Error{ErrorCode::kUnavailable, "the server is stopping"};
+            };
+            found->replicas = std::make_unique<LinkedReplicas>(
+                LinkedReplicas::Dependencies{parts_.self, parts_.registry, parts_.log, &linkers_,
+                                             not_stopping},
+                found->folder);
             sessions_.emplace(run, found);
             made = true;
         }
@@ -159,24 +167,30 @@ Result<std::string> PeerPart::answer(const BackupCall& call) {
         forget(call.run);
         return encode(said);
     }
-    if (call.step == BackupStep::kReady) QD_TRY(ready(call));
+    if (call.step == BackupStep::kReady) QD_TRY(check_same_target(call.run));
     const bool begins = call.step == BackupStep::kReady || call.step == BackupStep::kRestore;
     const auto session = this->session(call.run, begins);
     if (!session)
         return Error{ErrorCode::kNotFound, "this peer knows nothing of that backup; it restarted"};
     switch (call.step) {
+        case BackupStep::kReady: {
+            QD_ASSIGN(said.shards, ready(call, *session));
+            break;
+        }
         case BackupStep::kPause: {
             QD_ASSIGN(said.index, pause(call, *session));
             break;
         }
         case BackupStep::kLink:
+        case BackupStep::kLinkWithoutQuorum:
             QD_TRY(link(call, *session));
             break;
         case BackupStep::kGoOn:
             said.yes = parts_.pause->end(session->pause.exchange(0));
             break;
         case BackupStep::kStore:
-            QD_TRY(begin(session, [this, session] { return store(*session); }));
+            QD_TRY(
+                begin(session, [this, session, run = call.run] { return store(run, *session); }));
             break;
         case BackupStep::kRestore:
             QD_TRY(begin(session, [this, session, shards = call.restored] {
@@ -201,9 +215,8 @@ Result<std::string> PeerPart::answer(const BackupCall& call) {
 
 // --- the cut ---
 
-/// Writes out what can be written out before the pause, so that little is left for it.
-Status PeerPart::ready(const BackupCall& call) {
-    const auto seen = parts_.target->get(key_of_run(call.run));
+Status PeerPart::check_same_target(std::uint64_t run) const {
+    const auto seen = parts_.target->get(key_of_run(run));
     if (!seen.ok() && seen.error().code == ErrorCode::kNotFound) {
         return Error{ErrorCode::kBadInput,
                      fmt::format("peer {} does not see in {} what the peer that leads wrote there: "
@@ -211,65 +224,49 @@ Status PeerPart::ready(const BackupCall& call) {
                                  parts_.self.value, parts_.target->name())};
     }
     QD_TRY(seen);
-    const auto now = parts_.log->published();
-    Window window(linkers_, kLinkers);
-    for (const auto& [name, record] : now->state.collections()) {
-        const auto collection = parts_.registry->find(record->uid, record->incarnation);
-        for (const auto& placement : record->shards) {
-            const bool ours =
-                parts_.alone ? placement.has(parts_.self) : placement.set.primary == parts_.self;
-            if (!ours || !collection || !collection->shards_here().contains(placement.shard))
-                continue;
-            QD_TRY(window.run([this, collection, shard = placement.shard]() -> Status {
-                if (stopping_.load())
-                    return Error{ErrorCode::kUnavailable, "the server is stopping"};
-                return collection->ready_snapshot(shard);
-            }));
-        }
+    return {};
+}
+
+/// Does before the pause all that can be done before it. Returns the unusable replicas.
+Result<std::vector<ShardInBackup>> PeerPart::ready(const BackupCall& call, Session& session) {
+    const auto keep_session_from = [&session](TimePoint moment) {
+        const std::lock_guard lock(session.mutex);
+        session.asked = moment;
+    };
+    // Preparing may take longer than an idle session is kept.
+    keep_session_from(this_moment() + kPrepareTimeMax);
+    auto prepared = session.replicas->prepare(call.shards);
+    keep_session_from(this_moment());
+    QD_ASSIGN(auto unusable, std::move(prepared));
+    {
+        const std::lock_guard lock(mutex_);
+        if (corrupt_run_ == call.run)
+            unusable.insert(unusable.end(), corrupt_.begin(), corrupt_.end());
     }
-    return window.finish();
+    std::vector<ShardInBackup> shards;
+    shards.reserve(unusable.size());
+    for (const auto& shard : unusable)
+        shards.push_back({shard, Epoch(), 0, {}});
+    return shards;
 }
 
 Result<std::uint64_t> PeerPart::pause(const BackupCall& call, Session& session) {
-    constexpr std::uint32_t kPauseMaxMs = 10'000;
+    constexpr std::uint32_t kPauseMaxMs = 20'000;
     const std::chrono::milliseconds most(std::min(call.pause_ms, kPauseMaxMs));
-    session.pause_end = Deadline::after(most);
+    {
+        const std::lock_guard lock(session.mutex);
+        session.pause_end = Deadline::after(most);
+    }
     QD_ASSIGN(const auto begun, parts_.pause->begin(most));
     session.pause.store(begun);
     return parts_.log->published()->index;
 }
 
 Status PeerPart::link(const BackupCall& call, Session& session) {
-    // Of an earlier try.
-    session.linked.clear();
-    QD_TRY(store::remove_tree(session.folder));
-    QD_TRY(store::make_folder(session.folder));
-    Window window(linkers_, kLinkers);
-    for (const auto& shard : call.shards) {
-        const auto folder = fmt::format("{}/{}", session.folder, session.linked.size());
-        session.linked.push_back({shard, folder});
-        QD_TRY(window.run([this, shard, folder, deadline = session.pause_end] {
-            return link_one(shard, folder, deadline);
-        }));
-    }
-    return window.finish();
-}
-
-Status PeerPart::link_one(const ShardAddress& shard, const std::string& folder,
-                          Deadline deadline) const {
-    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
-    const auto here = collection ? collection->here(shard.shard) : nullptr;
-    if (!here) {
-        return Error{ErrorCode::kUnavailable, fmt::format("shard {} {} {}", shard.shard.value,
-                                                          kNotOnPeer, parts_.self.value)};
-    }
-    // Everything that was acknowledged is applied then.
-    collection::ReadOptions read;
-    read.deadline = deadline;
-    read.stale_allowed = false;
-    QD_TRY(answer_of<model::StoredSizes>(
-        [&](Reply<model::StoredSizes> reply) { here->sizes(read, std::move(reply)); }));
-    return collection->link_snapshot(shard.shard, folder, deadline);
+    std::unique_lock lock(session.mutex);
+    const auto deadline = session.pause_end;
+    lock.unlock();
+    return session.replicas->cut(call.shards, deadline, call.step == BackupStep::kLink);
 }
 
 // --- what takes long ---
@@ -293,28 +290,62 @@ Status PeerPart::begin(const SessionPtr& session, std::function<Status()> work) 
     return posted;
 }
 
-Status PeerPart::store(Session& session) {
+Status PeerPart::store(std::uint64_t run, Session& session) {
     Objects objects(*parts_.target);
     QD_TRY(objects.learn());
     const Moving moving{&movers_, [&] { return keep_going(session); }, &session.done};
-    std::vector<shard::SnapshotList> lists;
-    for (const auto& linked : session.linked) {
+    const auto replicas = session.replicas->of_cut();
+    std::vector<Result<shard::SnapshotList>> lists;
+    for (const auto& linked : replicas) {
         QD_TRY(keep_going(session));
-        QD_ASSIGN(auto list, shard::list_snapshot(linked.folder, *parts_.shared));
-        session.all += list.bytes();
-        lists.push_back(std::move(list));
+        lists.push_back(shard::list_snapshot(linked.folder, *parts_.shared));
+        if (lists.back().ok()) session.all += lists.back()->bytes();
     }
-    for (std::size_t i = 0; i < lists.size(); ++i) {
-        const auto& linked = session.linked[i];
-        QD_ASSIGN(auto sum, store_shard(linked.folder, lists[i], objects, tables_, moving));
+    const auto store_one = [&](const LinkedReplica& linked,
+                               const shard::SnapshotList& list) -> Status {
+        QD_ASSIGN(auto sum, store_shard(linked.folder, list, objects, tables_, moving));
+        // Checking after the upload also finds corruption that arose during it.
+        QD_TRY(shard::check_linked_snapshot(linked.folder, moving.keep_going));
         // The space of what the shard has given up meanwhile is free again.
         QD_TRY(store::remove_tree(linked.folder));
         session.fresh.store(objects.new_bytes());
         const std::lock_guard lock(session.mutex);
-        session.stored.push_back({linked.shard, lists[i].epoch, lists[i].bytes(), std::move(sum)});
+        session.stored.push_back({linked.shard, list.epoch, list.bytes(), std::move(sum)});
+        return {};
+    };
+    // All corrupt replicas are found in one pass, so that the next attempt avoids all of them.
+    Status outcome;
+    for (std::size_t i = 0; i < replicas.size(); ++i) {
+        auto stored = lists[i].ok() ? store_one(replicas[i], *lists[i]) : Status(lists[i].error());
+        if (stored.ok()) continue;
+        if (stored.error().code != ErrorCode::kChecksum) return stored;
+        outcome = reject_corrupt(run, replicas[i].shard, stored.error());
+        if (outcome.error().code == ErrorCode::kChecksum) break;
     }
+    if (!outcome.ok()) tables_ = {};
     tables_.turn();
-    return {};
+    return outcome;
+}
+
+/// Starts the repair of the replica if another one is in sync. The error is then
+/// kPreconditionFailed, upon which the coordinator tries again; otherwise it is kChecksum.
+Error PeerPart::reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason) {
+    const auto facts = facts_of_shard(parts_.log->published()->state, shard).value_or(ShardFacts());
+    log_error("cluster", "backup_replica_corrupt", "collection={:?} shard={} peer={} error={:?}",
+              facts.collection, shard.shard.value, parts_.self.value, describe(reason));
+    const auto what = fmt::format("the replica of shard {} of collection `{}` is corrupt: {}",
+                                  shard.shard.value, facts.collection, reason.message);
+    if (facts.set.in_sync_count() < 2) {
+        return {ErrorCode::kChecksum,
+                what + ". No other replica is in sync; restore the collection from a backup"};
+    }
+    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
+    if (const auto replica = collection ? collection->replica(shard.shard) : nullptr)
+        replica->note_damage(reason);
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(corrupt_run_, run) != run) corrupt_.clear();
+    corrupt_.push_back(shard);
+    return {ErrorCode::kPreconditionFailed, what};
 }
 
 Status PeerPart::restore(Session& session, const std::vector<ShardToRestore>& shards) {

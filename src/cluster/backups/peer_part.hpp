@@ -25,6 +25,7 @@
 
 #include "cluster/backups/backup_store.hpp"
 #include "cluster/backups/backup_wire.hpp"
+#include "cluster/backups/linked_replicas.hpp"
 #include "cluster/backups/stored_shard.hpp"
 
 namespace qdrantd::cluster {
@@ -33,7 +34,6 @@ class PeerPart : public std::enable_shared_from_this<PeerPart> {
   public:
     struct Parts {
         PeerId self;
-        bool alone = false;  // no other peers: every shard here counts
         std::string folder;  // for unfinished work, on the file system of the shards
         BackupStore* target = nullptr;
         const Registry* registry = nullptr;
@@ -58,19 +58,15 @@ class PeerPart : public std::enable_shared_from_this<PeerPart> {
     [[nodiscard]] ThreadPool& movers() { return movers_; }
 
   private:
-    struct Linked {
-        ShardAddress shard;
-        std::string folder;
-    };
     /// What is done here of one run.
     struct Session {
         std::string folder;
         std::atomic<std::uint64_t> pause{0};  // its number; 0: none
-        Deadline pause_end = Deadline::never();
-        std::vector<Linked> linked;
+        std::unique_ptr<LinkedReplicas> replicas;
         std::atomic<std::uint64_t> done{0}, all{0}, fresh{0};
         std::mutex mutex;  // guards the rest
         TimePoint asked{};
+        Deadline pause_end = Deadline::never();
         bool working = false;
         Status status;
         std::vector<ShardInBackup> stored;
@@ -81,12 +77,13 @@ class PeerPart : public std::enable_shared_from_this<PeerPart> {
     [[nodiscard]] SessionPtr session(std::uint64_t run, bool make);
     void forget(std::uint64_t run);
     void look_after(std::uint64_t run);
-    Status ready(const BackupCall& call);
+    Status check_same_target(std::uint64_t run) const;
+    Result<std::vector<ShardInBackup>> ready(const BackupCall& call, Session& session);
     Result<std::uint64_t> pause(const BackupCall& call, Session& session);
     Status link(const BackupCall& call, Session& session);
-    Status link_one(const ShardAddress& shard, const std::string& folder, Deadline deadline) const;
     Status begin(const SessionPtr& session, std::function<Status()> work);
-    Status store(Session& session);
+    Status store(std::uint64_t run, Session& session);
+    Error reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason);
     Status restore(Session& session, const std::vector<ShardToRestore>& shards);
     Status restore_one(Session& session, const ShardToRestore& shard, const std::string& folder);
     [[nodiscard]] Status keep_going(Session& session) const;
@@ -95,6 +92,9 @@ class PeerPart : public std::enable_shared_from_this<PeerPart> {
     std::atomic<bool> stopping_{false};
     std::mutex mutex_;
     std::map<std::uint64_t, SessionPtr> sessions_;
+    /// The replicas that the newest run found corrupt. Its next attempt reads others.
+    std::uint64_t corrupt_run_ = 0;
+    std::vector<ShardAddress> corrupt_;
     TableMemory tables_;  // of the thread of work_
     ThreadPool calls_;    // answers
     ThreadPool linkers_;  // short work on many shards

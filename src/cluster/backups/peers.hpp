@@ -27,6 +27,10 @@ class BackupPeers {
     [[nodiscard]] bool alone() const { return calls_ == nullptr; }
     /// Those that are not known to be away.
     [[nodiscard]] std::vector<PeerId> members() const;
+    /// Whether `reachable`, a result of members(), is a majority of the cluster.
+    [[nodiscard]] bool is_quorum(const std::vector<PeerId>& reachable) const {
+        return alone() || 2 * reachable.size() > log_.published()->state.peers().size();
+    }
     /// Its process is gone.
     [[nodiscard]] bool is_gone(PeerId peer) const {
         return peer != self_ && calls_ != nullptr && calls_->refuses(peer);

@@ -66,23 +66,19 @@ Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest
     return chosen;
 }
 
-std::vector<AliasAction> aliases_to_restore(const BackupManifest& manifest,
-                                            const std::vector<CollectionToRestore>& chosen,
-                                            const BackupRestore& how, const meta::State& now) {
-    std::vector<AliasAction> actions;
+std::map<std::string, std::string> aliases_to_restore(
+    const BackupManifest& manifest, const std::vector<CollectionToRestore>& chosen,
+    const BackupRestore& how, const meta::State& now) {
+    std::map<std::string, std::string> aliases;
     for (const auto& [alias, collection] : manifest.aliases) {
         const bool restored =
             std::any_of(chosen.begin(), chosen.end(), [&name = collection](const auto& one) {
                 return one.name == name && one.stored->name == name;
             });
-        if (!restored || now.collection(alias)) continue;
-        const auto there = now.aliases().find(alias);
-        if (there != now.aliases().end() && (there->second == collection || !how.overwrite))
-            continue;
-        if (there != now.aliases().end()) actions.emplace_back(DeleteAlias{alias});
-        actions.emplace_back(CreateAlias{collection, alias});
+        if (restored && !now.collection(alias) && (how.overwrite || !now.aliases().contains(alias)))
+            aliases.emplace(alias, collection);
     }
-    return actions;
+    return aliases;
 }
 
 }  // namespace qdrantd::cluster

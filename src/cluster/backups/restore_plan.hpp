@@ -4,10 +4,10 @@
 // one that is there and may not be replaced.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
-#include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/meta/state.hpp>
 
 #include "cluster/backups/manifest.hpp"
@@ -23,10 +23,10 @@ struct CollectionToRestore {
 Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest& manifest,
                                                             const BackupRestore& how,
                                                             const meta::State& now);
-/// Aliases to what came back under its own name. Those that lead elsewhere by now stay, unless
-/// `how` overwrites.
-std::vector<AliasAction> aliases_to_restore(const BackupManifest& manifest,
-                                            const std::vector<CollectionToRestore>& chosen,
-                                            const BackupRestore& how, const meta::State& now);
+/// The aliases of the backup, with their collections, for what is restored under its own name. An
+/// alias that leads elsewhere by now is left alone, unless `how` overwrites.
+std::map<std::string, std::string> aliases_to_restore(
+    const BackupManifest& manifest, const std::vector<CollectionToRestore>& chosen,
+    const BackupRestore& how, const meta::State& now);
 
 }  // namespace qdrantd::cluster

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/backups/restoring.hpp"
 
+#include <algorithm>
+#include <thread>
+
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/long_work.hpp>
 #include <qdrantd/common/log.hpp>
+#include <qdrantd/meta/metadata_level.hpp>
+#include <qdrantd/model/validate.hpp>
 
+#include "cluster/backups/job_journal.hpp"
 #include "cluster/backups/restore_plan.hpp"
 #include "cluster/backups/stored_shard.hpp"
 
@@ -14,133 +20,316 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr Duration kBeginTime = std::chrono::seconds(30);
+constexpr Duration kRollBackTime = std::chrono::seconds(10);
+/// The wait for the other replicas is this long, plus the time to transfer the data slowly.
+constexpr Duration kReplicationTime = std::chrono::seconds(60);
+constexpr std::uint64_t kSlowTransferBytesPerSec = 5U << 20;
+constexpr Duration kReplicationPoll = std::chrono::milliseconds(50);
 
-/// Before anything changes: every part is there, with its size.
-Status check_parts(const Restoring& with, const std::vector<CollectionToRestore>& chosen) {
-    Objects objects(*with.target);
-    QD_TRY(objects.learn());
-    for (const auto& one : chosen) {
-        for (const auto& shard : one.stored->shards) {
-            QD_TRY(with.look(0, 0));
-            QD_ASSIGN(const auto bytes, objects.get(shard.sum));
-            QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
-            for (const auto& [file, parts] : stored.files) {
-                for (std::size_t i = 0; i < parts.size(); ++i) {
-                    if (objects.has(parts[i], part_bytes(file.bytes, i))) continue;
-                    return Error{ErrorCode::kChecksum,
-                                 fmt::format("part {} of shard {} of {} is missing or damaged",
-                                             parts[i], shard.id.value, one.stored->name)};
+bool can_stage(const meta::State& state, bool standalone) {
+    return standalone || state.level() >= meta::kLevelOfSafeOperations;
+}
+
+Error rolled_back() {
+    return {ErrorCode::kCancelled,
+            "the restore was rolled back because its coordinator was unreachable; restore again"};
+}
+
+Status remove_created(consensus::MetaLog& log, const RestoreRecord& restore) {
+    for (const auto& [name, incarnation] : restore.created)
+        QD_TRY(propose_and_wait(log, meta::RemoveCollection{name, incarnation}, kRollBackTime));
+    return {};
+}
+
+class RestoreRun {
+  public:
+    RestoreRun(const Restoring& with, const BackupManifest& manifest, const BackupRestore& how,
+               std::vector<CollectionToRestore> chosen)
+        : with_(with),
+          manifest_(manifest),
+          how_(how),
+          chosen_(std::move(chosen)),
+          record_{with.job.run, with.job.coordinator,
+                  can_stage(with.log->published()->state, with.peers->alone())} {
+        for (const auto& one : chosen_) {
+            for (const auto& shard : one.stored->shards)
+                bytes_ += shard.bytes;
+        }
+    }
+
+    Status run() {
+        QD_TRY(check_parts());
+        auto status = stage_and_commit();
+        if (!status.ok()) {
+            roll_back();
+            // A commit that timed out may have been applied before the rollback.
+            if (!is_committed()) return status;
+        }
+        // A change of aliases returns once the other peers have applied it, and with it the commit.
+        const auto shown = answer_of<bool>([&](Reply<bool> reply) {
+            with_.collections->update_aliases(
+                record_.staged ? std::vector<AliasAction>() : aliases(),
+                Deadline::after(kChangeTime), std::move(reply));
+        });
+        if (!record_.staged) QD_TRY(shown);
+        return {};
+    }
+
+  private:
+    [[nodiscard]] std::string working_name(const CollectionToRestore& one) const {
+        return record_.staged ? meta::staged_name(record_.run, one.name) : one.name;
+    }
+
+    [[nodiscard]] std::vector<AliasAction> aliases() const {
+        std::vector<AliasAction> actions;
+        for (const auto& [alias, collection] :
+             aliases_to_restore(manifest_, chosen_, how_, with_.log->published()->state))
+            actions.emplace_back(CreateAlias{collection, alias});
+        return actions;
+    }
+
+    /// Fails early if a part is absent. The checksums are compared while the parts are downloaded.
+    [[nodiscard]] Status check_parts() const {
+        Objects objects(*with_.target);
+        QD_TRY(objects.learn());
+        for (const auto& one : chosen_) {
+            for (const auto& shard : one.stored->shards) {
+                QD_TRY(with_.look(0, bytes_));
+                QD_ASSIGN(const auto list, objects.get(shard.sum));
+                QD_ASSIGN(const auto stored, decode_stored_shard(list));
+                for (const auto& [file, parts] : stored.files) {
+                    for (std::size_t i = 0; i < parts.size(); ++i) {
+                        if (objects.listed_size(parts[i]) == part_bytes(file.bytes, i)) continue;
+                        return Error{ErrorCode::kChecksum,
+                                     fmt::format("part {} of shard {} of {} is missing or damaged",
+                                                 parts[i], shard.id.value, one.stored->name)};
+                    }
                 }
             }
         }
+        return {};
     }
-    return {};
-}
 
-/// Notes it in `made` once it is there.
-Status create(const Restoring& with, const CollectionToRestore& one,
-              std::vector<std::string>& made) {
-    const auto deadline = Deadline::after(kChangeTime);
-    const auto& head = one.stored->head;
-    QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-        with.collections->create(one.name, request_of(head), deadline, std::move(reply));
-    }));
-    made.push_back(one.name);
-    for (const auto& [path, schema] : head.schema) {
-        QD_TRY(answer_of<model::UpdateResult>(
-            [&, path = path, schema = schema](Reply<model::UpdateResult> reply) {
-                with.collections->create_field_index(one.name, path, schema, false, deadline,
-                                                     std::move(reply));
+    Status stage_and_commit() {
+        QD_TRY(save_record());
+        for (const auto& one : chosen_)
+            QD_TRY(create(one));
+        QD_TRY(fill());
+        QD_TRY(wait_for_replicas());
+        QD_ASSIGN(const bool committed, propose_and_wait(*with_.log, commit(), kChangeTime));
+        return committed ? Status() : Status(rolled_back());
+    }
+
+    [[nodiscard]] Status save_record() const {
+        QD_TRY(propose_and_wait(
+            *with_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)},
+            kChangeTime));
+        return {};
+    }
+
+    Status create(const CollectionToRestore& one) {
+        QD_TRY(with_.look(0, bytes_));
+        const auto name = working_name(one);
+        const auto& head = one.stored->head;
+        QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
+            with_.collections->create(name, request_of(head), Deadline::after(kChangeTime),
+                                      std::move(reply));
+        }));
+        if (!record_.staged) {
+            const auto created = with_.log->published()->state.collection(name);
+            if (!created) return no_collection(name);
+            record_.created.emplace(name, created->incarnation);
+            QD_TRY(save_record());
+        }
+        for (const auto& index : head.schema) {
+            QD_TRY(answer_of<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
+                with_.collections->create_field_index(name, index.first, index.second, false,
+                                                      Deadline::after(kChangeTime),
+                                                      std::move(reply));
             }));
+        }
+        return {};
     }
-    return {};
-}
 
-Status remove(const Restoring& with, const std::string& name) {
-    QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-        with.collections->remove(name, Deadline::after(kChangeTime), std::move(reply));
-    }));
-    return {};
-}
-
-/// Each shard to the peer of its primary.
-Result<std::map<PeerId, BackupCall>> share_out(const Restoring& with,
-                                               const std::vector<CollectionToRestore>& chosen) {
-    const auto now = with.log->published();
-    std::map<PeerId, BackupCall> calls;
-    for (const auto& one : chosen) {
-        const auto record = now->state.collection(one.name);
-        if (!record) return no_collection(one.name);
-        std::map<ShardId, PeerId> primaries;
-        for (const auto& placement : record->shards)
-            primaries[placement.shard] = with.peers->alone() ? with.self : placement.set.primary;
-        for (const auto& shard : one.stored->shards) {
-            const auto primary = primaries.find(shard.id);
-            if (primary == primaries.end() || primary->second.value == 0) {
-                return Error{ErrorCode::kUnavailable, fmt::format("shard {} of {} has no primary",
-                                                                  shard.id.value, one.name)};
+    /// Assigns each shard to the peer of its primary.
+    [[nodiscard]] Result<std::map<PeerId, BackupCall>> share_out() const {
+        const auto now = with_.log->published();
+        std::map<PeerId, BackupCall> calls;
+        for (const auto& one : chosen_) {
+            const auto name = working_name(one);
+            const auto collection = now->state.collection(name);
+            if (!collection) return rolled_back();
+            std::map<ShardId, PeerId> primaries;
+            for (const auto& placement : collection->shards) {
+                primaries[placement.shard] =
+                    with_.peers->alone() ? record_.coordinator : placement.set.primary;
             }
-            auto& call = calls[primary->second];
-            call.step = BackupStep::kRestore;
-            call.run = with.run;
-            call.restored.push_back({one.name, shard.id, shard.sum});
+            for (const auto& shard : one.stored->shards) {
+                const auto primary = primaries.find(shard.id);
+                if (primary == primaries.end() || primary->second.value == 0) {
+                    return Error{
+                        ErrorCode::kUnavailable,
+                        fmt::format("shard {} of {} has no primary", shard.id.value, one.name)};
+                }
+                auto& call = calls[primary->second];
+                call.step = BackupStep::kRestore;
+                call.run = record_.run;
+                call.restored.push_back({name, shard.id, shard.sum});
+            }
+        }
+        return calls;
+    }
+
+    /// Each peer downloads its shards, verifies every checksum and opens them.
+    [[nodiscard]] Status fill() const {
+        QD_ASSIGN(const auto calls, share_out());
+        std::vector<PeerId> peers;
+        for (const auto& [peer, call] : calls)
+            peers.push_back(peer);
+        auto filled = all_agree(with_.peers->ask(calls, kBeginTime));
+        if (filled.ok()) {
+            const auto done = with_.peers->wait_for_work(
+                peers, record_.run,
+                [this](const BackupAnswer& sums) { return with_.look(sums.done, bytes_); });
+            if (!done.ok()) filled = done.error();
+        }
+        with_.peers->end(peers, record_.run);
+        return filled;
+    }
+
+    /// Whether every collection that replaces a live one is in sync on all reachable peers that
+    /// hold it. An error if some shard has no reachable replica with the data.
+    [[nodiscard]] Result<bool> is_replicated() const {
+        using replication::CopyState;
+        const auto now = with_.log->published();
+        const auto reachable = with_.peers->members();
+        bool replicated = true;
+        for (const auto& one : chosen_) {
+            const auto collection = now->state.collection(working_name(one));
+            if (!collection) return rolled_back();
+            for (const auto& placement : collection->shards) {
+                bool available = false;
+                for (const auto& copy : placement.set.copies) {
+                    if (std::find(reachable.begin(), reachable.end(), copy.peer) == reachable.end())
+                        continue;
+                    available = available || copy.in_sync;
+                    const bool recovers =
+                        copy.state == CopyState::kDead || copy.state == CopyState::kCatchingUp;
+                    if (one.replaces && !copy.in_sync && recovers) replicated = false;
+                }
+                if (available) continue;
+                return Error{ErrorCode::kUnavailable,
+                             fmt::format("the peer that restored shard {} of collection `{}` is "
+                                         "unreachable; restore again",
+                                         placement.shard.value, one.name)};
+            }
+        }
+        return replicated;
+    }
+
+    /// Replicated live data should not be exchanged for data that exists on one peer only.
+    [[nodiscard]] Status wait_for_replicas() const {
+        if (with_.peers->alone()) return {};
+        QD_TRY(answer_of<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+            with_.log->barrier(Deadline::after(kChangeTime), std::move(reply));
+        }));
+        const auto deadline = Deadline::after(
+            kReplicationTime +
+            std::chrono::seconds(static_cast<std::int64_t>(bytes_ / kSlowTransferBytesPerSec)));
+        for (; !deadline.passed(); std::this_thread::sleep_for(kReplicationPoll)) {
+            QD_TRY(with_.look(bytes_, bytes_));
+            QD_ASSIGN(const bool replicated, is_replicated());
+            if (replicated) return {};
+        }
+        log_warn("cluster", "restore_not_fully_replicated", "name={}", manifest_.name);
+        return {};
+    }
+
+    /// Whoever removes the key of the restore decides its outcome.
+    [[nodiscard]] meta::Change commit() const {
+        if (!record_.staged)
+            return meta::SetClusterKey{meta::restore_key(record_.run), std::nullopt};
+        auto done = with_.job;
+        done.work = {BackupWork::Kind::kRestore, BackupWork::State::kDone, bytes_, bytes_, {}};
+        return meta::FinishRestore{
+            record_.run,
+            true,
+            how_.overwrite,
+            chosen_.size(),
+            aliases_to_restore(manifest_, chosen_, how_, with_.log->published()->state),
+            {{key_of_job(record_.run), encode(done)}}};
+    }
+
+    [[nodiscard]] bool is_committed() const {
+        const auto now = with_.log->published();
+        const auto recorded = now->state.cluster_keys().find(key_of_job(record_.run));
+        if (recorded == now->state.cluster_keys().end()) return false;
+        const auto job = decode_job(recorded->second);
+        return job && job->work.state == BackupWork::State::kDone;
+    }
+
+    /// If this fails, the supervisor finishes it.
+    void roll_back() const {
+        auto undone = remove_created(*with_.log, record_);
+        if (undone.ok()) undone = roll_back_restore(*with_.log, record_);
+        if (!undone.ok()) {
+            log_warn("cluster", "restore_not_undone", "run={:016x} error={:?}", record_.run,
+                     describe(undone.error()));
         }
     }
-    return calls;
-}
 
-Status fill(const Restoring& with, const std::vector<CollectionToRestore>& chosen,
-            std::uint64_t all) {
-    QD_ASSIGN(const auto calls, share_out(with, chosen));
-    std::vector<PeerId> peers;
-    for (const auto& [peer, call] : calls)
-        peers.push_back(peer);
-    auto filled = all_agree(with.peers->ask(calls, kBeginTime));
-    if (filled.ok()) {
-        const auto done = with.peers->wait_for_work(
-            peers, with.run, [&](const BackupAnswer& sums) { return with.look(sums.done, all); });
-        if (!done.ok()) filled = done.error();
-    }
-    with.peers->end(peers, with.run);
-    return filled;
-}
+    const Restoring& with_;
+    const BackupManifest& manifest_;
+    const BackupRestore& how_;
+    const std::vector<CollectionToRestore> chosen_;
+    RestoreRecord record_;
+    std::uint64_t bytes_ = 0;
+};
 
 }  // namespace
+
+Status check_restore(const BackupManifest& manifest, const BackupRestore& how,
+                     const meta::State& state, bool standalone) {
+    QD_ASSIGN(const auto chosen, choose_collections(manifest, how, state));
+    for (const auto& one : chosen) {
+        QD_TRY(model::validate_collection_name(one.name));
+        if (!one.replaces || can_stage(state, standalone)) continue;
+        return Error{ErrorCode::kPreconditionFailed,
+                     fmt::format("collection `{}` cannot be replaced safely until all peers are "
+                                 "upgraded and reachable; restore it under another name "
+                                 "(`rename`), or delete it first",
+                                 one.name)};
+    }
+    return {};
+}
 
 Status restore_backup(const Restoring& with, const BackupManifest& manifest,
                       const BackupRestore& how) {
     const auto before = with.log->published();
-    QD_ASSIGN(const auto chosen, choose_collections(manifest, how, before->state));
-    QD_TRY(check_parts(with, chosen));
-    std::uint64_t all = 0;
-    std::vector<std::string> made;
-    const auto bring_back = [&]() -> Status {
-        for (const auto& one : chosen) {
-            if (one.replaces) QD_TRY(remove(with, one.name));
-            QD_TRY(create(with, one, made));
-            for (const auto& shard : one.stored->shards)
-                all += shard.bytes;
-        }
-        return fill(with, chosen, all);
-    };
-    auto back = bring_back();
-    if (!back.ok()) {
-        // Nobody is to take a part for the whole.
-        for (const auto& name : made) {
-            const auto removed = remove(with, name);
-            if (!removed.ok())
-                log_warn("cluster", "restore_not_undone", "collection={:?} error={:?}", name,
-                         describe(removed.error()));
-        }
-        return back;
+    QD_TRY(check_restore(manifest, how, before->state, with.peers->alone()));
+    QD_ASSIGN(auto chosen, choose_collections(manifest, how, before->state));
+    return RestoreRun(with, manifest, how, std::move(chosen)).run();
+}
+
+std::vector<RestoreRecord> open_restores(const meta::State& state) {
+    std::vector<RestoreRecord> restores;
+    const auto& keys = state.cluster_keys();
+    for (auto at = keys.lower_bound(std::string(meta::kRestoreKeys));
+         at != keys.end() && at->first.starts_with(meta::kRestoreKeys); ++at) {
+        if (auto restore = decode_restore_record(at->second))
+            restores.push_back(*std::move(restore));
     }
-    auto aliases = aliases_to_restore(manifest, chosen, how, with.log->published()->state);
-    if (aliases.empty()) return {};
-    QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-        with.collections->update_aliases(std::move(aliases), Deadline::after(kChangeTime),
-                                         std::move(reply));
-    }));
-    return {};
+    return restores;
+}
+
+Status roll_back_restore(consensus::MetaLog& log, const RestoreRecord& restore) {
+    if (restore.staged) {
+        QD_TRY(propose_and_wait(log, meta::FinishRestore{restore.run}, kRollBackTime));
+        return {};
+    }
+    const meta::SetClusterKey close{meta::restore_key(restore.run), std::nullopt};
+    QD_ASSIGN(const bool was_open, propose_and_wait(log, close, kRollBackTime));
+    return was_open ? remove_created(log, restore) : Status();
 }
 
 }  // namespace qdrantd::cluster

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Brings collections of a backup back into this cluster, whatever its size. Each is made as it was;
-// the primary of each shard fetches its files, and the other copies follow it. How to use:
-// restore_backup() on a thread that may block, while a claim keeps the backup. Thread safety: free
-// function. Errors: those of choose_collections(); kChecksum where parts are missing: then nothing
-// has changed; later ones take the new collections back.
+// Restores collections of a backup into this cluster, whatever its size. The restore is recorded in
+// consensus first. Its collections are then staged beside the live ones, filled and verified, and
+// published in one metadata entry (meta/restore.hpp). Until that entry nothing that clients see
+// changes, and any peer can roll the restore back.
+// Thread safety: free functions; all but check_restore() and open_restores() block.
+// Errors: those of choose_collections(); kChecksum for a corrupt backup; those of the peers.
 #pragma once
 
 #include <functional>
@@ -12,22 +13,31 @@
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/backups/backup_store.hpp"
+#include "cluster/backups/job_record.hpp"
 #include "cluster/backups/manifest.hpp"
 #include "cluster/backups/peers.hpp"
 
 namespace qdrantd::cluster {
 
+/// Rejects a request that cannot succeed. `standalone`: this process has no peers.
+Status check_restore(const BackupManifest& manifest, const BackupRestore& how,
+                     const meta::State& state, bool standalone);
+
 struct Restoring {
     BackupStore* target = nullptr;
     const BackupPeers* peers = nullptr;
-    PeerId self;
     consensus::MetaLog* log = nullptr;
     CollectionService* collections = nullptr;
-    std::uint64_t run = 0;
-    /// Told bytes done and to do, often; its error ends the work.
+    JobRecord job;
+    /// Receives the bytes done and to do, often. Its error ends the restore.
     std::function<Status(std::uint64_t done, std::uint64_t all)> look;
 };
 Status restore_backup(const Restoring& with, const BackupManifest& manifest,
                       const BackupRestore& how);
+
+/// The restores that have neither been committed nor rolled back.
+std::vector<RestoreRecord> open_restores(const meta::State& state);
+/// Does nothing if the restore has ended.
+Status roll_back_restore(consensus::MetaLog& log, const RestoreRecord& restore);
 
 }  // namespace qdrantd::cluster

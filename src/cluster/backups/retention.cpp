@@ -7,38 +7,67 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/common/log.hpp>
+
 #include "cluster/backups/stored_shard.hpp"
 
 namespace qdrantd::cluster {
 
-Result<std::vector<std::string>> list_backups(BackupStore& target) {
-    QD_ASSIGN(const auto keys, target.list(kManifests));
-    std::vector<std::string> names;
+namespace {
+
+constexpr std::string_view kTargetMarkerText =
+    "qdrantd keeps backups here, and deletes the files below objects/ that no backup needs.\n";
+
+bool supersedes(const CatalogEntry& newer, const CatalogEntry& older) {
+    const auto& a = newer.backup;
+    const auto& b = older.backup;
+    return a.this_cluster && b.this_cluster && newer.scope == older.scope &&
+           (a.collection_count > 0 || b.collection_count == 0) &&
+           (!a.without_quorum || b.without_quorum);
+}
+
+/// Earlier versions wrote no marker, so their backups stand for it.
+Result<bool> has_any_backup(BackupStore& target) {
+    QD_ASSIGN(const auto names, list_backups(target));
+    return std::any_of(names.begin(), names.end(),
+                       [&target](const auto& name) { return read_manifest(target, name).ok(); });
+}
+
+Status check_no_foreign_parts(BackupStore& target) {
+    QD_ASSIGN(const auto keys, target.list(kObjects));
     for (const auto& [key, bytes] : keys) {
-        auto name = key.substr(kManifests.size());
-        if (is_backup_name(name)) names.push_back(std::move(name));
+        if (!Objects::sum_of_key(key)) continue;
+        return Error{ErrorCode::kBadRequest,
+                     fmt::format("the backup target {} has no backup, but it holds {}, which may "
+                                 "belong to another program. Choose an empty directory or prefix. "
+                                 "If qdrantd may delete such files, create a file named {} there",
+                                 target.name(), key, kTargetMarker)};
     }
-    return names;
+    return {};
 }
 
-Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name) {
-    const Error missing{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
-    if (!is_backup_name(name)) return missing;
-    const auto bytes = target.get(kManifests + name);
-    if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? missing : bytes.error();
-    auto manifest = decode_manifest(*bytes);
-    if (!manifest.ok()) {
-        return Error{manifest.error().code,
-                     fmt::format("backup {}: {}", name, manifest.error().message)};
-    }
-    return manifest;
+}  // namespace
+
+Status adopt_target(BackupStore& target) {
+    if (target.get(kTargetMarker).ok()) return {};
+    QD_ASSIGN(const bool used, has_any_backup(target));
+    if (!used) QD_TRY(check_no_foreign_parts(target));
+    auto marked = target.put(kTargetMarker, kTargetMarkerText);
+    // A full target must still allow its backups to be deleted.
+    return used ? Status() : marked;
 }
 
-std::vector<std::string> surplus_of(std::vector<std::string> names, std::size_t keep) {
-    std::sort(names.begin(), names.end());
-    const auto stay = keep == 0 ? names.size() : std::min(keep, names.size());
-    names.resize(names.size() - stay);
-    return names;
+std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entries,
+                                         std::size_t keep) {
+    std::vector<std::string> expired;
+    if (keep == 0) return expired;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        std::size_t newer = 0;
+        for (auto k = i + 1; k < entries.size() && newer < keep; ++k)
+            newer += supersedes(entries[k], entries[i]) ? 1U : 0U;
+        if (newer == keep) expired.push_back(entries[i].backup.name);
+    }
+    return expired;
 }
 
 Status forget_backup(BackupStore& target, const std::string& name) {
@@ -66,17 +95,18 @@ Result<std::size_t> remove_unnamed(BackupStore& target, const std::function<Stat
     std::size_t removed = 0;
     QD_ASSIGN(const auto there, target.list(kObjects));
     for (const auto& [key, bytes] : there) {
-        auto sum = key.substr(kObjects.size());
-        if (sum.size() > 2) sum.erase(2, 1);
-        if (named.contains(sum)) continue;
+        const auto sum = Objects::sum_of_key(key);
+        if (!sum || named.contains(*sum)) continue;
         QD_TRY(keep_going());
         QD_TRY(target.remove(key));
         ++removed;
     }
     QD_ASSIGN(const auto damaged, target.list(kDamaged));
     for (const auto& [key, bytes] : damaged) {
-        if (!named.contains(key.substr(kDamaged.size()))) QD_TRY(target.remove(key));
+        const auto sum = key.substr(kDamaged.size());
+        if (is_sum(sum) && !named.contains(sum)) QD_TRY(target.remove(key));
     }
+    if (removed > 0) log_info("cluster", "backup_parts_removed", "count={}", removed);
     return removed;
 }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What stays on the target: the newest backups, and of their parts what a backup names. How to use:
-// while a claim keeps others off the target. Thread safety: free functions; they block. Errors:
-// those of the target; kChecksum where a backup does not read: then nothing is removed, for it may
-// name anything.
+// Decides what may be deleted from the target, and deletes it. Nothing is deleted that another
+// program or another cluster wrote.
+// How to use: hold a RunClaim, and call adopt_target() before anything is written or deleted.
+// Thread safety: free functions; those that take the target block.
+// Errors: those of the target; kChecksum if a backup is unreadable, in which case no part is
+// deleted, because that backup may refer to any of them.
 #pragma once
 
 #include <functional>
@@ -10,20 +12,26 @@
 #include <vector>
 
 #include "cluster/backups/backup_store.hpp"
-#include "cluster/backups/manifest.hpp"
+#include "cluster/backups/catalog.hpp"
 
 namespace qdrantd::cluster {
 
-/// The names of all whole backups, the oldest first.
-Result<std::vector<std::string>> list_backups(BackupStore& target);
-/// kNotFound where there is no such backup.
-Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name);
+/// The key that marks a target as one whose parts are all ours.
+inline const std::string kTargetMarker = "qdrantd-backups";
 
-/// Those beyond the newest `keep`; 0: none.
-std::vector<std::string> surplus_of(std::vector<std::string> names, std::size_t keep);
+/// Marks the target at its first use. Other content-addressed stores name their objects as we name
+/// parts, so a target that has such keys but neither the marker nor a backup is rejected with
+/// kBadRequest.
+Status adopt_target(BackupStore& target);
+
+/// This cluster's backups that at least `keep` newer ones supersede; none if `keep` is 0. A backup
+/// supersedes another of the same scope, unless it is empty or lacks a quorum and the other does
+/// not. `entries` is ordered as in a Catalog.
+std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entries,
+                                         std::size_t keep);
 /// The backup is no more; its parts stay until remove_unnamed().
 Status forget_backup(BackupStore& target, const std::string& name);
-/// Removes parts that no backup names. The answer: how many.
+/// Removes parts that no backup names, and returns their number.
 Result<std::size_t> remove_unnamed(BackupStore& target, const std::function<Status()>& keep_going);
 
 }  // namespace qdrantd::cluster

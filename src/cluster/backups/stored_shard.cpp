@@ -37,12 +37,12 @@ std::size_t parts_of(std::uint64_t file_bytes) {
     return static_cast<std::size_t>((file_bytes + kPartBytes - 1) / kPartBytes);
 }
 
+}  // namespace
+
 bool is_sum(std::string_view text) {
     return text.size() == 64 &&
            text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
-
-}  // namespace
 
 std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index) {
     return std::min(kPartBytes, file_bytes - index * kPartBytes);
@@ -93,6 +93,15 @@ std::string Objects::key_of(const std::string& sum) {
     return fmt::format("{}{}/{}", kObjects, sum.substr(0, 2), sum.substr(2));
 }
 
+std::optional<std::string> Objects::sum_of_key(std::string_view key) {
+    if (!key.starts_with(kObjects)) return std::nullopt;
+    std::string sum(key.substr(kObjects.size()));
+    if (sum.find('/') != 2) return std::nullopt;
+    sum.erase(2, 1);
+    if (!is_sum(sum)) return std::nullopt;
+    return sum;
+}
+
 Status Objects::learn() {
     QD_ASSIGN(const auto objects, store_.list(kObjects));
     QD_ASSIGN(const auto damaged, store_.list(kDamaged));
@@ -100,9 +109,7 @@ Status Objects::learn() {
     there_.clear();
     damaged_.clear();
     for (const auto& [key, bytes] : objects) {
-        auto sum = key.substr(kObjects.size());
-        if (sum.size() > 2) sum.erase(2, 1);
-        there_.emplace(std::move(sum), bytes);
+        if (auto sum = sum_of_key(key)) there_.emplace(*std::move(sum), bytes);
     }
     for (const auto& [key, bytes] : damaged)
         damaged_.emplace(key.substr(kDamaged.size()), bytes);
@@ -113,6 +120,13 @@ bool Objects::has(const std::string& sum, std::uint64_t bytes) const {
     const std::lock_guard lock(mutex_);
     const auto found = there_.find(sum);
     return found != there_.end() && found->second == bytes && !damaged_.contains(sum);
+}
+
+std::optional<std::uint64_t> Objects::listed_size(const std::string& sum) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = there_.find(sum);
+    if (found == there_.end()) return std::nullopt;
+    return found->second;
 }
 
 Result<std::string> Objects::put(std::string_view bytes) {

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -46,6 +47,8 @@ struct StoredShard {
 };
 std::string encode(const StoredShard& shard);
 Result<StoredShard> decode_stored_shard(std::string_view bytes);
+/// Whether `text` is a SHA-256 in lower-case hex.
+bool is_sum(std::string_view text);
 /// Bytes of part `index` of a file.
 std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index);
 
@@ -62,7 +65,11 @@ class Objects {
     /// Bytes that were not there before.
     [[nodiscard]] std::uint64_t new_bytes() const { return new_bytes_.load(); }
     [[nodiscard]] bool has(const std::string& sum, std::uint64_t bytes) const;
+    /// Nothing if the part is absent or archived. Marks of corruption are not considered.
+    [[nodiscard]] std::optional<std::uint64_t> listed_size(const std::string& sum) const;
     static std::string key_of(const std::string& sum);
+    /// The inverse of key_of(). Nothing for a key of any other form, which is not ours.
+    static std::optional<std::string> sum_of_key(std::string_view key);
 
   private:
     BackupStore& store_;

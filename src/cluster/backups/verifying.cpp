@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/backups/verifying.hpp"
 
+#include <optional>
 #include <unordered_set>
 
 #include <qdrantd/common/log.hpp>
@@ -11,46 +12,65 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Where it does not read back.
-Result<bool> mark_if_damaged(BackupStore& target, Objects& objects, const std::string& sum) {
-    const auto bytes = objects.get(sum);
-    if (bytes.ok()) return false;
+/// Nothing if the part is corrupt.
+Result<std::optional<std::string>> read_or_mark(BackupStore& target, Objects& objects,
+                                                const std::string& sum) {
+    auto bytes = objects.get(sum);
+    if (bytes.ok()) return std::optional(*std::move(bytes));
     if (bytes.error().code != ErrorCode::kChecksum) return bytes.error();
     log_error("cluster", "backup_damaged", "error={:?}", describe(bytes.error()));
-    QD_TRY(target.put(kDamaged + sum, "-"));
-    return true;
+    // A read-only target can be verified, too.
+    if (const auto marked = target.put(kDamaged + sum, "-"); !marked.ok())
+        log_warn("cluster", "backup_part_not_marked", "error={:?}", describe(marked.error()));
+    return std::optional<std::string>();
+}
+
+void log_absent_part(const std::string& sum) {
+    log_error("cluster", "backup_damaged",
+              "error=\"part {} of the backup is missing, truncated or archived\"", sum);
 }
 
 }  // namespace
 
 Result<std::uint64_t> count_damaged(BackupStore& target, const BackupManifest& manifest,
-                                    const Moving& moving) {
+                                    const Moving& moving, VerifyDepth depth) {
     Objects objects(target);
+    QD_TRY(objects.learn());
     std::atomic<std::uint64_t> damaged{0};
     std::unordered_set<std::string> seen;
     Window window(*moving.pool);
     const auto check = [&](const std::string& sum, std::uint64_t bytes) -> Status {
         QD_TRY(moving.keep_going());
-        if (!seen.insert(sum).second) {
+        const bool first = seen.insert(sum).second;
+        const bool listed = objects.listed_size(sum) == bytes;
+        if (first && !listed) {
+            log_absent_part(sum);
+            ++damaged;
+        }
+        if (!first || !listed || depth == VerifyDepth::kListing) {
             *moving.done += bytes;
             return {};
         }
-        return window.run([&, sum, bytes]() -> Status {
-            QD_ASSIGN(const bool bad, mark_if_damaged(target, objects, sum));
-            damaged += bad ? 1 : 0;
+        return window.run([&target, &objects, &damaged, &moving, sum, bytes]() -> Status {
+            QD_ASSIGN(const auto part, read_or_mark(target, objects, sum));
+            if (!part) ++damaged;
             *moving.done += bytes;
             return {};
         });
     };
     for (const auto& collection : manifest.collections) {
         for (const auto& shard : collection.shards) {
-            QD_ASSIGN(const bool bad, mark_if_damaged(target, objects, shard.sum));
-            if (bad) {
-                damaged += 1;
+            std::optional<std::string> list;
+            if (objects.listed_size(shard.sum)) {
+                QD_ASSIGN(list, read_or_mark(target, objects, shard.sum));
+            } else {
+                log_absent_part(shard.sum);
+            }
+            if (!list) {
+                ++damaged;
                 continue;
             }
-            QD_ASSIGN(const auto list, objects.get(shard.sum));
-            QD_ASSIGN(const auto stored, decode_stored_shard(list));
+            QD_ASSIGN(const auto stored, decode_stored_shard(*list));
             for (const auto& [file, parts] : stored.files) {
                 for (std::size_t i = 0; i < parts.size(); ++i)
                     QD_TRY(check(parts[i], part_bytes(file.bytes, i)));

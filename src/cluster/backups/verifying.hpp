@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a whole backup back. Thread safety: free function; it blocks, and works with some threads.
-// Errors: those of the target. A part that is missing or changed is no error: it is counted, and
-// marked, so that the next backup that has its bytes stores them anew.
+// Checks that the target has every part of a backup.
+// Thread safety: free function; it blocks, and uses the threads of `moving`.
+// Errors: those of the target. A part that is absent, archived or corrupt is counted instead. A
+// corrupt part is also marked, so that the next backup with the same bytes uploads it again.
 #pragma once
 
 #include "cluster/backups/backup_store.hpp"
@@ -10,7 +11,13 @@
 
 namespace qdrantd::cluster {
 
+enum class VerifyDepth : std::uint8_t {
+    kListing,  // every part is listed with the right size
+    kContent,  // every part is also read and has the right checksum
+};
+
 Result<std::uint64_t> count_damaged(BackupStore& target, const BackupManifest& manifest,
-                                    const Moving& moving);
+                                    const Moving& moving,
+                                    VerifyDepth depth = VerifyDepth::kContent);
 
 }  // namespace qdrantd::cluster

@@ -201,8 +201,11 @@ std::vector<Finding> find_all(const HealthFacts& facts) {
             find_in_peer(peer, view, newest, standing.has_majority(), found);
     }
     find_in_conditions(facts, found);
-    for (const auto& [name, record] : facts.metadata->state.collections())
-        find_in_shards(standing, name, *record, found);
+    found.insert(found.end(), facts.backup_findings.begin(), facts.backup_findings.end());
+    for (const auto& [name, record] : facts.metadata->state.collections()) {
+        // A staged collection serves nobody, and its replicas are incomplete by design.
+        if (!meta::is_staged(name)) find_in_shards(standing, name, *record, found);
+    }
     std::stable_sort(found.begin(), found.end(),
                      [](const auto& a, const auto& b) { return a.severity > b.severity; });
     return found;

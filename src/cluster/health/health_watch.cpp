@@ -188,6 +188,7 @@ void HealthWatch::end_look(const Views& views) {
     const auto now = SystemClock::instance().now();
     if (facts.led) led_ = now;
     facts.leaderless = now - led_;
+    if (parts_.backup_findings) facts.backup_findings = parts_.backup_findings();
     const auto health = judge(facts);
     std::vector<Reply<ClusterHealthPtr>> waiting;
     {

@@ -8,11 +8,13 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <qdrantd/cluster/backups/backup_options.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/registry.hpp>
 #include <qdrantd/cluster/services/backup_service.hpp>
+#include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
@@ -34,13 +36,17 @@ class ClusterBackups : public BackupService {
         LocalSnapshots* snapshots = nullptr;
         store::SharedResources* shared = nullptr;
         std::shared_ptr<shard::WritePause> pause;  // of the shards here
-        /// Whether this peer is the one that keeps the schedule.
-        std::function<bool()> keeps_schedule;
+        /// The consensus leader, or 0 if none is known. A single node is its own leader.
+        std::function<PeerId()> leader;
+        /// Tells this cluster's backups from those of others in the same target. Never 0.
+        std::function<std::uint64_t()> cluster_id;
     };
     static std::unique_ptr<ClusterBackups> open(Parts parts);
 
     virtual void serve_in(CallTable& table) = 0;
     virtual void start() = 0;
+    /// For the health report. Does not block.
+    [[nodiscard]] virtual std::vector<Finding> findings() const = 0;
     /// Ends what runs, soon.
     virtual void refuse() = 0;
     virtual void stop() = 0;

@@ -44,6 +44,7 @@ struct HealthFacts {
     /// The autopilot makes copies of a lost peer anew after this time, and others at once. None: it
     /// is off, or pauses.
     std::optional<Duration> mended_after = {};
+    std::vector<Finding> backup_findings = {};
 };
 
 /// The worst first.

@@ -35,6 +35,7 @@ class HealthWatch final : public HealthService, public std::enable_shared_from_t
         std::function<StandInRules()> stand_ins = nullptr;
         /// See HealthFacts; null: never.
         std::function<std::optional<Duration>(const meta::State&)> mended_after = nullptr;
+        std::function<std::vector<Finding>()> backup_findings = nullptr;
         OwnCondition::Parts own;
         Duration every = std::chrono::seconds(2);
         Duration answer_time = std::chrono::milliseconds(1500);  // of other peers

@@ -35,6 +35,10 @@ struct BackupDescription {
     std::uint64_t pause_ms = 0;   // for which writes were held
     /// It is there, whole. Else `work` says what became of it.
     bool complete = false;
+    std::uint64_t collection_count = 0;
+    bool partial = false;         // it was limited to chosen collections
+    bool without_quorum = false;  // it may lack writes that unreachable peers acknowledged
+    bool this_cluster = true;     // retention never removes the backups of other clusters
     struct Verified {
         std::int64_t time_sec = 0;
         std::uint64_t damaged = 0;  // parts of files that are missing or changed
@@ -60,7 +64,9 @@ class BackupService {
     virtual ~BackupService() = default;
 
     /// `wait`: replies at the end, else once the work has begun; here and below.
-    virtual void make(bool wait, Reply<BackupDescription> reply) = 0;
+    /// An empty set of `collections` means all of them.
+    virtual void make(std::set<std::string> collections, bool wait,
+                      Reply<BackupDescription> reply) = 0;
     /// The newest first.
     virtual void list(Reply<std::vector<BackupDescription>> reply) = 0;
     virtual void find(std::string name, Reply<BackupDescription> reply) = 0;

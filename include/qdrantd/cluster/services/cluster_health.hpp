@@ -39,6 +39,7 @@ enum class FindingKind : std::uint8_t {
     kConsensusStopped,
     kOlderVersion,
     kRecoveryMode,
+    kBackupFailed,
     kShardLost,
     kShardUnavailable,
     kWritesStopped,
@@ -53,7 +54,7 @@ enum class FindingKind : std::uint8_t {
     kDiskLow,
     kMemoryLow,
 };
-inline constexpr std::size_t kFindingKinds = 22;
+inline constexpr std::size_t kFindingKinds = 23;
 
 /// `no_majority` and so on.
 std::string_view finding_name(FindingKind kind);

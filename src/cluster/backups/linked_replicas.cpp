@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/backups/linked_replicas.hpp"
+
+#include <fmt/core.h>
+
+#include <qdrantd/cluster/calls/long_work.hpp>
+#include <qdrantd/common/guarded.hpp>
+#include <qdrantd/common/log.hpp>
+
+#include "cluster/backups/window.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr Duration kApplyLogTime = std::chrono::seconds(10);
+
+Error not_on_peer(const ShardAddress& shard, PeerId peer) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("shard {} {} {}", shard.shard.value, kNotOnPeer, peer.value)};
+}
+
+/// Such entries may be acknowledged writes whose commit the replica has not heard of.
+bool has_unapplied_entries(collection::ShardReplica* replica) {
+    const auto report = replica != nullptr ? replica->report() : std::nullopt;
+    return report && (report->branch || report->logged.seq > report->applied);
+}
+
+}  // namespace
+
+std::optional<ShardFacts> facts_of_shard(const meta::State& state, const ShardAddress& shard) {
+    for (const auto& [name, record] : state.collections()) {
+        if (record->uid != shard.uid || record->incarnation != shard.incarnation) continue;
+        for (const auto& placement : record->shards) {
+            if (placement.shard == shard.shard)
+                return ShardFacts{name, record->config_version, placement.set};
+        }
+    }
+    return std::nullopt;
+}
+
+LinkedReplicas::Links& LinkedReplicas::links_of(const ShardAddress& shard) {
+    auto& links = links_[{shard.uid, shard.shard}];
+    links.folder = fmt::format("{}/{}-{}", folder_, shard.uid, shard.shard.value);
+    return links;
+}
+
+Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<ShardAddress>& shards) {
+    const std::lock_guard lock(mutex_);
+    QD_TRY(store::make_folder(folder_));
+    Guarded<std::vector<ShardAddress>> unusable;
+    Window window(*with_.pool, kThreads);
+    for (const auto& shard : shards) {
+        QD_TRY(window.run([this, shard, &links = links_of(shard), &unusable]() -> Status {
+            QD_TRY(with_.keep_going());
+            const auto prepared = prepare_one(shard, links);
+            if (prepared.ok()) return {};
+            log_warn("cluster", "backup_replica_unusable", "uid={} shard={} error={:?}", shard.uid,
+                     shard.shard.value, describe(prepared.error()));
+            unusable.lock()->push_back(shard);
+            return {};
+        }));
+    }
+    QD_TRY(window.finish());
+    return std::vector<ShardAddress>(*unusable.lock());
+}
+
+Status LinkedReplicas::prepare_one(const ShardAddress& shard, Links& links) const {
+    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto replica = collection ? collection->replica(shard.shard) : nullptr;
+    if (!replica) return not_on_peer(shard, with_.self);
+    if (const auto corruption = replica->damage()) return corruption->reason;
+    const auto router = collection->shard(shard.shard);
+    if (router && has_unapplied_entries(replica.get())) {
+        // Without a quorum, a routed read makes the replica a degraded primary that applies them.
+        collection::ReadOptions read;
+        read.deadline = Deadline::after(kApplyLogTime);
+        const auto counted = answer_of<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+            router->count({std::nullopt, false}, read, std::move(reply));
+        });
+        ignore_result(counted, "the cut fails if entries are still unapplied");
+    }
+    QD_TRY(collection->ready_snapshot(shard.shard));
+    return link_if_changed(shard, links, {});
+}
+
+Status LinkedReplicas::cut(const std::vector<ShardAddress>& shards, Deadline deadline,
+                           bool has_quorum) {
+    const std::lock_guard lock(mutex_);
+    cut_.clear();
+    QD_TRY(store::make_folder(folder_));
+    std::vector<LinkedReplica> linked;
+    Window window(*with_.pool, kThreads);
+    for (const auto& shard : shards) {
+        auto& links = links_of(shard);
+        linked.push_back({shard, links.folder});
+        QD_TRY(window.run([this, shard, &links, deadline, has_quorum] {
+            return cut_one(shard, links, deadline, has_quorum);
+        }));
+    }
+    QD_TRY(window.finish());
+    cut_ = std::move(linked);
+    return {};
+}
+
+Status LinkedReplicas::cut_one(const ShardAddress& shard, Links& links, Deadline deadline,
+                               bool has_quorum) const {
+    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto replica = collection ? collection->replica(shard.shard) : nullptr;
+    collection::ReadOptions read;
+    read.deadline = deadline;
+    // A read barrier needs a lease, which takes a quorum, or a degraded primary.
+    read.stale_allowed = !has_quorum && !(replica && replica->stands_in());
+    if (read.stale_allowed && has_unapplied_entries(replica.get())) {
+        return Error{ErrorCode::kUnavailable,
+                     fmt::format("the replica of shard {} on peer {} has writes that it cannot "
+                                 "apply without a quorum; start the missing peers",
+                                 shard.shard.value, with_.self.value)};
+    }
+    return link_if_changed(shard, links, read);
+}
+
+Status LinkedReplicas::link_if_changed(const ShardAddress& shard, Links& links,
+                                       const collection::ReadOptions& read) const {
+    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto here = collection ? collection->here(shard.shard) : nullptr;
+    const auto facts = facts_of_shard(with_.log->published()->state, shard);
+    if (!here || !facts) return not_on_peer(shard, with_.self);
+    QD_ASSIGN(const auto info, answer_of<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
+                  here->info(read, std::move(reply));
+              }));
+    if (!info.failure.empty()) {
+        // This call gives the typed error of a shard that is closed or has failed.
+        QD_TRY(answer_of<model::StoredSizes>(
+            [&](Reply<model::StoredSizes> reply) { here->sizes(read, std::move(reply)); }));
+    }
+    // The version is read before linking, so the links are at least as new as it says.
+    const Version version{info.applied, facts->set.epoch, facts->config_version};
+    if (links.version == version) return {};
+    links.version.reset();
+    QD_TRY(store::remove_tree(links.folder));
+    QD_TRY(collection->link_snapshot(shard.shard, links.folder, read.deadline));
+    links.version = version;
+    return {};
+}
+
+std::vector<LinkedReplica> LinkedReplicas::of_cut() {
+    const std::lock_guard lock(mutex_);
+    return cut_;
+}
+
+}  // namespace qdrantd::cluster

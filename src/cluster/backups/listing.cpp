@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/backups/listing.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/core.h>
+
+namespace qdrantd::cluster {
+
+BackupDescription describe(const JobRecord& job) {
+    BackupDescription backup;
+    backup.name = job.name;
+    backup.time_sec = job.begun_sec;
+    backup.partial = job.scope != 0;
+    backup.complete = job.work.kind != BackupWork::Kind::kMake;
+    backup.work = job.work;
+    return backup;
+}
+
+void add_newest_job(BackupDescription& backup, const std::vector<JobRecord>& jobs) {
+    using Kind = BackupWork::Kind;
+    using State = BackupWork::State;
+    for (const auto& job : jobs) {
+        if (job.name != backup.name) continue;
+        backup.work = job.work;
+        // Until retention has run, the target would reject the next request.
+        backup.complete = !job.is(Kind::kMake, State::kRunning);
+        // The manifest exists, so the coordinator stopped only after the backup was complete.
+        if (job.is(Kind::kMake, State::kFailed))
+            backup.work = BackupWork{Kind::kMake, State::kDone, backup.bytes, backup.bytes, {}};
+        // A read-only target keeps an older verdict, or none.
+        if (job.is(Kind::kVerify, State::kDone) &&
+            (!backup.verified || backup.verified->time_sec < job.begun_sec))
+            backup.verified = {job.begun_sec, job.damaged};
+    }
+}
+
+bool is_incomplete_backup(const JobRecord& job) {
+    return job.work.kind == BackupWork::Kind::kMake && job.work.state != BackupWork::State::kDone;
+}
+
+std::vector<BackupDescription> merge_listing(const Catalog& catalog,
+                                             const std::vector<JobRecord>& jobs) {
+    std::vector<CatalogEntry> entries;
+    std::map<std::string, std::uint64_t> sequences;
+    for (const auto& [name, error] : catalog.unreadable) {
+        auto& backup = entries.emplace_back().backup;
+        backup.name = name;
+        backup.work =
+            BackupWork{BackupWork::Kind::kVerify, BackupWork::State::kFailed, 0, 0, error.message};
+        sequences.emplace(name, 0);
+    }
+    for (const auto& entry : catalog.entries) {
+        add_newest_job(entries.emplace_back(entry).backup, jobs);
+        sequences.emplace(entry.backup.name, entry.sequence);
+    }
+    // A failed backup is listed just after the backup that was made before it.
+    std::uint64_t previous = 0;
+    for (const auto& job : jobs) {
+        if (job.work.kind != BackupWork::Kind::kMake) continue;
+        if (const auto stored = sequences.find(job.name); stored != sequences.end()) {
+            previous = std::max(previous, stored->second);
+        } else if (is_incomplete_backup(job)) {
+            const bool running = job.work.state == BackupWork::State::kRunning;
+            entries.push_back({describe(job), running ? UINT64_MAX : previous, job.scope});
+        }
+    }
+    std::stable_sort(entries.begin(), entries.end(),
+                     [](const auto& a, const auto& b) { return a.sequence < b.sequence; });
+    std::vector<BackupDescription> backups;
+    for (auto at = entries.rbegin(); at != entries.rend(); ++at)
+        backups.push_back(std::move(at->backup));
+    return backups;
+}
+
+std::optional<Finding> find_failing_backups(const std::vector<JobRecord>& jobs, bool scheduled) {
+    const auto failures = outstanding_failures(jobs);
+    if (failures.empty()) return std::nullopt;
+    const auto& last = failures.back();
+    Finding finding;
+    finding.kind = FindingKind::kBackupFailed;
+    finding.severity = Severity::kDegraded;
+    finding.message = fmt::format("Backup {} failed ({} in a row): {}.", last.name, failures.size(),
+                                  last.work.error);
+    if (scheduled) finding.next = "A scheduled backup that fails is tried again within a minute.";
+    finding.action = fmt::format(
+        "Remove the cause and run `qdrantd backup`, or dismiss the failure with `DELETE "
+        "/backups/{}`.",
+        last.name);
+    return finding;
+}
+
+}  // namespace qdrantd::cluster
