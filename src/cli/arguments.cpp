@@ -3,6 +3,7 @@
 #include "cli/arguments.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <sstream>
 
@@ -26,6 +27,8 @@ namespace qdrantd::cli {
 namespace {
 
 const std::vector<std::string> kDistances{"Cosine", "Dot", "Euclid", "Manhattan"};
+/// Commands that delete or overwrite data, or change the membership of a cluster.
+const std::vector<std::string> kDestructiveCommands{"delete", "copy", "import", "restore", "drain"};
 
 /// All commands; what was asked for is in `parsed` once they are parsed.
 class Commands {
@@ -73,8 +76,7 @@ CLI::App* Commands::add(CLI::App* parent, const std::string& name, const std::st
     auto* command = parent->add_subcommand(name, what);
     auto& server = parsed_.context.server;
     command->footer(fmt::format("Example:\n  qdrantd {}", example));
-    command->add_option("--url", server.url, "Any server of the cluster")
-        ->envname("QDRANTD_URL")
+    command->add_option("--url", server.url, "Any server of the cluster; otherwise QDRANTD_URL")
         ->type_name("URL")
         ->group("Server");
     command
@@ -82,13 +84,24 @@ CLI::App* Commands::add(CLI::App* parent, const std::string& name, const std::st
                      "File with the key; otherwise QDRANTD_API_KEY or QDRANT__SERVICE__API_KEY")
         ->type_name("PATH")
         ->group("Server");
-    command->add_option("--ca-file", server.ca_file, "Authorities to trust, as PEM")
-        ->envname("QDRANTD_CA_FILE")
+    command
+        ->add_option("--ca-file", server.ca_file,
+                     "CA certificates to trust, as PEM; otherwise QDRANTD_CA_FILE")
         ->type_name("PATH")
         ->group("Server");
     command->add_flag("--json", parsed_.context.json, "The result as JSON, for programs")
         ->group("Server");
+    if (std::count(kDestructiveCommands.begin(), kDestructiveCommands.end(), name) > 0)
+        command->preparse_callback([this](std::size_t) { parsed_.destructive = true; });
     return command;
+}
+
+/// The environment supplies defaults before parsing, so that a flag always overrides it. CLI11's
+/// envname() cannot do that here: every subcommand binds the same variable, and each one that was
+/// not given the flag would overwrite it from the environment.
+void default_from_environment(const char* variable, std::string& value) {
+    const char* text = std::getenv(variable);
+    if (text != nullptr && *text != '\0') value = text;
 }
 
 void add_filter(CLI::App* command, std::vector<std::string>& filter) {
@@ -423,6 +436,8 @@ void append_words(CLI::App* parent, const std::string& prefix, std::vector<Comma
 
 ParsedArguments parse_arguments(const std::vector<std::string>& arguments) {
     ParsedArguments parsed;
+    default_from_environment("QDRANTD_URL", parsed.context.server.url);
+    default_from_environment("QDRANTD_CA_FILE", parsed.context.server.ca_file);
     Commands commands(parsed);
     try {
         // CLI11 takes the arguments last first.

@@ -20,6 +20,8 @@ struct ParsedArguments {
     std::string err;  // for standard error
     Context context;
     std::string api_key_file;
+    /// The command deletes or overwrites data, so the user is shown which server it acts on.
+    bool destructive = false;
     std::function<Result<int>(const Context&)> run;
 };
 

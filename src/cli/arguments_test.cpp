@@ -2,6 +2,9 @@
 #include "cli/arguments.hpp"
 
 #include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <set>
 #include <sstream>
 
 #include <gtest/gtest.h>
@@ -44,6 +47,69 @@ TEST(Arguments, CommandsAreParsedOrRefused) {
     }
     EXPECT_FALSE(is_command("--uri"));
     EXPECT_FALSE(is_command(""));
+}
+
+/// Every command that contacts a server, with the operands that it requires.
+class EveryCommand : public ::testing::Test {
+  protected:
+    using Words = std::vector<std::string>;
+
+    EveryCommand() {
+        ::setenv("QDRANTD_URL", "http://environment", 1);
+        ::setenv("QDRANTD_CA_FILE", "environment.pem", 1);
+        const std::map<std::string, std::string> operands{{"collections show", "c"},
+                                                          {"collections create", "c"},
+                                                          {"collections delete", "c"},
+                                                          {"collections copy", "c --from x"},
+                                                          {"import", "c f"},
+                                                          {"export", "c"},
+                                                          {"query", "c"},
+                                                          {"backup delete", "b"},
+                                                          {"drain", "p"}};
+        for (const auto& command : command_words()) {
+            if (command.name == "completion") continue;
+            const auto found = operands.find(command.name);
+            std::istringstream line(command.name + " " +
+                                    (found == operands.end() ? "" : found->second));
+            for (std::string word; line >> word;)
+                commands_[command.name].push_back(word);
+        }
+    }
+    ~EveryCommand() override {
+        ::unsetenv("QDRANTD_URL");
+        ::unsetenv("QDRANTD_CA_FILE");
+    }
+
+    std::map<std::string, Words> commands_;
+};
+
+TEST_F(EveryCommand, FlagsOverrideTheEnvironment) {
+    const Words flags{"--url", "http://flag", "--ca-file", "flag.pem"};
+    for (const auto& [name, words] : commands_) {
+        const auto without = parse_arguments(words);
+        ASSERT_FALSE(without.exit_status.has_value()) << name << without.err;
+        EXPECT_EQ(without.context.server.url, "http://environment") << name;
+        EXPECT_EQ(without.context.server.ca_file, "environment.pem") << name;
+        // The flags may precede or follow a subcommand.
+        for (const auto position : {std::ptrdiff_t{1}, std::ssize(words)}) {
+            auto arguments = words;
+            arguments.insert(arguments.begin() + position, flags.begin(), flags.end());
+            const auto parsed = parse_arguments(arguments);
+            ASSERT_FALSE(parsed.exit_status.has_value()) << name << parsed.err;
+            EXPECT_EQ(parsed.context.server.url, "http://flag") << name;
+            EXPECT_EQ(parsed.context.server.ca_file, "flag.pem") << name;
+        }
+    }
+}
+
+TEST_F(EveryCommand, OnlyThoseThatDeleteOrOverwriteAreDestructive) {
+    std::set<std::string> destructive;
+    for (const auto& [name, words] : commands_) {
+        if (parse_arguments(words).destructive) destructive.insert(name);
+    }
+    EXPECT_EQ(destructive,
+              (std::set<std::string>{"backup delete", "collections copy", "collections delete",
+                                     "drain", "import", "restore"}));
 }
 
 TEST(Completion, ScriptsNameCommandsAndFlags) {

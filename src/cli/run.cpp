@@ -63,6 +63,8 @@ int run_command(const std::vector<std::string>& arguments) {
     const auto key =
         read_api_key(parsed.api_key_file, {"QDRANTD_API_KEY", "QDRANT__SERVICE__API_KEY"});
     if (key.ok()) parsed.context.server.api_key = *key;
+    if (parsed.destructive)
+        note(fmt::format("Server: {}", Server(parsed.context.server).shown_url()));
     const auto done = key.ok() ? parsed.run(parsed.context) : Result<int>(key.error());
     if (done.ok()) return *done;
     note(fmt::format("Error: {}", done.error().message));
