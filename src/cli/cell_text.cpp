@@ -16,8 +16,10 @@ namespace qdrantd::cli {
 
 namespace {
 
-/// A double keeps so many.
+/// Significant decimal digits that identify any double.
 constexpr std::size_t kDigitsMax = 17;
+/// The exact decimal expansion of a double has no more significant digits than this.
+constexpr std::size_t kExactDigitsMax = 767;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
@@ -94,6 +96,36 @@ bool is_kept_integer(std::string_view text) {
                             std::from_chars(text.data(), end, large).ec == std::errc());
 }
 
+/// The digits of the mantissa without leading and trailing zeros.
+std::string significant_digits(std::string_view number) {
+    std::string digits;
+    for (const char c : number.substr(0, number.find_first_of("eE"))) {
+        if (is_digit(c) && (c != '0' || !digits.empty())) digits.push_back(c);
+    }
+    digits.erase(digits.find_last_not_of('0') + 1);
+    return digits;
+}
+
+/// A number with more than 17 significant digits still fits if it is the expansion of a double,
+/// as in the `%.18e` format of numpy.savetxt.
+bool fits_double(std::string_view text) {
+    std::string number(text);
+    std::replace(number.begin(), number.end(), ',', '.');
+    double value = 0;
+    if (std::from_chars(number.data(), number.data() + number.size(), value).ec != std::errc())
+        return false;
+    const auto digits = significant_digits(number);
+    if (digits.size() <= kDigitsMax) return true;
+    return digits.size() <= kExactDigitsMax &&
+           significant_digits(fmt::format("{:.{}e}", value, digits.size() - 1)) == digits;
+}
+
+/// Whether storing the text as a number loses no digit.
+bool fits_number(std::string_view text, const NumberShape& shape) {
+    if (shape.mark == 0 && !shape.exponent) return is_kept_integer(text);
+    return (!shape.exponent && shape.whole + shape.decimals <= kDigitsMax) || fits_double(text);
+}
+
 bool equals_word(std::string_view text, std::string_view word) {
     return std::equal(text.begin(), text.end(), word.begin(), word.end(),
                       [](char a, char b) { return (a | 0x20) == b; });
@@ -151,11 +183,17 @@ void ColumnLook::look(std::string_view cell, std::uint64_t line) {
         }
         return;
     }
-    if (shape->mark == 0 && !shape->exponent) {
-        if (is_kept_integer(text)) ++integers_;
+    if (!fits_number(text, *shape)) {
+        if (inexact_++ == 0) {
+            inexact_line_ = line;
+            inexact_text_ = cut_to(text, 40);
+        }
         return;
     }
-    if (shape->whole + shape->decimals > kDigitsMax) return;
+    if (shape->mark == 0 && !shape->exponent) {
+        ++integers_;
+        return;
+    }
     ++(shape->mark == ',' ? commas_ : points_);
     like_thousands_ += shape->thousands ? 1U : 0U;
     fewest_decimals_ = std::min(fewest_decimals_, shape->decimals);
@@ -177,6 +215,11 @@ void ColumnLook::add(const ColumnLook& other) {
     most_decimals_ = std::max(most_decimals_, other.most_decimals_);
     zero_at_end_ = zero_at_end_ || other.zero_at_end_;
     groups_ = groups_ || other.groups_;
+    if (other.inexact_ > 0 && (inexact_ == 0 || other.inexact_line_ < inexact_line_)) {
+        inexact_line_ = other.inexact_line_;
+        inexact_text_ = other.inexact_text_;
+    }
+    inexact_ += other.inexact_;
     if (other.other_line_ != 0 && (other_line_ == 0 || other.other_line_ < other_line_)) {
         other_line_ = other.other_line_;
         other_ = other.other_;
@@ -213,6 +256,10 @@ std::string ColumnLook::doubt(DecimalMark mark) const {
         if (points_ > 0 && commas_ > 0) return "some numbers have a comma, and some a point";
         if (versions()) return "1.1 and 1.10 may differ, as in versions";
         return "its numbers may have decimals or parted thousands; --decimal tells";
+    }
+    if (inexact_ > 0 && all(numbers + inexact_)) {
+        return fmt::format("'{}' in line {} cannot be stored exactly as a 64-bit number",
+                           inexact_text_, inexact_line_);
     }
     if (both_marks_ > 0 && all(numbers + both_marks_))
         return fmt::format(

@@ -53,6 +53,9 @@ class ColumnLook {
     bool groups_ = false;           // 1,234,567: nothing but thousands
     std::uint64_t other_line_ = 0;  // the first that is no number
     std::string other_;
+    // Numbers that would lose digits, and the first of them.
+    std::uint64_t inexact_ = 0, inexact_line_ = 0;
+    std::string inexact_text_;
 };
 
 /// A cell as JSON. REQUIRES: a look at its column said `type`.

@@ -36,6 +36,26 @@ TEST(ColumnLook, WhatANumberWouldDamageStaysText) {
     EXPECT_EQ(type_of({}), CellType::kText);
 }
 
+TEST(ColumnLook, CountsOnlySignificantDigits) {
+    for (const auto* cell :
+         {"0.30000000000000004", "0.027559113243068367", "-0.00012345678901234567",
+          "0,30000000000000004", "2.500000000000000000000", "1.000000000000000056e-01",
+          "0.000000000000000000e+00", "4.9406564584124654e-324"})
+        EXPECT_EQ(type_of({"1", cell}), CellType::kNumber) << cell;
+}
+
+TEST(ColumnLook, NamesTheNumberThatWouldLoseDigits) {
+    for (const auto* cell :
+         {"0.12345678901234567890", "18446744073709551616", "1e+999", "1e-999"}) {
+        auto look = look_at({"1"});
+        look.add(look_at({"2", cell}));
+        EXPECT_EQ(look.type(DecimalMark::kUnknown), CellType::kText) << cell;
+        EXPECT_EQ(
+            look.doubt(DecimalMark::kUnknown),
+            std::string("'") + cell + "' in line 3 cannot be stored exactly as a 64-bit number");
+    }
+}
+
 TEST(ColumnLook, CommasAreDecimalsOnlyWhereThatIsClear) {
     EXPECT_EQ(type_of({"3,14", "2,5"}), CellType::kNumber);
     EXPECT_TRUE(look_at({"3,14", "2"}).proves_comma());
