@@ -40,6 +40,7 @@ qd_module(cli
     text_input.cpp
     uploader.cpp
     work_mark.cpp
+    formula_escape.cpp
   TESTS
     arguments_test.cpp
     cell_text_test.cpp
@@ -51,6 +52,6 @@ qd_module(cli
     server_test.cpp
     text_input_test.cpp
   FUZZ csv_fuzz.cpp
-  FUZZED cell_text.cpp csv_layout.cpp csv_reader.cpp json.cpp plain_text.cpp point_text.cpp
+  FUZZED cell_text.cpp csv_layout.cpp csv_reader.cpp formula_escape.cpp json.cpp plain_text.cpp point_text.cpp
   TEST_LINK simdjson::simdjson
   LINK PRIVATE simdjson::simdjson ZLIB::ZLIB OpenSSL::Crypto CLI11::CLI11)

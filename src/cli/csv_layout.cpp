@@ -9,6 +9,7 @@
 
 #include "cli/cell_text.hpp"
 #include "cli/csv_reader.hpp"
+#include "cli/formula_escape.hpp"
 #include "cli/plain_text.hpp"
 #include "cli/point_text.hpp"
 
@@ -138,6 +139,7 @@ std::vector<std::string> names_of(const std::vector<std::string>& cells) {
         auto name = begin == std::string::npos
                         ? fmt::format("column_{}", i + 1)
                         : cells[i].substr(begin, cells[i].find_last_not_of(" \t\r\n") - begin + 1);
+        name = std::string(unescape_formula(name));
         const auto plain = name;
         for (int copy = 2; !taken.insert(name).second; ++copy)
             name = fmt::format("{}_{}", plain, copy);

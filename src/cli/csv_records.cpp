@@ -11,6 +11,7 @@
 
 #include "cli/csv_layout.hpp"
 #include "cli/csv_reader.hpp"
+#include "cli/formula_escape.hpp"
 #include "cli/json.hpp"
 #include "cli/plain_text.hpp"
 #include "cli/terminal.hpp"
@@ -297,7 +298,8 @@ Result<std::string> CsvRecords::vector_of_row() const {
     const auto cells = row_.cells();
     std::string json;
     if (vectors_.reader) return vector_of_row_;
-    if (columns_.text != kNotThere) return document_text(cells[columns_.text], hints_.model);
+    if (columns_.text != kNotThere)
+        return document_text(unescape_formula(cells[columns_.text]), hints_.model);
     if (columns_.vector != kNotThere) {
         const auto& cell = cells[columns_.vector];
         const auto begin = cell.find_first_not_of(" \t\r\n");
@@ -367,7 +369,8 @@ Status CsvRecords::make_point(Record& record) {
         if (columns_.left_out[i] || (blank(cells[i]) && !text) || (i == columns_.id && !name.made))
             continue;
         json.clear();
-        append_cell(json, cells[i], i == columns_.id || text ? CellType::kText : columns_.types[i]);
+        append_cell(json, unescape_formula(cells[i]),
+                    i == columns_.id || text ? CellType::kText : columns_.types[i]);
         point.payload(names[i], json);
     }
     point.done();

@@ -12,6 +12,7 @@
 #include "cli/collection_recipe.hpp"
 #include "cli/csv_reader.hpp"
 #include "cli/filter_text.hpp"
+#include "cli/formula_escape.hpp"
 #include "cli/json.hpp"
 #include "cli/output_file.hpp"
 #include "cli/plain_text.hpp"
@@ -75,7 +76,7 @@ std::string csv_cell(const std::string& text) {
 /// Text is always in quotes: `import` tells `"12345"` from a number by them, and `""` from nothing.
 std::string csv_value(const Json& value) {
     if (!value.given()) return {};
-    return value.is_string() ? in_quotes(value.text()) : csv_cell(value.dump());
+    return value.is_string() ? in_quotes(escape_formula(value.text())) : csv_cell(value.dump());
 }
 
 class CsvWriter : public PointWriter {
@@ -86,7 +87,7 @@ class CsvWriter : public PointWriter {
     Status begin() {
         std::string line = vectors_ ? "id,vector" : "id";
         for (const auto& field : fields_)
-            line += "," + csv_cell(field);
+            line += "," + csv_cell(escape_formula(field));
         return file_.write(line + "\n");
     }
     Status write(const PagePoint& point) override {

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What is exported comes back equal, and a part is never taken for the whole."""
 
+import csv
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -34,6 +36,32 @@ def test_a_table_tells_text_from_numbers(cli: CommandLine, rest: RestClient) -> 
     cli.run("export", "texts", "t.csv")
     cli.run("import", "again", "t.csv", "--distance", "Dot")
     assert [payload or {} for _, payload in points_of(rest, "again").values()] == payloads
+
+
+def csv_round_trip(cli: CommandLine, rest: RestClient, payloads: list[dict[str, Any]]) -> list[list[str]]:
+    """Checks that the payloads survive an export and an import, and returns the rows of the file."""
+    made = rest.collection("source")
+    assert made.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+    assert made.upsert([{"id": n, "vector": [1, n], "payload": payload} for n, payload in enumerate(payloads)]).result
+    cli.run("export", "source", "t.csv")
+    cli.run("import", "again", "t.csv", "--distance", "Dot")
+    assert [payload for _, payload in points_of(rest, "again").values()] == payloads
+    with (cli.folder / "t.csv").open(newline="", encoding="utf-8") as file:
+        return list(csv.reader(file))
+
+
+def test_formulas_are_exported_as_text_and_imported_unchanged(cli: CommandLine, rest: RestClient) -> None:
+    escaped = ["=1+1", "+49 30 1234", "-5", "-1,5", "@SUM(A1,A2)", "\t=1", "\r=1", "  =1", "\uff1d1+1", "'=1+1", "''-x", "' @a"]
+    plain = ["'tis", "'", "a=b", " 'x", ""]
+    header, *rows = csv_round_trip(cli, rest, [{"=key": text, "n": -5} for text in escaped + plain])
+    assert header == ["id", "vector", "'=key", "n"]
+    assert [row[2] for row in rows] == ["'" + text for text in escaped] + plain
+    assert {row[3] for row in rows} == {"-5"}
+
+
+def test_every_double_comes_back_as_a_number(cli: CommandLine, rest: RestClient) -> None:
+    numbers = [0.1 + 0.2, 0.027559113243068367, -0.00012345678901234567, 1e21, 1e15, 1.5e300, 1e-7, 5e-324, 123456789012345680.0, 100.0]
+    csv_round_trip(cli, rest, [{"x": number} for number in numbers])
 
 
 def test_the_collection_is_made_like_the_one_it_comes_from(cli: CommandLine, rest: RestClient, books: str) -> None:
