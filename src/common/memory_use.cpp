@@ -50,7 +50,10 @@ std::uint64_t resident_memory() {
     std::ifstream file("/proc/self/statm");
     std::uint64_t whole = 0;
     std::uint64_t resident = 0;
-    return file >> whole >> resident ? bytes_of_pages(resident) : 0;
+    std::uint64_t file_backed = 0;
+    if (!(file >> whole >> resident >> file_backed)) return 0;
+    // The kernel evicts pages of mapped files under pressure, so they do not count.
+    return bytes_of_pages(resident - std::min(resident, file_backed));
 }
 
 std::uint64_t memory_limit() {

@@ -9,7 +9,7 @@
 
 namespace qdrantd {
 
-/// Pages of this process that are in memory now.
+/// Anonymous pages of this process that are in memory. Mapped files do not count.
 [[nodiscard]] std::uint64_t resident_memory();
 /// Of the machine, or what its control group allows.
 [[nodiscard]] std::uint64_t memory_limit();
