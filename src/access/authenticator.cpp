@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/access/authenticator.hpp>
 
+#include <strings.h>
+
 #include <algorithm>
 
 #include <openssl/crypto.h>
@@ -34,6 +36,15 @@ CallerPtr key_holder(Reach reach) {
     return std::make_shared<const Caller>(std::move(caller));
 }
 
+/// The credential of an Authorization header, or empty for another scheme. The scheme is
+/// case-insensitive, and one or more spaces follow it (RFC 9110, sections 11.1 and 11.4).
+std::string_view bearer_credential(std::string_view header) {
+    if (header.size() < kBearer.size() ||
+        ::strncasecmp(header.data(), kBearer.data(), kBearer.size()) != 0)
+        return {};
+    return header.substr(std::min(header.find_first_not_of(' ', kBearer.size()), header.size()));
+}
+
 /// Looks at all of them, so that the time does not tell which one it was.
 bool any_is(const std::vector<SecretText>& keys, std::string_view text) {
     return std::count_if(keys.begin(), keys.end(),
@@ -62,8 +73,7 @@ Authenticator::Authenticator(Keys keys)
 Result<CallerPtr> Authenticator::admit(const Credential& credential) const {
     if (!guards()) return anyone();
     auto word = credential.api_key;
-    if (word.empty() && credential.authorization.starts_with(kBearer))
-        word = credential.authorization.substr(kBearer.size());
+    if (word.empty()) word = bearer_credential(credential.authorization);
     if (word.empty()) {
         return Error{ErrorCode::kUnauthenticated,
                      "Must provide an API key or an Authorization bearer token"};

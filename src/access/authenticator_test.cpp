@@ -57,7 +57,11 @@ TEST(Authenticator, KnowsItsKeysInEitherHeader) {
     expect_refused(authenticator.admit({"wrong", "Bearer full"}), ErrorCode::kUnauthenticated,
                    unknown);
     expect_refused(authenticator.admit({"ful", ""}), ErrorCode::kUnauthenticated, unknown);
-    expect_refused(authenticator.admit({"", "bearer full"}), ErrorCode::kUnauthenticated, none);
+    for (const auto* header : {"bearer full", "BEARER full", "Bearer   full"})
+        EXPECT_TRUE(authenticator.admit({"", header}).ok()) << header;
+    expect_refused(authenticator.admit({"", "bearer FULL"}), ErrorCode::kUnauthenticated, unknown);
+    for (const auto* header : {"Basic full", "Bearerfull", "Bearer", "Bearer  "})
+        expect_refused(authenticator.admit({"", header}), ErrorCode::kUnauthenticated, none);
     expect_refused(authenticator.admit({}), ErrorCode::kUnauthenticated, none);
 }
 
@@ -71,7 +75,7 @@ TEST(Authenticator, TakesTokensOnlyWhereTheyAreWanted) {
 
 TEST(Token, SaysWhatItsBearerMayDo) {
     EXPECT_EQ((*read(signed_by(kKey, "{}")))->reach, Reach::kManage);
-    EXPECT_EQ((*read(signed_by(kKey, R"({"access":"m","nbf":9999999999})")))->reach,
+    EXPECT_EQ((*read(signed_by(kKey, R"({"access":"m","iat":9999999999})")))->reach,
               Reach::kManage);
     const auto listed = read(signed_by(
         kKey, R"({"access":[{"collection":"a","access":"r"},{"collection":"b","access":"prw"}],
@@ -91,9 +95,9 @@ TEST(Token, IsRefusedWithTheReason) {
     expect_refused(read(signed_by(kKey, "{}", JWT_ALG_HS512)), ErrorCode::kUnauthenticated,
                    unknown);
     expect_refused(read(signed_by("nobody's", "{}")), ErrorCode::kTokenRefused, "InvalidSignature");
-    for (const auto* claims :
-         {R"({"access":"rw"})", R"({"access":[{"collection":"a"}]})", R"({"access":5})",
-          R"({"exp":"soon"})", R"({"sub":1})", R"({"value_exists":{"collection":"a"}})"})
+    for (const auto* claims : {R"({"access":"rw"})", R"({"access":[{"collection":"a"}]})",
+                               R"({"access":5})", R"({"exp":"soon"})", R"({"nbf":"soon"})",
+                               R"({"sub":1})", R"({"value_exists":{"collection":"a"}})"})
         expect_refused(read(signed_by(kKey, claims)), ErrorCode::kUnauthenticated, unknown);
     expect_refused(read(signed_by(kKey, R"({"access":[{"collection":"a","access":"r"},
                                                        {"collection":"a","access":"rw"}]})")),
@@ -110,6 +114,15 @@ TEST(Token, EndsHalfAMinuteAfterItsTime) {
     EXPECT_TRUE(ends(kNow + 1).ok());
     EXPECT_TRUE(ends(kNow - 30).ok());
     expect_refused(ends(kNow - 31), ErrorCode::kTokenRefused, "ExpiredSignature");
+}
+
+TEST(Token, IsRejectedUntilHalfAMinuteBeforeItsStart) {
+    const auto starts = [](std::int64_t at) {
+        return read(signed_by(kKey, "{\"nbf\":" + std::to_string(at) + "}"));
+    };
+    EXPECT_TRUE(starts(kNow - 1).ok());
+    EXPECT_TRUE(starts(kNow + 30).ok());
+    expect_refused(starts(kNow + 31), ErrorCode::kTokenRefused, "ImmatureSignature");
 }
 
 TEST(Token, NamesThePointThatMustBeThere) {

@@ -138,6 +138,14 @@ Status check_age(const json& claims, std::int64_t now) {
     return Error{ErrorCode::kTokenRefused, "ExpiredSignature"};
 }
 
+Status check_not_before(const json& claims, std::int64_t now) {
+    const auto* start = claim(claims, "nbf");
+    if (start == nullptr) return {};
+    if (!start->is_number()) return unknown_credential();
+    if (start->get<double>() <= static_cast<double>(now + kLeeway)) return {};
+    return Error{ErrorCode::kTokenRefused, "ImmatureSignature"};
+}
+
 Result<json> claims_of(const std::string& text, const std::vector<std::string>& keys) {
     if (text.size() > kTokenBytesMax) return unknown_credential();
     const auto unchecked = parse(text, nullptr);
@@ -172,6 +180,7 @@ Result<CallerPtr> read_token(const std::string& token, const std::vector<std::st
     QD_TRY(read_access(claims, caller));
     QD_TRY(read_required(claims, caller));
     QD_TRY(check_age(claims, now));
+    QD_TRY(check_not_before(claims, now));
     return std::make_shared<const Caller>(std::move(caller));
 }
 
