@@ -47,6 +47,7 @@ def test_life_on_a_server(new_package, bare_root, say, stopwatch):
         service.wait_ready()
         say(f"it is ready after {began()}, and a start of the system")
         assert service.property("User") == "qdrantd"
+        assert "mincore" in service.property("SystemCallFilter").split()
         listening = machine.run("cat", "/proc/net/tcp")
         assert f"0100007F:{6333:04X}" in listening and f"00000000:{6333:04X}" not in listening, "reached from outside without a key"
         service.ask("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}})
