@@ -87,6 +87,8 @@ void set_up(SSL_CTX* context) {
 /// Clients with several certificates choose by the names of the authorities.
 void demand_certificates(SSL_CTX* context) {
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    // Any listed certificate is a trust anchor, including an intermediate CA, as between peers.
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     const auto* known = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
     for (int i = 0; i < sk_X509_OBJECT_num(known); ++i) {
         auto* authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(known, i));

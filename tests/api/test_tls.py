@@ -135,6 +135,16 @@ def test_clients_show_certificates_where_they_must(new_server: Any, authority: A
     assert strict.client.put("/collections/again/snapshots/recover", location).result is True
 
 
+def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, authority: Authority, mine: Pair, tmp_path: Path) -> None:
+    intermediate = Authority(tmp_path, "intermediate", parent=authority)
+    settings = intermediate.settings(mine, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
+    strict = new_server(kind=TlsServer, tls=authority.trusting(intermediate.issue("client")), settings=settings).start()
+    assert strict.client.get("/collections").status == 200
+    # The root above the anchor is not trusted by implication.
+    with pytest.raises(NotAnswering):
+        strict.client_with(authority.trusting(authority.issue("sibling"))).get("/readyz")
+
+
 def test_a_start_without_its_files_names_them(new_server: Any, authority: Authority, mine: Pair) -> None:
     for variable, setting in (("QDRANT__TLS__CERT", "tls.cert"), ("QDRANT__TLS__KEY", "tls.key")):
         broken = new_server(settings={**authority.settings(mine), **ENABLE, variable: "absent.pem"})

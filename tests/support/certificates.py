@@ -30,15 +30,19 @@ class Pair:
 class Authority(Pair):
     """Signs certificates for servers, peers and clients on this machine."""
 
-    def __init__(self, folder: Path, name: str = "authority") -> None:
+    def __init__(self, folder: Path, name: str = "authority", parent: "Authority | None" = None) -> None:
+        """With a parent, this is an intermediate CA."""
         super().__init__(folder, name)
         self._folder = folder
-        self._make(self, name)
+        self._make(self, name, *(parent.signing_options() if parent else ()))
 
-    def issue(self, name: str) -> Pair:
+    def signing_options(self) -> tuple[str, ...]:
+        return "-CA", str(self.certificate), "-CAkey", str(self.key)
+
+    def issue(self, name: str, hosts: str = "DNS:localhost,IP:127.0.0.1", usage: str | None = None) -> Pair:
         made = Pair(self._folder, name)
-        self._make(made, name, "-CA", str(self.certificate), "-CAkey", str(self.key), "-addext", "basicConstraints=critical,CA:FALSE",
-                   "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1")
+        self._make(made, name, *self.signing_options(), "-addext", "basicConstraints=critical,CA:FALSE",
+                   "-addext", f"subjectAltName={hosts}", *(("-addext", f"extendedKeyUsage={usage}") if usage else ()))
         return made
 
     @staticmethod
