@@ -32,7 +32,12 @@ Link::Link(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> 
 Route Link::route() const { return {context_.identity.cluster_id, context_.identity.peer, peer_}; }
 
 PeerClient& Link::client() {
-    if (!client_) {
+    // A gRPC channel reconnects by itself, with the credentials that it was created with. Streams
+    // and calls in flight keep the old channel alive until they end.
+    const auto& certificates = context_.options.dial.certificates;
+    auto current = certificates ? certificates->texts() : nullptr;
+    if (!client_ || current != client_certificates_) {
+        client_certificates_ = std::move(current);
         client_ = PeerClient::make(uri_, context_.options.dial, context_.loop, context_.calls);
     }
     return *client_;

@@ -51,7 +51,7 @@ class Link final : public StreamOwner, public std::enable_shared_from_this<Link>
     [[nodiscard]] std::optional<consensus::SendFailure> failure() const;
     [[nodiscard]] const std::string& uri_text() const { return uri_text_; }
 
-    /// For calls; made at the first use.
+    /// For calls. Created at the first use, and again after a certificate renewal.
     PeerClient& client();
     [[nodiscard]] Route route() const;
     /// Opens the stream before there is something to send: its hello tells where this peer is.
@@ -98,6 +98,7 @@ class Link final : public StreamOwner, public std::enable_shared_from_this<Link>
 
     Stage stage_ = Stage::kIdle;
     std::shared_ptr<PeerClient> client_;
+    std::shared_ptr<const net::CertificateTexts> client_certificates_;  // null without TLS
     std::shared_ptr<MessageStream> stream_;
     std::optional<raft::Message>
         snapshot_;  // until it is sent whole, over as many streams as needed
