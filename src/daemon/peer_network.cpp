@@ -13,6 +13,7 @@
 #include <qdrantd/p2p/joining.hpp>
 #include <qdrantd/p2p/peer_uri.hpp>
 
+#include "daemon/tls_setup.hpp"
 #include "daemon/version.hpp"
 
 namespace qdrantd {
@@ -129,6 +130,9 @@ Result<consensus::Start> PeerNetwork::join(const consensus::Identity& self) {
                      "state: the member that answered does not name this peer"};
     }
     auto uri = mine->second;
+    // Without --uri, the address is known only now that this peer is already a member.
+    if (certificates_ && plan_.uri.empty())
+        QD_TRY(check_own_certificate(settings_, *certificates_, uri, false));
     return consensus::Start(consensus::Join{*std::move(answer), std::move(uri)});
 }
 
@@ -136,6 +140,11 @@ Result<consensus::Start> PeerNetwork::start_of(const consensus::MetaStore& store
     const auto& self = store.identity();
     const StoredFacts stored{store.has_raft_state(), self.uri, store.state().collections().size()};
     QD_ASSIGN(plan_, plan_start(settings_.cluster, stored));
+    if (certificates_) {
+        const bool joining = plan_.kind == StartPlan::Kind::kJoin;
+        const auto& uri = joining || !plan_.uri.empty() ? plan_.uri : self.uri;
+        QD_TRY(check_own_certificate(settings_, *certificates_, uri, joining));
+    }
     switch (plan_.kind) {
         case StartPlan::Kind::kFound:
             return consensus::Start(consensus::Found{plan_.uri});

@@ -5,6 +5,8 @@
 #include <system_error>
 
 #include <qdrantd/common/log.hpp>
+#include <qdrantd/net/peer_certificate.hpp>
+#include <qdrantd/p2p/peer_uri.hpp>
 
 namespace qdrantd {
 
@@ -29,6 +31,20 @@ Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& set
     QD_ASSIGN(auto certificates, net::Certificates::load(std::move(options)));
     if (tls.cert_ttl_sec) certificates->renew_every(std::chrono::seconds(*tls.cert_ttl_sec));
     return certificates;
+}
+
+Status check_own_certificate(const Settings& settings, const net::Certificates& certificates,
+                             const std::string& uri, bool joining) {
+    const auto address = p2p::PeerUri::parse(uri);
+    const auto host = address.ok() ? address->host : std::string();
+    for (const auto& problem : net::check_peer_certificate(*certificates.texts(), host)) {
+        const auto text = fmt::format("tls.cert: {} {}", settings.tls.cert, problem.message);
+        if (joining && problem.fatal)
+            return Error{ErrorCode::kPreconditionFailed, "Cannot join the cluster: " + text};
+        log_at(problem.fatal ? LogLevel::kError : LogLevel::kWarn, "daemon",
+               "peer_certificate_unsuitable", "problem={:?}", text);
+    }
+    return {};
 }
 
 net::Trust to_trust(const Settings& settings) {

@@ -16,6 +16,13 @@ namespace qdrantd {
 /// Of this server, for clients and peers; null where neither speaks TLS.
 Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& settings);
 
+/// Logs every reason why other peers would reject this peer's certificate at `uri`, which is empty
+/// if it is not known yet. Returns kPreconditionFailed if `joining` and the rejection is certain:
+/// such a peer would be assigned shards that nobody can reach. Any other peer must still start,
+/// because it may be the only member or the only one that holds some data.
+Status check_own_certificate(const Settings& settings, const net::Certificates& certificates,
+                             const std::string& uri, bool joining);
+
 /// For calls to other servers.
 net::Trust to_trust(const Settings& settings);
 /// For downloads, whose servers may be of the same owner.

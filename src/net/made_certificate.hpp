@@ -8,6 +8,8 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace qdrantd::net {
 
@@ -16,8 +18,12 @@ struct MadeCertificate {
     std::string key;
 };
 
+/// Pairs of an extension's NID and its value in the syntax of openssl.cnf.
+using CertificateExtensions = std::vector<std::pair<int, std::string>>;
+
 /// Signed by itself, for `name`, with a key of its own.
-inline MadeCertificate make_certificate(const std::string& name, long valid_seconds = 3600) {
+inline MadeCertificate make_certificate(const std::string& name, long valid_seconds = 3600,
+                                        const CertificateExtensions& extensions = {}) {
     const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
     const std::unique_ptr<X509, void (*)(X509*)> made(X509_new(), X509_free);
     X509_set_version(made.get(), 2);
@@ -29,6 +35,11 @@ inline MadeCertificate make_certificate(const std::string& name, long valid_seco
     X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_ASC,
                                reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
     X509_set_issuer_name(made.get(), subject);
+    for (const auto& [nid, value] : extensions) {
+        auto* extension = X509V3_EXT_conf_nid(nullptr, nullptr, nid, value.c_str());
+        X509_add_ext(made.get(), extension, -1);
+        X509_EXTENSION_free(extension);
+    }
     X509_sign(made.get(), key.get(), EVP_sha256());
     const auto text_of = [](auto write) {
         const std::unique_ptr<BIO, int (*)(BIO*)> out(BIO_new(BIO_s_mem()), BIO_free);

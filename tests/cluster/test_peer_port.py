@@ -10,6 +10,7 @@ import pytest
 from support.certificates import Authority
 from support.peer_process import PeerProcess
 from support.server_process import StartFailed
+from support.waiting import wait_until
 
 HASTY = {"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "2"}
 TLS = "QDRANT__CLUSTER__P2P__ENABLE_TLS"
@@ -53,6 +54,46 @@ def test_peers_prove_to_each_other_who_they_are(new_cluster: Any, new_peer: Any,
         with pytest.raises(StartFailed) as refused:
             stranger.start(30)
         assert refused.value.exit_code == 101
+
+
+def test_a_peer_checks_its_own_certificate(new_peer: Any, tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+    misnamed = authority.settings(authority.issue("misnamed", hosts="DNS:other.invalid"), **{TLS: "true"})
+    server_only = authority.settings(authority.issue("server_only", usage="serverAuth"), **{TLS: "true"})
+    first = new_peer(settings=authority.settings(authority.issue("peer"), **{TLS: "true"})).start()
+    assert "peer_certificate_unsuitable" not in first.log_text()
+    for settings, problem in ((misnamed, "but other peers connect to 127.0.0.1"), (server_only, "does not permit clientAuth")):
+        with pytest.raises(StartFailed, match=problem) as refused:
+            new_peer(bootstrap=[first.uri], settings=settings).start()
+        assert refused.value.exit_code == 101
+    assert len(first.cluster()["peers"]) == 1
+
+    # An existing member still starts.
+    assert first.stop() == 0
+    first.settings.update(misnamed)
+    first.start()
+    wait_until(lambda: "but other peers connect to 127.0.0.1" in first.log_text(), "the log names the problem")
+
+
+def test_links_between_followers_use_a_renewed_certificate(new_cluster: Any, tmp_path: Path) -> None:
+    old, new = Authority(tmp_path, "old"), Authority(tmp_path, "new")
+    both = tmp_path / "both.pem"
+    both.write_text(old.certificate.read_text() + new.certificate.read_text())
+    pair = old.issue("peer")
+    cluster = new_cluster(3, settings=old.settings(pair, QDRANT__TLS__CA_CERT=str(both), QDRANT__TLS__CERT_TTL="1", **{TLS: "true"}))
+    observer, restarted = cluster.followers()
+
+    def unreachable() -> bool:
+        return any(finding["kind"] == "peer_unreachable" for finding in observer.client.get("/cluster/health").result["findings"])
+
+    restarted.kill()
+    wait_until(unreachable, "the follower notices the outage", poll=0.1)
+    pair.replace(new.issue("renewed"))
+    wait_until(lambda: all("certificate_renewed" in peer.log_text() for peer in cluster.running()), "the peers load the new certificate")
+    # The restarted peer rejects the old certificate, as it would after its expiry.
+    restarted.settings["QDRANT__TLS__CA_CERT"] = str(new.certificate)
+    restarted.start()
+    wait_until(lambda: not unreachable(), "the follower reaches the restarted peer", poll=0.1)
 
 
 def peak_bytes(peer: PeerProcess) -> int:
