@@ -6,8 +6,12 @@ groups:
   - name: qdrantd
     rules:
       - alert: QdrantPeerDown
-        # Only targets that were a server of this kind within the last day.
-        expr: up == 0 and on (job, instance) max_over_time(app_info[1d])
+        # Selects targets by the name of their job. Under another name, a target counts if it served app_info within the last day, or if it
+        # has raised this alert, so that the alert lasts as long as the outage.
+        expr: >-
+          up == 0 and on (job, instance) (
+            up{job=~".*qdrant.*"} or max_over_time(app_info[1d]) or max_over_time(ALERTS{alertname="QdrantPeerDown"}[1d])
+          )
         for: 2m
         labels:
           severity: page
@@ -50,9 +54,14 @@ groups:
             certificate that has expired.
 
       - alert: QdrantServerErrors
+        # Each API is judged separately, so that the busier one cannot hide the other. The gRPC codes are UNKNOWN, INTERNAL, UNAVAILABLE and
+        # DATA_LOSS. RESOURCE_EXHAUSTED also reports rate limits; full disks and quotas have their own alerts.
         expr: >-
           sum by (job) (rate(rest_responses_total{status=~"5.."}[5m]))
           / sum by (job) (rate(rest_responses_total[5m])) > 0.05
+          or
+          sum by (job) (rate(grpc_responses_total{status=~"2|13|14|15"}[5m]))
+          / sum by (job) (rate(grpc_responses_total[5m])) > 0.05
         for: 5m
         labels:
           severity: page
@@ -60,7 +69,7 @@ groups:
           summary: "{{ $labels.job }}: {{ $value | humanizePercentage }} of requests end with an error of the server"
           action: >-
             Look at the panel "Errors by endpoint and status". 503 is overload or a missing shard, 507 a quota or a full disk, 500 has its reason
-            in the log.
+            in the log. In gRPC, 14 corresponds to 503 and 13 to 500.
 
       - alert: QdrantDiskFull
         expr: max by (job) (qdrantd_cluster_findings{kind="disk_full"}) > 0
@@ -114,3 +123,35 @@ groups:
           summary: "{{ $labels.job }}: {{ $value }} copies of shards are missing"
           action: >-
             A peer that comes back brings its copies. If none will, make others with `replicate_shard`, or turn on `cluster.autopilot`, which does so.
+
+      - alert: QdrantBackupsFail
+        # A scheduled backup that fails is retried, so a short outage of the target raises no alert.
+        expr: max by (job) (qdrantd_cluster_backup_failures) > 0
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.job }}: backups are failing (consecutive failures: {{ $value }})"
+          action: >-
+            `GET /backups` shows the error. Check the credentials and the free space of the backup target, then run `qdrantd backup`.
+
+      - alert: QdrantCertificateExpiresSoon
+        # Lower both certificate thresholds if your certificates are short-lived.
+        expr: qdrantd_net_certificate_end_seconds - time() < 14 * 86400
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.instance }}: the TLS certificate expires within 14 days"
+          action: Replace the files `tls.cert` and `tls.key`. The server reloads them within `tls.cert_ttl` seconds.
+
+      - alert: QdrantCertificateExpiring
+        expr: qdrantd_net_certificate_end_seconds - time() < 86400
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }}: the TLS certificate expires within a day, or has expired"
+          action: >-
+            Clients and peers reject an expired certificate. Replace the files `tls.cert` and `tls.key`. If that was done, look in the log for
+            the reason why they were not loaded.

@@ -121,3 +121,48 @@ tests:
             value: 1
           - labels: '{alertname="QdrantNoLeader", job="split"}'
             value: 1
+
+  # gRPC requests fail beside heavy, healthy REST traffic. Client errors and rate limits raise nothing.
+  - interval: 1m
+    input_series:
+      - series: grpc_responses_total{job="failing", instance="a:6333", endpoint="/qdrant.Points/Upsert", status="13"}
+        values: 0+10x20
+      - series: rest_responses_total{job="failing", instance="a:6333", method="PUT", endpoint="/points", status="200"}
+        values: 0+10000x20
+      - series: grpc_responses_total{job="misused", instance="b:6333", endpoint="/qdrant.Points/Upsert", status="3"}
+        values: 0+10x20
+      - series: grpc_responses_total{job="misused", instance="b:6333", endpoint="/qdrant.Points/Upsert", status="8"}
+        values: 0+10x20
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="QdrantServerErrors", job="failing"}', value: 1}
+
+  # Backups that keep failing, and backups that recover. Certificates with 30 days, 10 days and 12 hours left.
+  - interval: 1m
+    input_series:
+      - series: qdrantd_cluster_backup_failures{job="failing", instance="a:6333"}
+        values: 0+1x40
+      - series: qdrantd_cluster_backup_failures{job="failing", instance="b:6333"}
+        values: 0x40
+      - series: qdrantd_cluster_backup_failures{job="recovered", instance="c:6333"}
+        values: 0+1x20 0x20
+      - series: qdrantd_net_certificate_end_seconds{job="month", instance="d:6333"}
+        values: 2592000x40
+      - series: qdrantd_net_certificate_end_seconds{job="days", instance="e:6333"}
+        values: 864000x40
+      - series: qdrantd_net_certificate_end_seconds{job="hours", instance="f:6333"}
+        values: 43200x40
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="QdrantCertificateExpiring", job="hours"}', value: 1}
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="QdrantBackupsFail", job="failing"}', value: 1}
+          - {labels: '{alertname="QdrantCertificateExpiresSoon", job="days"}', value: 1}
+          - {labels: '{alertname="QdrantCertificateExpiresSoon", job="hours"}', value: 1}
+          - {labels: '{alertname="QdrantCertificateExpiring", job="hours"}', value: 1}

@@ -10,13 +10,14 @@ import pytest
 import yaml
 from qdrant_client import QdrantClient
 
+from support.certificates import Authority
 from support.peer_process import PeerProcess
 from support.rest_client import RestClient
 from support.server_process import REPOSITORY, free_port
 from support.waiting import wait_until
 
 RULES = REPOSITORY / "docker" / "prometheus" / "alerts.yml"
-RULES_TEST = REPOSITORY / "docker" / "prometheus" / "alerts_test.yml"
+RULES_TESTS = [str(RULES.with_name(name)) for name in ("alerts_test.yml", "alerts_long_outage_test.yml")]
 DASHBOARD = REPOSITORY / "docker" / "grafana" / "qdrantd.json"
 KEY = "a key that nobody guesses, of 32 bytes"
 # Made by Prometheus itself.
@@ -48,6 +49,10 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     port = free_port()
     settings = {"QDRANT__SERVICE__API_KEY": KEY, "QDRANT__SERVICE__METRICS_PORT": str(port),
                 "QDRANT__STORAGE__QUOTAS__ENABLED": "true", "QDRANT__STORAGE__QUOTAS__MAX_DISK_USAGE_PERCENT": "100"}
+    # Some metrics exist only with a certificate or a backup target.
+    authority = Authority(tmp_path_factory.mktemp("certificates"))
+    settings |= authority.settings(authority.issue("peer"), QDRANT__CLUSTER__P2P__ENABLE_TLS="true",
+                                   QDRANT__BACKUPS__FOLDER=str(tmp_path_factory.mktemp("backups")))
     peer: Any = PeerProcess(tmp_path_factory.mktemp("monitoring"), settings=settings)
     try:
         peer.start()
@@ -93,6 +98,6 @@ def test_dashboard_and_alerts_ask_for_what_there_is(page: str) -> None:
 
 
 def test_alerts_fire_when_they_should() -> None:
-    for arguments in (("check", "rules", str(RULES)), ("test", "rules", str(RULES_TEST))):
+    for arguments in (("check", "rules", str(RULES)), ("test", "rules", *RULES_TESTS)):
         done = promtool(*arguments)
         assert done.returncode == 0, done.stdout + done.stderr
