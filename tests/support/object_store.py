@@ -1,35 +1,92 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server of the S3 protocol (moto) as a process on this machine, with one bucket."""
+"""A real S3 server (SeaweedFS) on loopback, with one bucket. It verifies signatures, checksums and session tokens."""
 
+import hashlib
+import hmac
 import http.client
+import json
+import os
+import shutil
 import subprocess
-import sys
+import time
 from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qsl, quote, urlencode
 
-from support.server_process import free_port
+from support.peer_process import lasting_port
+from support.server_process import REPOSITORY
 from support.waiting import wait_until
+
+ACCESS_KEY, SECRET_KEY = "an-access-key", "a-secret-key"
+INSTALLED = REPOSITORY / "build" / "seaweedfs"
+
+
+def weed_path() -> str:
+    found = shutil.which("weed", path=f"{INSTALLED / 'bin'}{os.pathsep}{os.environ['PATH']}")
+    assert found, (f"the S3 tests need SeaweedFS: run `micromamba create -y -p {INSTALLED} -c conda-forge seaweedfs=4.18`, "
+                   "or put its `weed` program on PATH")
+    return found
+
+
+def s3_settings(**values: str) -> dict[str, str]:
+    """The environment variables for settings below `backups.s3`."""
+    return {f"QDRANT__BACKUPS__S3__{name.upper()}": value for name, value in values.items()}
+
+
+def signed_headers(method: str, host: str, target: str, body: bytes) -> dict[str, str]:
+    """AWS Signature Version 4. `target` is an encoded path with an optional query."""
+    path, _, query = target.partition("?")
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    scope = f"{now[:8]}/us-east-1/s3/aws4_request"
+    headers = {"host": host, "x-amz-content-sha256": hashlib.sha256(body).hexdigest(), "x-amz-date": now}
+    canonical = "\n".join([method, path, urlencode(sorted(parse_qsl(query, keep_blank_values=True)), quote_via=quote),
+                           *(f"{name}:{value}" for name, value in headers.items()), "", ";".join(headers), headers["x-amz-content-sha256"]])
+    signature = f"AWS4{SECRET_KEY}".encode()
+    for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"):
+        signature = hmac.digest(signature, part.encode(), "sha256")
+    return {**headers, "authorization": f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={';'.join(headers)}, "
+                                        f"Signature={signature.hex()}"}
 
 
 class ObjectStore:
-    """`settings` let a server keep its backups there."""
+    """`settings` let a server keep its backups there. `iam` is a SeaweedFS IAM configuration, which enables its STS endpoint."""
 
     host = "127.0.0.1"
     bucket = "backups"
 
-    def __init__(self, folder: Path) -> None:
-        self.port = free_port()
-        self._log = (folder / "object_store.log").open("wb")
-        self._process = subprocess.Popen(
-            [sys.executable, "-m", "moto.server", "-H", self.host, "-p", str(self.port)],
-            stdin=subprocess.DEVNULL, stdout=self._log, stderr=subprocess.STDOUT)
-        wait_until(lambda: self.request("PUT", f"/{self.bucket}") == 200, "the object store has a bucket", seconds=60, poll=0.1)
+    def __init__(self, folder: Path, iam: dict[str, Any] | None = None) -> None:
+        self.port = lasting_port()
+        self.url = f"http://{self.host}:{self.port}"
+        data = folder / "object_store"
+        data.mkdir()
+        admin = {"name": "admin", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}], "actions": ["Admin"]}
+        (data / "s3.json").write_text(json.dumps({"identities": [admin]}))
+        options: dict[str, object] = {
+            "dir": ".", "ip": self.host, "master.telemetry": "false", "master.volumeSizeLimitMB": 256, "volume.max": 32, "volume.minFreeSpace": 0,
+            "filer.localSocket": "filer.sock", "s3": "true", "s3.config": "s3.json", "s3.domainName": "localhost", "s3.localSocket": "s3.sock",
+            "s3.port": self.port, "s3.port.iceberg": 0}
+        for name in ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"):
+            options[name] = lasting_port()
+        self._grpc_ports = [port for name, port in options.items() if name.endswith(".grpc")]
+        if iam is not None:
+            (data / "iam.json").write_text(json.dumps(iam))
+            options["s3.iam.config"] = "iam.json"
+        self._log_path = folder / "object_store.log"
+        with self._log_path.open("wb") as log:
+            self._process = subprocess.Popen([weed_path(), "-logtostderr", "server", *(f"-{name}={value}" for name, value in options.items())],
+                                             cwd=data, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+        try:
+            wait_until(lambda: self.request("PUT", f"/{self.bucket}") in (200, 409), "the object store has a bucket", seconds=60, poll=0.1)
+        except BaseException:
+            self.stop()
+            raise
 
     def request(self, method: str, path: str, body: bytes = b"") -> int:
         """The status; 0 while the store does not answer."""
-        assert self._process.poll() is None, "the object store ended"
+        assert self._process.poll() is None, f"the object store ended\n{self._log_path.read_text()[-2000:]}"
         connection = http.client.HTTPConnection(self.host, self.port, timeout=30)
         try:
-            connection.request(method, path, body=body, headers={"Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/s3/aws4_request"})
+            connection.request(method, path, body=body, headers=signed_headers(method, f"{self.host}:{self.port}", path, body))
             return connection.getresponse().status
         except OSError:
             return 0
@@ -37,11 +94,12 @@ class ObjectStore:
             connection.close()
 
     def settings(self, prefix: str = "") -> dict[str, str]:
-        names = {"BUCKET": self.bucket, "ENDPOINT": f"http://{self.host}:{self.port}", "PREFIX": prefix,
-                 "ACCESS_KEY": "an-access-key", "SECRET_KEY": "a-secret-key"}
-        return {f"QDRANT__BACKUPS__S3__{name}": value for name, value in names.items()}
+        return s3_settings(bucket=self.bucket, endpoint=self.url, prefix=prefix, access_key=ACCESS_KEY, secret_key=SECRET_KEY)
 
     def stop(self) -> None:
         self._process.kill()
         self._process.wait()
-        self._log.close()
+        # SeaweedFS has no option for the location of these sockets.
+        for port in self._grpc_ports:
+            for socket in Path("/tmp").glob(f"seaweedfs-*-grpc-{port}.sock"):
+                socket.unlink()
