@@ -289,11 +289,15 @@ cluster:
 inference:
   # URL of a service that turns texts, images and objects into vectors; null: only the built-in model qdrant/bm25 works.
   # It is sent the objects, and those headers of the request whose names end in -api-key.
+  # Its 429 is passed on with Retry-After. Its other 4xx statuses become 400, except 401 and 403, which become 500 like any other failure.
+  # Up to five redirects are followed, within the same origin or from HTTP to HTTPS on the same host.
   address: null
   # Seconds that it may take; a request ends earlier where its own time does. At least 1.
   timeout: 600
   # Told to the service with each request. Where the caller's token has a claim `sub`, that is told instead.
   token: null
+  # Requests in flight to the service, each on a persistent connection; 1 to 1024. Up to 1,000 more wait, and the rest get 503.
+  max_concurrent_requests: 64
 
 # Backups of the whole cluster (docs/backups.md): the same on every peer. They need a target, which is a folder or a bucket.
 backups:
@@ -307,8 +311,22 @@ backups:
     endpoint: null
     # In front of all keys of the bucket that are used.
     prefix: ""
+    # path: https://endpoint/bucket/key; virtual: https://bucket.endpoint/key.
+    addressing_style: path
+    # How long a request is retried after transient failures; 0 to 300.
+    retry_timeout_sec: 120
+    # Set exactly one source of credentials (docs/s3.md). The first is static keys; temporary ones also have a session token.
     access_key: null
     secret_key: null
+    session_token: null
+    # The second is a profile of a file in the format of ~/.aws/credentials, which is read for every request.
+    credentials_file: null
+    profile: default
+    # The third is an OpenID Connect token that an STS endpoint exchanges for temporary credentials.
+    web_identity:
+      token_file: null
+      role_arn: null
+      sts_endpoint: null
   # An interval such as 30m, 6h or 2d, or a time of day (UTC) such as "02:30"; null: only on request.
   schedule: null
   # The number of this cluster's newest backups to keep; 0 keeps all. Backups of other clusters are never removed.

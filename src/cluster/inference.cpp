@@ -6,14 +6,12 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/net/http_post.hpp>
-
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::size_t kEmbeddersMax = 64;    // kept for requests with the same options
-constexpr std::size_t kCallersMax = 8;       // requests to the service at once
+constexpr std::size_t kEmbeddersMax = 64;  // kept for requests with the same options
+constexpr unsigned kInferenceRedirectsMax = 5;
 constexpr std::size_t kErrorTextMax = 1024;  // bytes of what the service says
 
 struct ObjectHash {
@@ -31,8 +29,19 @@ struct SameObject {
 Error service_error(const net::HttpAnswer& answer) {
     auto text = answer.body.substr(0, kErrorTextMax);
     if (text.empty()) text = fmt::format("the inference service answered {}", answer.status);
-    if (answer.status == 400) return {ErrorCode::kBadInput, std::move(text)};
-    if (answer.status == 429) return {ErrorCode::kRateLimited, std::move(text)};
+    if (answer.status == 429) {
+        Error error{ErrorCode::kRateLimited, std::move(text)};
+        if (answer.retry_after.count() > 0)
+            error.retry_after_sec = static_cast<std::uint32_t>(answer.retry_after.count());
+        return error;
+    }
+    // As in Qdrant, a client error is blamed on the input unless it concerns authentication.
+    if (answer.status / 100 == 4 && answer.status != 401 && answer.status != 403)
+        return {ErrorCode::kBadInput, std::move(text)};
+    if (answer.status / 100 == 3)
+        text =
+            "the redirect leaves its origin or does not end; set inference.address to the final "
+            "URL";
     return {ErrorCode::kInternal,
             fmt::format("the inference service answered {}: {}", answer.status, text)};
 }
@@ -61,8 +70,8 @@ struct Inference::Work {
 Inference::Inference(InferenceOptions options, Executor& workers)
     : options_(std::move(options)), workers_(workers) {
     if (options_.address.empty()) return;
-    callers_.emplace(
-        ThreadPool::Options{.name = "inference", .threads = kCallersMax, .queue_capacity = 1000});
+    callers_.emplace(ThreadPool::Options{
+        .name = "inference", .threads = options_.concurrent_requests_max, .queue_capacity = 1000});
 }
 
 void Inference::stop() {
@@ -139,6 +148,7 @@ Status Inference::ask_service(Work& work) const {
     if (left <= Duration::zero()) return late();
     net::PostOptions options;
     options.trust = options_.trust;
+    options.redirects_max = kInferenceRedirectsMax;
     options.timeout = std::chrono::ceil<std::chrono::milliseconds>(left);
     options.keep_going = [this]() -> Status {
         if (!stopping_) return {};
@@ -153,9 +163,8 @@ Status Inference::ask_service(Work& work) const {
     std::vector<model::PendingVector> objects;
     for (const auto& one : work.remote)
         objects.push_back(one.object);
-    QD_ASSIGN(const auto answer,
-              net::post_json(options_.address,
-                             model::inference_request_json(objects, request.use, token), options));
+    const auto body = model::inference_request_json(objects, request.use, token);
+    QD_ASSIGN(const auto answer, session_.send({"POST", options_.address, body}, options));
     if (answer.status < 200 || answer.status > 299) return service_error(answer);
     QD_ASSIGN(const auto made, model::read_inference_answer(answer.body));
     if (made.vectors.size() != objects.size()) {

@@ -19,6 +19,7 @@
 #include <qdrantd/common/executor.hpp>
 #include <qdrantd/common/guarded.hpp>
 #include <qdrantd/model/inference_json.hpp>
+#include <qdrantd/net/http_session.hpp>
 
 namespace qdrantd::cluster {
 
@@ -51,6 +52,7 @@ class Inference {
 
     const InferenceOptions options_;
     Executor& workers_;
+    const net::HttpSession session_;
     std::atomic<bool> stopping_ = false;
     Guarded<std::map<std::string, Embedder>> embedders_;  // by their options
     std::optional<ThreadPool> callers_;                   // where there is a service

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(daemon
-  SOURCES audit_setup.cpp command_line.cpp config_tree.cpp idle_settings.cpp log_setup.cpp open_files.cpp peer_network.cpp peer_uri.cpp running_log.cpp settings.cpp
+  SOURCES audit_setup.cpp command_line.cpp config_tree.cpp idle_settings.cpp log_setup.cpp open_files.cpp peer_network.cpp peer_uri.cpp running_log.cpp s3_settings.cpp settings.cpp
           settings_reader.cpp start_marker.cpp start_plan.cpp stop_signals.cpp tls_setup.cpp wiring.cpp yaml_file.cpp
   TESTS running_log_test.cpp open_files_test.cpp settings_test.cpp command_line_test.cpp start_plan_test.cpp stop_signals_test.cpp
   FUZZ settings_fuzz.cpp
-  FUZZED config_tree.cpp idle_settings.cpp log_setup.cpp peer_uri.cpp settings.cpp settings_reader.cpp yaml_file.cpp
+  FUZZED config_tree.cpp idle_settings.cpp log_setup.cpp peer_uri.cpp s3_settings.cpp settings.cpp settings_reader.cpp yaml_file.cpp
   LINK PRIVATE yaml-cpp CLI11::CLI11)
 target_compile_definitions(qd_daemon PUBLIC QD_PROGRAM_VERSION="${PROJECT_VERSION}")
 if(QD_FUZZ)

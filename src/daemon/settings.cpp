@@ -7,13 +7,13 @@
 #include <fmt/format.h>
 
 #include <qdrantd/cluster/placement/placement_marks.hpp>
-#include <qdrantd/common/url_scheme.hpp>
 #include <qdrantd/model/quantization_json.hpp>
 #include <qdrantd/model/strict_mode.hpp>
 
 #include "daemon/idle_settings.hpp"
 #include "daemon/log_setup.hpp"
 #include "daemon/peer_uri.hpp"
+#include "daemon/s3_settings.hpp"
 #include "daemon/settings_reader.hpp"
 
 namespace qdrantd {
@@ -326,6 +326,7 @@ void read_inference(SettingsReader& in, InferenceSettings& out) {
     in.read("inference.address", out.address);
     in.read("inference.timeout", out.timeout_sec, kAtLeastOne, kNoLimit);
     in.read("inference.token", out.token);
+    in.read("inference.max_concurrent_requests", out.max_concurrent_requests, 1U, 1024U);
     if (out.address && out.address->empty()) {
         in.notes().push_back(
             {true, "inference.address is empty: only the built-in model makes vectors"});
@@ -334,27 +335,16 @@ void read_inference(SettingsReader& in, InferenceSettings& out) {
 
 void read_backups(SettingsReader& in, BackupSettings& out) {
     in.read("backups.folder", out.folder);
-    in.read("backups.s3.bucket", out.s3_bucket);
-    in.read("backups.s3.region", out.s3_region);
-    in.read("backups.s3.endpoint", out.s3_endpoint);
-    in.read("backups.s3.prefix", out.s3_prefix);
-    in.read("backups.s3.access_key", out.s3_access_key);
-    in.read("backups.s3.secret_key", out.s3_secret_key);
+    out.s3 = read_s3_target(in, "backups.s3");
     in.read("backups.keep", out.keep);
     in.read("backups.verify", out.verify);
     std::optional<std::string> schedule;
     in.read("backups.schedule", schedule);
-    const bool to_s3 = out.s3_bucket.has_value();
+    const bool to_s3 = out.s3.has_value();
     if (out.folder && !std::filesystem::path(*out.folder).is_absolute())
         in.mistake("backups.folder", "must be an absolute path, which all peers see");
     if (out.folder && to_s3)
         in.mistake("backups.folder", "stands beside backups.s3.bucket; a backup has one target");
-    if (to_s3 && out.s3_bucket->empty()) in.mistake("backups.s3.bucket", "must not be empty");
-    const auto scheme = scheme_of(out.s3_endpoint.value_or("https://"));
-    if (scheme != "https" && scheme != "http")
-        in.mistake("backups.s3.endpoint", "must begin with https:// or http://");
-    if (to_s3 && (out.s3_access_key.value_or("").empty() || out.s3_secret_key.value_or("").empty()))
-        in.mistake("backups.s3.access_key", "needed, with backups.s3.secret_key");
     if (!schedule || schedule->empty()) return;
     auto parsed = cluster::parse_schedule(*schedule);
     if (!parsed.ok()) return in.mistake("backups.schedule", parsed.error().message);

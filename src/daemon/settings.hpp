@@ -226,17 +226,14 @@ struct InferenceSettings {
     std::optional<std::string> address;  // none: only the built-in model works
     std::uint64_t timeout_sec = 600;     // of `inference.timeout`
     std::optional<std::string> token;
+    std::uint32_t max_concurrent_requests = 64;  // ours
     bool operator==(const InferenceSettings&) const = default;
 };
 
 /// Of the whole cluster (ours). Without a target there are none.
 struct BackupSettings {
     std::optional<std::string> folder;  // that all peers see
-    std::optional<std::string> s3_bucket;
-    std::string s3_region = "us-east-1";
-    std::optional<std::string> s3_endpoint;  // none: that of the region
-    std::string s3_prefix;
-    std::optional<std::string> s3_access_key, s3_secret_key;
+    std::optional<cluster::S3Target> s3;
     std::optional<cluster::BackupSchedule> schedule;
     std::uint32_t keep = 0;  // 0: all
     bool verify = true;

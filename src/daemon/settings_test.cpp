@@ -445,6 +445,32 @@ TEST_F(SettingsTest, BackupsHaveOneTarget) {
     EXPECT_EQ(without_key.find("hush"), std::string::npos);
 }
 
+TEST_F(SettingsTest, S3HasExactlyOneSourceOfCredentials) {
+    const auto with = [](Environment variables) {
+        variables.emplace_back("BUCKET", "b");
+        for (auto& [name, value] : variables)
+            name = "QDRANT__BACKUPS__S3__" + name;
+        return variables;
+    };
+    const auto from_file = loaded(
+        with({{"CREDENTIALS_FILE", "/keys"}, {"PROFILE", "p"}, {"ADDRESSING_STYLE", "virtual"}}));
+    const auto target = to_node_options(from_file, 2).backups.s3;
+    ASSERT_TRUE(target);
+    EXPECT_EQ(target->credentials_file, "/keys");
+    EXPECT_EQ(target->profile, "p");
+    EXPECT_EQ(target->addressing, cluster::S3Addressing::kVirtual);
+
+    const auto expect_rejected = [&](Environment variables, const char* part) {
+        const auto message = refused(with(std::move(variables)));
+        EXPECT_NE(message.find(part), std::string::npos) << message;
+    };
+    expect_rejected({{"CREDENTIALS_FILE", "/keys"}, {"SESSION_TOKEN", "t"}}, "several sources");
+    expect_rejected({{"WEB_IDENTITY__TOKEN_FILE", "/token"}}, "web_identity.sts_endpoint");
+    expect_rejected({{"WEB_IDENTITY__ROLE_ARN", "arn"}}, "web_identity.token_file");
+    expect_rejected({{"ACCESS_KEY", "a"}, {"SECRET_KEY", "s"}, {"PROFILE", "p"}}, "s3.profile");
+    expect_rejected({{"CREDENTIALS_FILE", "/keys"}, {"PREFIX", "a/../b"}}, "s3.prefix");
+}
+
 TEST(ShippedConfig, HoldsEveryKeyWithItsDefault) {
     const std::filesystem::path root(QD_SOURCE_DIR);
     const auto tree = read_yaml_file((root / "config/config.yaml").string(), "config/config.yaml");

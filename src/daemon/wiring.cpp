@@ -187,6 +187,7 @@ cluster::InferenceOptions to_inference(const Settings& settings) {
     options.address = inference.address.value_or("");
     options.timeout = std::chrono::seconds(std::min(inference.timeout_sec, kTimeoutMaxSec));
     options.token = inference.token.value_or("");
+    options.concurrent_requests_max = inference.max_concurrent_requests;
     options.trust = to_trust(settings);
     return options;
 }
@@ -195,17 +196,8 @@ cluster::BackupOptions to_backups(const Settings& settings) {
     const auto& backups = settings.backups;
     cluster::BackupOptions options;
     options.folder = backups.folder.value_or("");
-    if (backups.s3_bucket) {
-        cluster::S3Target target;
-        target.bucket = *backups.s3_bucket;
-        target.region = backups.s3_region;
-        target.endpoint = backups.s3_endpoint.value_or("");
-        target.access_key = backups.s3_access_key.value_or("");
-        target.secret_key = backups.s3_secret_key.value_or("");
-        target.prefix = backups.s3_prefix;
-        target.trust = to_trust(settings);
-        options.s3 = std::move(target);
-    }
+    options.s3 = backups.s3;
+    if (options.s3) options.s3->trust = to_trust(settings);
     options.schedule = backups.schedule;
     options.keep = backups.keep;
     options.verify = backups.verify;

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "net/ca_bundle.hpp"
 #include "net/made_certificate.hpp"
 
 namespace qdrantd::net {
@@ -57,6 +58,15 @@ TEST_F(CertificatesTest, NamesTheSettingAndTheFileThatCannotBeUsed) {
     options.authorities.path = write("text.pem", "");
     EXPECT_TRUE(
         refusal(options).starts_with("tls.ca_cert: " + folder_ + "text.pem holds no certificate"));
+}
+
+TEST_F(CertificatesTest, FindsTheCaBundleOfOtherDistributions) {
+    std::filesystem::create_directories(folder_ + "etc/ssl/certs");
+    EXPECT_EQ(find_ca_bundle(folder_), "");
+    write("etc/ssl/ca-bundle.pem", "");
+    EXPECT_EQ(find_ca_bundle(folder_), folder_ + "/etc/ssl/ca-bundle.pem");
+    write("etc/ssl/certs/ca-certificates.crt", "");
+    EXPECT_EQ(find_ca_bundle(folder_), folder_ + "/etc/ssl/certs/ca-certificates.crt");
 }
 
 TEST_F(CertificatesTest, TakesARenewedPairAndKeepsTheOldOneWhereTheNewIsBroken) {

@@ -45,6 +45,6 @@ void set_trust(CURL* handle, const Trust& trust);
 /// Whether certificates are at fault, which no repetition mends.
 bool is_of_certificates(CURLcode code);
 /// For the caller, with what he may do about it.
-std::string reason_of(CURLcode code);
+std::string reason_of(CURLcode code, const Trust& trust);
 
 }  // namespace qdrantd::net

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include <cstdlib>
+
+#include <fmt/core.h>
+
+#include "net/ca_bundle.hpp"
 #include "net/curl_easy.hpp"
 
 namespace qdrantd::net {
@@ -15,9 +21,43 @@ CURLcode add_authorities(CURL* /*handle*/, void* context, void* file) {
     return X509_STORE_load_file(known, path) == 1 ? CURLE_OK : CURLE_SSL_CACERT_BADFILE;
 }
 
+struct SystemAuthorities {
+    std::string bundle;     // empty: the system has none
+    std::string directory;  // empty: libcurl's default
+    bool bundle_from_environment = false;
+};
+
+const SystemAuthorities& system_authorities() {
+    static const SystemAuthorities found = [] {
+        const auto variable = [](const char* name) {
+            const char* value = std::getenv(name);
+            return std::string(value == nullptr ? "" : value);
+        };
+        const auto named = variable("SSL_CERT_FILE");
+        return SystemAuthorities{named.empty() ? find_ca_bundle() : named, variable("SSL_CERT_DIR"),
+                                 !named.empty()};
+    }();
+    return found;
+}
+
+/// libcurl reports the same error for the system's bundle and for the additional file.
+std::string unloadable_authorities(const Trust& trust) {
+    const std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store(X509_STORE_new(),
+                                                                   X509_STORE_free);
+    const bool additional = store && !trust.authorities.empty() &&
+                            X509_STORE_load_file(store.get(), trust.authorities.c_str()) != 1;
+    ERR_clear_error();
+    if (additional) return trust.authorities;
+    const auto& system = system_authorities();
+    return system.bundle + (system.bundle_from_environment ? " (SSL_CERT_FILE)" : "");
+}
+
 }  // namespace
 
 void set_trust(CURL* handle, const Trust& trust) {
+    const auto& system = system_authorities();
+    set_option(handle, CURLOPT_CAINFO, system.bundle.empty() ? nullptr : system.bundle.c_str());
+    if (!system.directory.empty()) set_option(handle, CURLOPT_CAPATH, system.directory.c_str());
     set_option(handle, CURLOPT_SSL_VERIFYPEER, 1L);
     set_option(handle, CURLOPT_SSL_VERIFYHOST, 2L);
     set_option(handle, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -36,11 +76,12 @@ bool is_of_certificates(CURLcode code) {
            code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_ISSUER_ERROR;
 }
 
-std::string reason_of(CURLcode code) {
+std::string reason_of(CURLcode code, const Trust& trust) {
     std::string text = curl_easy_strerror(code);
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         text += ": no authority of the system or of tls.ca_cert signed it for this host";
-    if (code == CURLE_SSL_CACERT_BADFILE) text += ": tls.ca_cert cannot be read";
+    if (code == CURLE_SSL_CACERT_BADFILE)
+        text += fmt::format(": cannot load CA certificates from {}", unloadable_authorities(trust));
     return text;
 }
 

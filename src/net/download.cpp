@@ -85,15 +85,15 @@ void set_up(CURL* handle, const std::string& url, const DownloadOptions& options
     set_trust(handle, options.trust);
 }
 
-Error error_of(CURLcode code, CURL* handle, const std::string& url) {
+Error error_of(CURLcode code, CURL* handle, const std::string& url, const Trust& trust) {
     long status = 0;
     static_cast<void>(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
     if (code == CURLE_HTTP_RETURNED_ERROR || code == CURLE_OK) {
         return {ErrorCode::kBadInput, fmt::format("Failed to download tar from {}: status - {}",
                                                   without_passwords(url), status)};
     }
-    const auto text =
-        fmt::format("Failed to download tar from {}: {}", without_passwords(url), reason_of(code));
+    const auto text = fmt::format("Failed to download tar from {}: {}", without_passwords(url),
+                                  reason_of(code, trust));
     const bool stalled = code == CURLE_OPERATION_TIMEDOUT || code == CURLE_PARTIAL_FILE ||
                          code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING;
     return {stalled ? ErrorCode::kInternal : ErrorCode::kBadInput, text};
@@ -122,7 +122,8 @@ Result<bool> transfer(const std::string& url, const DownloadOptions& options, Ta
     long status = 0;
     static_cast<void>(curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &status));
     if (code == CURLE_OK && status == kNotModified) return false;
-    if (code != CURLE_OK || status < 200 || status > 299) return error_of(code, handle.get(), url);
+    if (code != CURLE_OK || status < 200 || status > 299)
+        return error_of(code, handle.get(), url, options.trust);
     QD_TRY(store::sync_file(target.file, target.path));
     return true;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/net/http_post.hpp>
+#include <qdrantd/net/http_session.hpp>
 
 #include <gtest/gtest.h>
 
@@ -7,6 +7,11 @@
 
 namespace qdrantd::net {
 namespace {
+
+Result<HttpAnswer> post_json(const std::string& url, const std::string& body,
+                             const PostOptions& options) {
+    return HttpSession().send({"POST", url, body}, options);
+}
 
 TEST(HttpPost, SendsJsonAndHeadersAndGivesTheAnswer) {
     OneAnswer server("HTTP/1.1 429 Slow\r\ncontent-length: 5\r\n\r\nlater");

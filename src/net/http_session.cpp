@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/net/http_session.hpp>
 
+#include <strings.h>
+
 #include <algorithm>
 #include <string_view>
 
 #include <fmt/format.h>
 
+#include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/public_text.hpp>
 
-#include "net/curl_easy.hpp"
+#include "net/handle_pool.hpp"
 #include "net/received_answer.hpp"
 
 namespace qdrantd::net {
@@ -18,7 +21,8 @@ namespace {
 /// Of the request and the headers that its options name.
 Result<HeaderList> headers_of(const HttpRequest& request, const PostOptions& options) {
     auto headers = make_headers();
-    if (request.method != "GET") add_header(headers, "content-type: application/json");
+    if (request.method != "GET")
+        add_header(headers, fmt::format("content-type: {}", request.content_type));
     add_header(headers, "expect:");  // some services never say that they do
     for (const auto& [name, value] : options.headers) {
         if (has_line_break(name) || has_line_break(value))
@@ -28,36 +32,54 @@ Result<HeaderList> headers_of(const HttpRequest& request, const PostOptions& opt
     return headers;
 }
 
-void set_times(CURL* curl, const PostOptions& options) {
-    const auto milliseconds = [](auto time) {
-        return std::max(1L, static_cast<long>(time.count()));
+void set_times(CURL* curl, const PostOptions& options, Deadline deadline) {
+    const auto milliseconds = [](Duration time) {
+        return std::max(
+            1L, static_cast<long>(std::chrono::ceil<std::chrono::milliseconds>(time).count()));
     };
     set_option(curl, CURLOPT_CONNECTTIMEOUT_MS, milliseconds(options.connect_timeout));
-    set_option(curl, CURLOPT_TIMEOUT_MS, milliseconds(options.timeout));
+    set_option(curl, CURLOPT_TIMEOUT_MS, milliseconds(deadline.left()));
 }
 
-}  // namespace
+/// Empty if the URL is malformed.
+std::string url_part(const std::string& url, CURLUPart part) {
+    const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed(curl_url(), curl_url_cleanup);
+    char* text = nullptr;
+    if (!parsed ||
+        curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_GUESS_SCHEME) != CURLUE_OK ||
+        curl_url_get(parsed.get(), part, &text, CURLU_DEFAULT_PORT) != CURLUE_OK)
+        return {};
+    const std::unique_ptr<char, void (*)(void*)> owned(text, curl_free);
+    return owned.get();
+}
 
-struct HttpSession::Impl {
-    EasyHandle handle = make_easy();
-};
+/// Where the last response redirects to; empty if it does not, or if following is unsafe.
+std::string safe_redirect(CURL* curl, const std::string& from, long status) {
+    // 303 asks for a GET instead of the same request.
+    if (status != 301 && status != 302 && status != 307 && status != 308) return {};
+    const char* location = nullptr;
+    if (curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location) != CURLE_OK ||
+        location == nullptr)
+        return {};
+    const std::string to = location;
+    const auto same = [&](CURLUPart part) {
+        return ::strcasecmp(url_part(from, part).c_str(), url_part(to, part).c_str()) == 0;
+    };
+    const bool upgrade = !same(CURLUPART_SCHEME) && url_part(to, CURLUPART_SCHEME) == "https";
+    const bool safe =
+        same(CURLUPART_HOST) && (upgrade || (same(CURLUPART_SCHEME) && same(CURLUPART_PORT)));
+    return safe ? to : std::string();
+}
 
-HttpSession::HttpSession() : impl_(std::make_unique<Impl>()) {}
-HttpSession::~HttpSession() = default;
-HttpSession::HttpSession(HttpSession&&) noexcept = default;
-HttpSession& HttpSession::operator=(HttpSession&&) noexcept = default;
-
-Result<HttpAnswer> HttpSession::send(const HttpRequest& request, const PostOptions& options) {
-    auto* curl = impl_->handle.get();
-    if (curl == nullptr) return Error{ErrorCode::kUnavailable, "no memory for a request"};
-    curl_easy_reset(curl);  // keeps the connection
+Result<HttpAnswer> send_once(CURL* curl, const HttpRequest& request, const PostOptions& options,
+                             Deadline deadline) {
     QD_ASSIGN(const auto headers, headers_of(request, options));
     ReceivedAnswer received{options.answer_bytes_max, options.keep_going, {}, {}};
     set_option(curl, CURLOPT_URL, request.url.c_str());
     set_option(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     set_option(curl, CURLOPT_NOSIGNAL, 1L);
     set_trust(curl, options.trust);
-    set_times(curl, options);
+    set_times(curl, options, deadline);
     receive_into(curl, received);
     set_option(curl, CURLOPT_USERAGENT, "qdrantd");
     set_option(curl, CURLOPT_HTTPHEADER, headers.get());
@@ -76,19 +98,29 @@ Result<HttpAnswer> HttpSession::send(const HttpRequest& request, const PostOptio
     if (code != CURLE_OK)
         return Error{
             is_of_certificates(code) ? ErrorCode::kPreconditionFailed : ErrorCode::kInternal,
-            fmt::format("{}: {}", url, reason_of(code))};
-    HttpAnswer answer;
-    curl_off_t retry_after = 0;
-    static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status));
-    static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after));
-    answer.retry_after = std::chrono::seconds(retry_after);
-    answer.body = std::move(received.body);
-    return answer;
+            fmt::format("{}: {}", url, reason_of(code, options.trust))};
+    return completed_response(curl, received);
 }
 
-Result<HttpAnswer> post_json(const std::string& url, const std::string& body,
-                             const PostOptions& options) {
-    return HttpSession().send({"POST", url, body}, options);
+}  // namespace
+
+HttpSession::HttpSession() : handles_(std::make_unique<HandlePool>()) {}
+HttpSession::~HttpSession() = default;
+HttpSession::HttpSession(HttpSession&&) noexcept = default;
+HttpSession& HttpSession::operator=(HttpSession&&) noexcept = default;
+
+Result<HttpAnswer> HttpSession::send(const HttpRequest& request, const PostOptions& options) const {
+    const auto deadline = Deadline::after(options.timeout);
+    auto current = request;
+    for (unsigned redirects = 0;; ++redirects) {
+        const HandlePool::Lease handle(*handles_);
+        if (handle.get() == nullptr)
+            return Error{ErrorCode::kUnavailable, "no memory for a request"};
+        auto response = send_once(handle.get(), current, options, deadline);
+        if (!response.ok() || redirects == options.redirects_max) return response;
+        current.url = safe_redirect(handle.get(), current.url, response->status);
+        if (current.url.empty()) return response;
+    }
 }
 
 }  // namespace qdrantd::net

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/received_answer.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -38,6 +39,18 @@ void receive_into(CURL* curl, ReceivedAnswer& answer) {
     set_option(curl, CURLOPT_NOPROGRESS, 0L);
     set_option(curl, CURLOPT_XFERINFOFUNCTION, ask_to_go_on);
     set_option(curl, CURLOPT_XFERINFODATA, &answer);
+}
+
+HttpAnswer completed_response(CURL* curl, ReceivedAnswer& received) {
+    constexpr curl_off_t kRetryAfterSecMax = 24L * 60 * 60;
+    HttpAnswer response;
+    curl_off_t retry_after = 0;  // negative for a date in the past
+    static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response.status));
+    static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after));
+    response.retry_after =
+        std::chrono::seconds(std::clamp<curl_off_t>(retry_after, 0, kRetryAfterSecMax));
+    response.body = std::move(received.body);
+    return response;
 }
 
 }  // namespace qdrantd::net

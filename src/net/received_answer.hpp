@@ -10,6 +10,7 @@
 #include <string>
 
 #include <qdrantd/common/result.hpp>
+#include <qdrantd/net/http_post.hpp>
 
 #include "net/curl_easy.hpp"
 
@@ -23,5 +24,7 @@ struct ReceivedAnswer {
 };
 
 void receive_into(CURL* curl, ReceivedAnswer& answer);
+/// The response of a transfer that succeeded. Moves the body out of `received`.
+HttpAnswer completed_response(CURL* curl, ReceivedAnswer& received);
 
 }  // namespace qdrantd::net

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/net/signed_request.hpp>
 
+#include <openssl/evp.h>
+
+#include <array>
+
 #include <fmt/format.h>
 
-#include "net/curl_easy.hpp"
+#include "net/handle_pool.hpp"
 #include "net/received_answer.hpp"
 
 namespace qdrantd::net {
@@ -16,14 +20,45 @@ std::string host_of(const std::string& url) {
     return url.substr(begin, url.find('/', begin) - begin);
 }
 
-}  // namespace
+/// S3 requires Content-MD5 for buckets with Object Lock retention. The digest is not used for
+/// security, so it is taken from outside the FIPS provider. Empty if OpenSSL offers no MD5 at all.
+std::string content_md5(std::string_view body) {
+    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+    std::size_t size = 0;
+    if (EVP_Q_digest(nullptr, "MD5", "-fips", body.data(), body.size(), digest.data(), &size) != 1)
+        return {};
+    std::array<unsigned char, 2 * std::size_t{EVP_MAX_MD_SIZE}> base64{};
+    const int length = EVP_EncodeBlock(base64.data(), digest.data(), static_cast<int>(size));
+    return {base64.begin(), base64.begin() + length};
+}
 
-Result<HttpAnswer> send_signed(const SignedRequest& request, const SignedOptions& options) {
-    const auto handle = make_easy();
+Result<HeaderList> signed_headers(const SignedRequest& request) {
+    if (has_line_break(request.access_key) || has_line_break(request.session_token))
+        return Error{ErrorCode::kBadInput,
+                     "the S3 access key or session token contains a line break"};
     auto headers = make_headers();
-    if (!handle) return Error{ErrorCode::kUnavailable, "no memory for a request"};
     add_header(headers, "x-amz-content-sha256: " + request.body_sha256);
     add_header(headers, "content-type: application/octet-stream");
+    if (!request.session_token.empty())
+        add_header(headers, "x-amz-security-token: " + request.session_token);
+    if (const auto md5 = request.method == "PUT" ? content_md5(request.body) : std::string();
+        !md5.empty())
+        add_header(headers, "content-md5: " + md5);
+    for (const auto& line : request.headers)
+        add_header(headers, line);
+    return headers;
+}
+
+}  // namespace
+
+SignedSession::SignedSession() : handles_(std::make_unique<HandlePool>()) {}
+SignedSession::~SignedSession() = default;
+
+Result<HttpAnswer> SignedSession::send(const SignedRequest& request,
+                                       const SignedOptions& options) const {
+    QD_ASSIGN(const auto headers, signed_headers(request));
+    const HandlePool::Lease handle(*handles_);
+    if (handle.get() == nullptr) return Error{ErrorCode::kUnavailable, "no memory for a request"};
     ReceivedAnswer received{options.answer_bytes_max, options.keep_going, {}, {}};
     auto* curl = handle.get();
     const auto url =
@@ -56,11 +91,9 @@ Result<HttpAnswer> send_signed(const SignedRequest& request, const SignedOptions
     if (code == CURLE_OPERATION_TIMEDOUT)
         return Error{ErrorCode::kTimeout, fmt::format("{} did not answer in time", host)};
     if (code != CURLE_OK)
-        return Error{ErrorCode::kUnavailable, fmt::format("{}: {}", host, reason_of(code))};
-    HttpAnswer answer;
-    static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status));
-    answer.body = std::move(received.body);
-    return answer;
+        return Error{ErrorCode::kUnavailable,
+                     fmt::format("{}: {}", host, reason_of(code, options.trust))};
+    return completed_response(curl, received);
 }
 
 }  // namespace qdrantd::net

@@ -20,7 +20,7 @@ SignedRequest to(const std::string& url) {
 
 TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
     OneAnswer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
-    const auto answer = send_signed(to(server.url()), {});
+    const auto answer = SignedSession().send(to(server.url()), {});
     ASSERT_TRUE(answer.ok()) << describe(answer.error());
     EXPECT_EQ(answer->status, 404);
     EXPECT_EQ(answer->body, "no");
@@ -32,16 +32,35 @@ TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
     EXPECT_EQ(request.find("the-secret-key"), std::string::npos);
 }
 
+TEST(SignedRequestTest, SignsTheSessionTokenAndTheChecksum) {
+    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
+    auto put = to(server.url());
+    put.method = "PUT";
+    put.body = "abc";
+    put.session_token = "the-token";
+    ASSERT_TRUE(SignedSession().send(put, {}).ok());
+    const auto request = server.request();
+    for (const auto* part :
+         {"content-md5: kAFQmDzST7DWlj99KOF/cg==\r\n", "x-amz-security-token: the-token\r\n",
+          "SignedHeaders=content-md5;", ";x-amz-security-token"})
+        EXPECT_NE(request.find(part), std::string::npos) << part << request;
+
+    put.session_token = "two\nlines";
+    const auto rejected = SignedSession().send(put, {});
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kBadInput);
+}
+
 TEST(SignedRequestTest, ErrorsHaveNoKeys) {
     OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\ncut");
-    const auto answer = send_signed(to(server.url()), {});
+    const auto answer = SignedSession().send(to(server.url()), {});
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(answer.error().message.find("key"), std::string::npos) << answer.error().message;
 }
 
 TEST(SignedRequestTest, OtherSchemesAreRefused) {
-    const auto answer = send_signed(to("file:///a"), {});
+    const auto answer = SignedSession().send(to("file:///a"), {});
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.error().code, ErrorCode::kBadInput);
 }

@@ -4,6 +4,7 @@
 import http.server
 import json
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterator
 
 import pytest
@@ -21,16 +22,25 @@ class Service:
         self.requests: list[tuple[Body, dict[str, str]]] = []
         self.status = 200
         self.text = ""
+        self.headers: dict[str, str] = {}
+        self.connections: set[int] = set()
+        self.barrier = threading.Barrier(1)  # responses wait until this many requests are in flight
         outer = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
             def do_POST(self) -> None:
                 body = json.loads(self.rfile.read(int(self.headers["content-length"])))
                 outer.requests.append((body, {name.lower(): value for name, value in self.headers.items()}))
                 answer = outer.text or json.dumps({
                     "embeddings": [[float(len(str(one["data"]))), 1.0] for one in body["inputs"]],
                     "usage": {"models": {one["model"]: {"tokens": 5} for one in body["inputs"]}}})
-                self.send_response(outer.status)
+                outer.connections.add(self.client_address[1])
+                outer.barrier.wait(30)
+                self.send_response(200 if self.path == "/moved" else outer.status)
+                for name, value in outer.headers.items():
+                    self.send_header(name, value)
                 self.send_header("content-length", str(len(answer)))
                 self.end_headers()
                 self.wfile.write(answer.encode())
@@ -38,7 +48,10 @@ class Service:
             def log_message(self, *_: Any) -> None:
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 64
+
+        self.server = Server(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}/embed"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
@@ -109,7 +122,8 @@ def test_the_service_is_told_whom_it_works_for(new_server, service: Service) -> 
 
 @pytest.mark.parametrize("status, answer, expected, part", [
     (400, "no such model", 400, "no such model"),
-    (429, "slow down", 429, "slow down"),
+    (413, "too long", 400, "too long"),
+    (401, "bad key", 500, "the inference service answered 401: bad key"),
     (503, "broken", 500, "Service internal error: the inference service answered 503: broken"),
     (200, "{}", 500, "without `embeddings`"),
     (200, '{"embeddings":[]}', 500, "made 0 vectors of 1 objects"),
@@ -120,6 +134,42 @@ def test_what_the_service_says_is_told(status: int, answer: str, expected: int, 
     collection.query(query=text("abc")).expect_error(expected, part)
     collection.upsert([{"id": 1, "vector": text("abc")}]).expect_error(expected, part)
     assert collection.count().result["count"] == 0
+
+
+def test_a_rate_limit_keeps_its_retry_after(collection, service: Service) -> None:
+    service.status, service.text, service.headers = 429, "slow down", {"retry-after": "17"}
+    limited = collection.query(query=text("abc"))
+    limited.expect_error(429, "slow down")
+    assert limited.headers["retry-after"] == "17"
+
+
+def test_redirects_are_followed_only_within_the_origin(collection, service: Service) -> None:
+    service.status, service.headers = 307, {"location": "/moved"}
+    assert collection.upsert([{"id": 1, "vector": text("abc")}]).result
+    first, second = service.requests
+    assert first == second
+    other = Service()
+    try:
+        for location in (other.url, service.url):
+            service.headers = {"location": location}
+            collection.query(query=text("abc")).expect_error(500, "set inference.address to the final URL")
+        assert other.requests == []
+    finally:
+        other.close()
+
+
+@pytest.mark.parametrize("settings, concurrent", [({}, 12), ({"QDRANT__INFERENCE__MAX_CONCURRENT_REQUESTS": "3"}, 3)])
+def test_requests_share_connections_up_to_the_limit(new_server, service: Service, settings: dict[str, str], concurrent: int) -> None:
+    server = new_server(settings={"QDRANT__INFERENCE__ADDRESS": service.url, **settings}).start()
+    collection = server.client.collection("texts")
+    assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result
+    for _ in range(3):
+        assert collection.query(query=text("abc")).status == 200
+    assert len(service.connections) == 1
+    service.barrier = threading.Barrier(concurrent)
+    with ThreadPoolExecutor(12) as pool:
+        assert set(pool.map(lambda _: collection.query(query=text("abc")).status, range(12))) == {200}
+    assert len(service.connections) == concurrent
 
 
 def test_without_a_service_only_the_built_in_model_works(new_collection) -> None:

@@ -91,7 +91,19 @@ def test_a_server_with_a_key_and_a_certificate(new_server: Callable[..., Any], c
     cli.run("collections", url=url, status=3)
     assert "QDRANTD_API_KEY" in cli.run("collections", *trust, url=url, status=1).stderr
     cli.run("collections", *trust, url=url, QDRANTD_API_KEY="secret")
+    cli.run("collections", url=url, QDRANTD_API_KEY="secret", SSL_CERT_FILE=str(authority.certificate))
+    assert "from absent.pem" in cli.run("collections", "--ca-file", "absent.pem", url=url, status=3).stderr
+    assert "from absent.pem (SSL_CERT_FILE)" in cli.run("collections", *trust, url=url, status=3, SSL_CERT_FILE="absent.pem").stderr
     cli.run("collections", *trust, "--api-key-file", cli.file("key", "secret\n"), url=url)
+
+
+def test_the_url_flag_overrides_the_environment_and_is_printed(cli: CommandLine, rest: RestClient, cities: str, new_server: Any) -> None:
+    other = new_server().start()
+    assert other.client.collection(cities).create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+    done = cli.run("collections", "delete", cities, "--yes", "--url", other.url.replace("//", "//ann:secret@"))
+    assert done.stderr == f"Server: {other.url}\n"
+    assert other.client.get("/collections").result["collections"] == []
+    assert rest.collection(cities).count().result["count"] == 3
 
 
 def test_doctor(cli: CommandLine, cities: str, tmp_path: Path) -> None:

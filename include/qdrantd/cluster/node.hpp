@@ -74,6 +74,7 @@ struct InferenceOptions {
     Duration timeout = std::chrono::seconds(600);
     std::string token;  // told to the service; may be empty
     net::Trust trust;
+    std::size_t concurrent_requests_max = 64;  // at least 1
 };
 
 struct NodeOptions {

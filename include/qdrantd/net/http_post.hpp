@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends JSON to a URL and gives its answer, whatever its status; libcurl behind it. How to use: on
-// a thread that may block. Thread safety: free function. Errors: kBadInput for other schemes than
-// http and https; kTimeout; kPreconditionFailed where certificates are not accepted; kInternal
-// where no whole answer came, or one that is too large; that of `keep_going`. Redirections are not
-// followed: headers may carry keys.
+// The options and the response of an outgoing HTTP request (see http_session.hpp).
+// Thread safety: values.
 #pragma once
 
 #include <chrono>
@@ -25,14 +22,14 @@ struct PostOptions {
     std::chrono::milliseconds timeout{60'000};  // of all of it
     std::size_t answer_bytes_max = std::size_t{256} << 20;
     std::function<Status()> keep_going;  // asked several times a second
+    /// Headers and bodies carry keys, so a redirect is followed only within the same origin, or
+    /// from HTTP to HTTPS on the same host. Any other redirect is returned as the response.
+    unsigned redirects_max = 0;
 };
 struct HttpAnswer {
     long status = 0;
     std::string body;
     std::chrono::seconds retry_after{0};  // as the answer asks; 0: it does not
 };
-
-Result<HttpAnswer> post_json(const std::string& url, const std::string& body,
-                             const PostOptions& options);
 
 }  // namespace qdrantd::net

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// HTTP requests one after the other over a connection that is kept; libcurl behind it. How to use:
-// one session for each thread, on a thread that may block. Thread safety: none. Errors: as those of
-// post_json(). Redirections are not followed: headers may carry keys.
+// An HTTP client that keeps its connections open between requests, built on libcurl. send() blocks.
+// Thread safety: send() may be called concurrently; each concurrent call uses its own connection.
+// Errors: kBadInput for schemes other than http and https; kTimeout; kPreconditionFailed if a
+// certificate is rejected; kInternal for an incomplete or oversized response; that of `keep_going`.
 #pragma once
 
 #include <memory>
@@ -12,10 +13,13 @@
 
 namespace qdrantd::net {
 
+class HandlePool;
+
 struct HttpRequest {
     std::string method = "GET";
     std::string url;
-    std::string_view body;  // JSON; none is sent with GET
+    std::string_view body;  // not sent with GET
+    std::string_view content_type = "application/json";
 };
 
 class HttpSession {
@@ -26,11 +30,10 @@ class HttpSession {
     HttpSession& operator=(HttpSession&&) noexcept;
 
     /// The answer, whatever its status.
-    Result<HttpAnswer> send(const HttpRequest& request, const PostOptions& options);
+    Result<HttpAnswer> send(const HttpRequest& request, const PostOptions& options) const;
 
   private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    std::unique_ptr<HandlePool> handles_;
 };
 
 }  // namespace qdrantd::net

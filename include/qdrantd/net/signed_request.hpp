@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 // One request to an object store that speaks the protocol of Amazon S3, signed by libcurl (AWS
-// Signature Version 4). How to use: on a thread that may block. Thread safety: free function.
-// Errors: kBadInput for other schemes than http and https; kTimeout, kUnavailable where no whole
-// answer came; that of `keep_going`. Messages name the host only: never keys, nor signatures.
-// Redirections are not followed.
+// Signature Version 4). How to use: on a thread that may block. Connections are kept open between
+// requests. Thread safety: send() may be called concurrently. Errors: kBadInput for other schemes
+// than http and https; kTimeout, kUnavailable where no whole answer came; that of `keep_going`.
+// Messages name the host only: never keys, nor signatures. Redirections are not followed.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/net/http_post.hpp>
 
 namespace qdrantd::net {
+
+class HandlePool;
 
 struct SignedRequest {
     std::string method = "GET";
@@ -25,6 +29,8 @@ struct SignedRequest {
     std::string body_sha256;  // 64 lower-case hex digits
     std::string region;
     std::string access_key, secret_key;
+    std::string session_token;         // of temporary credentials; otherwise empty
+    std::vector<std::string> headers;  // additional `name: value` lines
 };
 struct SignedOptions {
     Trust trust;
@@ -34,7 +40,18 @@ struct SignedOptions {
     std::function<Status()> keep_going;  // asked several times a second
 };
 
-/// The answer, whatever its status.
-Result<HttpAnswer> send_signed(const SignedRequest& request, const SignedOptions& options);
+class SignedSession {
+  public:
+    SignedSession();
+    ~SignedSession();
+    SignedSession(const SignedSession&) = delete;
+    SignedSession& operator=(const SignedSession&) = delete;
+
+    /// Returns the response, whatever its status.
+    Result<HttpAnswer> send(const SignedRequest& request, const SignedOptions& options) const;
+
+  private:
+    const std::unique_ptr<HandlePool> handles_;
+};
 
 }  // namespace qdrantd::net

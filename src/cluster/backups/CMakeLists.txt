@@ -20,10 +20,13 @@ qd_module(cluster/backups
     restoring.cpp
     retention.cpp
     run_claim.cpp
+    s3_address.cpp
     s3_answers.cpp
+    s3_credentials.cpp
+    s3_retry.cpp
     s3_store.cpp
     stored_shard.cpp
     verifying.cpp
-  TESTS backups_test.cpp jobs_test.cpp
+  TESTS backups_test.cpp jobs_test.cpp s3_test.cpp
   FUZZ backup_fuzz.cpp
   FUZZED backup_options.cpp backup_wire.cpp job_record.cpp manifest.cpp s3_answers.cpp)

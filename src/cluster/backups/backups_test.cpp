@@ -63,8 +63,7 @@ TEST(S3AnswersTest, ListsAndErrors) {
     ASSERT_TRUE(page.ok());
     EXPECT_EQ(page->sizes, (std::map<std::string, std::uint64_t>{{"a&b/c", 12}, {"d", 0}}));
     EXPECT_EQ(page->next, "x+/=");
-    // Keys of others, from a store that lists all of them.
-    EXPECT_EQ(read_s3_list(xml, "a&b/")->sizes.size(), 1U);
+    EXPECT_FALSE(read_s3_list(xml, "a&b/").ok()) << "a key lies outside the prefix";
     EXPECT_FALSE(read_s3_list("<html>", "").ok());
     const auto error = s3_error(
         "<Error><Code>Denied</Code><Message>no</Message><AWSAccessKeyId>K"

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,10 +15,11 @@
 namespace qdrantd::cluster {
 
 struct S3List {
-    std::map<std::string, std::uint64_t> sizes;  // by key
-    std::string next;                            // what asks for the rest; empty: that was all
+    std::map<std::string, std::uint64_t> sizes;  // by key; without archived objects
+    std::uint64_t archived = 0;  // objects that cannot be read until they are restored
+    std::string next;            // what asks for the rest; empty: that was all
 };
-/// Without keys that begin with something else than `prefix`: who was asked for some may list all.
+/// A key outside `prefix` is an error, because skipping it could hide stored backups.
 Result<S3List> read_s3_list(std::string_view xml, std::string_view prefix);
 
 struct S3Error {
@@ -25,6 +27,11 @@ struct S3Error {
 };
 /// Nothing else of the answer, which may tell keys.
 S3Error s3_error(std::string_view xml);
+/// For example `status 403, AccessDenied: Access Denied`.
+std::string s3_failure_text(long status, const S3Error& error);
+
+/// The decoded text of the first element with this name and no attributes.
+std::optional<std::string> xml_text(std::string_view xml, std::string_view name);
 
 /// Letters, digits and `-._~` stay; `/` does where `path`.
 std::string percent_encoded(std::string_view text, bool path);

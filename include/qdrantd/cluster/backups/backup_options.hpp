@@ -9,20 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include <qdrantd/cluster/backups/s3_target.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/net/trust.hpp>
 
 namespace qdrantd::cluster {
-
-struct S3Target {
-    std::string bucket;
-    std::string region = "us-east-1";
-    std::string endpoint;  // a URL; empty: that of the region
-    std::string access_key, secret_key;
-    std::string prefix;  // of all keys; may be empty
-    net::Trust trust;
-    bool operator==(const S3Target&) const = default;
-};
 
 /// Every so often, or once a day at a time of UTC.
 struct BackupSchedule {
