@@ -15,6 +15,7 @@
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/shard/made_shards.hpp>
 #include <qdrantd/shard/snapshot.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
 #include <qdrantd/store/file.hpp>
 
 #include "cluster/foreign_data.hpp"
@@ -186,6 +187,13 @@ void Folders::remove_other_shards(const meta::CollectionRecord& record, PeerId s
         // A number that was not given yet is nobody's that we know; others were of removed keys.
         if (placed == record.shards.end() && number >= record.next_shard) continue;
         const auto folder = fmt::format("{}/{}", of(record), number);
+        if (shard::has_unmerged_marker(folder)) {
+            // If the move fails the files stay here, and the next change of placement tries again.
+            if (const auto moved = shard::quarantine_shard(of(record), folder); !moved.ok())
+                log_error("cluster", "replica_not_quarantined", "folder={} error={:?}", folder,
+                          describe(moved.error()));
+            continue;
+        }
         log_info("cluster", "shard_removed", "folder={}", folder);
         remove_tree(folder);
     }

@@ -33,7 +33,7 @@ class Folders {
     /// What cannot be removed now is removed by the next tidy().
     void remove(const meta::CollectionRecord& record) const;
     /// Removes shards of a collection that have no replica on `self` (any more). `keep_lost`: but
-    /// have one elsewhere.
+    /// have one elsewhere. A shard with unmerged writes is quarantined instead.
     void remove_other_shards(const meta::CollectionRecord& record, PeerId self,
                              bool keep_lost) const;
 

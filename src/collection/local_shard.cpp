@@ -453,11 +453,11 @@ std::optional<replication::Branch> LocalShard::branch() {
     return branch;
 }
 
-Result<std::vector<replication::Entry>> LocalShard::read_branch(OpSeq after, std::size_t bytes) {
+Result<shard::BranchPage> LocalShard::read_branch(shard::BranchCursor from, std::size_t bytes) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(const auto* shard, open());
-    return shard->read_branch(after, bytes);
+    return shard->read_branch(from, bytes);
 }
 
 void LocalShard::branch_merged() {

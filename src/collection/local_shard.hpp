@@ -77,7 +77,7 @@ class LocalShard final : public ShardClient,
     void stand_in(Epoch epoch, Reply<void> reply) override;
     [[nodiscard]] std::optional<shard::StandIn> stands_in() override;
     [[nodiscard]] std::optional<replication::Branch> branch() override;
-    Result<std::vector<replication::Entry>> read_branch(OpSeq after, std::size_t bytes) override;
+    Result<shard::BranchPage> read_branch(shard::BranchCursor from, std::size_t bytes) override;
     void branch_merged() override;
     void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
                Reply<shard::MergeOutcome> reply) override;

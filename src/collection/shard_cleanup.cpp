@@ -4,6 +4,8 @@
 #include <utility>
 
 #include <qdrantd/common/log.hpp>
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/replication/merge.hpp>
 
 namespace qdrantd::collection {
 
@@ -48,6 +50,7 @@ void ShardCleanup::remove(std::vector<model::PointId> ids, std::optional<model::
     if (ids.empty()) return go_on();
     log_info("collection", "cleaned_up", "points={}", ids.size());
     WriteOptions how;
+    how.id = {replication::kMigrationOrigin, Random::entropy()};
     how.routed_by = options_.how.routed_by;
     options_.shard->update(model::DeletePoints{std::move(ids)}, how,
                            [self = shared_from_this(), go_on](auto removed) {

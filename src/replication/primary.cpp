@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <qdrantd/common/assert.hpp>
+#include <qdrantd/replication/merge.hpp>
 
 #include "replication/core.hpp"
 
@@ -118,6 +119,7 @@ void Core::append_own(OperationId id, Effect effect) {
     auto time = std::max(now_, WriteTime(latest_.value + 1));
     // Nobody tells the time: what is logged has none, as before there were any.
     if (now_ == WriteTime() && latest_ == WriteTime()) time = {};
+    if (id.origin == kMigrationOrigin) time = {};
     if (mutant(Mutant::kTimesFall)) time = now_;
     append_own(Entry{{}, id, std::move(effect), time});
 }

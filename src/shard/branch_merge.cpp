@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/branch_merge.hpp"
 
+#include <algorithm>
+#include <type_traits>
 #include <unordered_map>
 
 #include <qdrantd/engine/effect.hpp>
@@ -16,17 +18,29 @@ const model::PointId& id_of(const Point& point) {
     return point.id;
 }
 
+/// The content of a point in a form that orders two versions the same way on every replica.
+std::string canonical_bytes(model::Point point) {
+    std::sort(point.vectors.begin(), point.vectors.end(),
+              [](const auto& a, const auto& b) { return a.name < b.name; });
+    engine::PutPoints put;
+    put.points.push_back(std::move(point));
+    std::string bytes;
+    engine::encode_effect(std::move(put), bytes);
+    return bytes;
+}
+
 /// One call at work: what its earlier entries did counts for the later ones.
 class Merging {
   public:
     explicit Merging(LastWrites& here) : here_(here) {}
 
-    /// Takes out of the effect what is overruled here. Returns whether anything is left.
+    /// Removes the points that lose from the effect. Returns whether any are left.
     Result<bool> sift(engine::Effect& effect, WriteTime time) {
         if (auto* put = std::get_if<engine::PutPoints>(&effect))
             return keep(put->points, time, After::kThere);
         if (auto* remove = std::get_if<engine::RemovePoints>(&effect))
             return keep(remove->ids, time, After::kRemoved);
+        // Only peers of older versions send partial updates instead of whole points.
         if (auto* vectors = std::get_if<engine::PutVectors>(&effect))
             return keep(vectors->points, time, After::kChanged);
         if (auto* patch = std::get_if<engine::PatchPayload>(&effect))
@@ -53,32 +67,58 @@ class Merging {
         bool overruled = false;
     };
 
-    Result<bool> wins(const model::PointId& id, WriteTime time, After after) {
+    enum class Verdict : std::uint8_t { kWins, kLoses, kSame };
+
+    /// Equal times usually mean that the same write was merged before. Two different writes are
+    /// ordered by their content, so that the result does not depend on which replica decides: a
+    /// delete wins, and otherwise the point with the greater encoding. `incoming` is null for a
+    /// delete.
+    Result<Verdict> break_tie(const model::Point* incoming, bool exists_here) {
+        if (incoming == nullptr) return exists_here ? Verdict::kWins : Verdict::kSame;
+        if (!exists_here) return Verdict::kLoses;
+        QD_ASSIGN(auto stored, here_.point(incoming->id));
+        const auto order = canonical_bytes(*incoming).compare(canonical_bytes(std::move(stored)));
+        if (order == 0) return Verdict::kSame;
+        return order > 0 ? Verdict::kWins : Verdict::kLoses;
+    }
+
+    Result<Verdict> judge(const Point& point, WriteTime time, After after,
+                          const model::Point* incoming) {
+        const auto& last = point.last;
+        const bool exists = last && !last->removed;
+        if (last && last->time == time) {
+            if (after == After::kChanged || point.merged || time == WriteTime())
+                return Verdict::kSame;
+            return break_tie(incoming, exists);
+        }
+        const bool later = replication::wins(time, last ? std::optional(last->time) : std::nullopt);
+        return later && (exists || after != After::kChanged) ? Verdict::kWins : Verdict::kLoses;
+    }
+
+    Result<bool> wins(const model::PointId& id, WriteTime time, After after,
+                      const model::Point* incoming) {
         auto at = points_.find(id);
         if (at == points_.end()) {
             QD_ASSIGN(const auto last, here_.of(id));
             at = points_.emplace(id, Point{last}).first;
         }
         auto& point = at->second;
-        const auto& last = point.last;
-        const bool lives = last && !last->removed;
-        const bool won = replication::wins(time, last ? std::optional(last->time) : std::nullopt) &&
-                         (lives || after != After::kChanged);
-        if (won) {
-            point.last = LastWrite{time, after == After::kRemoved};
-            point.merged = true;
-        } else if (!last || last->time != time) {
-            // An equal time is that of the same write, which was merged before.
-            point.overruled = true;
-        }
-        return won;
+        QD_ASSIGN(const auto verdict, judge(point, time, after, incoming));
+        if (verdict == Verdict::kLoses) point.overruled = true;
+        if (verdict != Verdict::kWins) return false;
+        point.last = LastWrite{time, after == After::kRemoved};
+        point.merged = true;
+        return true;
     }
 
     template <typename Points>
     Result<bool> keep(Points& points, WriteTime time, After after) {
         Points kept;
         for (auto& point : points) {
-            QD_ASSIGN(const bool won, wins(id_of(point), time, after));
+            const model::Point* incoming = nullptr;
+            if constexpr (std::is_same_v<typename Points::value_type, model::Point>)
+                incoming = &point;
+            QD_ASSIGN(const bool won, wins(id_of(point), time, after, incoming));
             if (won) kept.push_back(std::move(point));
         }
         points = std::move(kept);

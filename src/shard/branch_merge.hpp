@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/update.hpp>
 #include <qdrantd/replication/replica.hpp>
 #include <qdrantd/shard/stand_in.hpp>
 
@@ -27,6 +27,8 @@ class LastWrites {
     virtual ~LastWrites() = default;
     /// Nothing where the point never was there, or its removal is forgotten.
     [[nodiscard]] virtual Result<std::optional<LastWrite>> of(const model::PointId& id) = 0;
+    /// Needed only to break a tie. REQUIRES: the point exists.
+    [[nodiscard]] virtual Result<model::Point> point(const model::PointId& id) = 0;
 };
 
 struct MergeDecision {

@@ -13,6 +13,7 @@
 #include <qdrantd/common/fault_point.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
 #include <qdrantd/store/file.hpp>
 
 namespace qdrantd::shard {
@@ -113,6 +114,7 @@ class Exchange {
     Status clean_up() const {
         QD_TRY(sync());
         QD_TRY(commit());
+        QD_TRY(quarantine_replaced());
         QD_TRY(store::remove_tree(folder_));
         return store::sync_folder(parent_);
     }
@@ -134,6 +136,23 @@ class Exchange {
 
   private:
     [[nodiscard]] std::string record() const { return in(folder_, kRecordFile); }
+
+    /// A replaced shard may hold acknowledged writes that exist nowhere else. The directory is
+    /// listed because the record of the names is gone after a crash that follows the commit.
+    [[nodiscard]] Status quarantine_replaced() const {
+        std::vector<std::string> marked;
+        std::error_code error;
+        std::filesystem::directory_iterator entries(folder_, error);
+        for (; !error && entries != std::filesystem::directory_iterator();
+             entries.increment(error)) {
+            const auto path = entries->path().string();
+            if (has_unmerged_marker(path)) marked.push_back(path);
+        }
+        if (error) return store::file_error(error.value(), "cannot list", folder_);
+        for (const auto& path : marked)
+            QD_TRY(quarantine_shard(parent_, path));
+        return {};
+    }
 
     [[nodiscard]] Status change_places(const std::string& name) const {
         const auto place = in(parent_, name);

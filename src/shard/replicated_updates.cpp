@@ -81,6 +81,12 @@ class StoredWrites final : public LastWrites {
         return removed ? std::optional(LastWrite{*removed, true}) : std::nullopt;
     }
 
+    [[nodiscard]] Result<model::Point> point(const model::PointId& id) override {
+        QD_ASSIGN(auto vectors, segment_->vectors_of(id));
+        QD_ASSIGN(auto payload, segment_->payload_of(id));
+        return model::Point{id, std::move(vectors), std::move(payload)};
+    }
+
   private:
     /// An operation often wrote many of the points.
     Result<WriteTime> time_of(OpSeq seq) {

@@ -7,6 +7,7 @@
 #include <qdrantd/common/out_of_memory.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
 
 namespace qdrantd::shard {
 
@@ -137,6 +138,7 @@ Status ReplicatedWriter::take_turn(std::vector<PendingUpdate> group) {
         take_update(std::move(update));
     if (!replica_) return {};
     QD_TRY(pump());
+    QD_TRY(remove_marker_if_merged());
     report_state();
     return {};
 }
@@ -167,6 +169,7 @@ void ReplicatedWriter::take_next() {
 
 Status ReplicatedWriter::make_replica(const Next& next) {
     QD_ASSIGN(auto state, store_.open(next.data, next.installed));
+    QD_TRY(load_marker());
     const auto known = *inbox_->newer_set(std::nullopt);
     generation_ = known.generation;
     state.set = known.set;
@@ -226,8 +229,39 @@ void ReplicatedWriter::follow_times() {
     take_set();
     // What was taken alone has one copy, also once consensus is back.
     if (replica_->report().branch || !all_in_sync(replica_->set())) return;
+    if (!options_.replication.port->may_forget_times()) return;
     times_turned_ = now;
     store_.turn_times();
+}
+
+Status ReplicatedWriter::load_marker() {
+    marker_.reset();
+    const auto found = read_unmerged_marker(store_.data()->folder());
+    if (found.ok()) marker_ = found->mark;
+    // The store decides: older versions write no marker, and a corrupt one is replaced.
+    if (const auto mark = store_.branch()) return write_marker(*mark);
+    if (found.ok() || found.error().code == ErrorCode::kNotFound) return {};
+    if (found.error().code == ErrorCode::kIo) return found.error();
+    return remove_unmerged_marker(store_.data()->folder());
+}
+
+Status ReplicatedWriter::write_marker(const replication::BranchMark& mark) {
+    if (marker_ == mark) return {};
+    QD_TRY(
+        write_unmerged_marker(store_.data()->folder(), {mark, options_.replication.port->ring()}));
+    marker_ = mark;
+    return {};
+}
+
+Status ReplicatedWriter::remove_marker_if_merged() {
+    if (!marker_ || store_.branch() || replica_->report().branch) return {};
+    // A forced promotion of another replica supersedes the writes. The marker stays, so that the
+    // resync quarantines these files instead of deleting them.
+    const auto& set = replica_->set();
+    if (set.forced_promotions > marker_->forced_promotions && !set.in_sync(config_.self)) return {};
+    QD_TRY(remove_unmerged_marker(store_.data()->folder()));
+    marker_.reset();
+    return {};
 }
 
 void ReplicatedWriter::take_inputs() {
@@ -374,6 +408,9 @@ Status ReplicatedWriter::write(const replication::Write& write) {
         if (!store_.space().admit(write.entries).ok())
             status = Error{ErrorCode::kInsufficientStorage, "the disk is nearly full"};
     }
+    // The marker must be durable before the first write without quorum is acknowledged.
+    if (status.ok() && write.hard_state && write.hard_state->branch)
+        status = write_marker(*write.hard_state->branch);
     if (status.ok()) status = store_.write(write);
     const bool full = !status.ok() && status.error().code == ErrorCode::kInsufficientStorage;
     if (full != disk_full_) {

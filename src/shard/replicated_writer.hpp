@@ -96,6 +96,9 @@ class ReplicatedWriter final : public ShardWriter {
     void report_state();
     [[nodiscard]] std::optional<StandIn> stand_in_now();
     void follow_times();
+    Status load_marker();
+    Status write_marker(const replication::BranchMark& mark);
+    Status remove_marker_if_merged();
     void note_fed(const std::vector<replication::FedCopy>& now);
     /// Clients and reads are told; the data are let go.
     void let_go(const std::string& why);
@@ -134,6 +137,7 @@ class ReplicatedWriter final : public ShardWriter {
     std::optional<std::uint64_t> generation_;  // of the set that the replica knows
     OpSeq log_first_;                          // as the replica knows it
     std::optional<replication::Apply> applying_;
+    std::optional<replication::BranchMark> marker_;  // the content of the marker file
     bool disk_full_ = false;
     bool majority_ = true;
     TimePoint times_turned_{};

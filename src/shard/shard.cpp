@@ -2,9 +2,12 @@
 // The shard's facade.
 #include <qdrantd/shard/shard.hpp>
 
+#include <future>
+
 #include <qdrantd/common/assert.hpp>
 #include <qdrantd/store/file.hpp>
 
+#include "shard/branch_reader.hpp"
 #include "shard/changes.hpp"
 #include "shard/shard_impl.hpp"
 
@@ -216,15 +219,19 @@ std::optional<replication::Branch> Shard::branch() const {
     return writer == nullptr ? std::nullopt : writer->branch();
 }
 
-Result<std::vector<replication::Entry>> Shard::read_branch(OpSeq after, std::size_t bytes) const {
-    const auto data = impl_->data();
-    if (!data) return Error{ErrorCode::kUnavailable, "the shard is not open"};
-    QD_ASSIGN(auto records, data->log().read_from(OpSeq(after.value + 1), bytes));
-    std::vector<replication::Entry> entries;
-    entries.reserve(records.size());
-    for (auto& record : records)
-        entries.push_back(entry_of(std::move(record)));
-    return entries;
+Result<BranchPage> Shard::read_branch(BranchCursor from, std::size_t bytes) const {
+    // Only the writer may look up the states of points and the operations that wrote them.
+    auto promise = std::make_shared<std::promise<Result<BranchPage>>>();
+    auto page = promise->get_future();
+    run_on_replica<BranchPage>(
+        impl_->replicated(),
+        [promise](Result<BranchPage> read) { promise->set_value(std::move(read)); },
+        [this, from, bytes](replication::Replica& /*replica*/) -> Result<BranchPage> {
+            const auto data = impl_->data();
+            if (!data) return Error{ErrorCode::kUnavailable, "the shard is not open"};
+            return read_branch_page(*data, from, bytes);
+        });
+    return page.get();
 }
 
 void Shard::branch_merged() {

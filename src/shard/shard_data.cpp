@@ -194,7 +194,7 @@ Status ShardData::recover() {
     if (!format) return missing_row(kFormatKey);
     QD_ASSIGN(const auto decoded, decode_format(*format));
     identity_ = decoded.identity;
-    QD_TRY(check_place());
+    if (!options_.relocated) QD_TRY(check_place());
     QD_ASSIGN(const auto row, store_->get(kMetaFamily, kAppliedKey));
     if (!row) return missing_row(kAppliedKey);
     QD_ASSIGN(current_.applied, decode_applied(*row, identity_));

@@ -49,6 +49,8 @@ class ShardData {
         bool verifies_log = false;
         /// Reads all of the vectors, too, before anybody gets to see them.
         bool verifies_vectors = false;
+        /// The directory was moved on purpose, so its name does not say which shard it holds.
+        bool relocated = false;
     };
     static Result<std::shared_ptr<ShardData>> open(Options options);
 

@@ -3,8 +3,14 @@
 // they are together again, and the later write of a point wins.
 #include <gtest/gtest.h>
 
+#include <qdrantd/replication/merge.hpp>
 #include <qdrantd/shard/snapshot.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
+#include <qdrantd/store/file.hpp>
 
+#include "shard/branch_merge.hpp"
+#include "shard/branch_reader.hpp"
+#include "shard/exchange.hpp"
 #include "shard/replicated_fixture.hpp"
 #include "shard/shard_meta.hpp"
 
@@ -62,6 +68,24 @@ struct StandInTest : testing::Test {
         const auto found = copies.shard(i).retrieve(request, Deadline::never());
         return found.ok() && found->size() == 1 ? *found->front().payload_json : "none";
     }
+    /// The payload and the vectors, without the id.
+    std::string content_of(std::size_t i, const PointId& id) {
+        const auto found = copies.shard(i).retrieve(
+            {{id}, model::PayloadSelector::all(), model::VectorSelector::all()}, Deadline::never());
+        if (found.value().empty()) return "none";
+        auto text = *found->front().payload_json;
+        for (const auto& vector : found->front().vectors.value_or(model::NamedVectors()))
+            text += fmt::format(" {}", std::get<model::DenseVector>(vector.value).front());
+        return text;
+    }
+    /// Both replicas accept writes without quorum.
+    void split() {
+        copies.cut(2, true);
+        lose_majority();
+        ASSERT_TRUE(stand_in(1, kFirstOwn).ok());
+        ASSERT_TRUE(stand_in(2, kSecondOwn).ok());
+    }
+    bool has_marker(std::size_t i) { return has_unmerged_marker(copies.peer(i).folder); }
     void lose_majority() {
         copies.commits = false;
         copies.peer(1).port.leased = false;
@@ -108,10 +132,10 @@ struct StandInTest : testing::Test {
         }));
         if (!branch) return sum;
         EXPECT_EQ(branch->primary, PeerId(to));
-        for (auto after = branch->after; after < branch->last;) {
-            auto entries = copies.shard(from).read_branch(after, 200).value();
-            after = entries.back().position.seq;
-            const auto outcome = merge(to, std::move(entries));
+        for (BranchCursor cursor{branch->after, 0}; cursor.after < branch->last;) {
+            auto page = copies.shard(from).read_branch(cursor, 200).value();
+            cursor = page.next;
+            const auto outcome = merge(to, std::move(page.entries));
             EXPECT_TRUE(outcome.ok()) << describe(outcome.error());
             if (!outcome.ok()) return sum;
             sum.merged += outcome->merged;
@@ -202,7 +226,7 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
     write(2, patch(3, R"({"of":2})"));
     write(1, put(3, 3, R"({"of":1})"));
     write(1, remove(4));
-    write(2, patch(4, R"({"of":2})"));  // later, but the point is not there any more
+    write(2, patch(4, R"({"of":2})"));  // later, so it brings the whole point back
     write(1, remove(5));
     write(2, put(5, 5, R"({"of":2})"));
     write(2, put(6, 6, R"({"of":2})"));
@@ -216,18 +240,18 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
     adopt(1);
     copies.cut(2, false);
     const auto outcome = merge_branch(2, 1);
-    EXPECT_GE(outcome.merged, 7U);  // 21 counts again where it is in two calls
-    EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(4), PointId(6)}));
+    EXPECT_EQ(outcome.merged, 8U);
+    EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(6)}));
     const auto check = [&](std::size_t i) {
         EXPECT_EQ(payload_of(i, 1), R"({"of":2})");
         EXPECT_EQ(payload_of(i, 2), R"({"of":1,"later":1})");
         EXPECT_EQ(payload_of(i, 3), R"({"of":1})");
-        EXPECT_EQ(payload_of(i, 4), "none");
+        EXPECT_EQ(payload_of(i, 4), R"({"a":1,"of":2})");
         EXPECT_EQ(payload_of(i, 5), R"({"of":2})");
         EXPECT_EQ(payload_of(i, 6), "none");
         EXPECT_EQ(payload_of(i, 7), "none");
         EXPECT_EQ(payload_of(i, 21), R"({"of":2,"again":2})");
-        EXPECT_EQ(copies.count(i), 10U);
+        EXPECT_EQ(copies.count(i), 11U);
     };
     check(1);
     // The copy that stood in fell over before it heard the last answer.
@@ -236,11 +260,167 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
     EXPECT_EQ(merge_branch(2, 1).merged, 0U);
     check(1);
 
+    EXPECT_FALSE(has_marker(1)) << "its log was adopted";
+    EXPECT_TRUE(has_marker(2));
     copies.shard(2).branch_merged();
+    EXPECT_TRUE(wait_until([&] { return !has_marker(2); }));
     EXPECT_TRUE(wait_until([&] { return !copies.shard(2).report()->branch; }));
     fill_second();
     copies.expect_equal({1, 2});
     check(2);
+}
+
+/// One operation of every kind on `ids`, with values that identify the `round`.
+std::vector<model::UpdateOperation> every_operation(const std::vector<PointId>& ids, int round) {
+    const auto payload = model::Payload::trusted(fmt::format(R"({{"round{}":true}})", round));
+    const model::NamedVectors vectors{
+        {"", model::DenseVector{static_cast<float>(10 + round), 0, 0, 0}}};
+    const auto key = model::JsonPath::parse("a").value();
+    model::UpsertPoints upserts;
+    model::UpdateVectors updates;
+    for (const auto& id : ids) {
+        upserts.points.push_back({id, vectors, payload});
+        updates.points.push_back({id, vectors});
+    }
+    model::Filter filter;
+    filter.must.emplace_back(model::HasIdCondition{ids});
+    return {upserts,
+            updates,
+            model::DeletePoints{ids},
+            model::DeletePoints{filter},
+            model::DeleteVectors{{""}, ids, std::nullopt},
+            model::SetPayload{payload, ids, std::nullopt},
+            model::SetPayload{payload, filter, key},
+            model::OverwritePayload{payload, ids},
+            model::DeletePayload{{key}, ids},
+            model::ClearPayload{ids}};
+}
+
+TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsAdopted) {
+    const auto kinds = every_operation({}, 0).size();
+    // Each pair gets two points: on one the adopted side writes first, on the other second.
+    const auto id_of = [](std::size_t first_side, std::size_t earlier, std::size_t later) {
+        return PointId(first_side * 1000 + earlier * 20 + later);
+    };
+    std::vector<model::Point> points;
+    for (const std::size_t side : {1U, 2U}) {
+        for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
+            points.push_back(test_point(0, 1, R"({"a":{"b":1},"c":2})"));
+            points.back().id = id_of(side, pair / kinds, pair % kinds);
+        }
+    }
+    ASSERT_TRUE(copies.write(upsert(points)).ok());
+    split();
+    for (const int round : {0, 1}) {
+        for (const std::size_t first_side : {1U, 2U}) {
+            for (std::size_t kind = 0; kind < kinds; ++kind) {
+                std::vector<PointId> ids;
+                for (std::size_t other = 0; other < kinds; ++other)
+                    ids.push_back(round == 0 ? id_of(first_side, kind, other)
+                                             : id_of(first_side, other, kind));
+                write(round == 0 ? first_side : 3 - first_side, every_operation(ids, round)[kind]);
+            }
+        }
+    }
+    std::map<PointId, std::string> expected;
+    for (std::size_t i = 0; i < points.size(); ++i)
+        expected[points[i].id] = content_of(i < kinds * kinds ? 2 : 1, points[i].id);
+
+    adopt(1);
+    copies.cut(2, false);
+    merge_branch(2, 1);
+    for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
+        const auto one = id_of(1, pair / kinds, pair % kinds);
+        const auto mirrored = id_of(2, pair / kinds, pair % kinds);
+        SCOPED_TRACE(fmt::format("operation {}, then operation {}", pair / kinds, pair % kinds));
+        EXPECT_EQ(content_of(1, one), expected[one]);
+        EXPECT_EQ(content_of(1, mirrored), expected[mirrored]);
+        EXPECT_EQ(content_of(1, one), content_of(1, mirrored));
+    }
+    EXPECT_EQ(merge_branch(2, 1).merged, 0U) << "a repeated merge changes nothing";
+}
+
+TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
+    using State = std::optional<model::Point>;
+    struct OnePoint final : LastWrites {
+        Result<std::optional<LastWrite>> of(const PointId& /*id*/) override {
+            return std::optional(LastWrite{WriteTime(5), !state});
+        }
+        Result<model::Point> point(const PointId& /*id*/) override { return *state; }
+        State state;
+    };
+    const auto wins = [](const State& incoming, const State& stored) {
+        OnePoint here;
+        here.state = stored;
+        engine::Effect effect = engine::RemovePoints{{PointId(1)}};
+        if (incoming) effect = engine::PutPoints{{*incoming}};
+        const replication::Entry entry{{}, {}, encode_shared(effect), WriteTime(5)};
+        return !decide_merge({entry}, {}, here).value().entries.empty();
+    };
+    const std::vector<State> states{std::nullopt, test_point(1, 1), test_point(1, 2),
+                                    test_point(1, 1, R"({"a":1})")};
+    for (std::size_t a = 0; a < states.size(); ++a) {
+        EXPECT_FALSE(wins(states[a], states[a]));
+        for (std::size_t b = 0; b < a; ++b)
+            EXPECT_NE(wins(states[a], states[b]), wins(states[b], states[a])) << a << " " << b;
+    }
+}
+
+TEST_F(StandInTest, MigrationNeverOverrulesAClientsWrite) {
+    split();
+    write(2, put(1, 2, R"({"of":2})"));
+    ASSERT_TRUE(copies.try_write(1, put(1, 1, "{}"), {replication::kMigrationOrigin, 1}).ok());
+    ASSERT_TRUE(copies.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
+    adopt(1);
+    copies.cut(2, false);
+    EXPECT_EQ(merge_branch(2, 1).overruled, 0U);
+    EXPECT_EQ(payload_of(1, 1), R"({"of":2})");
+    EXPECT_EQ(payload_of(1, 2), R"({"of":2})");
+}
+
+TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrites) {
+    split();
+    write(2, patch(1, R"({"applied":2})"));
+    copies.stop(2, false);
+    const auto root = fast_test_folder("quarantine");
+    const auto collection = root + "/7-70";
+    ASSERT_TRUE(store::make_folder(collection + "/staged").ok());
+    std::filesystem::copy(copies.peer(2).folder, collection + "/0",
+                          std::filesystem::copy_options::recursive);
+    auto& shared = copies.peer(2).home->shared;
+    {
+        // A crash can leave an acknowledged entry in the log only.
+        ShardData::Options options;
+        options.folder = collection + "/0";
+        options.shared = &shared;
+        options.schema = {test_config(), {}};
+        options.replicated = options.relocated = true;
+        const auto data = ShardData::open(std::move(options)).value();
+        const engine::PatchPayload logged{engine::PatchPayload::Kind::kMerge,
+                                          {PointId(1)},
+                                          model::Payload::trusted(R"({"logged":2})"),
+                                          {}};
+        const auto last = data->log().last();
+        store::WriteBatch batch;
+        data->log().append({last.epoch, replication::next(last.seq)}, {}, *encode_shared(logged),
+                           batch, WriteTime(data->log().latest().value + 1));
+        ASSERT_TRUE(data->store().write(batch, store::Sync::kSync).ok());
+    }
+    ASSERT_TRUE(exchange_folders(collection, {{"0", collection + "/staged"}}, {}).status.ok());
+    EXPECT_FALSE(has_unmerged_marker(collection + "/0"));
+
+    const auto kept = std::filesystem::directory_iterator(quarantine_directory(root))->path();
+    EXPECT_TRUE(kept.filename().string().starts_with("7-70-0-")) << kept;
+    {
+        const auto replica = DetachedReplica::open(kept.string(), test_config(), shared).value();
+        const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
+        EXPECT_EQ(page.next.after, replica->last());
+        const auto effect = engine::decode_effect(*page.entries.back().effect).value();
+        const auto& point = std::get<engine::PutPoints>(effect).points.at(0);
+        EXPECT_EQ(point.payload.json(), R"({"a":1,"applied":2,"logged":2})");
+        EXPECT_EQ(point.vectors, test_point(1, 1).vectors);
+    }
+    std::filesystem::remove_all(root);
 }
 
 TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {

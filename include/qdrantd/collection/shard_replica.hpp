@@ -42,8 +42,8 @@ class ShardReplica {
     virtual void stand_in(Epoch epoch, Reply<void> reply) = 0;
     [[nodiscard]] virtual std::optional<shard::StandIn> stands_in() = 0;
     [[nodiscard]] virtual std::optional<replication::Branch> branch() = 0;
-    [[nodiscard]] virtual Result<std::vector<replication::Entry>> read_branch(
-        OpSeq after, std::size_t bytes) = 0;
+    [[nodiscard]] virtual Result<shard::BranchPage> read_branch(shard::BranchCursor from,
+                                                                std::size_t bytes) = 0;
     virtual void branch_merged() = 0;
     virtual void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
                        Reply<shard::MergeOutcome> reply) = 0;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a primary decides on each write that another copy took alone while this log went on. How to
-// use, with everything logged applied: leave out the entries that are known(); of each other one
-// carry out what it does to those points where it wins(); log that with the entry's own time. The
-// winner of a point has the whole of it. A change of a point that is not there is dropped. So a
-// merge that comes twice changes nothing. Thread safety: pure. Errors: none. Source:
-// docs/replication.md, standing in.
+// The rule by which a primary merges writes that another replica acknowledged without quorum: last
+// write wins, per point, and the winner supplies the whole point. How to use, with everything
+// logged applied: skip the entries that are known(), keep the points whose write wins(), and log
+// them with their original times. Repeating a merge changes nothing. Thread safety: pure.
+// Errors: none. Source: docs/consistency.md.
 #pragma once
 
 #include <optional>
@@ -13,6 +12,11 @@
 #include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::replication {
+
+/// The origin of operations that only move points between shards or delete the leftovers of such a
+/// move. They are logged with time 0, so they never win against a client's write. Their counters
+/// are random. The value is part of the wire format.
+inline constexpr std::uint64_t kMigrationOrigin = 0x6D69'6772'6174'696FULL;
 
 /// Whether the log with this history holds, or held, that very entry. REQUIRES: it is the log of a
 /// copy that reigns, and the history reaches back to its beginning.

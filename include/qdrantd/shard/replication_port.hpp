@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <qdrantd/replication/config.hpp>
 #include <qdrantd/replication/message.hpp>
@@ -30,6 +31,12 @@ class ReplicationPort {
     /// The common time of the peers, in microseconds since 1970; never falls. 0 while some member
     /// of the cluster does not know of times: what is logged here has none then.
     [[nodiscard]] virtual replication::WriteTime now() { return {}; }
+    /// False while any peer may hold unmerged writes of this collection, even one that is no longer
+    /// a replica of this shard. A merge needs the times of the writes that happened meanwhile.
+    [[nodiscard]] virtual bool may_forget_times() { return true; }
+    /// The shards on the hash ring by which this peer routes writes to this shard. Empty if
+    /// unknown.
+    [[nodiscard]] virtual std::vector<ShardId> ring() { return {}; }
 };
 
 struct ReplicationOptions {

@@ -182,10 +182,10 @@ class Shard {
     /// on: to be read in order, given to the primary's merge(), and after the last answer
     /// branch_merged(), which lets this copy be filled anew.
     [[nodiscard]] std::optional<replication::Branch> branch() const;
-    /// Entries behind `after`: at least one where there is one, then up to `bytes`. Blocks on the
-    /// disk.
-    [[nodiscard]] Result<std::vector<replication::Entry>> read_branch(OpSeq after,
-                                                                      std::size_t bytes) const;
+    /// The next page of it, of about `bytes` at most, but for one larger point. Waits for the
+    /// shard's writer, so it must not be called from the writers' pool. The cursor of the page
+    /// equals `from` only at the end of the log.
+    [[nodiscard]] Result<BranchPage> read_branch(BranchCursor from, std::size_t bytes) const;
     void branch_merged();
     /// At the primary: carries out what of a copy's branch is later than what is here, point by
     /// point, and answers once that is applied. Errors as those of update(). What comes twice

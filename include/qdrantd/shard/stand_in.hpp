@@ -18,6 +18,20 @@ struct StandIn {
     std::uint64_t operations = 0;  // that may have one copy, also those of reigns before a restart
 };
 
+/// A position in a divergent log suffix.
+struct BranchCursor {
+    OpSeq after;             // the entries up to this one are done
+    std::size_t points = 0;  // and so many points of the next entry
+    bool operator==(const BranchCursor&) const = default;
+};
+
+/// A part of a divergent log suffix, as upserts of whole points and deletes. Writes that a later
+/// entry replaces are left out, so a page can be empty. Several entries can share a log position.
+struct BranchPage {
+    std::vector<replication::Entry> entries;
+    BranchCursor next;
+};
+
 /// Of one call. All 0 where an earlier try with the same id was carried out.
 struct MergeOutcome {
     static constexpr std::size_t kNamedMax = 100;

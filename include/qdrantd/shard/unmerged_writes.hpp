@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Protects the files of a replica that acknowledged writes without quorum. A marker file in the
+// shard's directory says that such writes may exist nowhere else. It is readable while the shard is
+// closed or corrupt, so code that removes or replaces a shard directory can quarantine it instead.
+// Thread safety: free functions, which block on the disk; DetachedReplica by one thread at a time.
+// Errors: those of the file system; kChecksum for corrupt files.
+// Format: docs/formats/shard-store.md, docs/formats/collection-folders.md.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <qdrantd/common/ids.hpp>
+#include <qdrantd/common/result.hpp>
+#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/replication/ready.hpp>
+#include <qdrantd/shard/stand_in.hpp>
+#include <qdrantd/store/rocksdb_store.hpp>
+
+namespace qdrantd::shard {
+
+class ShardData;
+
+struct UnmergedMarker {
+    replication::BranchMark mark;
+    /// The shards on the hash ring that routed the writes. Empty if unknown.
+    std::vector<ShardId> ring;
+    bool operator==(const UnmergedMarker&) const = default;
+};
+
+[[nodiscard]] bool has_unmerged_marker(const std::string& shard_directory);
+/// kNotFound if there is no marker.
+Result<UnmergedMarker> read_unmerged_marker(const std::string& shard_directory);
+Status write_unmerged_marker(const std::string& shard_directory, const UnmergedMarker& marker);
+Status remove_unmerged_marker(const std::string& shard_directory);
+
+/// The directory that holds quarantined replicas, below the directory of all collections.
+std::string quarantine_directory(const std::string& collections_directory);
+/// Moves a closed shard that has a marker to `<collection>-<shard>-<random number>` in the
+/// quarantine directory, where `<collection>` and `<shard>` are the names of the two arguments.
+Status quarantine_shard(const std::string& collection_directory,
+                        const std::string& shard_directory);
+
+/// A quarantined replica, opened only to read its unmerged writes.
+class DetachedReplica {
+  public:
+    static Result<std::unique_ptr<DetachedReplica>> open(const std::string& directory,
+                                                         const model::CollectionConfig& config,
+                                                         store::SharedResources& shared);
+
+    /// Absent if the writes were merged, adopted or superseded before the replica was closed.
+    [[nodiscard]] const std::optional<replication::BranchMark>& mark() const { return mark_; }
+    /// The end of the log.
+    [[nodiscard]] OpSeq last() const;
+    /// As Shard::read_branch().
+    [[nodiscard]] Result<BranchPage> read(BranchCursor from, std::size_t bytes_max) const;
+
+  private:
+    DetachedReplica() = default;
+
+    std::shared_ptr<ShardData> data_;
+    std::optional<replication::BranchMark> mark_;
+};
+
+/// Returns the shard that receives a point, or nothing to leave the point out.
+using PointRouter = std::function<std::optional<ShardId>(const model::PointId&)>;
+
+/// Distributes the entries of a BranchPage of shard `source` by point, keeping their order. Entries
+/// for other shards lose their log position, which means something only in the source's log.
+Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
+    const std::vector<replication::Entry>& entries, ShardId source, const PointRouter& router);
+
+}  // namespace qdrantd::shard
