@@ -15,12 +15,20 @@ replication::WriteTime to_write_time(std::int64_t micros) {
     return replication::WriteTime(static_cast<std::uint64_t>(std::max<std::int64_t>(micros, 1)));
 }
 
+/// Larger values are no times, and sums with them would overflow.
+bool is_valid_time(replication::WriteTime time) {
+    return time.value != 0 && time.value <= std::uint64_t{1} << 62U;
+}
+
 }  // namespace
 
+void PeersTime::restore(replication::WriteTime time, TimePoint monotonic) {
+    if (!is_valid_time(time)) return;
+    restored_ahead_ = static_cast<std::int64_t>(time.value) - to_micros(monotonic);
+}
+
 void PeersTime::heard(replication::WriteTime theirs, TimePoint monotonic) {
-    // Beyond that it is no time, and sums with it would overflow.
-    constexpr std::uint64_t kLatest = std::uint64_t{1} << 62U;
-    if (theirs.value == 0 || theirs.value > kLatest) return;
+    if (!is_valid_time(theirs)) return;
     const auto ahead = static_cast<std::int64_t>(theirs.value) - to_micros(monotonic);
     auto known = ahead_.load();
     while (known < ahead && !ahead_.compare_exchange_weak(known, ahead)) {
@@ -28,7 +36,8 @@ void PeersTime::heard(replication::WriteTime theirs, TimePoint monotonic) {
 }
 
 replication::WriteTime PeersTime::now(TimePoint monotonic, std::int64_t wall) const {
-    const auto ahead = ahead_.load();
+    auto ahead = ahead_.load();
+    if (ahead == kNobody) ahead = restored_ahead_.load();
     return to_write_time(ahead == kNobody ? wall : to_micros(monotonic) + ahead);
 }
 
