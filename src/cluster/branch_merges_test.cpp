@@ -46,10 +46,16 @@ class BranchMergesTest : public ::testing::Test {
         parts.directory = &peer_->directory;
         parts.readers = &readers_;
         parts.next_id = [this] { return OperationId{7, ++calls_}; };
+        tracker_ = UnmergedTracker::make(
+            {kMerging, folder_.sub("1"), &peer_->calls, &peer_->registry, &log_, true});
+        parts.tracker = tracker_.get();
+        parts.log = &log_;
+        parts.metadata_is_current = [] { return true; };
         merges_ = BranchMerges::make(std::move(parts));
     }
     ~BranchMergesTest() override {
         merges_->stop();
+        tracker_->stop();
         readers_.stop();
         peer_->stop();
     }
@@ -70,8 +76,13 @@ class BranchMergesTest : public ::testing::Test {
         }));
         auto copy = directory.copy_here(shard);
         copy->stand_in(Epoch(1000), [](const Status& begun) { EXPECT_TRUE(begun.ok()); });
-        // Its reign begins with an entry that nobody else has.
         EXPECT_TRUE(eventually([&] { return copy->stands_in().has_value(); }));
+        const auto written = answer_of<model::UpdateResult>([&](auto reply) {
+            peer_->registry.find(shard.uid, shard.incarnation)
+                ->here(shard.shard)
+                ->update(model::DeletePoints{std::vector{model::PointId(1)}}, {}, std::move(reply));
+        });
+        EXPECT_TRUE(written.ok());
         const auto set = directory.find_set(shard);
         replication::SetChange removal;
         removal.kind = ChangeKind::kRemove;
@@ -106,6 +117,7 @@ class BranchMergesTest : public ::testing::Test {
     std::atomic<std::uint64_t> calls_ = 0;
     HeldMerges primary_;
     std::unique_ptr<CopyPeer> peer_;
+    std::shared_ptr<UnmergedTracker> tracker_;
     std::shared_ptr<BranchMerges> merges_;
 };
 

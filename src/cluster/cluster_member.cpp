@@ -33,7 +33,8 @@ ClusterMember::ClusterMember(const Parts& parts)
                                                        parts.opened, parts.joining, parts.copies})),
       others_(std::make_shared<PeerCatchUp>(parts.transport, parts.self)),
       placement_(parts.placement),
-      quotas_(parts.quotas) {}
+      quotas_(parts.quotas),
+      unmerged_(parts.unmerged) {}
 
 consensus::ConsensusStatus ClusterMember::status() const {
     auto status = consensus_.hashed_status();
@@ -95,6 +96,10 @@ void ClusterMember::peers_health(Deadline deadline, Reply<std::map<PeerId, PeerH
 }
 
 void ClusterMember::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) {
+    if (unmerged_ != nullptr) {
+        if (auto safe = unmerged_->check_removal(peer, force); !safe.ok())
+            return reply(std::move(safe).error());
+    }
     consensus_.remove_peer(
         peer, force, deadline,
         [this, others = others_, deadline, reply = std::move(reply)](Result<bool> removed) mutable {

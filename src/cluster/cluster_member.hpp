@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include <qdrantd/cluster/copies/unmerged_tracker.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 
 #include "cluster/peer_catch_up.hpp"
@@ -26,6 +27,7 @@ class ClusterMember final : public ClusterService {
         std::shared_ptr<ReturningCopies> copies = nullptr;  // see Readiness
         PlacementService* placement = nullptr;
         QuotaService* quotas = nullptr;
+        const UnmergedTracker* unmerged = nullptr;
     };
     explicit ClusterMember(const Parts& parts);
     ~ClusterMember() override { readiness_->stop(); }
@@ -59,6 +61,7 @@ class ClusterMember final : public ClusterService {
     const std::shared_ptr<PeerCatchUp> others_;
     PlacementService* const placement_;
     QuotaService* const quotas_;
+    const UnmergedTracker* const unmerged_;
 };
 
 }  // namespace qdrantd::cluster

@@ -17,6 +17,7 @@
 
 #include <qdrantd/cluster/backups/cluster_backups.hpp>
 #include <qdrantd/cluster/copies/branch_merges.hpp>
+#include <qdrantd/cluster/copies/common_time_file.hpp>
 #include <qdrantd/cluster/copies/copy_comparer.hpp>
 #include <qdrantd/cluster/copies/copy_mender.hpp>
 #include <qdrantd/cluster/copies/copy_reports.hpp>
@@ -188,6 +189,7 @@ class LocalNode final : public Node {
         if (replica_lane_) replica_lane_->stop();
         if (stand_ins_) stand_ins_->stop();
         if (branch_merges_) branch_merges_->stop();
+        if (unmerged_) unmerged_->stop();
         if (whole_copies_) whole_copies_->stop();
         if (consensus_ != nullptr) consensus_->stop();
         control_.stop();
@@ -309,6 +311,8 @@ class LocalNode final : public Node {
             copy_mender_->turn();
             copy_comparer_->turn();
             branch_merges_->turn();
+            unmerged_->turn();
+            common_time_->turn();
         };
         replica_lane_ = std::make_unique<ReplicaLane>(parts);
         directory_->connect([this](ShardChange change) { replica_lane_->propose(change); },
@@ -366,9 +370,21 @@ class LocalNode final : public Node {
         stand_ins_ = StandIns::make(
             {self_, options_.cluster->calls, consensus_, directory_.get(), options_.stand_ins});
         stand_ins_->serve_in(call_table_);
-        branch_merges_ = BranchMerges::make({self_, options_.cluster->calls, directory_.get(),
-                                             &background_, [this] { return next_id(); }});
+        unmerged_ = UnmergedTracker::make({self_, options_.storage_path, options_.cluster->calls,
+                                           &registry_, log_.get(), options_.stand_ins});
+        unmerged_->serve_in(call_table_);
+        directory_->on_forgetting_times(
+            [this](std::uint64_t uid) { return unmerged_->may_forget_times(uid); });
+        branch_merges_ =
+            BranchMerges::make({self_, options_.cluster->calls, directory_.get(), &background_,
+                                [this] { return next_id(); }, unmerged_.get(), log_.get(), &shared_,
+                                [this] {
+                                    return directory_->lease().may_serve(directory_->applied(),
+                                                                         SystemClock::boot_now());
+                                }});
         branch_merges_->serve_in(call_table_);
+        common_time_.emplace(options_.storage_path, boot_id(), directory_->time(), checkpoints_);
+        common_time_->load();
     }
 
     OperationId next_id() { return {operations_from_, ++operations_}; }
@@ -387,6 +403,7 @@ class LocalNode final : public Node {
         parts.copy.log = log_.get();
         parts.copy.registry = &registry_;
         parts.copy.calls = options_.cluster->calls;
+        parts.copy.unmerged = unmerged_.get();
         parts.copy.when_settled = when_settled();
         parts.copy.when_shown = [others = std::make_shared<PeerCatchUp>(transport, self_)](
                                     const auto& now, Deadline deadline, auto done) {
@@ -406,6 +423,8 @@ class LocalNode final : public Node {
         parts.calls = options_.cluster->calls;
         parts.when_settled = when_settled();
         parts.leads = [this] { return consensus_->status().role == raft::Role::kLeader; };
+        parts.term = [this] { return consensus_->status().term; };
+        parts.unmerged = unmerged_.get();
         reshard_lane_ = std::make_unique<ReshardLane>(parts);
         reshard_lane_->serve_in(call_table_);
     }
@@ -519,6 +538,7 @@ class LocalNode final : public Node {
         parts.own.opened = [this] { return reconciler_->ready(); };
         parts.own.recovery_mode = options_.recovery_mode;
         parts.backup_findings = [this] { return backups_->findings(); };
+        parts.own.unmerged = unmerged_.get();
         if (options_.cluster) parts.version = options_.cluster->version;
         if (has_copies()) {
             parts.calls = options_.cluster->calls;
@@ -611,10 +631,11 @@ class LocalNode final : public Node {
         if (has_copies()) make_placement();
         start_keeper_ = StartKeeper::make(self_, start_, *log_, std::chrono::milliseconds(250));
         level_keeper_ = LevelKeeper::make(self_, *log_, *transport, std::chrono::seconds(1));
-        cluster_ = std::make_unique<ClusterMember>(ClusterMember::Parts{
-            self_, consensus_, transport, options_.cluster->version,
-            [this] { return reconciler_->ready(); }, is_joining(),
-            waits_for_copies() ? returning_copies() : nullptr, placement_.get(), quotas_.get()});
+        cluster_ = std::make_unique<ClusterMember>(
+            ClusterMember::Parts{self_, consensus_, transport, options_.cluster->version,
+                                 [this] { return reconciler_->ready(); }, is_joining(),
+                                 waits_for_copies() ? returning_copies() : nullptr,
+                                 placement_.get(), quotas_.get(), unmerged_.get()});
     }
 
     void make_placement() {
@@ -755,7 +776,9 @@ class LocalNode final : public Node {
     std::unique_ptr<ReplicaDirectory> directory_;  // of a peer of a cluster
     std::unique_ptr<ReplicaLane> replica_lane_;
     std::shared_ptr<StandIns> stand_ins_;
+    std::shared_ptr<UnmergedTracker> unmerged_;
     std::shared_ptr<BranchMerges> branch_merges_;
+    std::optional<CommonTimeFile> common_time_;
     std::unique_ptr<WholeCopies> whole_copies_;
     std::unique_ptr<CopyMender> copy_mender_;
     std::unique_ptr<CopyComparer> copy_comparer_;

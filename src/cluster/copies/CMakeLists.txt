@@ -25,6 +25,10 @@ qd_module(cluster/copies
     stand_in_rule.cpp
     stand_ins.cpp
     whole_copies.cpp
+    common_time_file.cpp
+    migration_limits.cpp
+    unmerged_rules.cpp
+    unmerged_tracker.cpp
   TESTS
     byte_rate_test.cpp
     comparison_plan_test.cpp
@@ -42,5 +46,8 @@ qd_module(cluster/copies
     returning_copies_test.cpp
     stand_in_rule_test.cpp
     whole_copies_test.cpp
+    common_time_file_test.cpp
+    migration_limits_test.cpp
+    unmerged_rules_test.cpp
   FUZZ replica_wire_fuzz.cpp
   FUZZED replica_wire.cpp)

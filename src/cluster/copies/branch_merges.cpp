@@ -3,9 +3,11 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/cluster/copies/unmerged_rules.hpp>
 #include <qdrantd/common/bytes.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/metrics.hpp>
+#include <qdrantd/store/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -15,6 +17,8 @@ constexpr std::size_t kCallBytes = 4UL << 20;
 /// A large call waits for the primary's disk.
 constexpr Duration kMergeWithin = std::chrono::seconds(60);
 constexpr Duration kMergeAgain = std::chrono::milliseconds(500);
+/// Opening corrupt files is expensive, and they rarely get better.
+constexpr Duration kMergeAfterFailure = std::chrono::seconds(30);
 /// Where nothing is to be merged.
 constexpr Duration kLookForMerges = std::chrono::seconds(1);
 constexpr std::uint8_t kMergeVersion = 1;
@@ -77,17 +81,28 @@ void BranchMerges::serve_in(CallTable& table) {
                                          Reply<std::string> reply) {
         auto call = decode_merge_call(body);
         if (!call.ok()) return reply(std::move(call).error());
-        const auto copy = parts_.directory->copy_here(call->shard);
-        if (!copy)
-            return reply(Error{ErrorCode::kUnavailable, "the shard is not open on this peer"});
-        copy->merge(std::move(call->entries), call->id, deadline,
-                    [held = weak_from_this(), from, name = call->shard,
-                     reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
-                        if (!outcome.ok()) return reply(outcome.error());
-                        if (const auto self = held.lock()) self->note(name, from, *outcome);
-                        reply(encode(*outcome));
-                    });
+        receive(from, std::move(*call), deadline, std::move(reply));
     });
+}
+
+void BranchMerges::receive(PeerId from, MergeCall call, Deadline deadline,
+                           Reply<std::string> reply) {
+    const auto copy = parts_.directory->copy_here(call.shard);
+    if (!copy) return reply(Error{ErrorCode::kUnavailable, "the shard is not open on this peer"});
+    copy->merge(std::move(call.entries), call.id, deadline,
+                [held = weak_from_this(), from, name = call.shard,
+                 reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
+                    if (!outcome.ok()) return reply(outcome.error());
+                    if (const auto self = held.lock()) self->note(name, from, *outcome);
+                    reply(encode(*outcome));
+                });
+}
+
+void BranchMerges::stop() {
+    gate_.close();
+    // Quarantined replicas must close before the resources of their stores are destroyed.
+    const std::lock_guard lock(mutex_);
+    runs_.clear();
 }
 
 /// At the primary, which decided.
@@ -138,120 +153,205 @@ void BranchMerges::turn() {
         if (runs_.empty() && now - looked_ < kLookForMerges) return;
     }
     looked_ = now;
+    std::set<Source> sources;
     for (const auto& [shard, set] : parts_.directory->own_shards()) {
         const auto copy = set->in_sync(parts_.self) ? nullptr : parts_.directory->copy_here(shard);
         note_mark(shard, copy.get());
-        const bool waits = copy && copy->branch();
-        {
-            const std::lock_guard lock(mutex_);
-            if (!waits) {
-                runs_.erase(shard);
-                continue;
-            }
-            auto& run = runs_[shard];
-            if (run.under_way || now < run.again) continue;
-            run.under_way = true;
-        }
-        post(shard);
+        if (copy && copy->branch())
+            sources.insert({shard, parts_.tracker->directory_of(shard), false});
     }
-}
-
-void BranchMerges::post(const ShardName& shard) {
-    const auto posted = parts_.readers->post([held = weak_from_this(), shard] {
-        if (const auto self = held.lock()) self->step(shard);
-    });
-    if (!posted.ok()) pause(shard);
-}
-
-void BranchMerges::pause(const ShardName& shard) {
-    const std::lock_guard lock(mutex_);
-    auto& run = runs_[shard];
-    run.under_way = false;
-    run.again = SystemClock::instance().now() + kMergeAgain;
-}
-
-void BranchMerges::step(const ShardName& shard) {
-    const auto pass = gate_.enter();
-    if (!pass) return;
-    const auto copy = parts_.directory->copy_here(shard);
-    const auto branch = copy ? copy->branch() : std::nullopt;
-    if (!branch) {
-        const std::lock_guard lock(mutex_);
-        runs_.erase(shard);
-        return;
+    for (const auto& one : parts_.tracker->quarantined()) {
+        if (!one.superseded) sources.insert({one.shard, one.directory, true});
     }
-    MergeCall call{shard, {}, {}};
-    OpSeq after;
+    std::vector<Source> due;
     {
         const std::lock_guard lock(mutex_);
-        auto& run = runs_[shard];
-        after = std::max(run.answered, branch->after);
-        if (!run.id) run.id = parts_.next_id();
-        call.id = *run.id;
-    }
-    if (after >= branch->last) return end(shard, *copy);
-    auto entries = copy->read_branch(after, kCallBytes);
-    if (!entries.ok() || entries->empty()) {
-        log_warn("cluster", "branch_not_read", "collection={:?} shard={} after={} error={:?}",
-                 parts_.directory->collection_of(shard), shard.shard.value, after.value,
-                 entries.ok() ? "the log ends" : entries.error().message);
-        return pause(shard);
-    }
-    const auto last = entries->back().position.seq;
-    call.entries = std::move(*entries);
-    parts_.calls->call(
-        branch->primary, CallKind::kMerge, encode(call), Deadline::after(kMergeWithin),
-        [held = weak_from_this(), shard, last](const Result<std::string>& answer) {
-            const auto self = held.lock();
-            if (!self) return;
-            self->answered(shard, last,
-                           answer.ok() ? decode_merge_outcome(*answer)
-                                       : Result<shard::MergeOutcome>(answer.error()));
+        std::erase_if(runs_, [&](const auto& one) {
+            return !one.second.under_way && !sources.contains(one.first);
         });
+        for (const auto& source : sources) {
+            auto& run = runs_[source];
+            if (run.under_way || now < run.again) continue;
+            run.under_way = true;
+            due.push_back(source);
+        }
+    }
+    for (const auto& source : due)
+        post(source);
 }
 
-void BranchMerges::answered(const ShardName& shard, OpSeq last,
-                            const Result<shard::MergeOutcome>& outcome) {
+void BranchMerges::post(const Source& source) {
+    const auto posted = parts_.readers->post([held = weak_from_this(), source] {
+        if (const auto self = held.lock()) self->step(source);
+    });
+    if (!posted.ok()) pause(source, kMergeAgain);
+}
+
+void BranchMerges::pause(const Source& source, Duration time) {
+    const std::lock_guard lock(mutex_);
+    auto& run = runs_[source];
+    run.under_way = false;
+    run.again = SystemClock::instance().now() + time;
+}
+
+/// The reference stays valid while the run is under way and the gate is entered.
+BranchMerges::Run& BranchMerges::run_of(const Source& source) {
+    const std::lock_guard lock(mutex_);
+    return runs_[source];
+}
+
+void BranchMerges::step(const Source& source) {
+    const auto pass = gate_.enter();
+    if (!pass) return;
+    auto& run = run_of(source);
+    if (!parts_.metadata_is_current()) return pause(source, kMergeAgain);
+    const auto record = find_collection(parts_.log->published()->state, source.shard);
+    if (!record) return end(source, run, Progress::kObsolete);
+    if (run.keys_version != record->keys_version) run.calls.clear();
+    if (run.calls.empty()) {
+        const auto progress = prepare(source, run, *record);
+        if (!progress.ok()) return fail(source, progress.error());
+        parts_.tracker->set_failure(source.directory, {});
+        if (*progress != Progress::kMore) return end(source, run, *progress);
+        if (run.calls.empty()) return post(source);
+    }
+    const auto& call = run.calls.back();
+    const auto* target = find_placement(*record, call.shard.shard);
+    if (target == nullptr || target->set.primary == replication::kNoPeer)
+        return pause(source, kMergeAgain);
+    send(source, call, target->set.primary);
+}
+
+Result<std::optional<replication::Branch>> BranchMerges::open_source(
+    const Source& source, Run& run, const meta::CollectionRecord& record) {
+    using Found = std::optional<replication::Branch>;
+    if (!source.quarantined) {
+        const auto copy = parts_.directory->copy_here(source.shard);
+        const auto branch = copy ? copy->branch() : std::nullopt;
+        if (!branch) return Error{ErrorCode::kUnavailable, "the replica is not ready to merge"};
+        return branch;
+    }
+    if (!run.detached) {
+        QD_ASSIGN(run.detached,
+                  shard::DetachedReplica::open(source.directory, record.config, *parts_.shared));
+    }
+    auto mark = run.detached->mark();
+    const bool unmerged = mark.has_value();
+    if (!unmerged) {
+        // Either the merge ended just before the replica was closed, or its writes were superseded.
+        QD_ASSIGN(const auto marker, shard::read_unmerged_marker(source.directory));
+        mark = marker.mark;
+    }
+    if (is_superseded(record, source.shard.shard, *mark) ||
+        (!unmerged && find_placement(record, source.shard.shard) == nullptr)) {
+        return Error{ErrorCode::kPreconditionFailed,
+                     "a forced promotion or a snapshot recovery superseded the writes"};
+    }
+    if (!unmerged) return Found();
+    return Found(replication::Branch{mark->applied, run.detached->last(), replication::kNoPeer});
+}
+
+/// Reads the next page and turns it into one call for each shard that owns some of its points.
+Result<BranchMerges::Progress> BranchMerges::prepare(const Source& source, Run& run,
+                                                     const meta::CollectionRecord& record) {
+    // The tracker's list is a little older than the disk.
+    if (source.quarantined && !store::file_exists(source.directory)) return Progress::kObsolete;
+    // A corrupt marker costs only the ring, which matters only if resharding did not wait.
+    const auto marker = shard::read_unmerged_marker(source.directory);
+    const auto router = route_unmerged(record, source.shard.shard,
+                                       marker.ok() ? marker->ring : std::vector<ShardId>());
+    if (!router.ok() && router.error().code == ErrorCode::kNotFound) return Progress::kObsolete;
+    if (!router.ok()) return router.error();
+    QD_ASSIGN(const auto branch, open_source(source, run, record));
+    if (!branch) return Progress::kMerged;
+    if (run.merged.after < branch->after) run.merged = {branch->after, 0};
+    if (run.merged.after >= branch->last) return Progress::kMerged;
+    const auto copy = run.detached ? nullptr : parts_.directory->copy_here(source.shard);
+    if (!run.detached && !copy) return Error{ErrorCode::kUnavailable, "the replica was closed"};
+    QD_ASSIGN(const auto page, copy ? copy->read_branch(run.merged, kCallBytes)
+                                    : run.detached->read(run.merged, kCallBytes));
+    if (page.next == run.merged) return Error{ErrorCode::kChecksum, "the log ends too early"};
+    QD_ASSIGN(auto routed, shard::route_entries(page.entries, source.shard.shard, *router));
+    for (auto& [target, entries] : routed) {
+        run.calls.push_back(
+            {{record.uid, record.incarnation, target}, parts_.next_id(), std::move(entries)});
+    }
+    run.keys_version = record.keys_version;
+    run.read = page.next;
+    if (run.calls.empty()) run.merged = run.read;
+    return Progress::kMore;
+}
+
+void BranchMerges::send(const Source& source, const MergeCall& call, PeerId primary) {
+    Reply<std::string> reply = [held = weak_from_this(),
+                                source](const Result<std::string>& answer) {
+        const auto self = held.lock();
+        if (!self) return;
+        self->answered(source, answer.ok() ? decode_merge_outcome(*answer)
+                                           : Result<shard::MergeOutcome>(answer.error()));
+    };
+    const auto deadline = Deadline::after(kMergeWithin);
+    if (primary == parts_.self) return receive(parts_.self, call, deadline, std::move(reply));
+    parts_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
+}
+
+void BranchMerges::answered(const Source& source, const Result<shard::MergeOutcome>& outcome) {
     const auto pass = gate_.enter();
     if (!pass) return;
     if (!outcome.ok()) {
         log_info("cluster", "merge_is_repeated", "collection={:?} shard={} error={:?}",
-                 parts_.directory->collection_of(shard), shard.shard.value,
+                 parts_.directory->collection_of(source.shard), source.shard.shard.value,
                  outcome.error().message);
-        return pause(shard);
+        return pause(source, kMergeAgain);
     }
-    {
-        const std::lock_guard lock(mutex_);
-        auto& run = runs_[shard];
-        run.answered = last;
-        run.id.reset();
-        run.sum.operations += outcome->operations;
-        run.sum.overruled += outcome->overruled;
-    }
-    post(shard);
+    auto& run = run_of(source);
+    run.calls.pop_back();
+    if (run.calls.empty()) run.merged = run.read;
+    run.sum.operations += outcome->operations;
+    run.sum.overruled += outcome->overruled;
+    post(source);
 }
 
-void BranchMerges::end(const ShardName& shard, collection::ShardReplica& copy) {
-    MergedBranch sum;
-    {
-        const std::lock_guard lock(mutex_);
-        sum = runs_[shard].sum;
+void BranchMerges::fail(const Source& source, const Error& error) {
+    if (error.code == ErrorCode::kUnavailable) return pause(source, kMergeAgain);
+    if (parts_.tracker->set_failure(source.directory, error.message)) {
+        log_warn("cluster", "branch_not_read", "collection={:?} shard={} directory={} error={:?}",
+                 parts_.directory->collection_of(source.shard), source.shard.shard.value,
+                 source.directory, error.message);
+    }
+    // The operator may repair or delete the files meanwhile.
+    run_of(source).detached.reset();
+    pause(source, source.quarantined ? kMergeAfterFailure : kMergeAgain);
+}
+
+void BranchMerges::end(const Source& source, Run& run, Progress progress) {
+    const auto& shard = source.shard;
+    if (source.quarantined) {
+        run.detached.reset();
+        if (const auto removed = parts_.tracker->remove(source.directory); !removed.ok())
+            return fail(source, removed.error());
+    }
+    if (progress == Progress::kMerged) {
+        auto sum = run.sum;
         sum.peer = parts_.self;
         sum.at = SystemClock::instance().now();
-        merged_[shard] = sum;
-        ended_.insert(shard);
-        // Until the copy has let go of it.
-        runs_[shard].again = SystemClock::instance().now() + kMergeAgain;
-        runs_[shard].under_way = false;
+        {
+            const std::lock_guard lock(mutex_);
+            merged_[shard] = sum;
+            if (!source.quarantined) ended_.insert(shard);
+        }
+        const auto copy = source.quarantined ? nullptr : parts_.directory->copy_here(shard);
+        if (copy) copy->branch_merged();
+        log_info("cluster", "branch_merged", "collection={:?} shard={} operations={} overruled={}",
+                 parts_.directory->collection_of(shard), shard.shard.value, sum.operations,
+                 sum.overruled);
     }
-    copy.branch_merged();
-    log_info("cluster", "branch_merged", "collection={:?} shard={} operations={} overruled={}",
-             parts_.directory->collection_of(shard), shard.shard.value, sum.operations,
-             sum.overruled);
+    // The run is forgotten once its source is no longer listed.
+    pause(source, kMergeAgain);
 }
 
 std::vector<std::string> BranchMerges::texts_of(std::uint64_t uid) const {
-    std::vector<std::string> texts;
+    auto texts = parts_.tracker->warnings_of(uid);
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
     for (const auto& [shard, branch] : merged_) {

@@ -2,6 +2,7 @@
 #include <qdrantd/cluster/copies/points_copy.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -14,13 +15,13 @@ namespace {
 
 using meta::ShardStage;
 
-constexpr std::size_t kBatch = 256;
-/// So few touched points are copied while writes wait.
-constexpr std::size_t kFewPoints = 512;
+constexpr std::size_t kBatch = MigrationPageSize::kPointsMax;
+/// The log is followed during the scan, so that it is not truncated before the scan ends.
+constexpr std::size_t kPagesPerFollow = 32;
 constexpr Duration kPart = std::chrono::seconds(30);
 constexpr Duration kEntryTime = std::chrono::seconds(10);
-/// Longer than this nobody waits for the last points: it is tried again.
-constexpr Duration kClosedMax = std::chrono::seconds(5);
+/// How long peers may take to confirm that they hold no unmerged writes.
+constexpr Duration kMergedWithin = std::chrono::seconds(1);
 constexpr Duration kPause = std::chrono::milliseconds(5);
 
 Error over() { return {ErrorCode::kCancelled, "the transfer is not listed any more"}; }
@@ -38,6 +39,7 @@ Result<std::optional<model::Filter>> filter_of(const meta::Transfer& transfer) {
 struct PointsCopy::Now {
     std::shared_ptr<const consensus::Published> published;
     std::string name;
+    meta::CollectionPtr record;
     Registry::CollectionPtr collection;
     meta::ShardPlacement source, target;
     std::optional<model::Filter> filter;
@@ -65,6 +67,7 @@ Result<PointsCopy::Now> PointsCopy::look() const {
                                          [this](const auto& one) { return one.key == key_; });
         if (listed == record->transfers.end() || !now.collection) return over();
         now.name = name;
+        now.record = record;
         QD_ASSIGN(now.filter, filter_of(*listed));
         for (const auto& placement : record->shards) {
             if (placement.shard == key_.shard) now.source = placement;
@@ -110,19 +113,42 @@ Status PointsCopy::run() {
     }
 }
 
-/// Until the target lacks little.
+/// Until the target lacks little, or following the log no longer helps.
 Status PointsCopy::fill() {
-    for (;;) {
-        QD_ASSIGN(const auto now, look());
-        if (!covered_) QD_TRY(copy_all(now));
-        const auto touched = follow(now);
-        if (!touched.ok() && touched.error().code == ErrorCode::kNotFound) {
-            covered_.reset();  // the log was cut
-            continue;
-        }
-        if (!touched.ok()) return touched.error();
-        if (*touched <= kFewPoints) return {};
+    QD_ASSIGN(const auto now, look());
+    QD_TRY(check_source(now));
+    if (!copied_) QD_TRY(copy_all(now));
+    // Checked before writes are held, too, so that a peer that stays away does not disturb them.
+    auto merged = wait_until_merged(now.record, Deadline::after(kMergedWithin));
+    if (merged.ok() && now.mirrors()) return catch_up_.run([this] { return catch_up(); });
+    // An active target needs only the points that exist by now.
+    QD_TRY(catch_up());
+    return merged;
+}
+
+Status PointsCopy::check_source(const Now& now) {
+    const auto* replica = now.source.set.find(parts_.self);
+    if (replica == nullptr || !replica->in_sync)
+        return Error{ErrorCode::kUnavailable, "the source replica on this peer is not in sync"};
+    // A resync may have replaced the log that `covered_` refers to.
+    if (std::exchange(incarnation_, replica->incarnation) != replica->incarnation) copied_ = false;
+    return {};
+}
+
+Result<std::size_t> PointsCopy::catch_up() {
+    QD_ASSIGN(const auto now, look());
+    QD_ASSIGN(const auto end, answer_of<shard::ShardInfo>([&](auto reply) {
+                  now.here->info({Deadline::after(kPart)}, std::move(reply));
+              }));
+    std::size_t touched = 0;
+    while (covered_ < end.applied) {
+        QD_TRY(look());
+        const auto before = covered_;
+        QD_ASSIGN(const auto more, follow(now));
+        touched += more;
+        if (covered_ == before) break;
     }
+    return touched;
 }
 
 Status PointsCopy::copy_all(const Now& now) {
@@ -153,24 +179,28 @@ Status PointsCopy::copy_all(const Now& now) {
     request.limit = kBatch;
     request.filter = now.filter;
     request.with_vector = model::VectorSelector::all();
-    do {
+    covered_ = before.applied;
+    for (std::size_t pages = 1;; ++pages) {
         QD_TRY(look());
-        QD_ASSIGN(auto page, answer_of<model::ScrollPage>([&](auto reply) {
-                      now.here->scroll(request, now.reading(), std::move(reply));
-                  }));
+        QD_ASSIGN(auto page, read_page(*now.here, request, now.reading()));
         const auto points = page.points.size();
         QD_TRY(put(now, std::move(page.points)));
         stage_.lock()->done += points;
         request.offset = page.next_offset;
-    } while (request.offset);
-    covered_ = before.applied;
+        if (!request.offset) break;
+        if (pages % kPagesPerFollow == 0) QD_TRY(follow(now));
+    }
+    copied_ = true;
     return {};
 }
 
 Result<std::size_t> PointsCopy::follow(const Now& now) {
     const auto copy = now.collection->replica(key_.shard);
     if (!copy) return Error{ErrorCode::kUnavailable, "the shard is not here"};
-    QD_ASSIGN(const auto changed, copy->changed_since(*covered_));
+    auto logged = copy->changed_since(covered_);
+    // The log was truncated, so the next attempt scans again.
+    if (!logged.ok() && logged.error().code == ErrorCode::kNotFound) copied_ = false;
+    QD_ASSIGN(const auto changed, std::move(logged));
     for (std::size_t at = 0; at < changed.ids.size(); at += kBatch) {
         const auto end = std::min(at + kBatch, changed.ids.size());
         QD_TRY(renew(now, {changed.ids.begin() + static_cast<std::ptrdiff_t>(at),
@@ -190,17 +220,16 @@ Status PointsCopy::renew(const Now& now, const std::vector<model::PointId>& ids)
             model::SubFilter{std::make_shared<model::Filter>(*now.filter)});
     }
     chosen.with_vector = model::VectorSelector::all();
-    QD_ASSIGN(auto found, answer_of<model::ScrollPage>([&](auto reply) {
-                  now.here->scroll(chosen, now.reading(), std::move(reply));
-              }));
+    std::set<model::PointId> missing(ids.begin(), ids.end());
+    do {
+        QD_ASSIGN(auto found, read_page(*now.here, chosen, now.reading()));
+        for (const auto& point : found.points)
+            missing.erase(point.id);
+        QD_TRY(put(now, std::move(found.points)));
+        chosen.offset = found.next_offset;
+    } while (chosen.offset);
     if (now.mirrors()) {
-        std::vector<model::PointId> gone;
-        for (const auto& id : ids) {
-            const bool there =
-                std::any_of(found.points.begin(), found.points.end(),
-                            [&id](const model::Record& point) { return point.id == id; });
-            if (!there) gone.push_back(id);
-        }
+        std::vector<model::PointId> gone(missing.begin(), missing.end());
         // Most may be of no concern to the target, whose log they would only fill.
         QD_ASSIGN(const auto left, answer_of<std::vector<model::Record>>([&](auto reply) {
                       now.into->retrieve({gone, {}, {}}, now.reading(), std::move(reply));
@@ -216,24 +245,20 @@ Status PointsCopy::renew(const Now& now, const std::vector<model::PointId>& ids)
                                             });
         if (!removed.ok()) return removed.error();
     }
-    return put(now, std::move(found.points));
+    return {};
 }
 
 Status PointsCopy::put(const Now& now, std::vector<model::Record> records) {
-    if (records.empty()) return {};
-    model::UpsertPoints upsert;
-    if (!now.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
-    for (auto& record : records) {
-        upsert.points.push_back({record.id,
-                                 std::move(record.vectors).value_or(model::NamedVectors{}),
-                                 model::Payload::trusted(record.payload_json.value_or("{}"))});
+    for (auto& upsert : split_into_upserts(std::move(records))) {
+        if (!now.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
+        QD_ASSIGN(const auto done, answer_of<model::UpdateResult>([&](auto reply) {
+                      now.into->update(std::move(upsert), {true, Deadline::after(kPart), {}},
+                                       std::move(reply));
+                  }));
+        if (done.status != model::UpdateStatus::kCompleted)
+            return Error{ErrorCode::kTimeout, "the target does not apply in time"};
     }
-    const auto done = answer_of<model::UpdateResult>([&](auto reply) {
-        now.into->update(std::move(upsert), {true, Deadline::after(kPart), {}}, std::move(reply));
-    });
-    if (!done.ok()) return done.error();
-    if (done->status == model::UpdateStatus::kCompleted) return {};
-    return Error{ErrorCode::kTimeout, "the target does not apply in time"};
+    return {};
 }
 
 /// Writes in the target's place wait from the first step to the last.
@@ -248,10 +273,13 @@ Status PointsCopy::hand_over() {
 }
 
 Status PointsCopy::copy_the_rest(std::uint64_t& closed_by) {
-    const auto deadline = Deadline::after(kClosedMax);
+    const auto deadline = Deadline::after(catch_up_.hold());
     QD_ASSIGN(const auto now, look());
+    QD_TRY(check_source(now));
+    if (!copied_) return Error{ErrorCode::kUnavailable, "the source replica was resynced"};
     closed_by = now.source.writes_from;
     QD_TRY(wait_until_clear(closed_by, now.published->index, deadline));
+    QD_TRY(wait_until_merged(now.record, Deadline::after(kMergedWithin)));
     // Behind everything that was let in before. It names nothing, so it changes nothing; other
     // peers refuse an empty list of points.
     const auto source = now.collection->shard(key_.shard);
@@ -259,11 +287,14 @@ Status PointsCopy::copy_the_rest(std::uint64_t& closed_by) {
                   source->update(model::DeleteVectors{}, {true, deadline, {}}, std::move(reply));
               }));
     if (!last.operation_id) return Error{ErrorCode::kTimeout, "the source does not log in time"};
-    while (covered_->value < *last.operation_id) {
-        if (deadline.passed()) return Error{ErrorCode::kTimeout, "the last points took too long"};
-        const auto before = *covered_;
+    while (covered_.value < *last.operation_id) {
+        if (deadline.passed()) {
+            catch_up_.fell_behind();
+            return Error{ErrorCode::kTimeout, "the last points took too long"};
+        }
+        const auto before = covered_;
         QD_TRY(follow(now));
-        if (*covered_ == before) pause(kPause);
+        if (covered_ == before) pause(kPause);
     }
     return {};
 }

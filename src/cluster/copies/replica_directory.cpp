@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include <qdrantd/cluster/copies/unmerged_rules.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/metrics.hpp>
 #include <qdrantd/meta/metadata_level.hpp>
@@ -47,6 +48,13 @@ class ReplicaDirectory::Port final : public shard::ReplicationPort {
     }
     [[nodiscard]] replication::WriteTime now() override {
         return directory_.timed() ? directory_.time_.now() : replication::WriteTime();
+    }
+    [[nodiscard]] bool may_forget_times() override {
+        return directory_.may_forget_times_(name_.uid);
+    }
+    [[nodiscard]] std::vector<ShardId> ring() override {
+        const auto record = find_collection(directory_.published_()->state, name_);
+        return record ? serving_ring(*record, name_.shard) : std::vector<ShardId>();
     }
 
   private:

@@ -2,6 +2,7 @@
 #include <qdrantd/cluster/copies/reshard_run.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -9,6 +10,7 @@
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/model/wire.hpp>
+#include <qdrantd/replication/merge.hpp>
 
 namespace qdrantd::cluster {
 
@@ -17,18 +19,14 @@ namespace {
 using Stage = meta::ReshardingStage;
 using collection::HashRing;
 
-constexpr std::size_t kPageOfPoints = 128;
+constexpr std::size_t kPageOfPoints = MigrationPageSize::kPointsMax;
 constexpr std::size_t kPageOfIds = 1000;
-/// An upsert may be larger by one point.
-constexpr std::size_t kUpsertBytes = std::size_t{8} << 20;
-/// So few touched points are copied while writes wait.
-constexpr std::size_t kFewTouched = 512;
 /// Pages between two looks at what was touched, so that the log need not reach back far.
 constexpr std::size_t kPagesMax = 32;
 constexpr Duration kPartTime = std::chrono::seconds(10);
 constexpr Duration kProposalTime = std::chrono::seconds(10);
-/// Longer than this nobody waits for the last points: it is tried again.
-constexpr Duration kHeldMax = std::chrono::seconds(5);
+/// How long a peer may take to apply the latest step before it counts as not responding.
+constexpr Duration kApplyTime = std::chrono::milliseconds(200);
 /// A peer that says nothing for so long has no serving lease any more.
 constexpr Duration kSilentMax = std::chrono::seconds(3);
 /// Requests end by themselves earlier than this.
@@ -44,12 +42,6 @@ Error nothing_left() {
 std::vector<ShardId> with(std::vector<ShardId> shards, bool one_more, ShardId shard) {
     if (one_more) shards.push_back(shard);
     return shards;
-}
-
-/// What comes of a peer or a shard that is away, or has too much to do.
-bool may_pass(const Error& error) {
-    return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout ||
-           error.code == ErrorCode::kRateLimited || error.code == ErrorCode::kInternal;
 }
 
 model::Filter only_ids(const std::vector<model::PointId>& ids) {
@@ -89,6 +81,7 @@ struct ReshardRun::Now {
     [[nodiscard]] collection::WriteOptions writing() const {
         collection::WriteOptions options;
         options.deadline = Deadline::after(kPartTime);
+        options.id = {replication::kMigrationOrigin, Random::entropy()};
         options.routed_by = change().version;
         return options;
     }
@@ -107,12 +100,18 @@ ReshardRun::ReshardRun(const Parts& parts, std::uint64_t uid, std::uint64_t inca
       parts_(parts),
       uid_(uid),
       incarnation_(incarnation),
+      term_(parts.term()),
       token_(std::max<std::uint64_t>(Random::entropy(), 1)) {}
 
 template <typename T, typename Ask>
 Result<T> ReshardRun::insist(Ask ask) const {
+    return retry<T>([&] { return answer_of<T>(ask); });
+}
+
+template <typename T, typename Attempt>
+Result<T> ReshardRun::retry(Attempt attempt) const {
     for (;;) {
-        auto answer = answer_of<T>(ask);
+        auto answer = attempt();
         if (answer.ok() || !may_pass(answer.error()) || until_.passed()) return answer;
         QD_TRY(look());
         pause(until_.is_never() ? kPauseOfAway : kShortPause);
@@ -121,7 +120,7 @@ Result<T> ReshardRun::insist(Ask ask) const {
 
 Result<ReshardRun::Now> ReshardRun::look() const {
     QD_TRY(keep_going());
-    if (!parts_.leads()) return nothing_left();
+    if (!parts_.leads() || parts_.term() != term_) return nothing_left();
     Now now;
     now.published = parts_.log->published();
     now.collection = parts_.registry->find(uid_, incarnation_);
@@ -188,14 +187,40 @@ Status ReshardRun::step(Stage stage) {
 Status ReshardRun::migrate() {
     QD_ASSIGN(const auto now, look());
     if (now.change().by != token_ || !copied_) QD_TRY(begin_copying());
-    for (std::size_t touched = kFewTouched + 1; touched > kFewTouched;) {
-        touched = 0;
-        for (const auto source : now.sources()) {
+    // Checked before writes are held, too, so that a peer that stays away does not disturb them.
+    QD_ASSIGN(const auto copied, look());
+    if (auto merged = wait_until_merged(copied.record, Deadline::after(kApplyTime)); !merged.ok()) {
+        // The logs of the sources must not move on without this run.
+        QD_TRY(catch_up());
+        return merged;
+    }
+    QD_TRY(catch_up_.run([this] { return catch_up(); }));
+    return hand_over();
+}
+
+Result<std::size_t> ReshardRun::catch_up() {
+    QD_ASSIGN(const auto now, look());
+    std::size_t touched = 0;
+    for (const auto source : now.sources()) {
+        QD_ASSIGN(const auto from, now.shard(source));
+        QD_ASSIGN(const auto end, insist<shard::ShardInfo>([&](auto reply) {
+                      from->info(now.reading(), std::move(reply));
+                  }));
+        while (covered_[source] < end.applied) {
+            const auto before = covered_[source];
             QD_ASSIGN(const auto more, follow(source));
             touched += more;
+            // A new primary may not have applied that much yet.
+            if (covered_[source] == before) break;
         }
     }
-    return hand_over();
+    return touched;
+}
+
+Result<model::ScrollPage> ReshardRun::read_points(const Now& now, ShardId source,
+                                                  const model::ScrollRequest& request) {
+    QD_ASSIGN(const auto from, now.shard(source));
+    return retry<model::ScrollPage>([&] { return read_page(*from, request, now.reading()); });
 }
 
 Status ReshardRun::begin_copying() {
@@ -228,9 +253,7 @@ Status ReshardRun::copy_all(ShardId source) {
     request.with_vector = model::VectorSelector::all();
     std::size_t copied = 0;
     for (std::size_t pages = 1;; ++pages) {
-        QD_ASSIGN(auto page, insist<model::ScrollPage>([&](auto reply) {
-                      from->scroll(request, now.reading(), std::move(reply));
-                  }));
+        QD_ASSIGN(auto page, read_points(now, source, request));
         copied += page.points.size();
         QD_TRY(put(now, std::move(page.points)));
         request.offset = page.next_offset;
@@ -294,52 +317,42 @@ Result<shard::ChangedPoints> ReshardRun::changed_since(const Now& now, ShardId s
 
 /// Gives the targets the state of now of these points.
 Status ReshardRun::renew(const Now& now, ShardId source, const std::vector<model::PointId>& ids) {
-    QD_ASSIGN(const auto from, now.shard(source));
     model::ScrollRequest chosen;
     chosen.limit = ids.size();
     chosen.filter = only_ids(ids);
     chosen.with_vector = model::VectorSelector::all();
-    QD_ASSIGN(auto found, insist<model::ScrollPage>([&](auto reply) {
-                  from->scroll(chosen, now.reading(), std::move(reply));
-              }));
+    std::set<model::PointId> missing(ids.begin(), ids.end());
+    do {
+        QD_ASSIGN(auto found, read_points(now, source, chosen));
+        for (const auto& point : found.points)
+            missing.erase(point.id);
+        QD_TRY(put(now, std::move(found.points)));
+        chosen.offset = found.next_offset;
+    } while (chosen.offset);
     const auto after = now.after();
     std::map<ShardId, std::vector<model::PointId>> gone;
-    for (const auto& id : ids) {
-        const bool there = std::any_of(found.points.begin(), found.points.end(),
-                                       [&id](const auto& point) { return point.id == id; });
-        if (!there) gone[after.owner(id)].push_back(id);
-    }
+    for (const auto& id : missing)
+        gone[after.owner(id)].push_back(id);
     for (const auto& [target, some] : gone)
         QD_TRY(remove(now, target, some));
-    return put(now, std::move(found.points));
+    return {};
 }
 
 Status ReshardRun::put(const Now& now, std::vector<model::Record> records) {
     const auto after = now.after();
-    std::map<ShardId, model::UpsertPoints> upserts;
-    std::map<ShardId, std::size_t> bytes;
-    const auto send = [&](ShardId target) -> Status {
-        const auto upsert = std::exchange(upserts[target], {});
-        bytes[target] = 0;
-        if (upsert.points.empty()) return {};
+    std::map<ShardId, std::vector<model::Record>> by_target;
+    for (auto& record : records)
+        by_target[after.owner(record.id)].push_back(std::move(record));
+    for (auto& [target, some] : by_target) {
         QD_ASSIGN(const auto into, now.shard(target));
-        const auto done = insist<model::UpdateResult>(
-            [&](auto reply) { into->update(upsert, now.writing(), std::move(reply)); });
-        if (!done.ok()) return done.error();
-        if (done->status == model::UpdateStatus::kCompleted) return {};
-        return Error{ErrorCode::kTimeout, "a shard does not apply in time"};
-    };
-    for (auto& record : records) {
-        const auto target = after.owner(record.id);
-        auto payload = std::move(record.payload_json).value_or("{}");
-        bytes[target] += payload.size();
-        upserts[target].points.push_back({record.id,
-                                          std::move(record.vectors).value_or(model::NamedVectors{}),
-                                          model::Payload::trusted(std::move(payload))});
-        if (bytes[target] > kUpsertBytes) QD_TRY(send(target));
+        for (const auto& upsert : split_into_upserts(std::move(some))) {
+            QD_ASSIGN(const auto done, insist<model::UpdateResult>([&](auto reply) {
+                          into->update(upsert, now.writing(), std::move(reply));
+                      }));
+            if (done.status != model::UpdateStatus::kCompleted)
+                return Error{ErrorCode::kTimeout, "a shard does not apply in time"};
+        }
     }
-    for (const auto& [target, size] : std::map(bytes))
-        QD_TRY(send(target));
     return {};
 }
 
@@ -362,7 +375,7 @@ Status ReshardRun::remove(const Now& now, ShardId shard, const std::vector<model
 /// Writes to the key wait from the first step until they are open again by the new ring.
 Status ReshardRun::hand_over() {
     QD_TRY(step(Stage::kClosing));
-    until_ = Deadline::after(kHeldMax);
+    until_ = Deadline::after(catch_up_.hold());
     auto rest = copy_the_rest();
     until_ = Deadline::never();
     if (rest.ok()) return step(Stage::kReadCommitted);
@@ -375,6 +388,7 @@ Status ReshardRun::copy_the_rest() {
     QD_ASSIGN(const auto now, look());
     const auto sources = now.sources();
     QD_TRY(wait_until_clear(sources));
+    QD_TRY(wait_until_merged(now.record, Deadline::after(kSilentMax)));
     for (const auto source : sources) {
         // Behind everything that was let in before. It names nothing, so it changes nothing.
         QD_ASSIGN(const auto from, now.shard(source));
@@ -383,7 +397,10 @@ Status ReshardRun::copy_the_rest() {
                   }));
         if (!last.operation_id) return Error{ErrorCode::kTimeout, "a shard does not log in time"};
         while (covered_[source].value < *last.operation_id) {
-            if (until_.passed()) return Error{ErrorCode::kTimeout, "the last points took too long"};
+            if (until_.passed()) {
+                catch_up_.fell_behind();
+                return Error{ErrorCode::kTimeout, "the last points took too long"};
+            }
             const auto before = covered_[source];
             QD_TRY(follow(source));
             if (covered_[source] == before) pause(kShortPause);

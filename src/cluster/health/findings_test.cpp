@@ -103,6 +103,20 @@ class FindingsTest : public ::testing::Test {
 
 TEST_F(FindingsTest, AWholeClusterHasNone) { EXPECT_TRUE(find_all(facts_).empty()); }
 
+TEST_F(FindingsTest, UnmergedWritesAreAtRiskEvenIfTheirShardIsGone) {
+    trouble(kC, CopyTrouble::Kind::kUnmerged, true, "the log is corrupt");
+    facts_.peers.at(kC).condition->troubles.back().shard.shard = ShardId(9);
+    const auto finding = only_of_all();
+    EXPECT_EQ(finding.kind, Kind::kUnmergedWrites);
+    EXPECT_EQ(finding.severity, Severity::kAtRisk);
+    EXPECT_NE(finding.message.find("the log is corrupt"), std::string::npos);
+}
+
+TEST_F(FindingsTest, WritesThatAnOperatorReplacedAreOnlyMentioned) {
+    trouble(kC, CopyTrouble::Kind::kSuperseded, true, "");
+    EXPECT_EQ(only_of_all().severity, Severity::kInfo);
+}
+
 TEST_F(FindingsTest, ALostPeerIsToldWithWhatFollows) {
     lose(kC);
     const auto found = find_all(facts_);

@@ -30,17 +30,33 @@ PeerCondition OwnCondition::look() {
     }
     condition.memory_bytes = memory_limit();
     condition.memory_free = available_memory();
+    look_at_unmerged(condition);
     standstills_.begin();
     const auto now = parts_.published();
     for (const auto& [name, record] : now->state.collections()) {
         const auto target = parts_.registry->find(record->uid, record->incarnation);
         for (const auto& placement : record->shards) {
-            if (condition.troubles.size() == PeerCondition::kTroublesMax) return condition;
+            if (condition.troubles.size() >= PeerCondition::kTroublesMax) return condition;
             if (!target || !placement.has(parts_.self)) continue;
             look_at_shard(*record, placement, target->replica(placement.shard).get(), condition);
         }
     }
     return condition;
+}
+
+void OwnCondition::look_at_unmerged(PeerCondition& condition) const {
+    if (parts_.unmerged == nullptr) return;
+    const auto found = parts_.unmerged->scan();
+    // The tracker logs a failed scan; its last result is the best that is known then.
+    for (const auto& one : found.ok() ? *found : parts_.unmerged->quarantined()) {
+        if (one.superseded && !one.quarantined) continue;
+        auto& trouble = condition.troubles.emplace_back();
+        trouble.shard = {one.shard.uid, one.shard.incarnation, one.shard.shard};
+        trouble.kind =
+            one.superseded ? CopyTrouble::Kind::kSuperseded : CopyTrouble::Kind::kUnmerged;
+        trouble.serves = true;  // It says nothing against a replica that this peer has now.
+        trouble.reason = one.failure;
+    }
 }
 
 void OwnCondition::look_at_shard(const meta::CollectionRecord& record,

@@ -211,11 +211,45 @@ std::optional<Finding> find_in_copies(const Standing& standing, const std::strin
     return finding;
 }
 
+/// Of writes without quorum that only `peer` has. Their shard may no longer exist.
+std::optional<Finding> find_in_unmerged(const Standing& standing, const std::string& name,
+                                        const meta::CollectionRecord& record, PeerId peer,
+                                        const CopyTrouble& trouble) {
+    const auto shard = trouble.shard.shard;
+    // The finding `stand_in` covers a replica that is still accepting them.
+    const auto stand_in = standing.stand_in_of(record.uid, shard);
+    if (!standing.has_majority() && stand_in && stand_in->first == peer) return std::nullopt;
+    const bool superseded = trouble.kind == CopyTrouble::Kind::kSuperseded;
+    auto finding =
+        shard_finding(FindingKind::kUnmergedWrites,
+                      superseded ? Severity::kInfo : Severity::kAtRisk, name, record, shard);
+    finding.peer = peer;
+    finding.message =
+        fmt::format("Peer {} holds writes to shard {} of `{}` that it acknowledged without quorum",
+                    peer.value, shard.value, name);
+    const auto files = fmt::format("`collections/unmerged/{}-{}-{}-*` in the storage of peer {}",
+                                   record.uid, record.incarnation, shard.value, peer.value);
+    if (superseded) {
+        finding.message += ". A forced promotion or a snapshot recovery replaced them.";
+        finding.action = fmt::format("Delete {} when you no longer need the files.", files);
+    } else if (trouble.reason.empty()) {
+        finding.message += " and that are not merged yet.";
+        finding.next = "They are merged as soon as the peer reaches the primary.";
+    } else {
+        finding.message +=
+            fmt::format(" and that cannot be merged: {}.", without_folders(trouble.reason));
+        finding.action = fmt::format("Repeat the writes, and then delete {}.", files);
+    }
+    return finding;
+}
+
 /// Of one copy, by what its own peer tells. Nothing of one that is closed on purpose.
 std::optional<Finding> find_in_trouble(const Standing& standing, const std::string& name,
                                        const meta::CollectionRecord& record, PeerId peer,
                                        const CopyTrouble& trouble) {
     using Kind = CopyTrouble::Kind;
+    if (trouble.kind == Kind::kUnmerged || trouble.kind == Kind::kSuperseded)
+        return find_in_unmerged(standing, name, record, peer, trouble);
     const auto shard = trouble.shard.shard;
     const auto placed =
         std::find_if(record.shards.begin(), record.shards.end(),
@@ -270,6 +304,8 @@ std::optional<Finding> find_in_trouble(const Standing& standing, const std::stri
             return finding;
         }
         case Kind::kStandIn:  // told of the shard
+        case Kind::kUnmerged:
+        case Kind::kSuperseded:
         case Kind::kClosed:
             break;
     }

@@ -8,11 +8,11 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::array<std::string_view, kFindingKinds> kNames{
-    "no_majority",    "no_leader",         "quorum_margin",    "peer_unreachable", "peer_removed",
-    "peer_starting",  "consensus_stopped", "older_version",    "recovery_mode",    "backup_failed",
-    "shard_lost",     "shard_unavailable", "writes_stopped",   "stand_in",         "last_copy",
-    "copies_missing", "copy_damaged",      "shard_not_opened", "index_not_built",  "transfer_stuck",
-    "disk_full",      "disk_low",          "memory_low",
+    "no_majority",    "no_leader",         "quorum_margin",  "peer_unreachable", "peer_removed",
+    "peer_starting",  "consensus_stopped", "older_version",  "recovery_mode",    "backup_failed",
+    "shard_lost",     "shard_unavailable", "writes_stopped", "stand_in",         "unmerged_writes",
+    "last_copy",      "copies_missing",    "copy_damaged",   "shard_not_opened", "index_not_built",
+    "transfer_stuck", "disk_full",         "disk_low",       "memory_low",
 };
 static_assert(static_cast<std::size_t>(FindingKind::kMemoryLow) + 1 == kFindingKinds);
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Hands what a copy here took alone to the shard's primary, where another line of the shard went on
-// meanwhile, and lets the copy be filled anew once all of it is answered for. How to use:
-// serve_in() while the node is put together; turn() some times a second, on one thread. Thread
-// safety: all methods; none blocks. Ownership: borrows what Parts names until stop(); late answers
-// find it by a weak pointer. Errors: none; a call that failed is repeated, and what comes twice
-// changes nothing. Units: calls of at most 4 MiB, but for one larger entry. Format:
-// docs/formats/replica-wire.md. Source: docs/replication.md, writes without a majority.
+// Merges the writes that replicas on this peer acknowledged without quorum into the shards that own
+// their points now. The source is either a replica outside the in-sync set, which is resynced
+// afterwards, or a quarantined replica, whose files are deleted afterwards. How to use: serve_in()
+// while the node is assembled; turn() several times a second, on one thread. Thread safety: all
+// methods; only stop() blocks. Ownership: borrows what Parts names until stop(); late responses
+// find it by a weak pointer. Errors: a failed call is repeated, which is harmless; unreadable files
+// are reported to the tracker. Units: calls of at most 4 MiB, but for one larger point. Format:
+// docs/formats/replica-wire.md. Source: docs/replication.md.
 #pragma once
 
 #include <map>
@@ -18,9 +19,10 @@
 
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/copies/replica_directory.hpp>
+#include <qdrantd/cluster/copies/unmerged_tracker.hpp>
 #include <qdrantd/common/executor.hpp>
 #include <qdrantd/common/gate.hpp>
-#include <qdrantd/shard/stand_in.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
 
 namespace qdrantd::cluster {
 
@@ -52,6 +54,11 @@ class BranchMerges : public std::enable_shared_from_this<BranchMerges> {
         ReplicaDirectory* directory = nullptr;
         Executor* readers = nullptr;  // read the log, and so block
         std::function<OperationId()> next_id;
+        UnmergedTracker* tracker = nullptr;
+        const consensus::MetaLog* log = nullptr;
+        store::SharedResources* shared = nullptr;  // for opening quarantined replicas
+        /// Whether this peer's metadata is current. A stale hash ring would misplace points.
+        std::function<bool()> metadata_is_current;
     };
     static std::shared_ptr<BranchMerges> make(Parts parts) {
         return std::shared_ptr<BranchMerges>(new BranchMerges(std::move(parts)));
@@ -60,35 +67,55 @@ class BranchMerges : public std::enable_shared_from_this<BranchMerges> {
     void serve_in(CallTable& table);
     void turn();
     /// Waits for what reads the log.
-    void stop() { gate_.close(); }
+    void stop();
 
     /// What of a collection was merged at this peer or from it within a day, for who looks at it.
     [[nodiscard]] std::vector<std::string> texts_of(std::uint64_t uid) const;
 
   private:
+    struct Source {
+        ShardName shard;
+        std::string directory;
+        bool quarantined = false;
+        auto operator<=>(const Source&) const = default;
+    };
+    /// The mutex guards the first two members; the others belong to the step that is under way.
     struct Run {
         bool under_way = false;
         TimePoint again{};
-        OpSeq answered;  // up to here
-        std::optional<OperationId> id;
+        shard::BranchCursor merged;      // everything before it was acknowledged
+        shard::BranchCursor read;        // the end of the page that `calls` were made from
+        std::vector<MergeCall> calls;    // not acknowledged yet
+        std::uint64_t keys_version = 0;  // by which `calls` were routed
+        std::unique_ptr<shard::DetachedReplica> detached;
         MergedBranch sum;
     };
+    /// What a step leaves to do.
+    enum class Progress : std::uint8_t { kMore, kMerged, kObsolete };
 
     explicit BranchMerges(Parts parts) : parts_(std::move(parts)) {}
 
     void note_mark(const ShardName& shard, collection::ShardReplica* copy);
-    void step(const ShardName& shard);
-    void answered(const ShardName& shard, OpSeq last, const Result<shard::MergeOutcome>& outcome);
-    void end(const ShardName& shard, collection::ShardReplica& copy);
-    void pause(const ShardName& shard);
-    void post(const ShardName& shard);
+    void receive(PeerId from, MergeCall call, Deadline deadline, Reply<std::string> reply);
+    [[nodiscard]] Run& run_of(const Source& source);
+    void step(const Source& source);
+    Result<Progress> prepare(const Source& source, Run& run, const meta::CollectionRecord& record);
+    /// The first and the last entry to merge; nothing if there are none.
+    Result<std::optional<replication::Branch>> open_source(const Source& source, Run& run,
+                                                           const meta::CollectionRecord& record);
+    void send(const Source& source, const MergeCall& call, PeerId primary);
+    void answered(const Source& source, const Result<shard::MergeOutcome>& outcome);
+    void fail(const Source& source, const Error& error);
+    void end(const Source& source, Run& run, Progress progress);
+    void pause(const Source& source, Duration time);
+    void post(const Source& source);
     void note(const ShardName& shard, PeerId from, const shard::MergeOutcome& outcome);
 
     const Parts parts_;
     Gate gate_;
     TimePoint looked_{};        // of turn()
     mutable std::mutex mutex_;  // guards what follows
-    std::map<ShardName, Run> runs_;
+    std::map<Source, Run> runs_;
     std::map<ShardName, MergedBranch> merged_;
     std::set<ShardName> marked_;  // copies here that are to be merged
     std::set<ShardName> ended_;   // of them, those that are

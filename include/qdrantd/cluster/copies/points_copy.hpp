@@ -46,6 +46,10 @@ class PointsCopy : private PointsMover {
     Status copy_all(const Now& now);
     /// Returns how many points were touched.
     Result<std::size_t> follow(const Now& now);
+    /// Follows the source up to its current end. Returns how many points were touched.
+    Result<std::size_t> catch_up();
+    /// Starts over if the source replica has left the in-sync set since the points were read.
+    Status check_source(const Now& now);
     Status renew(const Now& now, const std::vector<model::PointId>& ids);
     Status put(const Now& now, std::vector<model::Record> records);
     Status hand_over();
@@ -57,7 +61,10 @@ class PointsCopy : private PointsMover {
     const ShardName shard_;
     const meta::TransferKey key_;
     /// The target has every point as of this operation of the source, or of a later one.
-    std::optional<OpSeq> covered_;
+    OpSeq covered_;
+    bool copied_ = false;                   // the scan is complete; the rest comes from the log
+    replication::Incarnation incarnation_;  // of the source replica when the scan began
+    MigrationCatchUp catch_up_;
     Guarded<CopyStage> stage_;
 };
 

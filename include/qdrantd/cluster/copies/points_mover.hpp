@@ -12,6 +12,8 @@
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/calls/registry.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
+#include <qdrantd/cluster/copies/migration_limits.hpp>
+#include <qdrantd/cluster/copies/unmerged_tracker.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
@@ -24,6 +26,7 @@ class PointsMover {
         consensus::MetaLog* log = nullptr;
         const Registry* registry = nullptr;
         PeerCalls* calls = nullptr;
+        UnmergedTracker* unmerged = nullptr;
         /// Replies once the shards here of the collection are as of entry `index`.
         std::function<void(std::uint64_t uid, std::uint64_t index, Deadline, Reply<bool>)>
             when_settled;
@@ -54,8 +57,23 @@ class PointsMover {
     [[nodiscard]] Result<bool> is_clear(const ShardAddress& shard, PeerId primary,
                                         const FenceAsked& fence, Deadline deadline) const;
 
+    /// Fails unless every write of the collection that was acknowledged without quorum is merged,
+    /// since one that arrived after the switch would be compared with a migrated point, whose time
+    /// is lost. Tries until `deadline`, at least once.
+    [[nodiscard]] Status wait_until_merged(const meta::CollectionPtr& record,
+                                           Deadline deadline) const;
+
+    /// Reads at most `request.limit` points, and fewer if they are large.
+    Result<model::ScrollPage> read_page(collection::ShardClient& source,
+                                        model::ScrollRequest request,
+                                        const collection::ReadOptions& options);
+
+    /// Whether the error comes from a peer or a shard that is unavailable or overloaded.
+    static bool may_pass(const Error& error);
+
   private:
     const Parts base_;
+    MigrationPageSize page_size_;
 };
 
 }  // namespace qdrantd::cluster

@@ -57,6 +57,10 @@ class ReplicaDirectory final : public consensus::MetaObserver {
     void on_filling(std::function<bool(const ShardName&)> filling) {
         filling_ = std::move(filling);
     }
+    /// Decides shard::ReplicationPort::may_forget_times() by the uid of the collection.
+    void on_forgetting_times(std::function<bool(std::uint64_t)> allowed) {
+        may_forget_times_ = std::move(allowed);
+    }
     /// The metadata as it is at the start.
     void load(const PublishedPtr& now) {
         follow_level(now->state.level());
@@ -131,6 +135,7 @@ class ReplicaDirectory final : public consensus::MetaObserver {
     std::function<void(const ShardName&, const replication::TransferNeeded&)> needed_;
     std::function<void()> moved_ = [] {};
     std::function<bool(const ShardName&)> filling_ = [](const ShardName&) { return false; };
+    std::function<bool(std::uint64_t)> may_forget_times_ = [](std::uint64_t) { return true; };
     mutable std::mutex mutex_;
     std::map<std::uint64_t, Known> known_;  // by uid
     PublishedPtr adopted_;

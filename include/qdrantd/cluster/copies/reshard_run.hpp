@@ -26,6 +26,8 @@ class ReshardRun : private PointsMover {
     struct Parts : PointsMover::Parts {
         /// Whether this peer leads the consensus.
         std::function<bool()> leads;
+        /// The current consensus term.
+        std::function<std::uint64_t()> term;
     };
     ReshardRun(const Parts& parts, std::uint64_t uid, std::uint64_t incarnation);
 
@@ -45,6 +47,10 @@ class ReshardRun : private PointsMover {
     Status copy_all(ShardId source);
     /// Returns how many points were touched.
     Result<std::size_t> follow(ShardId source);
+    /// Follows every source up to its current end. Returns how many points were touched.
+    Result<std::size_t> catch_up();
+    Result<model::ScrollPage> read_points(const Now& now, ShardId source,
+                                          const model::ScrollRequest& request);
     Result<shard::ChangedPoints> changed_since(const Now& now, ShardId source, OpSeq seq) const;
     Status renew(const Now& now, ShardId source, const std::vector<model::PointId>& ids);
     Status put(const Now& now, std::vector<model::Record> records);
@@ -64,10 +70,17 @@ class ReshardRun : private PointsMover {
     /// As answer_of(), again and again while shards or peers are away.
     template <typename T, typename Ask>
     Result<T> insist(Ask ask) const;
+    /// Repeats `attempt()` on the same conditions.
+    template <typename T, typename Attempt>
+    Result<T> retry(Attempt attempt) const;
 
     const Parts parts_;
     const std::uint64_t uid_;
     const std::uint64_t incarnation_;
+    /// A run ends with its term. Without quorum, its writes and the log positions that it read may
+    /// belong to a divergent log suffix, which the shard does not keep in that form.
+    const std::uint64_t term_;
+    MigrationCatchUp catch_up_;
     const std::uint64_t token_;           // tells its steps from those of others
     Deadline until_ = Deadline::never();  // while writes wait
     /// The targets have every point of a source as of this operation, or of a later one.

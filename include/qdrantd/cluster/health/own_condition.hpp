@@ -13,6 +13,7 @@
 #include <utility>
 
 #include <qdrantd/cluster/calls/registry.hpp>
+#include <qdrantd/cluster/copies/unmerged_tracker.hpp>
 #include <qdrantd/cluster/health/peer_condition.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
@@ -53,6 +54,7 @@ class OwnCondition {
         const Clock* clock = &SystemClock::instance();
         /// A copy that is to be filled, and gets nothing for so long, is stuck.
         Duration patience = std::chrono::minutes(1);
+        const UnmergedTracker* unmerged = nullptr;  // null on a single node
     };
     explicit OwnCondition(Parts parts) : parts_(std::move(parts)) {}
 
@@ -60,6 +62,7 @@ class OwnCondition {
     [[nodiscard]] PeerCondition look();
 
   private:
+    void look_at_unmerged(PeerCondition& condition) const;
     void look_at_shard(const meta::CollectionRecord& record, const meta::ShardPlacement& placement,
                        collection::ShardReplica* copy, PeerCondition& condition);
 

@@ -20,10 +20,12 @@ struct CopyTrouble {
     enum class Kind : std::uint8_t {
         kDamaged = 0,
         kNotOpened = 1,
-        kIndex = 2,    // a payload index could not be built
-        kClosed = 3,   // in recovery mode
-        kStuck = 4,    // nothing has come for it for a while, though it is to be filled
-        kStandIn = 5,  // it takes writes alone, for no majority of peers is there
+        kIndex = 2,        // a payload index could not be built
+        kClosed = 3,       // in recovery mode
+        kStuck = 4,        // nothing has come for it for a while, though it is to be filled
+        kStandIn = 5,      // it takes writes alone, for no majority of peers is there
+        kUnmerged = 16,    // it holds writes without quorum; `reason`: why they cannot be merged
+        kSuperseded = 17,  // it is quarantined with writes that a forced operation replaced
     };
     ShardAddress shard;
     Kind kind = Kind::kNotOpened;

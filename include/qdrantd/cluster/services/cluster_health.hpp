@@ -44,6 +44,7 @@ enum class FindingKind : std::uint8_t {
     kShardUnavailable,
     kWritesStopped,
     kStandIn,
+    kUnmergedWrites,
     kLastCopy,
     kCopiesMissing,
     kCopyDamaged,
@@ -54,7 +55,7 @@ enum class FindingKind : std::uint8_t {
     kDiskLow,
     kMemoryLow,
 };
-inline constexpr std::size_t kFindingKinds = 23;
+inline constexpr std::size_t kFindingKinds = 24;
 
 /// `no_majority` and so on.
 std::string_view finding_name(FindingKind kind);
