@@ -232,12 +232,22 @@ void normalise(std::span<float> vector) {
     float sum = 0;
     for (const float value : vector)
         sum += value * value;
-    // The bounds of spec search.md §1.4: (near) zero vectors stay, and so do unit vectors, which
-    // keeps it stable.
-    if (sum < 1.1920929e-7F || std::abs(sum - 1.0F) <= 1.0e-6F) return;
-    const float norm = std::sqrt(sum);
+    // Unit vectors stay as they are, so that normalizing twice changes nothing.
+    if (std::abs(sum - 1.0F) <= 1.0e-6F) return;
+    if (sum >= 1.1920929e-7F && std::isfinite(sum)) {
+        const float norm = std::sqrt(sum);
+        for (float& value : vector)
+            value /= norm;
+        return;
+    }
+    // The squares of very short or very long vectors underflow or overflow in a float.
+    double wide_sum = 0;
+    for (const float value : vector)
+        wide_sum += static_cast<double>(value) * static_cast<double>(value);
+    if (wide_sum == 0 || !std::isfinite(wide_sum)) return;
+    const double norm = std::sqrt(wide_sum);
     for (float& value : vector)
-        value /= norm;
+        value = static_cast<float>(static_cast<double>(value) / norm);
 }
 
 }  // namespace qdrantd::model

@@ -7,8 +7,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/model/validate.hpp>
 #include <qdrantd/model/vector_lives.hpp>
+#include <qdrantd/vector/row_codec.hpp>
 
 namespace qdrantd::shard {
 
@@ -46,10 +46,10 @@ Status prepare(const model::VectorParams& params, model::VectorValue& value) {
         QD_TRY(check_dimension(params.size, dense->size()));
         numbers = *dense;
     }
-    const bool keeps_length = params.datatype == model::Datatype::kUint8;
-    if (params.distance != model::Distance::kCosine || keeps_length) return {};
+    if (params.distance != model::Distance::kCosine) return {};
+    const auto datatype = params.datatype.value_or(model::Datatype::kFloat32);
     for (; !numbers.empty(); numbers = numbers.subspan(params.size))
-        model::normalise(numbers.first(params.size));
+        vec::scale_for_cosine(numbers.first(params.size), datatype);
     return {};
 }
 

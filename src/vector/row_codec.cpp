@@ -125,6 +125,18 @@ void choose_codes4(float* rotated, std::size_t n, std::uint8_t* codes) {
 
 }  // namespace
 
+void scale_for_cosine(std::span<float> vector, Datatype datatype) {
+    if (datatype != Datatype::kUint8) return model::normalise(vector);
+    // Values that overshoot the range only slightly are meant as bytes, and saturate.
+    constexpr float kSaturatedBelow = 512;
+    float largest = 0;
+    for (const float value : vector)
+        largest = std::max(largest, value);
+    if (largest == 0 || (largest >= 1 && largest < kSaturatedBelow)) return;
+    for (float& value : vector)
+        value = std::round(std::max(value, 0.0F) / largest * 255);
+}
+
 RowCodec::RowCodec(std::uint32_t dimension, Distance distance, Datatype datatype)
     : dimension_(dimension),
       distance_(distance),
@@ -301,8 +313,8 @@ void RowQuery::set_vector(const float* vector) {
     query_ = own;
     std::memcpy(own, vector, n * sizeof(float));
     std::memset(own + n, 0, (codec_.numbers_ - n) * sizeof(float));
-    if (codec_.distance() == Distance::kCosine && codec_.datatype_ != Datatype::kUint8)
-        model::normalise(std::span(own, n));
+    if (codec_.distance() == Distance::kCosine)
+        scale_for_cosine(std::span(own, n), codec_.datatype_);
     if (codec_.datatype_ == Datatype::kFloat16) {
         for (std::size_t i = 0; i < n; ++i)
             own[i] = float_of(half_of(own[i]));

@@ -30,8 +30,7 @@ Status validate_query(const CollectionParams& params, const QueryRequest& reques
 /// Unknown names in a selector: `Not existing vector name error: x`.
 Status validate_vector_selector(const CollectionParams& params, const VectorSelector& selector);
 
-/// Divides by the L2 norm as spec search.md §1.4 says; leaves (near) zero and (near) unit vectors
-/// alone.
+/// Scales a finite vector of any length to unit length. Zero and unit vectors stay unchanged.
 void normalise(std::span<float> vector);
 
 }  // namespace qdrantd::model

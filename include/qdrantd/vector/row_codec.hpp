@@ -22,6 +22,11 @@
 
 namespace qdrantd::vec {
 
+/// Prepares a stored or query vector for the Cosine metric by changing only its length. Float types
+/// get unit length. uint8 keeps its values, unless they lie so far outside 1 to 255 that converting
+/// them to bytes would lose the direction.
+void scale_for_cosine(std::span<float> vector, model::Datatype datatype);
+
 class RowCodec {
   public:
     /// REQUIRES: dimension > 0.
