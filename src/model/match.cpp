@@ -37,7 +37,8 @@ TextMatcher::TextMatcher(const MatchText& match, std::shared_ptr<const text::Ana
     }
     analyzer_ = analyzer ? std::move(analyzer) : plain_words();
     const bool phrase = kind_ == MatchText::Kind::kPhrase;
-    words_ = analyzer_->tokens(match.text, phrase ? text::Use::kPhrase : text::Use::kFilter);
+    const auto use = kind_ == MatchText::Kind::kText ? text::Use::kFilter : text::Use::kAnyWord;
+    words_ = analyzer_->tokens(match.text, phrase ? text::Use::kPhrase : use);
     if (phrase) {
         borders_ = borders_of(words_);
     } else {

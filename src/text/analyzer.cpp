@@ -13,6 +13,7 @@
 #include "text/segments.hpp"
 #include "text/stemmer.hpp"
 #include "text/stopwords.hpp"
+#include "text/writing.hpp"
 
 namespace qdrantd::text {
 
@@ -31,32 +32,20 @@ struct Hash {
 
 using WordSet = std::unordered_set<std::string, Hash, std::equal_to<>>;
 
-/// Gives every longest run of characters that `belongs` accepts.
+/// Gives every longest run of characters that `belongs` accepts. With `keeps_marks`, combining
+/// marks continue a run, but never start one.
 template <typename Belongs, typename Take>
-void split(std::string_view text, const Belongs& belongs, const Take& take) {
+void split(std::string_view text, bool keeps_marks, const Belongs& belongs, const Take& take) {
     std::size_t start = 0;
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t here = at;
-        if (belongs(next_character(text, at))) continue;
+        const auto character = next_character(text, at);
+        if (belongs(character)) continue;
+        if (keeps_marks && here > start && is_combining_mark(character)) continue;
         if (here > start) take(text.substr(start, here - start));
         start = at;
     }
     if (start < text.size()) take(text.substr(start));
-}
-
-Result<WordSet> read_stopwords(const Stopwords& stopwords, bool lowercase) {
-    WordSet words;
-    for (const auto& language : stopwords.languages) {
-        if (!each_stopword(language, [&](std::string_view word) { words.emplace(word); }))
-            return Error{ErrorCode::kBadInput,
-                         fmt::format("unknown stopwords language `{}`", language)};
-    }
-    std::string lower;
-    for (const auto& word : stopwords.custom) {
-        if (lowercase) lower_case(word, lower);
-        words.insert(lowercase ? lower : word);
-    }
-    return words;
 }
 
 }  // namespace
@@ -73,17 +62,55 @@ struct Analyzer::Impl {
         std::string folded, lower;
     };
 
-    /// What a word becomes, or nothing when it is dropped. Valid until the next one.
-    [[nodiscard]] std::string_view normal_form(std::string_view word, bool with_stopwords,
-                                               Pass& pass) const {
+    /// Applies ASCII folding and lower case. The result is valid until the next call.
+    [[nodiscard]] std::string_view fold(std::string_view word, Pass& pass) const {
         if (options.ascii_folding && !is_ascii(word)) {
             fold_to_ascii(word, pass.folded);
+            if (!options.legacy_tokens) remove_marks_of_ascii(pass.folded);
             word = pass.folded;
         }
         if (options.lowercase) {
             lower_case(word, pass.lower);
             word = pass.lower;
         }
+        return word;
+    }
+
+    /// Stop words are compared with folded tokens, so they go through the same steps as a text.
+    void add_stopword(std::string_view word, Pass& pass) {
+        stopwords.emplace(word);
+        if (options.legacy_tokens) return;
+        std::string buffer;
+        word = to_nfc(word, buffer);
+        stopwords.emplace(fold(word, pass));
+        if (options.tokenizer != Tokenizer::kMultilingual) return;
+        std::vector<std::string> segments;
+        each_segment(word, Numbers::kKept,
+                     [&](std::string_view segment) { segments.emplace_back(segment); });
+        // The parts of a stop word are not stop words themselves.
+        if (segments.size() == 1) stopwords.emplace(fold(segments.front(), pass));
+    }
+
+    Status read_stopwords() {
+        const Take unused;
+        Pass pass{.take = unused};
+        for (const auto& language : options.stopwords.languages) {
+            if (!each_stopword(language, [&](std::string_view word) { add_stopword(word, pass); }))
+                return Error{ErrorCode::kBadInput,
+                             fmt::format("unknown stopwords language `{}`", language)};
+        }
+        std::string lower;
+        for (const auto& word : options.stopwords.custom) {
+            if (options.lowercase) lower_case(word, lower);
+            add_stopword(options.lowercase ? lower : word, pass);
+        }
+        return {};
+    }
+
+    /// What a word becomes, or nothing when it is dropped. Valid until the next one.
+    [[nodiscard]] std::string_view normal_form(std::string_view word, bool with_stopwords,
+                                               Pass& pass) const {
+        word = fold(word, pass);
         if (with_stopwords && !stopwords.empty() && stopwords.contains(word)) return {};
         return stemmer ? stemmer->stem(word) : word;
     }
@@ -91,8 +118,12 @@ struct Analyzer::Impl {
     [[nodiscard]] bool length_fits(std::string_view token) const {
         if (!options.min_token_len && !options.max_token_len) return true;
         const auto length = length_of(token);
-        return length >= options.min_token_len.value_or(0) &&
-               length <= options.max_token_len.value_or(UINT64_MAX);
+        if (length < options.min_token_len.value_or(0)) return false;
+        const auto longest = options.max_token_len.value_or(UINT64_MAX);
+        if (length <= longest || options.legacy_tokens) return length <= longest;
+        // `multilingual` decomposes its tokens, which triples the length of a Korean word.
+        std::string buffer;
+        return length_of(to_nfc(token, buffer)) <= longest;
     }
 
     void take_word(std::string_view word, Pass& pass) const {
@@ -105,8 +136,8 @@ struct Analyzer::Impl {
         if (!token.empty() && length_fits(token)) pass.take(token, Token::kApart);
     }
 
-    void take_prefixes(std::string_view word, bool all, Pass& pass) const {
-        const auto token = normal_form(word, all, pass);
+    void take_prefixes(std::string_view word, bool all, bool with_stopwords, Pass& pass) const {
+        const auto token = normal_form(word, with_stopwords, pass);
         const auto shortest = std::max<std::uint64_t>(options.min_token_len.value_or(1), 1);
         const auto longest =
             std::min(options.max_token_len.value_or(kLongestPrefix), kLongestPrefix);
@@ -139,39 +170,49 @@ Analyzer::~Analyzer() = default;
 
 Result<Analyzer> Analyzer::make(AnalyzerOptions options) {
     auto impl = std::make_unique<Impl>();
-    QD_ASSIGN(impl->stopwords, read_stopwords(options.stopwords, options.lowercase));
-    if (!options.stemmer.empty()) {
-        QD_ASSIGN(impl->stemmer, Stemmer::make(options.stemmer));
-    }
     impl->options = std::move(options);
+    QD_TRY(impl->read_stopwords());
+    if (!impl->options.stemmer.empty()) {
+        QD_ASSIGN(impl->stemmer, Stemmer::make(impl->options.stemmer));
+    }
     return Analyzer(std::move(impl));
 }
 
 void Analyzer::each(std::string_view text, Use use, const Take& take) const {
+    const bool legacy = impl_->options.legacy_tokens;
+    std::string buffer;
+    if (!legacy) text = to_nfc(text, buffer);
     Impl::Pass pass{.take = take};
     const auto word = [&](std::string_view one) { impl_->take_word(one, pass); };
     switch (impl_->options.tokenizer) {
         case Tokenizer::kWord:
-            split(text, is_letter_or_number, word);
+            split(text, !legacy, is_letter_or_number, word);
             return;
         case Tokenizer::kWhitespace:
             split(
-                text, [](UChar32 c) { return c != kBroken && !is_white_space(c); }, word);
+                text, !legacy, [](UChar32 c) { return c != kBroken && !is_white_space(c); }, word);
             return;
         case Tokenizer::kPrefix: {
             const bool all = use == Use::kDocument || use == Use::kPhrase;
-            split(text, is_letter_or_number,
-                  [&](std::string_view one) { impl_->take_prefixes(one, all, pass); });
+            const auto take_all = [&](bool with_stopwords) {
+                split(text, !legacy, is_letter_or_number, [&](std::string_view one) {
+                    impl_->take_prefixes(one, all, with_stopwords, pass);
+                });
+            };
+            // Documents lack their stop words, so a filter must not require them. Where that is
+            // harmless, a stop word counts as the start of a longer word: "the" finds "theory".
+            take_all(all || use == Use::kFilter);
+            if (use == Use::kFilter && pass.position == 0) take_all(false);
             return;
         }
         case Tokenizer::kMultilingual:
-            each_segment(text, word);
+            each_segment(text, legacy ? Numbers::kDropped : Numbers::kKept, word);
             return;
         case Tokenizer::kCode: {
             // Joined identifiers are for queries that do not mind the case.
             const bool joined =
                 impl_->options.lowercase && (use == Use::kDocument || use == Use::kRanking);
-            split(text, belongs_to_identifier,
+            split(text, !legacy, belongs_to_identifier,
                   [&](std::string_view one) { impl_->take_identifier(one, joined, pass); });
             return;
         }

@@ -26,10 +26,58 @@ TEST(WordTokenizer, SplitsAtAllThatIsNoLetterOrNumber) {
     EXPECT_THAT(cut({}, "Don't stop: x_y, 3.14!"),
                 ElementsAre("don", "t", "stop", "x", "y", "3", "14"));
     EXPECT_THAT(cut({}, "½ Ⅷ ⓐ 你好"), ElementsAre("½", "ⅷ", "ⓐ", "你好"));
-    // A combining accent is no letter, a vowel sign is.
-    EXPECT_THAT(cut({}, "cafe\u0301x กำลัง"), ElementsAre("cafe", "x", "กำลัง"));
     EXPECT_THAT(cut({}, " .,- "), IsEmpty());
     EXPECT_THAT(cut({}, ""), IsEmpty());
+}
+
+TEST(WordTokenizer, KeepsCombiningMarksInsideWords) {
+    EXPECT_THAT(cut({}, "cafe\u0301x กำลัง น้ำ हिन्दी தமிழ்"),
+                ElementsAre("caf\u00e9x", "กำลัง", "น้ำ", "हिन्दी", "தமிழ்"));
+    EXPECT_THAT(cut({}, "\u0301a \u2764\ufe0fb 1\ufe0f\u20e3"), ElementsAre("a", "b", "1"));
+}
+
+TEST(Analyzer, FindsATextByItsOwnWordsWithAllOptionsAndInBothNormalForms) {
+    constexpr std::string_view kComposed =
+        "The Caf\u00e9 f\u00fcr 404 \u0439\u043e\u0434 \ud55c\uad6d \u304c\u304f हिन्दी";
+    constexpr std::string_view kDecomposed =
+        "The Cafe\u0301 fu\u0308r 404 \u0438\u0306\u043e\u0434 "
+        "\u1112\u1161\u11ab\u1100\u116e\u11a8 "
+        "\u304b\u3099\u304f हिन्दी";
+    for (const auto tokenizer : {Tokenizer::kWord, Tokenizer::kWhitespace, Tokenizer::kPrefix,
+                                 Tokenizer::kMultilingual, Tokenizer::kCode}) {
+        for (unsigned flags = 0; flags < 32; ++flags) {
+            AnalyzerOptions options{.tokenizer = tokenizer};
+            options.lowercase = (flags & 1U) != 0;
+            options.ascii_folding = (flags & 2U) != 0;
+            if ((flags & 4U) != 0) options.stopwords.languages = {"english", "german"};
+            if ((flags & 8U) != 0) options.stemmer = "german";
+            if ((flags & 16U) != 0) options.min_token_len = 2, options.max_token_len = 4;
+            const auto stored = cut(options, kComposed);
+            EXPECT_EQ(cut(options, kDecomposed), stored) << flags;
+            const auto asked = cut(options, kDecomposed, Use::kFilter);
+            EXPECT_THAT(asked, testing::Contains("404")) << flags;
+            EXPECT_THAT(asked, testing::IsSubsetOf(stored)) << flags;
+        }
+    }
+}
+
+TEST(Analyzer, FoldsStopwordsLikeTheText) {
+    for (const auto tokenizer : {Tokenizer::kWord, Tokenizer::kMultilingual}) {
+        for (const bool folds : {false, true}) {
+            const AnalyzerOptions options{
+                .tokenizer = tokenizer,
+                .ascii_folding = folds,
+                .stopwords = {{"german", "russian"}, {"E\u0301te\u0301"}}};
+            EXPECT_THAT(cut(options, "Futter für Katzen мой été"), ElementsAre("futter", "katzen"));
+        }
+    }
+}
+
+TEST(Analyzer, ProducesTheTokensOfQdrantOnRequest) {
+    EXPECT_THAT(cut({.legacy_tokens = true}, "cafe\u0301x हिन्दी"),
+                ElementsAre("cafe", "x", "हिन", "दी"));
+    EXPECT_THAT(cut({.tokenizer = Tokenizer::kMultilingual, .legacy_tokens = true}, "error 404"),
+                ElementsAre("error"));
 }
 
 TEST(WhitespaceTokenizer, SplitsAtWhiteSpaceOfUnicode) {
@@ -52,8 +100,9 @@ TEST(Analyzer, FoldsBeforeItLowersAndDropsStopwords) {
     AnalyzerOptions options{.ascii_folding = true};
     EXPECT_THAT(cut(options, "Æther Straße ǥǧ Ə ﬃ"),
                 ElementsAre("aether", "strasse", "gg", "ə", "ffi"));
+    EXPECT_THAT(cut(options, "\u1eb9\u0301ko\u0323\u0300"), ElementsAre("eko"));
     options.stopwords.custom = {"été", "cafe"};
-    EXPECT_THAT(cut(options, "été café cafe"), ElementsAre("ete"));
+    EXPECT_THAT(cut(options, "été ete café cafe thé"), ElementsAre("the"));
 }
 
 TEST(Analyzer, DropsStopwordsAfterLowering) {
@@ -80,10 +129,12 @@ TEST(PrefixTokenizer, GivesDocumentsAllPrefixesAndQueriesTheLongest) {
     EXPECT_THAT(cut(options, "Hello", Use::kPhrase), ElementsAre("he", "hel"));
 }
 
-TEST(PrefixTokenizer, KeepsStopwordsInQueriesAlone) {
+TEST(PrefixTokenizer, DoesNotRequireStopwordsThatDocumentsLack) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix, .stopwords = {{"english"}, {}}};
     EXPECT_THAT(cut(options, "the ox"), ElementsAre("o", "ox"));
-    EXPECT_THAT(cut(options, "the ox", Use::kFilter), ElementsAre("the", "ox"));
+    EXPECT_THAT(cut(options, "the ox", Use::kFilter), ElementsAre("ox"));
+    EXPECT_THAT(cut(options, "the", Use::kFilter), ElementsAre("the"));
+    EXPECT_THAT(cut(options, "the ox", Use::kAnyWord), ElementsAre("the", "ox"));
     EXPECT_THAT(cut(options, "the ox", Use::kPhrase), ElementsAre("o", "ox"));
 }
 
@@ -148,9 +199,12 @@ Words multilingual(std::string_view text) {
     return cut({.tokenizer = Tokenizer::kMultilingual}, text);
 }
 
-TEST(MultilingualTokenizer, DropsNumbersAndCutsWhereTheScriptChanges) {
+TEST(MultilingualTokenizer, KeepsNumbersAndCutsWhereTheScriptChanges) {
     EXPECT_THAT(multilingual("Don't x_y 3.14 1a 42 a1"),
-                ElementsAre("don", "t", "x", "y", "1a", "a1"));
+                ElementsAre("don", "t", "x", "y", "3", "14", "1a", "42", "a1"));
+    EXPECT_THAT(multilingual("2024年 ４０４ 7\ufe0f\u20e3"), ElementsAre("2024", "年", "404", "7"));
+    EXPECT_THAT(multilingual("错误404号"), testing::Contains("404"));
+    EXPECT_THAT(multilingual("ปี2567"), testing::Contains("2567"));
     EXPECT_THAT(multilingual("helloмир γη世界"), ElementsAre("hello", "мир", "γη", "世界"));
     EXPECT_THAT(multilingual("한국어 세계"), testing::SizeIs(2));
 }
@@ -177,6 +231,11 @@ TEST(MultilingualTokenizer, GoesOnWithTheStepsOfTheOthers) {
                                   .stemmer = "english",
                                   .min_token_len = 3};
     EXPECT_THAT(cut(options, "The dogs are running to us"), ElementsAre("dog", "run"));
+}
+
+TEST(MultilingualTokenizer, CountsKoreanSyllablesAgainstTheMaximumLength) {
+    const AnalyzerOptions options{.tokenizer = Tokenizer::kMultilingual, .max_token_len = 3};
+    EXPECT_EQ(cut(options, "한국어 대한민국"), multilingual("한국어"));
 }
 
 TEST(Languages, HaveNamesAndCodes) {

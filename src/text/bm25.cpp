@@ -62,8 +62,12 @@ std::uint32_t token_id(std::string_view token) {
     return hash > INT32_MAX ? 0U - hash : hash;
 }
 
-Bm25Embedder::Bm25Embedder(const Bm25Options& options, Analyzer analyzer)
-    : k_(options.k), b_(options.b), avg_len_(options.avg_len), analyzer_(std::move(analyzer)) {}
+Bm25Embedder::Bm25Embedder(const Bm25Options& options, Analyzer analyzer, Analyzer legacy_analyzer)
+    : k_(options.k),
+      b_(options.b),
+      avg_len_(options.avg_len),
+      analyzer_(std::move(analyzer)),
+      legacy_analyzer_(std::move(legacy_analyzer)) {}
 
 Result<Bm25Embedder> Bm25Embedder::make(Bm25Options options) {
     const auto bad = [](const char* rule, double value) {
@@ -75,8 +79,10 @@ Result<Bm25Embedder> Bm25Embedder::make(Bm25Options options) {
         return bad("BM25 b must be finite and within [0, 1]", options.b);
     if (!std::isfinite(options.avg_len) || options.avg_len <= 0)
         return bad("BM25 avg_len must be finite and > 0", options.avg_len);
-    QD_ASSIGN(auto analyzer, Analyzer::make(std::move(options.analyzer)));
-    return Bm25Embedder(options, std::move(analyzer));
+    QD_ASSIGN(auto analyzer, Analyzer::make(options.analyzer));
+    options.analyzer.legacy_tokens = true;
+    QD_ASSIGN(auto legacy_analyzer, Analyzer::make(options.analyzer));
+    return Bm25Embedder(options, std::move(analyzer), std::move(legacy_analyzer));
 }
 
 TokenWeights Bm25Embedder::document(std::string_view text) const {
@@ -96,8 +102,10 @@ TokenWeights Bm25Embedder::document(std::string_view text) const {
 
 TokenWeights Bm25Embedder::query(std::string_view text) const {
     std::map<std::uint32_t, float> weights;
-    for (const auto& token : analyzer_.tokens(text, Use::kRanking))
-        weights[token_id(token)] = 1.0F;
+    for (const auto* analyzer : {&analyzer_, &legacy_analyzer_}) {
+        for (const auto& token : analyzer->tokens(text, Use::kRanking))
+            weights[token_id(token)] = 1.0F;
+    }
     return sorted(weights);
 }
 

@@ -43,6 +43,23 @@ TEST(Bm25Embedder, AsksForEachTokenOnce) {
     EXPECT_THAT(vector.values, ElementsAre(1.0F, 1.0F));
 }
 
+TEST(Bm25Embedder, QueriesMatchVectorsWithCurrentAndLegacyTokens) {
+    for (const auto tokenizer : {Tokenizer::kWord, Tokenizer::kMultilingual}) {
+        Bm25Options options;
+        options.analyzer = {
+            .tokenizer = tokenizer, .ascii_folding = true, .stopwords = {{"german"}, {}}};
+        const auto current = Bm25Embedder::make(options);
+        options.analyzer.legacy_tokens = true;
+        const auto legacy = Bm25Embedder::make(options);
+        ASSERT_TRUE(current.ok() && legacy.ok());
+        constexpr std::string_view kText = "für nai\u0308ve हिन्दी 404";
+        EXPECT_NE(current->document(kText).indices, legacy->document(kText).indices);
+        const auto query = current->query(kText).indices;
+        EXPECT_THAT(query, testing::IsSupersetOf(current->document(kText).indices));
+        EXPECT_THAT(query, testing::IsSupersetOf(legacy->document(kText).indices));
+    }
+}
+
 TEST(Bm25Embedder, RefusesNumbersOutOfRange) {
     const auto message = [](const Bm25Options& options) {
         const auto made = Bm25Embedder::make(options);

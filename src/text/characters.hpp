@@ -45,6 +45,14 @@ inline bool is_letter_or_number(UChar32 c) {
     return is_letter(c) || is_ascii_digit(c) || (c >= 0x80 && (U_GET_GC_MASK(c) & kNumbers) != 0);
 }
 
+/// An accent, virama or tone mark, which is part of the word that it follows. Variation selectors
+/// and enclosing marks only choose how a character is drawn, and do not count.
+inline bool is_combining_mark(UChar32 c) {
+    constexpr auto kMarks = U_GC_MN_MASK | U_GC_MC_MASK;
+    return c >= 0x300 && (U_GET_GC_MASK(c) & kMarks) != 0 &&
+           u_hasBinaryProperty(c, UCHAR_DEFAULT_IGNORABLE_CODE_POINT) == 0;
+}
+
 inline bool is_white_space(UChar32 c) {
     if (c < 0x80) return c == ' ' || (c >= '\t' && c <= '\r');
     return u_isUWhiteSpace(c) != 0;

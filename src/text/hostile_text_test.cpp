@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::array kTokenizers{Tokenizer::kWord, Tokenizer::kWhitespace, Tokenizer::kPrefix,
                                  Tokenizer::kMultilingual, Tokenizer::kCode};
-constexpr std::array kUses{Use::kDocument, Use::kFilter, Use::kRanking, Use::kPhrase};
+constexpr std::array kUses{Use::kDocument, Use::kFilter, Use::kAnyWord, Use::kRanking,
+                           Use::kPhrase};
 constexpr std::array<std::string_view, 20> kPieces{
     "a",  "B",  "_",      "9",      " ",    "\u0301",   "\u00df", "\u0130", "\u05d0", "\u0643",
     "漢", "カ", "\u0e01", "\u0e33", "\xff", "\xe2\x82", "\xf0",   "\u200d", "\ufdfa", "\U0001d400"};
@@ -74,8 +75,8 @@ TEST(HostileText, GivesNoMoreTokensThanBytesAndJoinedOnes) {
 /// In quadratic time one of them would take minutes.
 TEST(HostileText, TakesLinearTimeForEndlessWords) {
     constexpr std::size_t kSize = 1 << 18;
-    for (const std::string_view piece :
-         {"a", "aB", "a_", "\u00df", "e\u0301", "a ", "漢", "カ", "\u0e01", "\u0643", "\xff"}) {
+    for (const std::string_view piece : {"a", "aB", "a_", "\u00df", "e\u0301", "\u0301\u0323", "a ",
+                                         "漢", "カ", "\u0e01", "\u0643", "\xff"}) {
         std::string text;
         while (text.size() < kSize)
             text += piece;

@@ -70,4 +70,18 @@ void fold_to_ascii(std::string_view word, std::string& out) {
     }
 }
 
+void remove_marks_of_ascii(std::string& word) {
+    std::size_t size = 0;
+    bool follows_ascii = false;
+    for (std::size_t at = 0; at < word.size();) {
+        std::size_t start = at;
+        const auto character = next_character(word, at);
+        if (follows_ascii && is_combining_mark(character)) continue;
+        follows_ascii = character < 0x80;
+        while (start < at)
+            word[size++] = word[start++];
+    }
+    word.resize(size);
+}
+
 }  // namespace qdrantd::text

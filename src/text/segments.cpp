@@ -15,7 +15,11 @@ namespace qdrantd::text {
 
 namespace {
 
-using TakeSegment = std::function<void(std::string_view)>;
+struct TakeSegment {
+    const std::function<void(std::string_view)>& sink;
+    Numbers numbers;
+    void operator()(std::string_view word) const { sink(word); }
+};
 
 /// The Arabic article is written in one with its word.
 constexpr std::string_view kArabicArticle = "\u0627\u0644";
@@ -32,15 +36,17 @@ icu::BreakIterator& breaks_of_this_thread() {
     return *breaks;
 }
 
-bool has_letter(std::string_view word) {
+bool is_word(std::string_view word, Numbers numbers) {
     for (std::size_t at = 0; at < word.size();) {
-        if (is_letter(next_character(word, at))) return true;
+        const auto character = next_character(word, at);
+        if (numbers == Numbers::kKept ? is_letter_or_number(character) : is_letter(character))
+            return true;
     }
     return false;
 }
 
 void take_segment(std::string_view word, UScriptCode script, const TakeSegment& take) {
-    if (!has_letter(word)) return;
+    if (!is_word(word, take.numbers)) return;
     std::string written;
     one_writing(word, script, written);
     std::string_view rest = written;
@@ -76,11 +82,22 @@ void cut_by_dictionary(std::string_view text, UScriptCode script, const TakeSegm
 
 void take_run(std::string_view run, UScriptCode script, const TakeSegment& take) {
     if (run.empty()) return;
-    if (runs_on(script)) {
-        cut_by_dictionary(run, script, take);
-        return;
+    if (!runs_on(script)) return take_segment(run, script, take);
+    if (take.numbers == Numbers::kDropped) return cut_by_dictionary(run, script, take);
+    // ICU would attach a number to the Thai, Lao, Khmer or Burmese word beside it.
+    while (!run.empty()) {
+        std::size_t end = 0;
+        const bool is_number = u_isdigit(next_character(run, end)) != 0;
+        for (std::size_t at = end; at < run.size(); end = at) {
+            if ((u_isdigit(next_character(run, at)) != 0) != is_number) break;
+        }
+        if (is_number) {
+            take_segment(run.substr(0, end), USCRIPT_COMMON, take);
+        } else {
+            cut_by_dictionary(run.substr(0, end), script, take);
+        }
+        run.remove_prefix(end);
     }
-    take_segment(run, script, take);
 }
 
 /// Accents and other marks stand within words.
@@ -93,13 +110,18 @@ bool belongs_to_word(UChar32 character) {
 
 }  // namespace
 
-void each_segment(std::string_view text, const TakeSegment& take) {
+void each_segment(std::string_view text, Numbers numbers,
+                  const std::function<void(std::string_view)>& sink) {
+    const TakeSegment take{sink, numbers};
     std::size_t start = 0;
     auto script = USCRIPT_COMMON;
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t here = at;
         const auto character = next_character(text, at);
-        const bool belongs = belongs_to_word(character);
+        // The variation selector and keycap of an emoji must not become part of a number.
+        const bool decorates = numbers == Numbers::kKept && script == USCRIPT_COMMON &&
+                               !is_letter_or_number(character) && !is_combining_mark(character);
+        const bool belongs = !decorates && belongs_to_word(character);
         const auto next = belongs ? script_of(character) : USCRIPT_COMMON;
         if (belongs && (next == script || next == USCRIPT_COMMON)) continue;
         if (belongs && script == USCRIPT_COMMON) {

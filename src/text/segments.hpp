@@ -7,10 +7,14 @@
 
 namespace qdrantd::text {
 
-/// Gives every word that has a letter, in lower case and without differences of writing: no accents
+enum class Numbers : bool { kDropped, kKept };
+
+/// Gives every word, in lower case and without differences of writing: no accents
 /// where a script's readers do without them, one form for the variants of a Han character. Words
 /// end where the script changes, too. Scripts without spaces between words (Chinese, Japanese,
 /// Thai, Khmer, Lao, Burmese) are cut by ICU's dictionaries. The view ends with the call.
-void each_segment(std::string_view text, const std::function<void(std::string_view)>& take);
+/// `numbers` decides about words without a letter.
+void each_segment(std::string_view text, Numbers numbers,
+                  const std::function<void(std::string_view)>& sink);
 
 }  // namespace qdrantd::text

@@ -52,11 +52,22 @@ void append(UChar32 character, std::string& out) {
 
 void normalize(const icu::Normalizer2* form, UErrorCode error, std::string_view text,
                std::string& out) {
+    // Sorting a run of combining marks takes quadratic time, so runs that no language has are
+    // normalized in pieces (compare the Stream-Safe Text Format of Unicode Standard Annex 15).
+    constexpr std::size_t kMarksPerPiece = 64;
     out.clear();
     icu::StringByteSink<std::string> sink(&out);
-    if (U_SUCCESS(error) != 0)
-        form->normalizeUTF8(0, {text.data(), static_cast<std::int32_t>(text.size())}, sink, nullptr,
-                            error);
+    std::size_t start = 0;
+    std::size_t marks = 0;
+    for (std::size_t at = 0; at < text.size() && U_SUCCESS(error) != 0;) {
+        const auto character = next_character(text, at);
+        marks = character < 0x300 || form->hasBoundaryBefore(character) != 0 ? 0 : marks + 1;
+        if (marks < kMarksPerPiece && at < text.size()) continue;
+        form->normalizeUTF8(0, {text.data() + start, static_cast<std::int32_t>(at - start)}, sink,
+                            nullptr, error);
+        start = at;
+        marks = 0;
+    }
     // The tables are the library's own, so only memory can be missing.
     if (U_FAILURE(error) != 0) throw std::bad_alloc();
 }
@@ -99,6 +110,16 @@ UScriptCode script_of(UChar32 character) {
 bool runs_on(UScriptCode script) {
     return script == USCRIPT_JAPANESE || script == USCRIPT_THAI || script == USCRIPT_LAO ||
            script == USCRIPT_KHMER || script == USCRIPT_MYANMAR;
+}
+
+std::string_view to_nfc(std::string_view text, std::string& buffer) {
+    // Text below U+0300, whose UTF-8 bytes are all below 0xCC, is always in NFC.
+    const auto may_change = [](char byte) { return static_cast<unsigned char>(byte) >= 0xCC; };
+    if (is_ascii(text) || std::none_of(text.begin(), text.end(), may_change)) return text;
+    UErrorCode error = U_ZERO_ERROR;
+    const auto* form = icu::Normalizer2::getNFCInstance(error);
+    normalize(form, error, text, buffer);
+    return buffer;
 }
 
 void usual_width(std::string_view text, std::string& out) {

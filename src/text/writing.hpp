@@ -15,6 +15,9 @@ UScriptCode script_of(UChar32 character);
 /// Has it no spaces between words?
 bool runs_on(UScriptCode script);
 
+/// Returns `text` in Unicode normal form C: either `text` itself or a view of `buffer`. Bytes that
+/// are not UTF-8 are kept.
+std::string_view to_nfc(std::string_view text, std::string& buffer);
 /// Kana and Han in their usual width. Writes to `out`. REQUIRES: UTF-8.
 void usual_width(std::string_view text, std::string& out);
 /// Writes `word` to `out` in lower case, with one letter for those that the readers of `script`

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Text indexes and BM25 documents cut text as the original engine does: random texts, questions and options on both."""
+"""Text indexes and BM25 documents cut text as the original engine does: random texts, questions and options on both.
+
+Where the original loses words, it is given a text for which it returns the right result.
+"""
 
 from __future__ import annotations
 
 import random
+import re
 import shutil
 import tempfile
+import unicodedata
 from collections.abc import Iterator
 from typing import Any
 
@@ -15,8 +20,9 @@ import qdrant_edge as edge
 WORDS = """the The and running runs dogs Dog getUserName get_user_name user HTTPServer XMLHttpRequest URLs getURLs x86_64 utf8 été Été
     ÀÉ Straße café naïve héroïque Привет мир ещё foo_barBaz foo bar _x __init__ 3DPoint 1_000 iOS don't it's user@host a.b ΣΑΣ 42 7 ² ½ 你好
     世界 x²""".split()
-# The original gives a number to the script of the text before it, and cuts Chinese by a dictionary of its own.
-MULTILINGUAL_WORDS = [word for word in WORDS if not word[0].isnumeric() and word not in ("你好", "世界")]
+# The original gives leading digits to the script of the text before them, and cuts Chinese by a dictionary of its own.
+MULTILINGUAL_WORDS = [word for word in WORDS if word not in ("3DPoint", "½", "你好", "世界")]
+NUMBER = re.compile(r"(?<![^\W_])[0-9²]+(?![^\W_])")
 ENDS = [" ", " ", " ", " ", ", ", ". ", "-", "::", "\n"]
 
 OPTIONS: dict[str, dict[str, Any]] = {
@@ -55,6 +61,7 @@ class Original:
     MATCHES = {"text": edge.MatchText, "text_any": edge.MatchTextAny, "phrase": edge.MatchPhrase}
 
     def __init__(self, options: dict[str, Any]) -> None:
+        self._options = options
         self._folder = tempfile.mkdtemp(prefix="text-original-")
         vector = edge.EdgeVectorParams(size=4, distance=edge.Distance.Dot)
         self._shard = edge.EdgeShard.create(self._folder, edge.EdgeConfig(vectors=vector))
@@ -65,10 +72,27 @@ class Original:
         shutil.rmtree(self._folder)
 
     def upsert(self, points: list[dict[str, Any]]) -> None:
-        made = [edge.Point(point["id"], point["vector"], point["payload"]) for point in points]
+        made = [edge.Point(point["id"], point["vector"], {"t": self._with_numbers(point["payload"]["t"])}) for point in points]
         self._shard.update(edge.UpdateOperation.upsert_points(made))
 
+    def _with_numbers(self, value: Any) -> Any:
+        """The original's `multilingual` drops numbers, but keeps them behind a letter."""
+        if self._options["tokenizer"] != "multilingual":
+            return value
+        return NUMBER.sub(r"num\g<0>", value) if isinstance(value, str) else [self._with_numbers(one) for one in value]
+
+    def _without_stopwords(self, question: str) -> str:
+        """The original's `prefix` requires the stop words of a question, although it drops those of a text."""
+        if self._options["tokenizer"] != "prefix" or "stopwords" not in self._options:
+            return question
+        options = {"tokenizer": "word", "stopwords": self._options["stopwords"]}
+        model = edge.Bm25(edge.Bm25Config(**edge_options(options)))
+        words = [word for word in re.findall(r"[^\W_]+", question)
+                 if len(word) >= self._options["min_token_len"] and model.embed_query(word).indices]
+        return " ".join(words) or question
+
     def ids(self, kind: str, question: str) -> list[int]:
+        question = self._with_numbers(self._without_stopwords(question) if kind == "text" else question)
         condition = edge.FieldCondition("t", match=self.MATCHES[kind](question))
         request = edge.ScrollRequest(limit=10_000, filter=edge.Filter(must=[condition]))
         return sorted(point.id for point in self._shard.scroll(request)[0])
@@ -120,7 +144,7 @@ def test_text_conditions_find_what_the_original_finds(original: Original, option
 @pytest.mark.parametrize("options", OPTIONS.values(), ids=list(OPTIONS))
 def test_bm25_documents_become_the_vectors_of_the_original(options: dict[str, Any], new_collection: Any, seed: Any) -> None:
     rng = seed.rng()
-    words = MULTILINGUAL_WORDS if options["tokenizer"] == "multilingual" else WORDS
+    words = [word for word in MULTILINGUAL_WORDS if not NUMBER.search(word)] if options["tokenizer"] == "multilingual" else WORDS
     collection = new_collection({"sparse_vectors": {"s": {}}})
     texts = [random_text(rng, words, 20) for _ in range(60)]
     model = edge.Bm25(edge.Bm25Config(avg_len=8, **edge_options(options)))
@@ -131,3 +155,28 @@ def test_bm25_documents_become_the_vectors_of_the_original(options: dict[str, An
         expected = model.embed_document(text)
         assert stored[i]["indices"] == list(expected.indices), text
         assert stored[i]["values"] == pytest.approx(list(expected.values)), text
+
+
+@pytest.mark.parametrize("options, text", [
+    ({"tokenizer": "multilingual"}, "error 404"),
+    ({"tokenizer": "word"}, "हिन्दी"),
+    ({"tokenizer": "word"}, unicodedata.normalize("NFD", "naïve")),
+    ({"tokenizer": "word", "stopwords": "german", "ascii_folding": True}, "für"),
+])
+def test_bm25_queries_still_match_vectors_with_the_tokens_of_the_original(options: dict[str, Any], text: str, new_collection: Any) -> None:
+    collection = new_collection({"sparse_vectors": {"s": {}}})
+    stored = edge.Bm25(edge.Bm25Config(**edge_options(options))).embed_document(text)
+    collection.upsert([{"id": 1, "vector": {"s": {"indices": list(stored.indices), "values": list(stored.values)}}}]).result
+    [hit] = collection.query(query={"text": text, "model": "qdrant/bm25", "options": options}, using="s").result["points"]
+    assert hit["score"] == pytest.approx(sum(stored.values))
+
+
+@pytest.mark.parametrize("tokenizer", [None, "word", "whitespace", "prefix", "multilingual", "code"])
+def test_a_text_is_found_in_either_normal_form(tokenizer: str | None, points: Any) -> None:
+    if tokenizer:
+        points.create_index("t", {"type": "text", "tokenizer": tokenizer, "phrase_matching": True, "stopwords": "english"}).result
+    texts = [unicodedata.normalize(form, "the naïve café 404 한국어") for form in ("NFC", "NFD")]
+    points.upsert([{"id": i, "vector": [1, 0, 0, 0], "payload": {"t": text}} for i, text in enumerate([*texts, "the naïve café 500 한국어"])]).result
+    for text in texts:
+        for kind in ("text", "phrase"):
+            assert sorted(points.ids({"must": [{"key": "t", "match": {kind: text}}]})) == [0, 1], (kind, text)

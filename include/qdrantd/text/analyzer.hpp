@@ -3,7 +3,7 @@
 // new-in-1.20.md §6). How to use: make() once from the options, then analyze() any number of texts.
 // Thread safety: const methods. Errors: make() gives kBadInput for a language that is not known.
 // Units: token lengths count characters, not bytes. Text is UTF-8; bytes that are none separate
-// words.
+// words. Canonically equivalent texts (NFC and NFD) give the same tokens.
 #pragma once
 
 #include <cstdint>
@@ -35,13 +35,18 @@ struct AnalyzerOptions {
     Stopwords stopwords;
     std::string stemmer;  // language of a Snowball stemmer; empty: none
     std::optional<std::uint64_t> min_token_len, max_token_len;
+    /// Produces the tokens of Qdrant, which stored BM25 vectors may consist of: text is not
+    /// normalized, combining marks end words, `multilingual` drops numbers, and stop words are not
+    /// folded.
+    bool legacy_tokens = false;
     bool operator==(const AnalyzerOptions&) const = default;
 };
 
 /// For what the tokens are: some tokenizers give documents more of them than queries.
 enum class Use : std::uint8_t {
     kDocument,
-    kFilter,   // text and text_any conditions
+    kFilter,   // text conditions, which require all words
+    kAnyWord,  // text_any conditions
     kRanking,  // BM25 queries
     kPhrase,   // phrase conditions: what stands in a row in a document that has the phrase
 };

@@ -31,13 +31,15 @@ class Bm25Embedder {
     static Result<Bm25Embedder> make(Bm25Options options);
     /// As a stored text, weighted by frequency and length.
     [[nodiscard]] TokenWeights document(std::string_view text) const;
-    /// As a question: each token once, with weight 1.
+    /// As a query: each token once, with weight 1. Stored vectors cannot be analyzed again, so the
+    /// query also has the tokens of AnalyzerOptions::legacy_tokens where those differ.
     [[nodiscard]] TokenWeights query(std::string_view text) const;
 
   private:
-    Bm25Embedder(const Bm25Options& options, Analyzer analyzer);
+    Bm25Embedder(const Bm25Options& options, Analyzer analyzer, Analyzer legacy_analyzer);
     double k_, b_, avg_len_;
     Analyzer analyzer_;
+    Analyzer legacy_analyzer_;
 };
 
 /// Is this the name of the built-in model? Case does not matter.

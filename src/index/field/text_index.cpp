@@ -28,6 +28,11 @@ std::size_t heap_bytes(const std::string& text) {
     return text.capacity() > kWordInlineChars ? text.capacity() + 1 : 0;
 }
 
+text::Use use_of(TextKind kind) {
+    if (kind == TextKind::kPhrase) return text::Use::kPhrase;
+    return kind == TextKind::kText ? text::Use::kFilter : text::Use::kAnyWord;
+}
+
 const model::MatchText* by_words(const model::Match& match) {
     const auto* text = std::get_if<model::MatchText>(&match);
     const bool by_bytes =
@@ -177,7 +182,7 @@ SlotSpan TextIndex::find(const model::Match& match) const {
     const auto* text = by_words(match);
     if (text == nullptr) return find_unkept(match);
     if (text->kind == TextKind::kPhrase) return SlotSpan::exactly(with_phrase(text->text));
-    const auto words = unique(analyzer_->tokens(text->text, text::Use::kFilter));
+    const auto words = unique(analyzer_->tokens(text->text, use_of(text->kind)));
     return SlotSpan::exactly(text->kind == TextKind::kText ? with_all(words) : with_any(words));
 }
 
@@ -186,8 +191,7 @@ CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
     if (text == nullptr) return FieldIndex::estimate(match);
     const bool phrase = text->kind == TextKind::kPhrase;
     if (phrase && !keeps_.phrases) return {};
-    const auto words =
-        unique(analyzer_->tokens(text->text, phrase ? text::Use::kPhrase : text::Use::kFilter));
+    const auto words = unique(analyzer_->tokens(text->text, use_of(text->kind)));
     if (text->kind == TextKind::kTextAny) {
         std::uint64_t largest = 0;
         std::uint64_t sum = 0;
