@@ -79,7 +79,7 @@ bool Segment::is_short(const model::QueryRequest& request) const {
     const auto linked =
         graph == nullptr || !graph->options().linked ? 0 : std::min(graph->floor(), shown.slots);
     double search = scan_cost(linked, dimension, false);
-    if (!request.params.exact) {
+    if (!request.params.exact && (graph == nullptr || !graph->index().may_scan())) {
         const auto ef = request.params.hnsw_ef.value_or(field->tuning().ef_construct);
         const auto beam = beam_of(std::max<std::uint64_t>(ef, request.limit), linked);
         search = std::min(search, graph_cost(beam, dimension, 1));

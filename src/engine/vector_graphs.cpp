@@ -29,12 +29,16 @@ VectorGraphs::Tuning VectorGraphs::Tuning::of(const model::CollectionConfig& con
         if (at->second.quantization) quantization = at->second.quantization;
     }
     const auto& optimizers = config.optimizers;
-    return {hnsw.m, hnsw.ef_construct, hnsw.full_scan_threshold,
-            optimizers.switched_off() ? 0 : optimizers.indexing_threshold, quantization};
+    return {hnsw.m,
+            hnsw.ef_construct,
+            hnsw.full_scan_threshold,
+            optimizers.switched_off() ? 0 : optimizers.indexing_threshold,
+            quantization,
+            optimizers.indexing_threshold};
 }
 
 Slot VectorGraphs::Tuning::served_until(Slot floor, std::uint64_t point_bytes) const {
-    const auto few = (indexing_kib * 1024 + point_bytes - 1) / point_bytes;
+    const auto few = (deferral_kib * 1024 + point_bytes - 1) / point_bytes;
     return few >= kNoSlot - floor ? kNoSlot : floor + static_cast<Slot>(few);
 }
 
@@ -115,10 +119,13 @@ std::size_t VectorGraphs::link(std::size_t limit, Slot end, const std::function<
     if (!grows) return 0;
     std::shared_ptr<VectorGraph> graph;
     {
-        const auto graphs = graphs_.read();
+        const auto graphs = graphs_.lock();
+        if (graphs->awaits_rebuild())
+            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), rows_);
         graph = graphs->building != nullptr ? graphs->building : graphs->serving;
     }
     if (graph == nullptr) return 0;
+    if (graph != now && graph->code_some(limit) > 0) return limit;
     const auto done = graph->link(limit, end, wanted);
     auto graphs = graphs_.lock();
     if (graphs->building == graph && graph->floor() >= graphs->serving->floor()) {
@@ -139,7 +146,7 @@ std::size_t VectorGraphs::pending(Slot end, bool grows) const {
     const std::size_t uncoded = graphs->serving == nullptr ? 0 : graphs->serving->code_some(0);
     const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
     if (graph == nullptr || !grows) return uncoded;
-    const auto floor = graph->floor();
+    const auto floor = graphs->awaits_rebuild() ? 0 : graph->floor();
     return uncoded + (floor < end ? end - floor : 0);
 }
 
@@ -162,9 +169,10 @@ void VectorGraphs::load(const SegmentManifest& manifest, const SegmentManifest::
     auto loaded = index::HnswIndex::load(options, rows_, options_.folder + "/" + saved.graph_file,
                                          code_files_.load(manifest));
     if (!loaded.ok()) return drop(describe(loaded.error()));
-    graphs_.lock()->serving =
+    const auto graph =
         std::make_shared<VectorGraph>(options, std::move(*loaded), saved.graph_covers);
-    saved_ = {*file, saved.graph_covers, saved.m, saved.ef_construct};
+    graphs_.lock()->serving = graph;
+    saved_ = {*file, saved.graph_covers, saved.m, saved.ef_construct, graph};
 }
 
 Status VectorGraphs::save(bool always, bool with_codes) {
@@ -174,23 +182,21 @@ Status VectorGraphs::save(bool always, bool with_codes) {
         code_files_.forget();
         return {};
     }
-    QD_TRY(save_links(*graph, always));
+    QD_TRY(save_links(graph, always));
     if (!tuning().quantization) code_files_.forget();
     const auto floor = graph->floor();
     const auto pages = graph->index().code_pages();
     return pages && with_codes ? code_files_.save(*pages, floor) : Status();
 }
 
-Status VectorGraphs::save_links(VectorGraph& graph, bool always) {
-    const auto& options = graph.options();
-    const bool same = !saved_.file.name.empty() && saved_.m == options.m &&
-                      saved_.ef_construct == options.ef_construct;
-    const auto known = same ? saved_.covers : Slot{0};
-    const auto grown = graph.floor() - known;
+Status VectorGraphs::save_links(const std::shared_ptr<VectorGraph>& graph, bool always) {
+    const auto& options = graph->options();
+    const auto known = saved_.graph.lock() == graph ? saved_.covers : Slot{0};
+    const auto grown = graph->floor() - known;
     if (grown == 0 || (!always && grown <= known / 10)) return {};
 
-    const VectorGraph::Pause pause(graph);
-    const auto covers = graph.floor();
+    const VectorGraph::Pause pause(*graph);
+    const auto covers = graph->floor();
     // Never a name that a manifest still in force may use.
     std::string name;
     do {
@@ -200,13 +206,13 @@ Status VectorGraphs::save_links(VectorGraph& graph, bool always) {
     if (fault_point("engine.graph.save")) {
         return Error{ErrorCode::kInsufficientStorage, "fault: engine.graph.save"};
     }
-    QD_TRY(graph.index().save(path));
+    QD_TRY(graph->index().save(path));
     auto covered = cover_file(options_.folder, name);
     if (!covered.ok()) {
         ignore_result(store::remove_file(path), "why it cannot be read says more");
         return covered.error();
     }
-    saved_ = {std::move(covered).value(), covers, options.m, options.ef_construct};
+    saved_ = {std::move(covered).value(), covers, options.m, options.ef_construct, graph};
     return {};
 }
 

@@ -40,10 +40,17 @@ class VectorGraphs {
         std::uint64_t indexing_kib = 10000;  // 0 = never
         /// Codes that walks and scans read in place of the rows, which are left to the files then.
         std::optional<model::QuantizationConfig> quantization;
+        /// The indexing threshold even while optimizers are switched off, since deferred points
+        /// keep waiting for their index then.
+        std::uint64_t deferral_kib = 10000;
         /// `vector`: as clients name it.
         static Tuning of(const model::CollectionConfig& config, const std::string& vector);
         /// Is there to be an index over live vectors that take so much as floats?
         [[nodiscard]] bool wants_index(std::uint64_t bytes) const;
+        /// Whether live vectors of this size make `prevent_unoptimized` defer new points.
+        [[nodiscard]] bool defers(std::uint64_t bytes) const {
+            return deferral_kib != 0 && bytes > deferral_kib * 1024;
+        }
         /// See VectorColumn, where slots below `floor` are indexed and a point takes so much.
         [[nodiscard]] Slot served_until(Slot floor, std::uint64_t point_bytes) const;
     };
@@ -82,6 +89,10 @@ class VectorGraphs {
     struct Graphs {
         std::shared_ptr<VectorGraph> serving;
         std::shared_ptr<VectorGraph> building;  // replaces `serving` when it has caught up
+        [[nodiscard]] bool awaits_rebuild() const {
+            return building == nullptr && serving != nullptr &&
+                   serving->index().has_outdated_edges();
+        }
     };
     /// What a file holds.
     struct Saved {
@@ -89,8 +100,9 @@ class VectorGraphs {
         Slot covers = 0;
         std::uint32_t m = 0;
         std::uint32_t ef_construct = 0;
+        std::weak_ptr<VectorGraph> graph;
     };
-    Status save_links(VectorGraph& graph, bool always);
+    Status save_links(const std::shared_ptr<VectorGraph>& graph, bool always);
     [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
     [[nodiscard]] index::CodeOptions code_options(const Tuning& tuning) const;
 

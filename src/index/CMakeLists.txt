@@ -50,6 +50,7 @@ qd_module(index
     sparse/sparse_lists.cpp
     sparse/sparse_query.cpp
     sparse/sparse_scores.cpp
+    hnsw/row_lengths.cpp
   TESTS
     element_rows_test.cpp
     geo_cells_test.cpp
@@ -68,6 +69,7 @@ qd_module(index
     text/posting_list_test.cpp
     text/text_ranking_test.cpp
     sparse_index_test.cpp
+    hnsw_distribution_test.cpp
   BENCHES
     hnsw_bench.cpp
     payload_index_bench.cpp

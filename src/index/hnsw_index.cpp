@@ -20,14 +20,15 @@
 #include "index/hnsw/coded_rows.hpp"
 #include "index/hnsw/graph.hpp"
 #include "index/hnsw/graph_file.hpp"
+#include "index/hnsw/graph_search.hpp"
 #include "index/hnsw/link_batch.hpp"
 #include "index/hnsw/linker.hpp"
 #include "index/hnsw/rescoring.hpp"
+#include "index/hnsw/row_lengths.hpp"
 #include "index/hnsw/search_context.hpp"
 #include "index/hnsw/sieve.hpp"
 #include "index/hnsw/twin_table.hpp"
 #include "index/hnsw/views.hpp"
-#include "index/hnsw/walks.hpp"
 
 namespace qdrantd::index {
 namespace {
@@ -39,21 +40,8 @@ using namespace hnsw;
 constexpr std::size_t kSerialNodes = 256;
 // Codes start with this many nodes; before, the rows themselves are as fast.
 constexpr std::size_t kCalibrationNodes = 1024;
-// A wider one costs more by its order than a queue beside the results.
-constexpr std::size_t kMaxBeam = 2304;
-// The same beside a walk that follows accepted nodes.
+// A wider beam costs more by its order than a walk that follows accepted nodes.
 constexpr std::size_t kMaxFilteredBeam = 4096;
-// Standard deviations by which a beam may have fewer accepted nodes than it should, by chance.
-constexpr double kChance = 2.5;
-// Where a filter rejects some of what lies near the query, the walk that follows costs so many
-// times the first. Where it rejects nearly all of that, a scan takes as long, and misses nothing.
-constexpr std::size_t kDetour = 6;
-constexpr std::size_t kFarDetour = 40;
-// A walk among few accepted nodes starts from so many of the closest that there should be eight
-// accepted ones; with fewer than three the filter rejects what lies here.
-constexpr double kAcceptedSeeds = 8;
-constexpr double kMostSeeds = 1024;
-constexpr std::ptrdiff_t kFewestSeeds = 3;
 // Beams that are not wider than twice the hits asked for and so many more are walked by fine codes.
 constexpr std::size_t kRoomForCoarse = 32;
 // So many rows are coded at once, while inserts wait; more of them in the background.
@@ -63,14 +51,24 @@ constexpr Slot kCodedPerTurn = 128;
 constexpr std::uint32_t kMostBatchLinks = 32;
 // A batch takes no more than this part of the memory that is left.
 constexpr std::uint64_t kBatchShare = 4;
-// Codes whose mean is that of so many times fewer rows are made anew.
-constexpr std::size_t kOutgrown = 16;
+// The calibration is checked whenever the graph has grown by this fraction, but not more often
+// than every so many inserts. A clipped code counts for several inserts.
+constexpr std::size_t kCheckedGrowth = 64;
+constexpr std::size_t kInsertsPerCheckMin = 256;
+constexpr std::size_t kInsertsPerClipped = 16;
+// However the data drifts, each row is quantized again at most so many times on average.
+constexpr std::size_t kRequantizedPerRowMax = 12;
 
+/// One random slot of each of kCalibrationNodes equal stretches. A fixed stride could hit only one
+/// of several sources that alternate.
 std::vector<Slot> sample_of(const std::vector<Slot>& slots) {
-    std::vector<Slot> sample;
-    const std::size_t step = std::max<std::size_t>(1, slots.size() / kCalibrationNodes);
-    for (std::size_t i = 0; i < slots.size() && sample.size() < kCalibrationNodes; i += step)
-        sample.push_back(slots[i]);
+    const std::size_t count = std::min(slots.size(), kCalibrationNodes);
+    std::vector<Slot> sample(count);
+    for (std::size_t i = 0; i < count; ++i) {
+        const std::size_t begin = slots.size() * i / count;
+        const std::size_t end = slots.size() * (i + 1) / count;
+        sample[i] = slots[begin + slot_hash(count, static_cast<Slot>(i)) % (end - begin)];
+    }
     return sample;
 }
 
@@ -115,41 +113,42 @@ struct HnswIndex::Impl {
           codec(rows.dimension(), options.distance, rows.codec().datatype()),
           wanted_codes(options.codes),
           graph(options.linked ? options.m : 2),
-          twins(rows) {}
+          twins(rows),
+          lengths(rows) {}
 
     void insert(Slot slot);
     void link(Slot slot, CodedRows* coded);
     void know_twins();
+    /// The slots of the graph, followed by `arriving`.
+    [[nodiscard]] std::vector<Slot> all_slots(std::span<const Slot> arriving) const;
     void start_codes();
+    /// Calibrates new codes for the graph and for the slots that are `arriving` in a batch, which
+    /// needs them at once. REQUIRES: mode_mutex is held exclusively.
+    void replace_codes(std::span<const Slot> arriving);
+    [[nodiscard]] bool codes_are_stale(std::span<const Slot> arriving) const;
+    void check_calibration(std::size_t inserts);
+    /// Observes the lengths of up to `limit` rows of a loaded graph; returns how many are left.
+    std::size_t survey_some(std::size_t limit);
+    [[nodiscard]] bool has_lengths() const {
+        return options.linked && options.distance == model::Distance::kDot;
+    }
+    [[nodiscard]] const RowLengths* inverted() const { return lengths.vary() ? &lengths : nullptr; }
+    /// Removes those of context.seeds that a walk may not start from.
+    void keep_nodes(Slot bound, SearchContext& context) const {
+        std::erase_if(context.seeds,
+                      [&](Slot slot) { return slot >= bound || graph.levels(slot) == 0; });
+    }
+    template <typename View>
+    void find_nodes(View& view, Place start, std::size_t k, std::size_t ef,
+                    const SlotFilter& filter, SearchContext& context);
     [[nodiscard]] bool codes_are_due() const;
     std::size_t code_some(std::size_t limit);
     std::vector<ScoredSlot> search(const float* query, std::size_t k, std::size_t ef,
                                    const SlotFilter& filter, const Scoring& scoring,
                                    SearchCost* cost);
-    /// Where a walk begins, and the slots that it may meet.
-    struct Place {
-        Entry entry;
-        Slot bound = 0;
-    };
-    template <typename View>
-    std::span<const Candidate> walk(View& view, Place start, std::size_t k, std::size_t ef,
-                                    const SlotFilter& filter, SearchContext& context);
-    /// Walks over all nodes, and leaves out the rejected ones afterwards: that costs less than
-    /// looking at the filter on the way. No nodes: a scan is better. Nothing: another walk is.
-    template <typename View>
-    std::optional<std::span<const Candidate>> walk_and_sort_out(View& view, Scored from,
-                                                                std::size_t k, std::size_t ef,
-                                                                NodeFilter& accepts,
-                                                                SearchContext& context);
-    /// Where few are accepted.
-    template <typename View>
-    std::span<const Candidate> walk_accepted(View& view, Scored from, std::size_t k, std::size_t ef,
-                                             NodeFilter& accepts, SearchContext& context);
-    /// Nodes as the slots that count: accepted ones, twins included.
-    void unfold(std::span<const Candidate> nodes, std::size_t k, const SlotFilter& filter,
-                std::vector<Candidate>& out) const;
     void prepare(SearchContext& context) const {
         const std::size_t widest = std::size_t{4} * options.m + 1;
+        context.seeds.clear();
         context.fresh.resize(widest);
         context.coming.resize(widest);
         context.scores.resize(widest);
@@ -167,7 +166,17 @@ struct HnswIndex::Impl {
     Guarded<Codes> codes;  // `serving` and `coming` change under mode_mutex, too
     Graph graph;
     TwinTable twins;
+    RowLengths lengths;
     ContextPool contexts;
+    std::atomic<std::size_t> unchecked_inserts{0};
+    std::atomic<std::size_t> requantized{0};  // rows, because of stale calibrations
+    // A loaded Dot graph whose edges were selected by inner product is outdated if its rows turn
+    // out to differ in length.
+    enum class Edges : std::uint8_t { kCurrent, kUnchecked, kOutdated };
+    std::atomic<Edges> edges{Edges::kCurrent};
+    Slot survey_end = 0;  // constant after loading
+    std::atomic<Slot> survey_next{0};
+    std::atomic<Slot> surveyed{0};
     std::atomic<bool> knows_twins{true};  // false after loading
     std::atomic<bool> has_begun_codes{false};
     std::shared_ptr<const SavedCodePages> saved_codes;  // for the first codes; under mode_mutex
@@ -178,12 +187,15 @@ struct HnswIndex::Impl {
 
 void HnswIndex::Impl::insert(Slot slot) {
     if (!knows_twins.load(std::memory_order_acquire)) know_twins();
+    bool is_clipped = false;
     {
         const std::shared_lock mode(mode_mutex);
         const Codes now = *codes.read();
         const auto encode = [&] {
-            if (now.serving != nullptr) now.serving->encode(slot);
             if (now.coming != nullptr) now.coming->encode(slot);
+            if (now.serving == nullptr) return;
+            now.serving->encode(slot);
+            is_clipped = now.serving->coder().is_clipped(now.serving->legend(slot).bound);
         };
         const Slot node = options.linked ? twins.node_of(slot) : slot;
         if (node != slot) {
@@ -196,33 +208,39 @@ void HnswIndex::Impl::insert(Slot slot) {
             if (graph.size() < kSerialNodes || level > graph.entry().level) first.lock();
             graph.add(slot, level);
             encode();
+            if (has_lengths()) lengths.observe(slot);
             const Entry entry = graph.entry();
             if (entry.slot == kNoSlot || !options.linked) {
                 graph.publish(slot);
             } else {
-                link(slot, now.serving.get());
+                // Edges outlast the calibration, so a clipped code must not select them.
+                link(slot, is_clipped ? nullptr : now.serving.get());
             }
             if (entry.slot == kNoSlot || (first.owns_lock() && level > entry.level))
                 graph.set_entry({slot, level});
         }
     }
-    if (!has_begun_codes.load(std::memory_order_acquire) && codes_are_due()) start_codes();
+    if (has_begun_codes.load(std::memory_order_acquire)) {
+        check_calibration(is_clipped ? kInsertsPerClipped : 1);
+    } else if (codes_are_due()) {
+        start_codes();
+    }
 }
 
 void HnswIndex::Impl::link(Slot slot, CodedRows* coded) {
     const auto context = contexts.borrow();
     prepare(*context);
+    const auto work = [&](auto& linker, auto& query) {
+        query.bind_row(slot);
+        linker.link(slot, options.ef_construct);
+    };
     // Links last, so they are chosen by what tells neighbours apart.
     if (coded != nullptr && coded->coder().bits() == 8) {
-        CodeView query(*coded, context->query_code);
-        CodeView pair(*coded, context->row_code);
-        query.bind_row(slot);
-        Linker<CodeView>(graph, query, pair, *context).link(slot, options.ef_construct);
+        with_linker(graph, CodeView(*coded, context->query_code),
+                    CodeView(*coded, context->row_code), inverted(), *context, work);
     } else {
-        RowView query(rows, *context->query_row);
-        RowView pair(rows, *context->other_row);
-        query.bind_row(slot);
-        Linker<RowView>(graph, query, pair, *context).link(slot, options.ef_construct);
+        with_linker(graph, RowView(rows, *context->query_row), RowView(rows, *context->other_row),
+                    inverted(), *context, work);
     }
 }
 
@@ -236,19 +254,43 @@ void HnswIndex::Impl::know_twins() {
     knows_twins.store(true, std::memory_order_release);
 }
 
-void HnswIndex::Impl::start_codes() {
-    const std::unique_lock mode(mode_mutex);
-    if (!codes_are_due()) return;
-    const CodeOptions wanted = *wanted_codes.read();
-    const Slot bound = graph.slot_bound();
+std::size_t HnswIndex::Impl::survey_some(std::size_t limit) {
+    Slot from = survey_next.load();
+    Slot to = 0;
+    do {
+        to = from + static_cast<Slot>(std::min<std::size_t>(limit, survey_end - from));
+    } while (to > from && !survey_next.compare_exchange_weak(from, to));
+    for (Slot slot = from; slot < to; ++slot) {
+        if (graph.levels(slot) > 0) lengths.observe(slot);
+    }
+    if (to > from && (surveyed += to - from) == survey_end && edges == Edges::kUnchecked)
+        edges = lengths.vary() ? Edges::kOutdated : Edges::kCurrent;
+    return survey_end - to;
+}
+
+std::vector<Slot> HnswIndex::Impl::all_slots(std::span<const Slot> arriving) const {
     std::vector<Slot> slots;
-    for (Slot slot = 0; slot < bound; ++slot) {
+    for (Slot slot = 0, bound = graph.slot_bound(); slot < bound; ++slot) {
         if (graph.contains(slot)) slots.push_back(slot);
     }
+    slots.insert(slots.end(), arriving.begin(), arriving.end());
+    return slots;
+}
+
+void HnswIndex::Impl::start_codes() {
+    const std::unique_lock mode(mode_mutex);
+    if (codes_are_due()) replace_codes({});
+}
+
+void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
+    const CodeOptions wanted = *wanted_codes.read();
+    std::vector<Slot> slots = all_slots(arriving);
+    const std::vector<Slot> sample = sample_of(slots);
     Codes next;
     next.serving = codes.read()->serving;
     next.made_with = wanted;
     next.made_for = std::max<std::size_t>(slots.size(), 1);
+    slots.resize(slots.size() - arriving.size());
     std::shared_ptr<CodedRows> fresh;
     if (RowCoder::has_codes(wanted, codec)) {
         fresh = std::make_shared<CodedRows>(wanted, codec, rows);
@@ -256,34 +298,56 @@ void HnswIndex::Impl::start_codes() {
         const auto known = next.saved != nullptr && wanted.use == CodeOptions::Use::kAlways
                                ? read_first_page(*next.saved, *fresh)
                                : std::nullopt;
-        if (known) {
+        if (known && fresh->coder().fits(rows, sample)) {
             next.made_for = *known;
         } else {
             next.saved.reset();
-            if (!fresh->calibrate(sample_of(slots))) fresh.reset();
+            if (!fresh->calibrate(sample)) fresh.reset();
         }
     }
-    if (fresh == nullptr || (next.saved == nullptr && slots.size() <= kCodedAtOnce)) {
+    const bool at_once = slots.size() <= kCodedAtOnce || !arriving.empty();
+    if (fresh == nullptr || (next.saved == nullptr && at_once)) {
         for (const Slot slot : fresh == nullptr ? std::vector<Slot>() : slots)
             fresh->encode(slot);
         next.serving = std::move(fresh);
     } else {
         next.coming = std::move(fresh);
-        next.until = bound;
+        next.until = graph.slot_bound();
     }
     *codes.lock() = std::move(next);
     has_begun_codes.store(true, std::memory_order_release);
 }
 
 bool HnswIndex::Impl::codes_are_due() const {
-    const std::size_t size = graph.size();
-    if (size < kCalibrationNodes) return false;
+    if (graph.size() < kCalibrationNodes) return false;
     const CodeOptions wanted = *wanted_codes.read();
     const auto now = codes.read();
-    const bool follows_rows = wanted.bits < 8 || options.distance == model::Distance::kManhattan;
-    return now->made_for == 0 || now->made_with != wanted ||
-           (now->coming == nullptr && now->serving != nullptr && follows_rows &&
-            size >= kOutgrown * now->made_for);
+    return now->made_for == 0 || now->made_with != wanted;
+}
+
+/// Compares the calibration with the one that the same rows would get in any other order.
+bool HnswIndex::Impl::codes_are_stale(std::span<const Slot> arriving) const {
+    const Codes now = *codes.read();
+    const std::size_t size = graph.size() + arriving.size();
+    if (now.made_for == 0 || requantized + graph.size() > kRequantizedPerRowMax * size)
+        return false;
+    const auto& newest = now.coming != nullptr ? now.coming : now.serving;
+    // Automatic codes that did not suit the earlier rows may suit all of them.
+    if (newest == nullptr)
+        return RowCoder::has_codes(now.made_with, codec) && size >= 2 * now.made_for;
+    if (newest->coder().fits(rows, sample_of(all_slots(arriving)))) return false;
+    // The old codes serve until the new ones are complete, so both must fit into memory.
+    return !now.made_with.folder.empty() || 2 * newest->bytes() <= available_memory();
+}
+
+void HnswIndex::Impl::check_calibration(std::size_t inserts) {
+    const std::size_t interval = std::max(kInsertsPerCheckMin, graph.size() / kCheckedGrowth);
+    if ((unchecked_inserts += inserts) < interval || unchecked_inserts.exchange(0) < interval)
+        return;
+    if (!codes_are_stale({})) return;
+    const std::unique_lock mode(mode_mutex);
+    requantized += graph.size();
+    replace_codes({});
 }
 
 std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
@@ -338,109 +402,16 @@ std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
     }
 }
 
+/// Leaves the candidates in context.chosen.
 template <typename View>
-std::optional<std::span<const Candidate>> HnswIndex::Impl::walk_and_sort_out(
-    View& view, Scored from, std::size_t k, std::size_t ef, NodeFilter& accepts,
-    SearchContext& context) {
-    const SlotFilter& filter = accepts.slots();
-    const std::size_t width = filtered_beam(k, ef, filter.selectivity);
-    if (width == 0) return std::nullopt;
-    context.visited.start(context.visited.bound());
-    beam(graph, view, from, 0, width, 0, context, filter);
-    const std::size_t left = context.beam.retain(
-        [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
-    const auto found = static_cast<double>(left);
-    const double share = std::min(filter.selectivity, 1.0);
-    const double expected = static_cast<double>(width) * share;
-    const double missing = std::max(expected / 8, kChance * std::sqrt(expected * (1 - share)));
-    // Else the rejected lie just here.
-    if (left >= k && found >= expected - missing)
-        return std::span(context.beam.begin(), context.beam.end());
-    const std::size_t detour = found < expected / 4 ? kFarDetour : kDetour;
-    if (filter.most_work != 0 && detour * context.scored > filter.most_work)
-        return std::span<const Candidate>();
-    return std::nullopt;
-}
-
-template <typename View>
-std::span<const Candidate> HnswIndex::Impl::walk_accepted(View& view, Scored from, std::size_t k,
-                                                          std::size_t ef, NodeFilter& accepts,
-                                                          SearchContext& context) {
-    const SlotFilter& filter = accepts.slots();
-    const Slot bound = context.visited.bound();
-    const double seeds = kAcceptedSeeds / std::max(filter.selectivity, kAcceptedSeeds / kMostSeeds);
-    beam(graph, view, from, 0, static_cast<std::size_t>(std::ceil(seeds)), 0, context);
-    context.chosen.assign(context.beam.begin(), context.beam.end());
-    const auto accepted =
-        std::count_if(context.chosen.begin(), context.chosen.end(),
-                      [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
-    // Where the filter rejects what lies near the query, paths lead to some of the others only.
-    const bool is_sure = filter.selectivity >= kAcceptedSeeds / kMostSeeds;
-    if (accepted < kFewestSeeds && is_sure && filter.most_work != 0) return {};
-    if (const auto found = walk_and_sort_out(view, from, k, ef, accepts, context)) return *found;
-    // Fewer paths lead to each, so more of them are kept.
-    const std::size_t width = ef + ef / 2;
-    context.visited.start(bound);
-    accepted_beam(graph, view, context.chosen, width, accepts, context);
-    if (context.beam.size() < ef && !is_overworked(filter, context)) {
-        // Or they are not connected well enough: walk through the others, too, then look around
-        // what that has found.
-        context.visited.start(bound);
-        filtered_walk(graph, view, from, ef, accepts, context);
-        context.chosen = context.results.sorted();
-        context.visited.start(bound);
-        accepted_beam(graph, view, context.chosen, width, accepts, context);
-    }
-    if (is_overworked(filter, context)) return {};
-    return {context.beam.begin(), context.beam.end()};
-}
-
-template <typename View>
-std::span<const Candidate> HnswIndex::Impl::walk(View& view, Place start, std::size_t k,
-                                                 std::size_t ef, const SlotFilter& filter,
-                                                 SearchContext& context) {
-    const auto [entry, bound] = start;
-    NodeFilter accepts(graph, filter);
-    Scored from{entry.slot, 0};
-    view.score(&from.slot, 1, &from.similarity);
-    context.visited.start(bound);
-    context.visited.visit(from.slot);
-    from = descend(graph, view, from, entry.level, 1, context);
-    context.visited.start(bound);
-    if (filter.accepts == nullptr && ef <= kMaxBeam) {
-        beam(graph, view, from, 0, ef, 0, context);
-        return {context.beam.begin(), context.beam.end()};
-    }
-    if (filter.accepts != nullptr && filter.selectivity >= kFewAskedFrom) {
-        const auto found = walk_and_sort_out(view, from, k, ef, accepts, context);
-        if (found) return *found;
-        context.visited.start(bound);
-    }
-    if (filter.accepts != nullptr && filter.selectivity < kFewAskedFrom && ef <= kMaxBeam)
-        return walk_accepted(view, from, k, ef, accepts, context);
-    filtered_walk(graph, view, from, ef, accepts, context);
-    if (is_overworked(filter, context)) return {};
-    return context.results.sorted();
-}
-
-void HnswIndex::Impl::unfold(std::span<const Candidate> nodes, std::size_t k,
-                             const SlotFilter& filter, std::vector<Candidate>& out) const {
-    if (!graph.has_twins()) {
-        // Beside an insert that makes the first one, nodes alone are as right.
-        out.assign(nodes.begin(), nodes.end());
-        return;
-    }
-    const std::vector<Candidate> all(nodes.begin(), nodes.end());
-    out.clear();
-    for (const Candidate node : all) {
-        std::size_t taken = 0;
-        for (Slot slot = candidate_slot(node); slot != kNoSlot && taken < k;
-             slot = graph.next_twin(slot)) {
-            if (!filter(slot)) continue;
-            out.push_back(make_candidate(candidate_similarity(node), slot));
-            ++taken;
-        }
-    }
+void HnswIndex::Impl::find_nodes(View& view, Place start, std::size_t k, std::size_t ef,
+                                 const SlotFilter& filter, SearchContext& context) {
+    auto nodes = walk(graph, view, start, k, ef, filter, context);
+    // Inverted edges connect the rows above any positive inner product. A query that points away
+    // from the data has its best rows among the shortest instead, to which no path leads.
+    if (lengths.vary() && !nodes.empty() && candidate_similarity(nodes.back()) <= 0)
+        nodes = scan_nodes(graph, view, start.bound, ef, filter, context);
+    unfold(graph, nodes, k, filter, context.chosen);
 }
 
 std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t k, std::size_t ef,
@@ -451,6 +422,10 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     if (k == 0 || !options.linked || start.entry.slot == kNoSlot) return {};
     const auto context = contexts.borrow();
     prepare(*context);
+    if (lengths.vary()) {
+        lengths.append_longest(context->seeds);
+        keep_nodes(start.bound, *context);
+    }
     // Who asks for more gets no less than who does not ask.
     const double asked = scoring.oversampling.value_or(0) * static_cast<double>(k);
     const auto rescored_least = static_cast<std::size_t>(std::clamp(asked, 0.0, 1e9));
@@ -468,7 +443,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     const auto walk_by = [&](const CodedRows& walked) {
         CodeView view(walked, context->query_code);
         view.bind_query(query);
-        unfold(walk(view, start, k, ef, filter, *context), k, filter, context->chosen);
+        find_nodes(view, start, k, ef, filter, *context);
     };
     std::size_t rescored = 0;
     const auto rescore_chosen = [&] {
@@ -490,7 +465,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
             walk_by(*coded);
         } else {
             RowView view(rows, row_query);
-            unfold(walk(view, start, k, ef, filter, *context), k, filter, context->chosen);
+            find_nodes(view, start, k, ef, filter, *context);
         }
         if (rescores) rescore_chosen();
     }
@@ -594,15 +569,30 @@ std::shared_ptr<LinkBatch> HnswIndex::begin_batch(std::vector<Slot> slots) {
     if (BatchLinker::bytes(impl.options.m, nodes) > available_memory() / kBatchShare)
         return nullptr;
     if (!impl.knows_twins.load(std::memory_order_acquire)) impl.know_twins();
+    if (!impl.options.linked || impl.options.m > kMostBatchLinks ||
+        impl.options.distance == model::Distance::kManhattan || slots.empty())
+        return nullptr;
+    const auto has_fine_codes = [](const Impl::Codes& codes) {
+        return codes.serving != nullptr && codes.made_with.bits == 8;
+    };
+    if (!has_fine_codes(*impl.codes.read())) return nullptr;
+    const bool is_changing = impl.codes.read()->coming != nullptr;
+    if (is_changing || impl.codes_are_stale(slots)) {
+        const std::unique_lock mode(impl.mode_mutex);
+        impl.requantized += impl.graph.size();
+        impl.replace_codes(slots);
+    }
     const Impl::Codes now = *impl.codes.read();
-    const bool serves = impl.options.linked && impl.options.m <= kMostBatchLinks &&
-                        now.serving != nullptr && now.coming == nullptr &&
-                        now.serving->coder().bits() == 8 &&
-                        impl.options.distance != model::Distance::kManhattan;
-    if (!serves) return nullptr;
+    if (!has_fine_codes(now) || now.coming != nullptr) return nullptr;
+    if (impl.has_lengths()) {
+        for (const Slot slot : slots)
+            impl.lengths.observe(slot);
+    }
     const BatchLinker::Options options{impl.options.seed, impl.options.ef_construct};
     auto state = std::unique_ptr<LinkBatch::State>(new LinkBatch::State{
-        {{&impl.graph, &impl.twins, &impl.contexts, now.serving}, options, std::move(slots)}});
+        {{&impl.graph, &impl.twins, &impl.contexts, now.serving, impl.inverted()},
+         options,
+         std::move(slots)}});
     return std::shared_ptr<LinkBatch>(new LinkBatch(std::move(state)));
 }
 
@@ -639,6 +629,33 @@ std::vector<ScoredSlot> HnswIndex::search(const float* query, std::size_t k, std
     return impl_->search(query, k, ef, filter, scoring, cost);
 }
 
+std::vector<ScoredSlot> HnswIndex::search_by(const Guide& guide, std::size_t k, std::size_t ef,
+                                             SlotFilter filter, SearchCost& cost) const {
+    Impl& impl = *impl_;
+    const Place start{impl.graph.entry(), impl.graph.slot_bound()};
+    if (k == 0 || !impl.options.linked || start.entry.slot == kNoSlot) return {};
+    const auto context = impl.contexts.borrow();
+    impl.prepare(*context);
+    context->seeds = guide.seeds;
+    impl.keep_nodes(start.bound, *context);
+    context->scored = 0;
+    context->passed = 0;
+    FunctionView view(impl.rows, guide.score);
+    const auto nodes = walk(impl.graph, view, start, k, std::max(ef, k), filter, *context);
+    unfold(impl.graph, nodes, k, filter, context->chosen);
+    cost.scored += context->scored;
+    cost.rows += context->scored;
+    std::vector<ScoredSlot> found;
+    for (const Candidate one :
+         std::span(context->chosen).first(std::min(k, context->chosen.size())))
+        found.push_back({candidate_slot(one), candidate_similarity(one)});
+    return found;
+}
+
+bool HnswIndex::may_scan() const { return impl_->lengths.vary(); }
+
+bool HnswIndex::has_outdated_edges() const { return impl_->edges == Impl::Edges::kOutdated; }
+
 std::optional<CodeScorer> HnswIndex::scorer(const float* query) const {
     auto state = std::make_unique<CodeScorer::State>();
     state->codes = impl_->codes.read()->serving;
@@ -659,7 +676,9 @@ bool HnswIndex::has_codes() const {
     return now->serving != nullptr || now->coming != nullptr;
 }
 
-std::size_t HnswIndex::code_some(std::size_t limit) { return impl_->code_some(limit); }
+std::size_t HnswIndex::code_some(std::size_t limit) {
+    return impl_->survey_some(limit) + impl_->code_some(limit);
+}
 
 std::size_t HnswIndex::size() const { return impl_->graph.size(); }
 
@@ -667,7 +686,7 @@ bool HnswIndex::contains(Slot slot) const { return impl_->graph.contains(slot); 
 
 std::size_t HnswIndex::bytes() const {
     const auto codes = impl_->codes.read();
-    return impl_->graph.bytes() + impl_->twins.bytes() +
+    return impl_->graph.bytes() + impl_->twins.bytes() + impl_->lengths.bytes() +
            (codes->serving != nullptr ? codes->serving->bytes() : 0) +
            (codes->coming != nullptr ? codes->coming->bytes() : 0);
 }
@@ -675,7 +694,7 @@ std::size_t HnswIndex::bytes() const {
 HnswIndex::Memory HnswIndex::memory() const {
     const Impl::Codes codes = *impl_->codes.read();
     Memory memory;
-    memory.links = impl_->graph.bytes() + impl_->twins.bytes();
+    memory.links = impl_->graph.bytes() + impl_->twins.bytes() + impl_->lengths.bytes();
     for (const auto& rows : {codes.serving, codes.coming}) {
         if (rows == nullptr) continue;
         (rows->options().folder.empty() ? memory.codes : memory.mapped_codes) += rows->bytes();
@@ -686,7 +705,9 @@ HnswIndex::Memory HnswIndex::memory() const {
 
 Status HnswIndex::save(const std::string& path) const {
     const GraphFileKey key{impl_->options.seed, impl_->rows.dimension(), impl_->options.distance};
-    return save_graph(impl_->graph, key, path);
+    const bool is_inverted = impl_->edges == Impl::Edges::kCurrent && impl_->lengths.vary();
+    return save_graph(impl_->graph, key,
+                      is_inverted ? EdgeMetric::kInvertedDistance : EdgeMetric::kSimilarity, path);
 }
 
 std::optional<CodePages> HnswIndex::code_pages() const {
@@ -704,10 +725,21 @@ Result<std::unique_ptr<HnswIndex>> HnswIndex::load(HnswOptions options, const ve
     Impl& impl = *index->impl_;
     impl.saved_codes = std::move(codes);
     const GraphFileKey key{impl.options.seed, rows.dimension(), impl.options.distance};
-    QD_TRY(load_graph(impl.graph, key, rows, path));
+    QD_ASSIGN(const EdgeMetric metric, load_graph(impl.graph, key, rows, path));
+    if (impl.has_lengths() && impl.graph.size() > 0) {
+        impl.survey_end = impl.graph.slot_bound();
+        if (metric == EdgeMetric::kInvertedDistance) {
+            impl.lengths.assume_varying();
+        } else {
+            impl.edges = Impl::Edges::kUnchecked;
+        }
+    }
     impl.knows_twins = impl.graph.size() == 0;
     // Of many nodes they are made beside the first searches.
-    if (impl.graph.size() <= kCodedAtOnce) impl.start_codes();
+    if (impl.graph.size() <= kCodedAtOnce) {
+        impl.survey_some(impl.survey_end);
+        impl.start_codes();
+    }
     return index;
 }
 

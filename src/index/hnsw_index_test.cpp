@@ -119,9 +119,7 @@ TEST(HnswIndex, WorksAtAnyDimension) {
             data.append_random(count);
             HnswIndex index(options_for(distance), data.rows());
             insert_all(index, 0, count);
-            // Inner products of vectors of different lengths do not make good graphs.
-            const double floor = distance == Distance::kDot ? 0.5 : 0.9;
-            EXPECT_GE(measure_recall(data, index, 10, 100, 10), floor)
+            EXPECT_GE(measure_recall(data, index, 10, 100, 10), 0.9)
                 << "dimension " << dimension << " metric " << static_cast<int>(distance);
         }
     }

@@ -86,13 +86,14 @@ class TestRows {
         return scores;
     }
 
-  private:
-    static constexpr std::size_t kCentres = 40;
-
     float normal() {
         return static_cast<float>(std::sqrt(-2 * std::log(1 - random_.unit())) *
                                   std::cos(6.283185307179586 * random_.unit()));
     }
+
+  private:
+    static constexpr std::size_t kCentres = 40;
+
     void draw(float* row) {
         const std::uint32_t n = rows_.dimension();
         const float* centre = centres_.data() + random_.below(kCentres) * n;

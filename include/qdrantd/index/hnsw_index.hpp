@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -76,6 +77,13 @@ struct Scoring {
     /// So many times the hits asked for are scored by their rows; absent: as many as their errors
     /// call for.
     std::optional<double> oversampling;
+};
+
+/// A ranking other than the distance to one vector.
+struct Guide {
+    std::function<float(Slot)> score;  // finite, larger is better; must not throw
+    std::vector<Slot> seeds;           // promising slots to start from
+    std::size_t cost = 1;              // of one score, in vector comparisons
 };
 
 /// What searches came by their hits with.
@@ -162,6 +170,16 @@ class HnswIndex {
     [[nodiscard]] std::vector<ScoredSlot> search(const float* query, std::size_t k, std::size_t ef,
                                                  SlotFilter filter, const Scoring& scoring = {},
                                                  SearchCost* cost = nullptr) const;
+    /// Like search(), but by the score of `guide`.
+    [[nodiscard]] std::vector<ScoredSlot> search_by(const Guide& guide, std::size_t k,
+                                                    std::size_t ef, SlotFilter filter,
+                                                    SearchCost& cost) const;
+    /// Whether search() may score all slots. It does so in a Dot graph over rows of unequal length
+    /// if the query points away from the data.
+    [[nodiscard]] bool may_scan() const;
+    /// Whether this Dot graph was loaded with edges that do not suit its rows of unequal length,
+    /// and should be built again. Known once code_some() has no work left.
+    [[nodiscard]] bool has_outdated_edges() const;
     /// Nothing while the slots have no codes.
     [[nodiscard]] std::optional<CodeScorer> scorer(const float* query) const;
 
@@ -169,7 +187,8 @@ class HnswIndex {
     void set_codes(const CodeOptions& codes);
     /// Whether walks read codes in place of rows, or will once code_some() is done.
     [[nodiscard]] bool has_codes() const;
-    /// Codes up to `limit` rows where new codes are due; returns how many are left.
+    /// Codes up to `limit` rows where new codes are due, also because the rows have drifted from
+    /// the calibration, and measures the rows of a loaded Dot graph. Returns how many are left.
     std::size_t code_some(std::size_t limit);
 
     /// Number of inserted slots.

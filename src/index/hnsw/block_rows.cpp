@@ -7,6 +7,7 @@
 #include <array>
 #include <cmath>
 #include <cstring>
+#include <numbers>
 
 #include "index/hnsw/principal_directions.hpp"
 #include "index/hnsw/row_sums.hpp"
@@ -52,8 +53,21 @@ float code_numbers(const float* numbers, std::size_t count, std::int8_t* codes) 
 
 }  // namespace
 
-BlockRows::BlockRows(const CodedRows& rows, std::span<const Slot> slots)
-    : rows_(rows), slots_(slots), full_bytes_(rows.coder().bytes()), directions_(full_bytes_) {
+BlockRows::BlockRows(const CodedRows& rows, std::span<const Slot> slots, const RowLengths* inverted)
+    : rows_(rows),
+      slots_(slots),
+      inverted_(inverted),
+      full_bytes_(rows.coder().bytes()),
+      directions_(full_bytes_) {
+    if (inverted != nullptr && !slots.empty()) {
+        mean_ = rows.coder().coded_mean();
+        std::vector<float> inverses(std::min(kSample, slots.size()));
+        for (std::size_t i = 0; i < inverses.size(); ++i)
+            inverses[i] = inverted->inverse_square(slots[slots.size() * i / inverses.size()]);
+        const auto median = inverses.begin() + static_cast<std::ptrdiff_t>(inverses.size() / 2);
+        std::nth_element(inverses.begin(), median, inverses.end());
+        typical_inverse_ = *median;
+    }
     if (full_bytes_ < kLeastNumbers || full_bytes_ > kMostNumbers) return;
     if (slots.size() >= kRowsPerNumber * full_bytes_) learn();
 }
@@ -140,8 +154,32 @@ void BlockRows::settle() {
     scales_ = std::vector<BlockScale>();
 }
 
+/// With x = mean + r and a = 1 / |x|^2, this codes a * x - typical_inverse_ * mean. The shift is
+/// the same for all rows, so it keeps their distances and leaves the 6 bits for their differences.
+BlockScale BlockRows::read_inverted_residual(Slot slot, std::int8_t* codes) const {
+    constexpr std::size_t kUnit = 64;
+    const float inverse = inverted_->inverse_square(slot);
+    const float of_code = inverse * rows_.scale(slot).scale;
+    const float of_mean = inverse - typical_inverse_;
+    const std::uint8_t* const code = rows_.code(slot);
+    thread_local std::vector<float> numbers;
+    numbers.resize(full_bytes_);
+    // A local array of fixed size lets the compiler vectorize the loop.
+    std::array<float, kUnit> unit;
+    for (std::size_t at = 0; at < full_bytes_; at += kUnit) {
+        for (std::size_t i = 0; i < kUnit; ++i)
+            unit[i] = of_code * static_cast<float>(code[at + i] - 128) + of_mean * mean_[at + i];
+        std::copy(unit.begin(), unit.end(), numbers.data() + at);
+    }
+    const float step = code_numbers(numbers.data(), full_bytes_, codes);
+    const float squared =
+        step * step * static_cast<float>(squared_length_of_codes(codes, full_bytes_));
+    return {step * std::numbers::sqrt2_v<float>, -std::min(kMostBias, squared)};
+}
+
 BlockScale BlockRows::read_full(std::uint32_t row, std::int8_t* codes) const {
     const Slot slot = slots_[row];
+    if (!mean_.empty()) return read_inverted_residual(slot, codes);
     const std::uint8_t* const code = rows_.code(slot);
     const __m128i half = _mm_set1_epi8(2);
     const __m128i low = _mm_set1_epi8(0x3f);
@@ -156,6 +194,10 @@ BlockScale BlockRows::read_full(std::uint32_t row, std::int8_t* codes) const {
                          _mm_sub_epi8(_mm_max_epu8(quarter, one), zero));
     }
     const CodeScale& scale = rows_.scale(slot);
+    if (inverted_ != nullptr) {
+        const float inverse = inverted_->inverse_square(slot);
+        return {scale.scale * inverse * kQuarter * std::numbers::sqrt2_v<float>, -inverse};
+    }
     // Far too long rows have an endless bias; near to nothing, they would get no links.
     return {scale.scale * kQuarter * std::sqrt(rows_.coder().gain()),
             std::clamp(scale.bias, -kMostBias, kMostBias)};

@@ -15,6 +15,7 @@
 #include "index/hnsw/block_codes.hpp"
 #include "index/hnsw/coded_rows.hpp"
 #include "index/hnsw/large_array.hpp"
+#include "index/hnsw/row_lengths.hpp"
 
 namespace qdrantd::index::hnsw {
 
@@ -23,8 +24,10 @@ class BlockRows {
     /// That a folded row takes in memory, at most.
     static constexpr std::size_t kMostBytes = 256;
 
-    /// REQUIRES: codes of 8 bits that are compared by products.
-    BlockRows(const CodedRows& rows, std::span<const Slot> slots);
+    /// REQUIRES: codes of 8 bits that are compared by products. With `inverted`, similarities are
+    /// those of InvertedView.
+    BlockRows(const CodedRows& rows, std::span<const Slot> slots,
+              const RowLengths* inverted = nullptr);
 
     [[nodiscard]] std::size_t size() const { return slots_.size(); }
     /// Of the codes of a row.
@@ -41,10 +44,15 @@ class BlockRows {
     /// All numbers of the rows.
     void gather_full(std::span<const std::uint32_t> rows, BlockCodes& out) const;
     BlockScale read_full(std::uint32_t row, std::int8_t* codes) const;
+    /// read_full() for inverted rows whose codes are relative to a mean.
+    BlockScale read_inverted_residual(Slot slot, std::int8_t* codes) const;
     void learn();
 
     const CodedRows& rows_;
     const std::span<const Slot> slots_;
+    const RowLengths* const inverted_;
+    std::vector<float> mean_;  // of the codes, if rows are inverted
+    float typical_inverse_ = 0;
     const std::size_t full_bytes_;
     std::size_t folded_bytes_ = 0;
     BlockCodes directions_;

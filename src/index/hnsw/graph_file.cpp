@@ -22,6 +22,7 @@ namespace {
 constexpr std::string_view kMagic = "QDHNSW\r\n";
 constexpr std::uint32_t kVersion = 1;
 constexpr std::uint32_t kVersionWithTwins = 2;
+constexpr std::uint32_t kVersionInverted = 3;
 constexpr std::size_t kHeaderBytes = 64;
 constexpr std::size_t kBlockHeaderBytes = 12;
 constexpr std::size_t kBlockTarget = std::size_t{256} << 10;
@@ -83,13 +84,15 @@ struct Header {
     Slot slot_bound = 0;
     std::uint32_t blocks = 0;
     std::uint32_t twin_blocks = 0;  // behind the others
+    EdgeMetric edges = EdgeMetric::kSimilarity;
 };
 
 std::string encode_header(const Header& header) {
     std::string bytes;
     ByteWriter out(bytes);
     out.raw(kMagic.data(), kMagic.size());
-    out.u32(header.twin_blocks > 0 ? kVersionWithTwins : kVersion);
+    const std::uint32_t plain = header.twin_blocks > 0 ? kVersionWithTwins : kVersion;
+    out.u32(header.edges == EdgeMetric::kInvertedDistance ? kVersionInverted : plain);
     out.u32(header.m);
     out.u32(header.key.dimension);
     out.u32(static_cast<std::uint32_t>(header.key.distance));
@@ -112,9 +115,10 @@ Result<Header> decode_header(std::string_view bytes, const std::string& path) {
         return damaged(path, "the header does not match its checksum");
     ByteReader in(covered.substr(kMagic.size()));
     const std::uint32_t version = in.u32();
-    if (version != kVersion && version != kVersionWithTwins)
+    if (version < kVersion || version > kVersionInverted)
         return mismatch(path, fmt::format("version {} is unknown", version));
     Header header;
+    if (version == kVersionInverted) header.edges = EdgeMetric::kInvertedDistance;
     header.m = in.u32();
     header.key.dimension = in.u32();
     const std::uint32_t distance = in.u32();
@@ -230,9 +234,9 @@ Status check_links(const Graph& graph, const Header& header, const std::string& 
     return {};
 }
 
-Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key,
+Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
                    const std::string& path) {
-    Header header{graph.m(), key, graph.entry(), 0, graph.slot_bound(), 0, 0};
+    Header header{graph.m(), key, graph.entry(), 0, graph.slot_bound(), 0, 0, edges};
     // The header is written last, so a file cut short by a crash has none.
     QD_TRY(write_all(file, std::string(kHeaderBytes, '\0'), path));
     std::string payload;
@@ -270,18 +274,19 @@ Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key
 
 }  // namespace
 
-Status save_graph(const Graph& graph, const GraphFileKey& key, const std::string& path) {
+Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
+                  const std::string& path) {
     const File file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
     if (!file.open()) return io_error("create", path);
-    auto written = write_graph(file, graph, key, path);
+    auto written = write_graph(file, graph, key, edges, path);
     // Half a graph is of no use and keeps space from what failed for want of it. That it could not
     // be removed, either, says less than why it is incomplete.
     if (!written.ok()) ::unlink(path.c_str());
     return written;
 }
 
-Status load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
-                  const std::string& path) {
+Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
+                              const std::string& path) {
     const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file.open()) return io_error("open", path);
     std::string bytes;
@@ -317,11 +322,11 @@ Status load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& 
     if (header.twin_blocks == 0 && graph.size() != header.nodes)
         return mismatch(path, "nodes are missing");
     QD_TRY(check_links(graph, header, path));
-    if (header.nodes == 0) return {};
+    if (header.nodes == 0) return header.edges;
     if (!graph.contains(header.entry.slot) || graph.level(header.entry.slot) != header.entry.level)
         return mismatch(path, "the entry is not a node");
     graph.set_entry(header.entry);
-    return {};
+    return header.edges;
 }
 
 }  // namespace qdrantd::index::hnsw

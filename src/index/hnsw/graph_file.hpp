@@ -23,8 +23,12 @@ struct GraphFileKey {
     model::Distance distance = model::Distance::kCosine;
 };
 
-Status save_graph(const Graph& graph, const GraphFileKey& key, const std::string& path);
-Status load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
+/// What the edges of a graph were selected by (row_lengths.hpp).
+enum class EdgeMetric : bool { kSimilarity, kInvertedDistance };
+
+Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
                   const std::string& path);
+Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
+                              const std::string& path);
 
 }  // namespace qdrantd::index::hnsw

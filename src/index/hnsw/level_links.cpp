@@ -51,7 +51,7 @@ void LevelLinks::add_stages(StagedWork& work, std::function<Nodes()> nodes) {
 std::size_t LevelLinks::begin(Nodes nodes) {
     nodes_ = std::move(nodes);
     if (nodes_.fresh == 0) nodes_ = {};
-    rows_.emplace(*codes_, nodes_.slots);
+    rows_.emplace(*codes_, nodes_.slots, options_.inverted);
     return rows_->is_folded() ? parts_of(rows_->size(), kLocatedRows) : 0;
 }
 
@@ -124,20 +124,21 @@ void LevelLinks::candidates_of(std::size_t node, std::vector<Slot>& out) const {
 
 void LevelLinks::choose(std::size_t part) {
     const auto context = contexts_.borrow();
-    CodeView query(*codes_, context->query_code);
-    CodeView pair(*codes_, context->row_code);
-    Linker<CodeView> linker(graph_, query, pair, *context);
     std::vector<Slot> near;
     const auto nodes = nodes_of(part);
-    for (std::size_t at = 0; at < nodes.size(); ++at) {
-        if (at + 1 < nodes.size()) near_->fetch(nodes[at + 1]);
-        const std::size_t node = nodes[at];
-        candidates_of(node, near);
-        const auto chosen = linker.choose_among(nodes_.slots[node], near, width());
-        for (std::size_t i = 0; i < chosen.size(); ++i)
-            (*links_)[node * width() + i] = numbers_[chosen[i]];
-        chosen_[node] = static_cast<std::uint16_t>(chosen.size());
-    }
+    const auto choose_all = [&](auto& linker, auto& /*query*/) {
+        for (std::size_t at = 0; at < nodes.size(); ++at) {
+            if (at + 1 < nodes.size()) near_->fetch(nodes[at + 1]);
+            const std::size_t node = nodes[at];
+            candidates_of(node, near);
+            const auto chosen = linker.choose_among(nodes_.slots[node], near, width());
+            for (std::size_t i = 0; i < chosen.size(); ++i)
+                (*links_)[node * width() + i] = numbers_[chosen[i]];
+            chosen_[node] = static_cast<std::uint16_t>(chosen.size());
+        }
+    };
+    with_linker(graph_, CodeView(*codes_, context->query_code),
+                CodeView(*codes_, context->row_code), options_.inverted, *context, choose_all);
 }
 
 void LevelLinks::link_back(std::size_t part) {

@@ -37,7 +37,8 @@ class LevelLinks {
         std::uint32_t level = 0;
         std::size_t groups = 8;  // that each row is compared in, at least
         std::uint64_t seed = 0;
-        double weight = 1;  // of the work, beside that of others
+        double weight = 1;                     // of the work, beside that of others
+        const RowLengths* inverted = nullptr;  // set if edges are selected between inverted rows
     };
 
     LevelLinks(Graph& graph, std::shared_ptr<const CodedRows> codes, ContextPool& contexts,

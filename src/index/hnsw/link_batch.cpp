@@ -47,7 +47,7 @@ BatchLinker::BatchLinker(Parts parts, const Options& options, std::vector<Slot> 
     for (std::uint32_t level = top + 1; level-- > 0;) {
         const LevelLinks::Options of_level{
             level, groups_of_row(options_.ef_construct, graph.size() + slots_.size()),
-            options_.seed + level, level == 0 ? 1 : kLevelWeight};
+            options_.seed + level, level == 0 ? 1 : kLevelWeight, parts_.inverted};
         links_[level] =
             std::make_unique<LevelLinks>(*parts_.graph, parts_.codes, *parts_.contexts, of_level);
         links_[level]->add_stages(work_, [this, level] { return nodes_of(level); });

@@ -24,6 +24,7 @@ class BatchLinker {
         TwinTable* twins = nullptr;
         ContextPool* contexts = nullptr;
         std::shared_ptr<CodedRows> codes;
+        const RowLengths* inverted = nullptr;  // set if edges are selected between inverted rows
     };
     struct Options {
         std::uint64_t seed = 0;  // of the levels

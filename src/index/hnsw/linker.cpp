@@ -5,6 +5,7 @@
 #include <array>
 #include <cmath>
 
+#include "index/hnsw/row_lengths.hpp"
 #include "index/hnsw/views.hpp"
 
 namespace qdrantd::index::hnsw {
@@ -213,5 +214,7 @@ void Linker<View>::link(Slot slot, std::uint32_t ef_construct) {
 
 template class Linker<RowView>;
 template class Linker<CodeView>;
+template class Linker<InvertedView<RowView>>;
+template class Linker<InvertedView<CodeView>>;
 
 }  // namespace qdrantd::index::hnsw

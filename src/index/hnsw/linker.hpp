@@ -18,6 +18,7 @@
 
 #include "index/hnsw/candidates.hpp"
 #include "index/hnsw/graph.hpp"
+#include "index/hnsw/row_lengths.hpp"
 #include "index/hnsw/search_context.hpp"
 #include "index/hnsw/walks.hpp"
 
@@ -57,6 +58,21 @@ class Linker {
     std::vector<Slot> slots_;      // of these
     std::vector<float> scores_;    // of these to the one chosen last
 };
+
+/// Calls `work(linker, query)` with a linker over the two views, or over their inversions if
+/// `inverted` is not null.
+template <typename View, typename Work>
+void with_linker(Graph& graph, View query, View pair, const RowLengths* inverted,
+                 SearchContext& context, const Work& work) {
+    if (inverted == nullptr) {
+        Linker<View> linker(graph, query, pair, context);
+        return work(linker, query);
+    }
+    InvertedView<View> inverted_query(query, *inverted);
+    InvertedView<View> inverted_pair(pair, *inverted);
+    Linker<InvertedView<View>> linker(graph, inverted_query, inverted_pair, context);
+    work(linker, inverted_query);
+}
 
 /// A number per slot, evenly spread, the same on every machine.
 std::uint64_t slot_hash(std::uint64_t seed, Slot slot);

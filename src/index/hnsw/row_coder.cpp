@@ -9,7 +9,6 @@
 #include <numeric>
 
 #include <qdrantd/common/assert.hpp>
-#include <qdrantd/model/validate.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 
@@ -22,6 +21,13 @@ using model::Distance;
 
 // A mean pays when it holds this share of the rows' squared length.
 constexpr double kMeanShare = 0.1;
+// A calibration is stale once the squared shift of the mean exceeds this share of the variance.
+// Sampling alone gives 0.002. Automatic codes are always rescored, so they tolerate more.
+constexpr double kQuantizerDrift = 0.02;
+constexpr double kAutomaticDrift = 0.25;
+// The common range of Manhattan codes covers this share of all components, with some headroom.
+constexpr double kCoveredShare = 0.9995;
+constexpr float kRangeHeadroom = 1.25F;
 // Below this share of true neighbours found by codes, the graph is walked by the rows themselves.
 constexpr double kMinAgreement = 0.98;
 constexpr std::size_t kProbes = 32;
@@ -166,11 +172,15 @@ bool RowCoder::has_bounds() const {
     return options_.bits >= 4 && is_plain && !takes_differences();
 }
 
-void RowCoder::step_codes(const Turned& turned, std::uint8_t* code) const {
+float RowCoder::step_codes(const Turned& turned, std::uint8_t* code) const {
+    float clipped = 0;
     for (std::size_t i = 0; i < numbers_; ++i) {
-        const float steps = std::clamp(turned.numbers[i] / step_, -127.0F, 127.0F);
+        const float exact = turned.numbers[i] / step_;
+        const float steps = std::clamp(exact, -127.0F, 127.0F);
+        clipped += std::fabs(exact - steps);
         code[i] = static_cast<std::uint8_t>(std::lrintf(steps) + 128);
     }
+    return clipped;
 }
 
 RowCoder::Turned RowCoder::turn(const float* vector) const {
@@ -240,7 +250,7 @@ void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& s
     }
     const Turned turned = turn(vector);
     if (takes_differences()) {
-        step_codes(turned, code);
+        bound.error = step_codes(turned, code);
         scale = {1, 0};
         return;
     }
@@ -259,9 +269,9 @@ void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& s
 
 void RowCoder::encode_query(const float* query, QueryCode& out) const {
     std::vector<float> unit;
-    if (rows_.distance() == Distance::kCosine && rows_.datatype() != model::Datatype::kUint8) {
+    if (rows_.distance() == Distance::kCosine) {
         unit.assign(query, query + rows_.dimension());
-        model::normalise(unit);
+        vec::scale_for_cosine(unit, rows_.datatype());
         query = unit.data();
     }
     const Turned turned = turn(query);
@@ -338,24 +348,44 @@ RowCoder::MostTerms RowCoder::most_terms(const QueryCode& query) const noexcept 
             rounding_};
 }
 
-float RowCoder::common_step(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+std::vector<float> RowCoder::magnitudes_of(const vec::VectorRows& rows,
+                                           std::span<const Slot> sample) const {
     constexpr std::size_t kSampledNumbers = std::size_t{1} << 20;
-    constexpr double kReached = 0.9995;
-    // Rows to come may lie a little farther out.
-    constexpr float kRoom = 1.25F;
     const std::size_t n = rows_.dimension();
-    std::vector<float> sizes;
-    std::vector<float> row(n);
-    for (const Slot slot : sample.first(std::min(sample.size(), kSampledNumbers / n + 1))) {
-        rows_.decode(rows.encoded(slot), row.data());
+    const std::size_t count = std::min(sample.size(), kSampledNumbers / n + 1);
+    std::vector<float> magnitudes(count * n);
+    for (std::size_t at = 0; at < count; ++at) {
+        float* const row = magnitudes.data() + at * n;
+        rows_.decode(rows.encoded(sample[at * sample.size() / count]), row);
         for (std::size_t i = 0; i < n; ++i)
-            sizes.push_back(std::fabs(centred_ ? row[i] - mean_[i] : row[i]));
+            row[i] = std::fabs(centred_ ? row[i] - mean_[i] : row[i]);
     }
-    const float reach = reach_of(sizes.data(), sizes.size(), kReached) * kRoom;
+    return magnitudes;
+}
+
+float RowCoder::common_step(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+    const auto magnitudes = magnitudes_of(rows, sample);
+    const float reach =
+        reach_of(magnitudes.data(), magnitudes.size(), kCoveredShare) * kRangeHeadroom;
     return reach > 1e-30F && reach < 1e30F ? reach / 127 : 1.0F;
 }
 
-bool RowCoder::calibrate(const vec::VectorRows& rows, std::span<const Slot> sample) {
+bool RowCoder::has_short_rows(const vec::VectorRows& rows, std::span<const Slot> sample,
+                              const std::vector<float>& mean) const {
+    constexpr std::size_t kRowsPerShortRow = 50;
+    std::vector<float> row(padded_to(mean.size(), 16));
+    std::size_t short_rows = 0;
+    for (const Slot slot : sample) {
+        rows_.decode(rows.encoded(slot), row.data());
+        const double squared = squared_length_of(row);
+        subtract(row.data(), mean.data(), mean.size());
+        short_rows += squared > 0 && squared_length_of(row) > 2 * squared ? 1U : 0U;
+    }
+    return short_rows * kRowsPerShortRow > sample.size();
+}
+
+RowCoder::Distribution RowCoder::distribution_of(const vec::VectorRows& rows,
+                                                 std::span<const Slot> sample) const {
     const std::size_t n = rows_.dimension();
     std::vector<double> sums(n, 0.0);
     double squared = 0;
@@ -371,20 +401,62 @@ bool RowCoder::calibrate(const vec::VectorRows& rows, std::span<const Slot> samp
         squared += length * unit * unit;
     }
     const auto count = static_cast<double>(sample.size());
-    double mean_squared = 0;
-    mean_.resize(n);
+    Distribution found;
+    found.mean.resize(n);
     for (std::size_t i = 0; i < n; ++i) {
         const double mean = sums[i] / count;
-        mean_squared += mean * mean;
-        mean_[i] = static_cast<float>(mean);
+        found.squared_mean += mean * mean;
+        found.mean[i] = static_cast<float>(mean);
     }
+    found.variance = std::max(squared / count - found.squared_mean, 0.0);
     // Few bits gain by the smallest mean.
     const bool is_demanded = options_.use == CodeOptions::Use::kAlways;
     const double least = is_demanded || options_.bits < 8 ? 0.0 : kMeanShare * squared / count;
-    centred_ = std::isfinite(mean_squared) && mean_squared > least;
-    mean_length_ = centred_ ? rounded_up(mean_squared) : 0.0F;
+    found.centres = std::isfinite(found.squared_mean) && found.squared_mean > least;
+    // The inner products of a short row would drown in the error of its long residual.
+    if (found.centres && rows_.distance() == Distance::kDot)
+        found.centres = !has_short_rows(rows, sample, found.mean);
+    return found;
+}
+
+bool RowCoder::calibrate(const vec::VectorRows& rows, std::span<const Slot> sample) {
+    Distribution found = distribution_of(rows, sample);
+    mean_ = std::move(found.mean);
+    centred_ = found.centres;
+    mean_length_ = centred_ ? rounded_up(found.squared_mean) : 0.0F;
     if (takes_differences()) step_ = common_step(rows, sample);
-    return is_demanded || agreement(rows, sample) >= kMinAgreement;
+    return options_.use == CodeOptions::Use::kAlways || agreement(rows, sample) >= kMinAgreement;
+}
+
+bool RowCoder::fits(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+    const Distribution found = distribution_of(rows, sample);
+    double shift = 0;
+    for (std::size_t i = 0; i < mean_.size(); ++i) {
+        const double difference = static_cast<double>(found.centres ? found.mean[i] : 0.0F) -
+                                  static_cast<double>(centred_ ? mean_[i] : 0.0F);
+        shift += difference * difference;
+    }
+    const bool is_demanded = options_.use == CodeOptions::Use::kAlways;
+    if (shift > (is_demanded ? kQuantizerDrift : kAutomaticDrift) * found.variance) return false;
+    if (!takes_differences()) return true;
+    // The range is stale if it clips four times as much as it should, or could be halved.
+    const auto magnitudes = magnitudes_of(rows, sample);
+    const auto count_above = [&](float limit) {
+        return static_cast<double>(std::count_if(magnitudes.begin(), magnitudes.end(),
+                                                 [limit](float one) { return one > limit; }));
+    };
+    const double expected = (1 - kCoveredShare) * static_cast<double>(magnitudes.size());
+    const float reach = 127 * step_;
+    return count_above(reach) <= 4 * expected &&
+           count_above(reach / kRangeHeadroom / 2) >= expected;
+}
+
+std::vector<float> RowCoder::coded_mean() const {
+    if (!centred_) return {};
+    std::vector<float> mean = mean_;
+    mean.resize(rotation_ ? rotation_->size() : numbers_);
+    if (rotation_) rotation_->apply(mean.data());
+    return mean;
 }
 
 std::string RowCoder::kind() const {

@@ -6,8 +6,8 @@
 //   scale_q * scale_x * <code_q, b> + bias_q + bias_x
 // where scale_x = |r|^2 / <b, r> makes them right on average (RaBitQ: Gao and others, 2024, 2025),
 // with bias (|x|^2 - |r|^2) / 2 for Dot and Cosine, and -|r|^2, scale_q doubled, for Euclid. Every
-// row has a scale of its own, so later rows of any size need no new codes. `mean` is that of the
-// first rows, and zero where it would win nothing.
+// row has a scale of its own, so later rows of any size need no new codes. `mean` is that of a
+// sample of the rows, and zero where it would win nothing. fits() tells when it has become stale.
 //
 // Manhattan has no such form, and a rotation would change it. Its codes have 8 bits whatever was
 // asked for, and one step for all rows, so that -step * sum |code_q - code_x| estimates it.
@@ -40,6 +40,7 @@ struct CodeScale {
 };
 
 /// How much of a vector its code leaves out. Both round up; both are 0 where there is no code.
+/// Manhattan codes have no bound, and keep the number of clipped steps in `error`.
 struct CodeBound {
     float error = 0;   // length of the difference between the vector, less the mean, and its code
     float length = 0;  // of what the code stands for; of a query: of the vector itself
@@ -72,6 +73,15 @@ class RowCoder {
     /// Chooses the mean from a sample of rows. Returns whether codes find the neighbours that the
     /// rows find among the sample, well enough to walk by them; always, where they are demanded.
     bool calibrate(const vec::VectorRows& rows, std::span<const Slot> sample);
+
+    /// Whether calibrate() would choose nearly the same for `sample`. REQUIRES: not empty.
+    [[nodiscard]] bool fits(const vec::VectorRows& rows, std::span<const Slot> sample) const;
+    /// Whether a Manhattan code lost more at the ends of the common range than by rounding.
+    [[nodiscard]] bool is_clipped(const CodeBound& row) const {
+        return takes_differences() && 4 * row.error > static_cast<float>(rows_.dimension());
+    }
+    /// The mean that codes are relative to, rotated like them; empty if there is none.
+    [[nodiscard]] std::vector<float> coded_mean() const;
 
     /// All that the codes of rows depend on, but for these.
     void save(ByteWriter& out) const;
@@ -129,6 +139,21 @@ class RowCoder {
         double squared_centred = 0;  // of it less the mean
     };
 
+    struct Distribution {
+        std::vector<float> mean;
+        double squared_mean = 0;
+        double variance = 0;   // summed over all dimensions
+        bool centres = false;  // whether subtracting the mean makes codes more precise
+    };
+
+    [[nodiscard]] Distribution distribution_of(const vec::VectorRows& rows,
+                                               std::span<const Slot> sample) const;
+    /// Whether more than a few rows are much shorter than their distance from `mean`.
+    [[nodiscard]] bool has_short_rows(const vec::VectorRows& rows, std::span<const Slot> sample,
+                                      const std::vector<float>& mean) const;
+    /// Absolute components, less the mean, of evenly spread rows of the sample.
+    [[nodiscard]] std::vector<float> magnitudes_of(const vec::VectorRows& rows,
+                                                   std::span<const Slot> sample) const;
     /// What calibrate() does not choose.
     [[nodiscard]] std::string kind() const;
     [[nodiscard]] Turned turn(const float* vector) const;
@@ -146,8 +171,8 @@ class RowCoder {
     /// The step that reaches nearly all numbers of the sample. REQUIRES: the mean was chosen.
     [[nodiscard]] float common_step(const vec::VectorRows& rows,
                                     std::span<const Slot> sample) const;
-    /// Codes with the common step.
-    void step_codes(const Turned& turned, std::uint8_t* code) const;
+    /// Codes with the common step. Returns how many steps were clipped in total.
+    float step_codes(const Turned& turned, std::uint8_t* code) const;
 
     const CodeOptions options_;
     const vec::RowCodec rows_;

@@ -62,6 +62,8 @@ struct SearchContext {
     BoundedHeap results;
     std::vector<Candidate> queue;
     std::vector<Candidate> chosen;
+    std::vector<Slot> seeds;  // further nodes that walks of level 0 start from
+    std::vector<float> seed_scores;
     std::vector<Slot> fresh;     // neighbours collected before scoring
     std::vector<Slot> coming;    // those of the next node, being fetched
     std::vector<Slot> rejected;  // neighbours to look past

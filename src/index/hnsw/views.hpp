@@ -10,6 +10,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 
 #include <qdrantd/common/prefetch.hpp>
@@ -93,6 +94,26 @@ class CodeView {
     const RowCoder& coder_;
     const vec::KernelTable::CodeDotMany kernel_;
     QueryCode& query_;
+};
+
+/// Scores rows by any function of their slots, for rankings that are not a distance to one vector.
+class FunctionView {
+  public:
+    FunctionView(const vec::VectorRows& rows, const std::function<float(Slot)>& function)
+        : rows_(rows), function_(function) {}
+
+    void fetch(Slot slot) const { fetch_ahead(rows_.encoded(slot), rows_.codec().row_bytes()); }
+    void score(const Slot* slots, std::size_t count, float* out) const {
+        score_fetched(slots, count, out);
+    }
+    void score_fetched(const Slot* slots, std::size_t count, float* out) const {
+        for (std::size_t i = 0; i < count; ++i)
+            out[i] = function_(slots[i]);
+    }
+
+  private:
+    const vec::VectorRows& rows_;
+    const std::function<float(Slot)>& function_;
 };
 
 }  // namespace qdrantd::index::hnsw

@@ -137,6 +137,10 @@ void beam(const Graph& graph, View& view, Scored from, std::uint32_t level, std:
     context.beam.reset(ef);
     context.visited.visit(from.slot);
     context.beam.insert(make_candidate(from.similarity, from.slot, salt));
+    for (std::size_t i = 0; i < context.seeds.size(); ++i) {
+        if (context.visited.visit(context.seeds[i]))
+            context.beam.insert(make_candidate(context.seed_scores[i], context.seeds[i], salt));
+    }
     widen(graph, view, level, salt, context, filter, [&](const Link* links, Slot* out) {
         return unseen(links, graph.width(level), context.visited, out);
     });
@@ -170,6 +174,10 @@ void filtered_walk(const Graph& graph, View& view, Scored from, std::size_t ef, 
     };
     context.visited.visit(from.slot);
     consider(from.similarity, from.slot);
+    for (std::size_t i = 0; i < context.seeds.size(); ++i) {
+        if (context.visited.visit(context.seeds[i]))
+            consider(context.seed_scores[i], context.seeds[i]);
+    }
     for (Patience patience(filter.slots(), context); !context.queue.empty();) {
         const Candidate candidate = pop(context.queue);
         if (!results.would_take(candidate) || patience.ended()) break;

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+// One search of a graph: chooses among the walks of walks.hpp by the selectivity of the filter.
+// Thread safety: may run beside inserts. Ownership: results live in the SearchContext.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "index/hnsw/walks.hpp"
+
+namespace qdrantd::index::hnsw {
+
+// A wider one costs more by its order than a queue beside the results.
+inline constexpr std::size_t kMaxBeam = 2304;
+// Standard deviations by which a beam may have fewer accepted nodes than it should, by chance.
+inline constexpr double kChance = 2.5;
+// Where a filter rejects some of what lies near the query, the walk that follows costs so many
+// times the first. Where it rejects nearly all of that, a scan takes as long, and misses nothing.
+inline constexpr std::size_t kDetour = 6;
+inline constexpr std::size_t kFarDetour = 40;
+// A walk among few accepted nodes starts from so many of the closest that there should be eight
+// accepted ones; with fewer than three the filter rejects what lies here.
+inline constexpr double kAcceptedSeeds = 8;
+inline constexpr double kMostSeeds = 1024;
+inline constexpr std::ptrdiff_t kFewestSeeds = 3;
+
+/// Where a walk begins, and the slots that it may meet.
+struct Place {
+    Entry entry;
+    Slot bound = 0;
+};
+
+/// Walks over all nodes, and leaves out the rejected ones afterwards: that costs less than looking
+/// at the filter on the way. No nodes: a scan is better. Nothing: another walk is.
+template <typename View>
+std::optional<std::span<const Candidate>> walk_and_sort_out(const Graph& graph, View& view,
+                                                            Scored from, std::size_t k,
+                                                            std::size_t ef, NodeFilter& accepts,
+                                                            SearchContext& context) {
+    const SlotFilter& filter = accepts.slots();
+    const std::size_t width = filtered_beam(k, ef, filter.selectivity);
+    if (width == 0) return std::nullopt;
+    context.visited.start(context.visited.bound());
+    beam(graph, view, from, 0, width, 0, context, filter);
+    const std::size_t left = context.beam.retain(
+        [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
+    const auto found = static_cast<double>(left);
+    const double share = std::min(filter.selectivity, 1.0);
+    const double expected = static_cast<double>(width) * share;
+    const double missing = std::max(expected / 8, kChance * std::sqrt(expected * (1 - share)));
+    // Else the rejected lie just here.
+    if (left >= k && found >= expected - missing)
+        return std::span(context.beam.begin(), context.beam.end());
+    const std::size_t detour = found < expected / 4 ? kFarDetour : kDetour;
+    if (filter.most_work != 0 && detour * context.scored > filter.most_work)
+        return std::span<const Candidate>();
+    return std::nullopt;
+}
+
+/// For filters that accept few nodes.
+template <typename View>
+std::span<const Candidate> walk_accepted(const Graph& graph, View& view, Scored from, std::size_t k,
+                                         std::size_t ef, NodeFilter& accepts,
+                                         SearchContext& context) {
+    const SlotFilter& filter = accepts.slots();
+    const Slot bound = context.visited.bound();
+    const double seeds = kAcceptedSeeds / std::max(filter.selectivity, kAcceptedSeeds / kMostSeeds);
+    beam(graph, view, from, 0, static_cast<std::size_t>(std::ceil(seeds)), 0, context);
+    context.chosen.assign(context.beam.begin(), context.beam.end());
+    const auto accepted =
+        std::count_if(context.chosen.begin(), context.chosen.end(),
+                      [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
+    // Where the filter rejects what lies near the query, paths lead to some of the others only.
+    const bool is_sure = filter.selectivity >= kAcceptedSeeds / kMostSeeds;
+    if (accepted < kFewestSeeds && is_sure && filter.most_work != 0) return {};
+    if (const auto found = walk_and_sort_out(graph, view, from, k, ef, accepts, context))
+        return *found;
+    // Fewer paths lead to each, so more of them are kept.
+    const std::size_t width = ef + ef / 2;
+    context.visited.start(bound);
+    accepted_beam(graph, view, context.chosen, width, accepts, context);
+    if (context.beam.size() < ef && !is_overworked(filter, context)) {
+        // Or they are not connected well enough: walk through the others, too, then look around
+        // what that has found.
+        context.visited.start(bound);
+        filtered_walk(graph, view, from, ef, accepts, context);
+        context.chosen = context.results.sorted();
+        context.visited.start(bound);
+        accepted_beam(graph, view, context.chosen, width, accepts, context);
+    }
+    if (is_overworked(filter, context)) return {};
+    return {context.beam.begin(), context.beam.end()};
+}
+
+/// The closest accepted nodes, closest first; none if the caller should scan instead. The search
+/// starts from the entry and from context.seeds.
+template <typename View>
+std::span<const Candidate> walk(const Graph& graph, View& view, Place start, std::size_t k,
+                                std::size_t ef, const SlotFilter& filter, SearchContext& context) {
+    const auto [entry, bound] = start;
+    NodeFilter accepts(graph, filter);
+    context.seed_scores.resize(context.seeds.size());
+    view.score(context.seeds.data(), context.seeds.size(), context.seed_scores.data());
+    context.scored += context.seeds.size();
+    Scored from{entry.slot, 0};
+    view.score(&from.slot, 1, &from.similarity);
+    context.visited.start(bound);
+    context.visited.visit(from.slot);
+    from = descend(graph, view, from, entry.level, 1, context);
+    context.visited.start(bound);
+    if (filter.accepts == nullptr && ef <= kMaxBeam) {
+        beam(graph, view, from, 0, ef, 0, context);
+        return {context.beam.begin(), context.beam.end()};
+    }
+    if (filter.accepts != nullptr && filter.selectivity >= kFewAskedFrom) {
+        const auto found = walk_and_sort_out(graph, view, from, k, ef, accepts, context);
+        if (found) return *found;
+        context.visited.start(bound);
+    }
+    if (filter.accepts != nullptr && filter.selectivity < kFewAskedFrom && ef <= kMaxBeam)
+        return walk_accepted(graph, view, from, k, ef, accepts, context);
+    filtered_walk(graph, view, from, ef, accepts, context);
+    if (is_overworked(filter, context)) return {};
+    return context.results.sorted();
+}
+
+/// Nodes as the slots that count: accepted ones, twins included.
+inline void unfold(const Graph& graph, std::span<const Candidate> nodes, std::size_t k,
+                   const SlotFilter& filter, std::vector<Candidate>& out) {
+    if (!graph.has_twins()) {
+        // Beside an insert that makes the first one, nodes alone are as right.
+        out.assign(nodes.begin(), nodes.end());
+        return;
+    }
+    const std::vector<Candidate> all(nodes.begin(), nodes.end());
+    out.clear();
+    for (const Candidate node : all) {
+        std::size_t taken = 0;
+        for (Slot slot = candidate_slot(node); slot != kNoSlot && taken < k;
+             slot = graph.next_twin(slot)) {
+            if (!filter(slot)) continue;
+            out.push_back(make_candidate(candidate_similarity(node), slot));
+            ++taken;
+        }
+    }
+}
+
+/// Scores every node below `bound`, and returns the `ef` closest accepted ones, closest first.
+template <typename View>
+std::span<const Candidate> scan_nodes(const Graph& graph, View& view, Slot bound, std::size_t ef,
+                                      const SlotFilter& filter, SearchContext& context) {
+    NodeFilter accepts(graph, filter);
+    context.results.reset(ef);
+    std::array<Slot, kScoreBatch> nodes;
+    std::array<float, kScoreBatch> scores;
+    SlotFilter deadline_only = filter;
+    deadline_only.most_work = 0;
+    Patience patience(deadline_only, context);
+    for (Slot slot = 0; slot < bound && !patience.ended();) {
+        std::size_t count = 0;
+        for (const Slot end = std::min<Slot>(bound, slot + kScoreBatch); slot < end; ++slot) {
+            if (graph.levels(slot) > 0 && accepts(slot)) nodes[count++] = slot;
+        }
+        view.score(nodes.data(), count, scores.data());
+        context.scored += count;
+        for (std::size_t i = 0; i < count; ++i)
+            context.results.insert(make_candidate(scores[i], nodes[i]));
+    }
+    return context.results.sorted();
+}
+
+}  // namespace qdrantd::index::hnsw
