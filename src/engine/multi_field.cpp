@@ -86,7 +86,7 @@ std::size_t MultiField::pending(Slot end) const {
 Slot MultiField::served_until() const {
     constexpr std::uint64_t kRowsOfPoint = 16;  // spec data.md §3.12
     const auto graph = this->graph();
-    if (graph == nullptr || !index_wanted()) return kNoSlot;
+    if (graph == nullptr || !tuning().defers(float_bytes())) return kNoSlot;
     return tuning().served_until(floor_of(*graph),
                                  codec_.dimension() * sizeof(float) * kRowsOfPoint);
 }

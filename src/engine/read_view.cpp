@@ -61,6 +61,17 @@ void ViewTracker::show(Slot slots) {
     }
 }
 
+void ViewTracker::show_new_points(const SlotColumns& columns) {
+    const std::lock_guard lock(mutex_);
+    if (hidden_.empty()) return;
+    const Slot end = std::min(limit_, hidden_.front().slots);
+    while (shown_.slots < end && columns.previous[shown_.slots] == kNoSlot &&
+           columns.ended.load(shown_.slots) == 0) {
+        ++shown_.slots;
+        ++shown_.live;
+    }
+}
+
 void ViewTracker::show_latest() {
     const std::lock_guard lock(mutex_);
     shown_ = current_;

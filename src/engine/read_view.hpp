@@ -64,6 +64,10 @@ class ViewTracker {
     [[nodiscard]] Published shown() const;
     /// From now on readers see states of up to `slots` slots; what was shown stays so.
     void show(Slot slots);
+    /// Shows the leading slots of the first deferred state, up to the limit of show(), as long as
+    /// they hold points that did not exist before. Without it, a batch larger than the limit would
+    /// defer even the points within the limit.
+    void show_new_points(const SlotColumns& columns);
     /// Shows what there is.
     void show_latest();
     /// No view in use, and none taken later, is older than this.

@@ -49,6 +49,7 @@ void Segment::Impl::show_indexed(const std::function<void()>& then) {
     }
     views.show(until);
     if (then) then();
+    if (until != kNoSlot) views.show_new_points(columns);
 }
 
 OpSeq Segment::shown_until() const { return impl_->views.shown().seq; }

@@ -99,6 +99,36 @@ TEST_F(SegmentHidden, AllShowWhereNothingIsToBeIndexed) {
     EXPECT_EQ(count(), 200U);
 }
 
+TEST_F(SegmentHidden, PointsStayDeferredWhileOptimizersAreSwitchedOff) {
+    auto config = hiding_config();
+    config.optimizers.max_optimization_threads = 0;
+    ASSERT_TRUE(segment->set_config(config).ok());
+    put(0, 100);
+    segment.link_all();
+    EXPECT_EQ(count(), kShownPoints);
+    ASSERT_TRUE(segment->set_config(hiding_config()).ok());
+    segment.link_all();
+    EXPECT_EQ(count(), 100U);
+}
+
+TEST_F(SegmentHidden, ALargeBatchShowsItsNewPointsUpToTheThreshold) {
+    const auto put_batch = [&](std::uint64_t from, std::uint64_t until) {
+        PutPoints batch;
+        for (auto id = from; id < until; ++id)
+            batch.points.push_back({model::PointId(id), {{"", hidden_vector(id)}}, {}});
+        segment.apply(std::move(batch));
+    };
+    put_batch(0, 100);
+    EXPECT_EQ(count(), kShownPoints);
+    EXPECT_EQ(segment->info().hidden_points, 100 - kShownPoints);
+    EXPECT_NE(payload_of(kShownPoints - 1), "none");
+    EXPECT_EQ(payload_of(kShownPoints), "none");
+    EXPECT_LT(segment->shown_until(), segment.applied());
+    segment.link_all();
+    put_batch(0, 100);
+    EXPECT_EQ(count(), 100U) << "a replaced point must not appear twice";
+}
+
 TEST_F(SegmentHidden, WhatWasWrittenShowsAfterAnOpening) {
     put(0, 100);
     segment.checkpoint();

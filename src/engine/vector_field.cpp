@@ -222,7 +222,7 @@ std::size_t VectorField::link(std::size_t limit, Slot end,
 
 Slot VectorField::served_until() const {
     const auto graph = this->graph();
-    if (graph == nullptr || !index_wanted()) return kNoSlot;
+    if (graph == nullptr || !tuning().defers(vector_bytes())) return kNoSlot;
     return tuning().served_until(graph->floor(), dimension() * sizeof(float));
 }
 
