@@ -237,6 +237,7 @@ Status MultiSearch::find_near(std::size_t width, const index::SlotFilter& filter
     std::unordered_map<Slot, Gain> gains;
     std::size_t given_row = 0;
     near.bound = 0;
+    deadline_.report().hnsw_ef = width;
     for (std::size_t at = 0; at < given_.values.size(); at += given_.dimension) {
         const auto hits =
             graph_->index().search(given_.values.data() + at, width, width, filter, scoring, &cost);

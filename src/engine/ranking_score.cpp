@@ -14,6 +14,9 @@ namespace {
 using Similarities = RankingScore::Similarities;
 
 constexpr float kEpsilon = std::numeric_limits<float>::epsilon();
+/// A larger penalty cuts the paths between the regions on the positive side. With a smaller one,
+/// points on the negative side crowd those regions out of a graph search.
+constexpr float kPenalty = 3;
 /// Every one is set against every other.
 constexpr std::size_t kFeedbackMax = 4096;
 
@@ -47,6 +50,12 @@ class BestExample final : public RankingScore {
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
         return cost_of(positive_) + cost_of(negative_);
+    }
+    [[nodiscard]] float upper_bound(float raw) const noexcept override { return as_share(raw); }
+    [[nodiscard]] float guide(Slot slot) const noexcept override {
+        const float liked = best_of(positive_, slot);
+        const float disliked = best_of(negative_, slot);
+        return vec::finite_raw(liked + kPenalty * std::min(liked - disliked, 0.0F));
     }
 
   private:
@@ -100,6 +109,15 @@ class Discovery final : public RankingScore {
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
         return target_->cost() * (1 + 2 * pairs_.size());
+    }
+    [[nodiscard]] float upper_bound(float raw) const noexcept override {
+        return static_cast<float>(pairs_.size()) + as_share(raw);
+    }
+    [[nodiscard]] float guide(Slot slot) const noexcept override {
+        float loss = 0;
+        for (const auto& pair : pairs_)
+            loss += std::min(pair.lead(slot), 0.0F);
+        return vec::finite_raw(target_->of(slot) + kPenalty * loss);
     }
 
   private:

@@ -5,6 +5,7 @@
 // owns the examples, borrows the stored vectors.
 #pragma once
 
+#include <cfloat>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -26,6 +27,14 @@ class RankingScore {
     [[nodiscard]] virtual float of(Slot slot) const noexcept = 0;
     /// Steps of a deadline that one takes.
     [[nodiscard]] virtual std::size_t cost() const noexcept = 0;
+
+    /// The following two serve graph search (example_search.hpp), and are defined for `best_score`
+    /// and discovery only. No point scores higher than this if its similarity to each positive
+    /// example, or to the target, is at most `raw`.
+    [[nodiscard]] virtual float upper_bound(float /*raw*/) const noexcept { return FLT_MAX; }
+    /// The similarity that upper_bound() takes, less a penalty for lying on the side of a negative
+    /// example. Unlike the score it has no steps, so a graph search can follow it.
+    [[nodiscard]] virtual float guide(Slot slot) const noexcept { return of(slot); }
 
     /// Null for a ranking that compares no vectors. Errors: those of `compare`.
     static Result<std::unique_ptr<RankingScore>> make(const model::Ranking& ranking,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/best_matches.hpp"
+#include "engine/example_search.hpp"
 #include "engine/given_vector.hpp"
 #include "engine/multi_search.hpp"
 #include "engine/payload_ranking.hpp"
@@ -136,6 +137,11 @@ class RankedQuery {
         if (column == nullptr) return unknown_vector(request_.using_vector);
         QD_ASSIGN(const auto compare, comparer(*column));
         QD_ASSIGN(const auto score, RankingScore::make(request_.ranking, compare));
+        if (const auto* field = dynamic_cast<const VectorField*>(column)) {
+            QD_ASSIGN(auto hits, search_by_examples(segment_, view_, request_, *field, *score,
+                                                    limit_, deadline_));
+            if (hits) return *std::move(hits);
+        }
         // Strict, and upwards for every distance: these scores are no distances (new-in-1.20.md
         // §10).
         const auto threshold = request_.score_threshold;

@@ -196,7 +196,8 @@ Status SegmentSearch::scan_candidates(Slot from, TopK& best) {
     return {};
 }
 
-Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidates* among) {
+Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidates* among,
+                                             const index::Guide* guide) {
     WalkContext context{&deadline_, &segment_.columns, &view_, nullptr, nullptr, floor_};
     const auto alive =
         static_cast<double>(view_.live()) / static_cast<double>(std::max<Slot>(view_.slots(), 1));
@@ -214,10 +215,32 @@ Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidate
             filter.accepts = accepts_bits;
         }
     }
-    auto hits = graph_->index().search(query_.data(), k, std::max<std::size_t>(ef_, 1), filter,
-                                       scoring_, &cost_);
+    deadline_.report().hnsw_ef = std::max(ef_, k);
+    const auto ef = std::max<std::size_t>(ef_, 1);
+    auto hits = guide != nullptr
+                    ? graph_->index().search_by(*guide, k, ef, filter, cost_)
+                    : graph_->index().search(query_.data(), k, ef, filter, scoring_, &cost_);
     QD_TRY(deadline_.look());
     return hits;
+}
+
+Result<std::vector<Hit>> SegmentSearch::run_guided(const index::Guide& guide) {
+    // The plan does not count: its scans read codes, which a guide cannot use.
+    if (floor_ == 0 || (filter_ && !filter_->settled())) return std::vector<Hit>();
+    QD_ASSIGN(const auto walked,
+              walk(limit_, filter_ ? filter_->candidates().get() : nullptr, &guide));
+    tell_cost();
+    if (walked.size() < limit_) return std::vector<Hit>();
+    TopK best(limit_, better_);
+    for (const auto& hit : walked)
+        best.push(hit);
+    for (Slot slot = floor_; slot < end_; ++slot) {
+        if (!usable(slot) || (filter_ && !filter_->may_match(slot))) continue;
+        best.push({slot, guide.score(slot)});
+        ++deadline_.report().points_scored;
+        QD_TRY(deadline_.step(guide.cost));
+    }
+    return best.take();
 }
 
 Result<std::vector<Hit>> SegmentSearch::exact_best_of(const std::function<Status(TopK&)>& score) {

@@ -29,7 +29,10 @@ class SegmentSearch {
 
     /// Best first, at most request.limit, past the score threshold none.
     Result<std::vector<Hit>> run();
-    /// What run() went by, for tests.
+    /// In place of run(): the best points by the score of `guide`, without the threshold. Empty
+    /// if the graph does not serve this filter, so that the caller must scan. REQUIRES: a graph.
+    Result<std::vector<Hit>> run_guided(const index::Guide& guide);
+    /// What run() starts with.
     [[nodiscard]] SearchPlan plan() const { return plan_; }
 
   private:
@@ -65,8 +68,10 @@ class SegmentSearch {
     Status scan(Slot from, TopK& best);
     Status scan_candidates(Slot from, TopK& best);
     /// Up to `k` hits of the graph, of `among` unless it is null. None where scoring those one by
-    /// one is cheaper, or finds more. kTimeout when the deadline ended it.
-    [[nodiscard]] Result<std::vector<Hit>> walk(std::size_t k, const FoundCandidates* among);
+    /// one is cheaper, or finds more. kTimeout when the deadline ended it. A `guide` replaces the
+    /// query.
+    [[nodiscard]] Result<std::vector<Hit>> walk(std::size_t k, const FoundCandidates* among,
+                                                const index::Guide* guide = nullptr);
 
     Result<std::vector<Hit>> run_scan();
     Result<std::vector<Hit>> run_graph();

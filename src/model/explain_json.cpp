@@ -72,6 +72,7 @@ void write_read(JsonWriter& out, const ReadReport& read) {
     });
     out.text(R"(,"without_index":)");
     write_list(out, read.missing, [&out](const auto& field) { out.string(field); });
+    if (read.hnsw_ef != 0) write_number(out, "hnsw_ef", read.hnsw_ef);
     write_number(out, "points_scored", read.points_scored);
     write_number(out, "vectors_read", read.vectors_read);
     write_number(out, "payloads_read", read.payloads_read);

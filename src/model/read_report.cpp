@@ -80,6 +80,7 @@ void append_report(const ReadReport& report, std::string& out) {
     writer.varint(report.missing.size());
     for (const auto& field : report.missing)
         writer.str(field);
+    writer.varint(report.hnsw_ef);
 }
 
 Result<ReadReport> read_report(std::string_view bytes) {
@@ -102,6 +103,8 @@ Result<ReadReport> read_report(std::string_view bytes) {
     }
     for (auto left = in.varint(); left > 0 && in.ok(); --left)
         report.missing.emplace_back(in.str());
+    // The reports of older peers end here.
+    if (in.ok() && !in.at_end()) report.hnsw_ef = in.varint();
     if (!in.ok()) return damaged_report();
     return report;
 }

@@ -20,6 +20,7 @@ ReadReport some_report() {
     report.index_bytes = 90;
     report.estimated = 12;
     report.matched = 10;
+    report.hnsw_ef = 100;
     report.matched_all = true;
     report.add_index({"city", "keyword"});
     report.add_missing("price");
@@ -44,6 +45,9 @@ TEST(ReadReport, MayGrowAtItsEnd) {
 TEST(ReadReport, CutBytesAreRefused) {
     std::string bytes;
     append_report(some_report(), bytes);
+    // Without its last byte, `hnsw_ef`, it is the report of an older peer.
+    bytes.pop_back();
+    EXPECT_EQ(read_report(bytes).value().hnsw_ef, 0U);
     for (std::size_t size = 0; size < bytes.size(); ++size)
         EXPECT_FALSE(read_report(bytes.substr(0, size)).ok()) << size;
 }

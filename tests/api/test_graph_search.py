@@ -108,3 +108,13 @@ def test_recall_with_filters_changes_and_restart(graph, data):
     killed = graph.server.client.collection("graph")
     assert recall(killed, after, left) >= 0.95
     assert killed.count().result == {"count": int(left.sum())}
+
+
+def test_explain_shows_the_calibrated_ef(graph, data):
+    def shard(**params):
+        [stage, *_] = graph.query(query=data.queries[0].tolist(), limit=1, params=params, explain=True).json["explain"]["stages"]
+        return stage["shards"][0]
+
+    searched = shard(hnsw_ef=8)
+    assert (searched["strategy"], searched["hnsw_ef"]) == ("graph", 26)
+    assert "hnsw_ef" not in shard(exact=True)

@@ -73,6 +73,7 @@ struct ReadReport {
     std::uint64_t matched = 0;               // of the points that were looked at
     bool matched_all = false;                // no others match
     std::uint64_t microseconds = 0;          // without waiting
+    std::uint64_t hnsw_ef = 0;               // the calibrated value; 0: no graph was searched
 
     [[nodiscard]] HardwareUsage usage() const;
     void add_index(UsedIndex index);
