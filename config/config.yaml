@@ -112,9 +112,9 @@ storage:
     outgoing_shard_transfers_limit: 1
   # Defaults of new collections.
   optimizers:
-    # Share of deleted points at which a segment is rebuilt, 0 to 1.
+    # Share of deleted points at which a segment is rebuilt and their data is purged from the disk (docs/deleting-data.md), 0 to 1.
     deleted_threshold: 0.2
-    # Segments with fewer points are not rebuilt for their deleted points. At least 100.
+    # Segments with fewer points are not rebuilt for their deleted points, unless all are deleted. At least 100.
     vacuum_min_vector_number: 1000
     # No meaning here, and shown: a shard is one segment with one large graph.
     default_segment_number: 0
@@ -128,7 +128,8 @@ storage:
     flush_interval_sec: 5
     # Threads that build the graphs of one shard at one time; 0: neither indexing nor rebuilding; null: as hnsw_index says.
     max_optimization_threads: null
-    # true: new points are seen once an index covers them, but for a few that are compared one by one.
+    # true: new points are seen once an index covers them, but for a few that are compared one by one. With
+    # max_optimization_threads: 0 they stay deferred until indexing is switched on again.
     prevent_unoptimized: null
   # These beat what the collections say, also those that are there; null: they do not.
   optimizers_overwrite:
@@ -265,7 +266,7 @@ cluster:
     compact_wal_entries: 128
   replication:
     # Mebibytes of each shard's log that are kept for copies that were away; a copy that missed more gets the whole shard.
-    # 0 to 1048576; 0: only what copies in sync may still ask for.
+    # 0 to 1048576; 0: only what copies in sync may still ask for. The purge after a vacuum drops the entries from before it.
     log_tail_mb: 64
     # Where so many peers are lost that the rest is no majority, but fewer than there are copies: `stand_in` lets the copy that is left take
     # writes alone, and what both sides of a cut link wrote is merged afterwards; `refuse` answers 503 until a majority is back.

@@ -5,7 +5,7 @@ qd_module(shard
           log_record.cpp made_shards.cpp operation_log.cpp optimization_log.cpp recent_operations.cpp replicated_inbox.cpp replicated_store.cpp
           replicated_updates.cpp replicated_writer.cpp resolver.cpp segment_state.cpp shard.cpp shard_data.cpp shard_impl.cpp
           shard_meta.cpp shown_answers.cpp snapshot.cpp space_guard.cpp tick_clock.cpp update_queue.cpp update_size.cpp vacuum.cpp waiter.cpp write_failure.cpp writer.cpp
-          branch_merge.cpp branch_reader.cpp unmerged_writes.cpp write_pause.cpp write_times.cpp snapshot_list.cpp
+          branch_merge.cpp branch_reader.cpp unmerged_writes.cpp write_pause.cpp write_times.cpp snapshot_list.cpp purger.cpp
   TESTS durable_mark_test.cpp exchange_test.cpp late_damage_test.cpp lost_page_test.cpp made_shards_test.cpp operation_log_test.cpp optimization_log_test.cpp replicated_shard_test.cpp
         resolver_test.cpp shard_test.cpp shown_answers_test.cpp snapshot_test.cpp space_guard_test.cpp stand_in_test.cpp tick_clock_test.cpp vacuum_test.cpp write_failure_test.cpp
         write_pause_test.cpp write_times_test.cpp

@@ -12,6 +12,8 @@ namespace qdrantd::shard {
 namespace {
 
 constexpr Duration kPauseAfterError = std::chrono::seconds(1);
+/// A trickle of writes postpones checkpoints indefinitely, but must not postpone the vacuum.
+constexpr Duration kPostponedMax = std::chrono::seconds(20);
 /// Less is replayed faster than a table is made.
 constexpr std::uint64_t kFlushedAtRest = 1UL << 20;
 
@@ -45,7 +47,8 @@ Status keep(ShardData& data, const std::shared_ptr<engine::Segment>& segment,
 
 }  // namespace
 
-Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping) {
+Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping,
+                       OpSeq tail_first) {
     const std::lock_guard lock(data.checkpointing());
     const auto segment = data.segment();
     QD_TRY(data.at_step("shard.checkpoint.begin"));
@@ -56,7 +59,7 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
     QD_TRY(data.at_step("shard.checkpoint.mark"));
     // The next opening reads what is behind this.
     const auto needed = OpSeq(segment->points_saved().value_or(manifest.covered).value + 1);
-    const auto tail = data.log().start_of_tail(log_tail_bytes);
+    const auto tail = std::max(data.log().start_of_tail(log_tail_bytes), tail_first);
     const auto cut = std::min({needed, tail, data.log_pin(), data.log_kept()});
     QD_TRY(data.times().keep_before(cut));
     QD_TRY(data.log().cut_before(cut));
@@ -95,17 +98,20 @@ void Checkpointer::arm(Duration time) {
 }
 
 void Checkpointer::look() {
-    {
-        const std::lock_guard lock(mutex_);
-        armed_ = false;
-        if (!dirty_ || running_) return;
-        const auto idle = now() - last_write_;
-        if (idle < flush_interval_) {
-            arm(flush_interval_ - idle);
-            return;
-        }
-        running_ = true;
+    std::unique_lock lock(mutex_);
+    armed_ = false;
+    if (!dirty_ || running_) return;
+    const auto idle = now() - last_write_;
+    if (idle < flush_interval_) {
+        arm(flush_interval_ - idle);
+        if (!postponed_since_) postponed_since_ = now();
+        if (now() - *postponed_since_ < kPostponedMax) return;
+        postponed_since_.reset();
+        lock.unlock();
+        return options_.on_done();
     }
+    running_ = true;
+    lock.unlock();
     run(true);
 }
 
@@ -124,6 +130,7 @@ void Checkpointer::run(bool resting) {
     {
         const std::lock_guard lock(mutex_);
         dirty_ = false;
+        postponed_since_.reset();
     }
     Status status;
     if (const auto data = options_.data()) {

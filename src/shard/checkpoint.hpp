@@ -11,14 +11,17 @@
 
 #include <functional>
 #include <mutex>
+#include <optional>
 
 #include "shard/background.hpp"
 #include "shard/shard_data.hpp"
 
 namespace qdrantd::shard {
 
-/// `stopping`: writes graphs out even if they grew little.
-Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping);
+/// `stopping`: writes graphs out even if they grew little. The tail that is kept for absent
+/// replicas has no record before `tail_first`.
+Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping,
+                       OpSeq tail_first = OpSeq(0));
 
 class Checkpointer {
   public:
@@ -26,6 +29,7 @@ class Checkpointer {
         Background* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         std::function<void(const Error&)> on_error;
+        /// Called after each checkpoint, and regularly while writes postpone the next one.
         std::function<void()> on_done;
         std::uint64_t log_bytes_max = 0;
         std::uint64_t log_tail_bytes = 0;
@@ -53,6 +57,7 @@ class Checkpointer {
     bool running_ = false;
     bool sync_armed_ = false;
     TimePoint last_write_{};
+    std::optional<TimePoint> postponed_since_;
 };
 
 }  // namespace qdrantd::shard

@@ -80,6 +80,11 @@ Shard::Impl::Impl(ShardOptions options)
                .on_done = [this] { vacuum_.consider(); }}),
       field_indexes_({.background = background_.get(), .data = [this] { return data(); }},
                      options_.schema),
+      purger_({.background = background_.get(),
+               .data = [this] { return data(); },
+               .on_error = [this](const Error& error) { fail(error); },
+               .log_tail_bytes = options_.log_tail_bytes},
+              options_.replication ? options_.replication->set : replication::ReplicaSet()),
       vacuum_({.background = background_.get(),
                .data = [this] { return data(); },
                .run_between =
@@ -91,6 +96,8 @@ Shard::Impl::Impl(ShardOptions options)
                    [this] {
                        shown_answers_->look();
                        indexer_.wake();
+                       checkpointer_.request();
+                       purger_.wake();
                    },
                .log = &optimizations_}),
       digester_({.background = background_.get(),
@@ -190,6 +197,7 @@ void Shard::Impl::install(std::shared_ptr<ShardData> data) {
     field_indexes_.opened(fields);
     indexer_.wake();
     checkpointer_.request();
+    purger_.wake();
 }
 
 /// Some at a time, so that others of the background get their turn, and a failed shard can close.
@@ -382,6 +390,7 @@ void Shard::Impl::end_install(bool done, Reply<void> reply) {
 }
 
 void Shard::Impl::set_replicas(const replication::ReplicaSet& set) {
+    purger_.set_replicas(set);
     damage_.set_changed(set);
     // Before the replica begins its next life in the set, with content that is wrong.
     if (const auto reason = damage_.keeps_closed()) {
@@ -480,9 +489,9 @@ void Shard::Impl::stop(Ending ending) {
 bool Shard::Impl::may_rest() const {
     const auto data = this->data();
     const bool idle = data && queue_.idle() && indexer_.idle() && field_indexes_.idle() &&
-                      !vacuum_.running() && background_->idle() && upkeep_->idle() &&
-                      comparisons_->idle() && loading_->idle() && !loader_.loading() &&
-                      data->segment()->is_verified() && !damage_.found() &&
+                      !vacuum_.running() && purger_.idle() && background_->idle() &&
+                      upkeep_->idle() && comparisons_->idle() && loading_->idle() &&
+                      !loader_.loading() && data->segment()->is_verified() && !damage_.found() &&
                       (replicated_ == nullptr || replicated_->idle(*data));
     if (!idle) return false;
     // RocksDB writes some files when it opens.
@@ -582,6 +591,7 @@ void Shard::Impl::set_config(const model::CollectionConfig& config) {
     if (data) follow_config(data);
     shown_answers_->look();
     indexer_.wake();
+    vacuum_.consider();
 }
 
 void Shard::Impl::follow_config(const std::shared_ptr<ShardData>& data) {

@@ -16,6 +16,7 @@
 #include "shard/index_loader.hpp"
 #include "shard/indexer.hpp"
 #include "shard/optimization_log.hpp"
+#include "shard/purger.hpp"
 #include "shard/replicated_writer.hpp"
 #include "shard/shard_data.hpp"
 #include "shard/shown_answers.hpp"
@@ -163,6 +164,7 @@ class Shard::Impl {
     Indexer indexer_;
     IndexLoader loader_;
     FieldIndexes field_indexes_;
+    Purger purger_;
     Vacuum vacuum_;
     Digester digester_;
     Digester comparing_;

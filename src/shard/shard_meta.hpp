@@ -36,6 +36,7 @@ inline constexpr std::string_view kManifestKey = "manifest";
 inline constexpr std::string_view kEpochsKey = "epochs";
 inline constexpr std::string_view kReplicaKey = "replica";
 inline constexpr std::string_view kSummaryKey = "summary";  // of the log
+inline constexpr std::string_view kPurgeKey = "purge";      // purger.hpp
 inline constexpr std::string_view kIdKeyPrefix = "id/";     // then the sequence number, big endian
 
 /// What this copy must not forget.

@@ -9,6 +9,7 @@
 #include <qdrantd/engine/payload_loading.hpp>
 #include <qdrantd/store/file.hpp>
 
+#include "shard/purger.hpp"
 #include "shard/reserved_room.hpp"
 #include "shard/shard_meta.hpp"
 
@@ -88,6 +89,7 @@ Rebuilding::Rebuilding(std::shared_ptr<ShardData> data)
     old_ = old;
     source_.emplace(Source{old, old->live_points()});
     reached_ = source_->points.seq();
+    copied_ = reached_;
     QD_ASSERT(reached_ == data_->applied().seq);
     data_->pin_log(next(reached_));
 }
@@ -188,6 +190,7 @@ Status Rebuilding::take_over() {
     QD_TRY(data_->at_step("shard.vacuum.switch"));
     store::WriteBatch batch;
     batch.put(engine::kMetaFamily, kManifestKey, encode_manifest(manifest_));
+    Purger::request(copied_, batch);
     // Whether a write that failed comes back after a crash is not known: from here on neither
     // generation may be touched, and an error closes the store.
     switching_ = true;
@@ -211,10 +214,10 @@ void Vacuum::consider() {
     // Payload indexes say which points are best stored together, and damage that is copied would
     // get new checksums.
     if (!segment->payload_loading().is_done() || !segment->is_verified()) return;
-    if (optimizers.switched_off() || segment->dead_share() <= optimizers.deleted_threshold ||
-        segment->info().slots < std::max<std::uint64_t>(optimizers.vacuum_min_vector_number, 1)) {
-        return;
-    }
+    const double dead_share = segment->dead_share();
+    if (optimizers.switched_off() || dead_share <= optimizers.deleted_threshold) return;
+    // The minimum size saves the work of a rebuild, and an empty shard has none.
+    if (dead_share < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
     if (is_given(*data) && !fits_reserve(*data)) return;
     {
         const std::lock_guard lock(mutex_);
@@ -342,7 +345,7 @@ void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t numb
             log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
             return;
         }
-        options_.on_done();  // the store is tidied when the shard rests
+        options_.on_done();
     });
 }
 

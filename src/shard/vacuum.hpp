@@ -57,6 +57,7 @@ class Rebuilding {
     std::shared_ptr<engine::Segment> segment_;
     engine::SegmentManifest manifest_;
     std::optional<Source> source_;  // until it is copied
+    OpSeq copied_;                  // the last operation that the source has
     OpSeq reached_;                 // operations up to here, and no later one, are in it
     bool switching_ = false;
 };

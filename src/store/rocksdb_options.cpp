@@ -172,9 +172,10 @@ SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()
     rep_->buffered.emplace("write_buffers",
                            [buffers = rep_->write_buffers] { return buffers->memory_usage(); });
     rep_->logger = std::make_shared<ForwardingLogger>();
+    // Compactions keep the normal CPU priority. At RocksDB's lowered one, a busy machine starves
+    // them, so that deleted data stays on the disk and writes stall.
     rep_->env->SetBackgroundThreads(2, rocksdb::Env::LOW);
     rep_->env->SetBackgroundThreads(1, rocksdb::Env::HIGH);
-    rep_->env->LowerThreadPoolCPUPriority(rocksdb::Env::LOW);
 }
 
 SharedResources::~SharedResources() = default;

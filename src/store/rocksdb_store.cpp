@@ -241,6 +241,21 @@ class RocksdbStore final : public KvStore {
         return {};
     }
 
+    Status purge(std::atomic<bool>& stopping) noexcept override {
+        // The write-ahead log is deleted once all families are flushed.
+        QD_TRY(flush());
+        rocksdb::CompactRangeOptions options;
+        options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+        options.exclusive_manual_compaction = false;
+        options.canceled = &stopping;
+        for (auto* family : handles_) {
+            const auto status = db_->CompactRange(options, family, nullptr, nullptr);
+            if (stopping) return Error{ErrorCode::kCancelled, "the store is closing"};
+            QD_TRY(note(status));
+        }
+        return {};
+    }
+
     Status copy_to(const std::string& path) noexcept override {
         QD_TRY(resume_if_needed());
         rocksdb::Checkpoint* raw = nullptr;

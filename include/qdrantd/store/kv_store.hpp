@@ -101,6 +101,10 @@ class KvStore {
     /// Rewrites files that hold much of what was reclaimed beside other rows, so that nothing of it
     /// stays on the disk. Takes a while: for times of rest. Ends early once `stopping` is set.
     virtual Status tidy(std::atomic<bool>& /*stopping*/) { return {}; }
+    /// Rewrites all files, so that nothing that was erased or overwritten before stays on the disk.
+    /// Needs free space for the live rows. Returns kCancelled once `stopping` is set. A store
+    /// without files has nothing to do.
+    virtual Status purge(std::atomic<bool>& /*stopping*/) { return {}; }
     /// A copy of the store as of one moment in the new folder `path`, durable, while writes go on.
     /// Shares what is on the disk already (hard links), so `path` is on the same file system.
     virtual Status copy_to(const std::string& path) = 0;
