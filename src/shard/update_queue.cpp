@@ -10,8 +10,8 @@ namespace {
 
 Error stopping() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
 
-/// Groups in a row before other shards have a turn, for which a thread may have to wake.
-constexpr int kGroupsInARow = 4;
+/// Rounds of tasks and updates before the lane yields to other shards, which may cost a wake-up.
+constexpr std::uint64_t kRoundsInARow = 4;
 
 }  // namespace
 
@@ -192,9 +192,27 @@ std::vector<PendingUpdate> UpdateQueue::take_group() {
     return group;
 }
 
+void UpdateQueue::commit_group(std::unique_lock<std::mutex>& lock) {
+    auto group = take_group();
+    in_work_ = group.size();
+    std::size_t bytes = 0;
+    for (const auto& update : group)
+        bytes += update.bytes;
+    lock.unlock();
+    work_(std::move(group));
+    lock.lock();
+    in_work_ = 0;
+    bytes_ -= bytes;
+    auto grants = grant_rooms();
+    if (grants.empty()) return;
+    lock.unlock();
+    tell(std::move(grants));
+    lock.lock();
+}
+
 void UpdateQueue::run_lane() {
     std::unique_lock lock(mutex_);
-    for (int groups = 1;; ++groups) {
+    for (std::uint64_t rounds = 1;; ++rounds) {
         // Those that are there; who puts in another one each time does not keep updates waiting.
         auto tasks = std::exchange(tasks_, {});
         if (!tasks.empty()) {
@@ -205,26 +223,9 @@ void UpdateQueue::run_lane() {
             }
             lock.lock();
         }
-        auto group = take_group();
-        if (group.empty() && tasks_.empty()) break;
-        if (group.empty()) continue;
-        in_work_ = group.size();
-        std::size_t bytes = 0;
-        for (const auto& update : group)
-            bytes += update.bytes;
-        lock.unlock();
-        work_(std::move(group));
-        lock.lock();
-        in_work_ = 0;
-        bytes_ -= bytes;
-        auto grants = grant_rooms();
-        if (!grants.empty()) {
-            lock.unlock();
-            tell(std::move(grants));
-            lock.lock();
-        }
+        if (!updates_.empty()) commit_group(lock);
         if (updates_.empty() && tasks_.empty()) break;
-        if (groups < kGroupsInARow) continue;
+        if (rounds < kRoundsInARow) continue;
         // Give other shards a turn; when the executor is full or stopped, go on here.
         if (!stopped_ && options_.executor->post([this] { run_lane(); }).ok()) return;
     }

@@ -99,6 +99,8 @@ class UpdateQueue {
     void give_back(std::size_t bytes);
     Status start_lane();
     void run_lane();
+    /// Releases `lock` while the group is being worked on.
+    void commit_group(std::unique_lock<std::mutex>& lock);
     std::vector<PendingUpdate> take_group();
 
     const Options options_;
