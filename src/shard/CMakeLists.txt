@@ -8,7 +8,7 @@ qd_module(shard
           branch_merge.cpp branch_reader.cpp unmerged_writes.cpp write_pause.cpp write_times.cpp snapshot_list.cpp purger.cpp
   TESTS durable_mark_test.cpp exchange_test.cpp late_damage_test.cpp lost_page_test.cpp made_shards_test.cpp operation_log_test.cpp optimization_log_test.cpp replicated_shard_test.cpp
         resolver_test.cpp shard_test.cpp shown_answers_test.cpp snapshot_test.cpp space_guard_test.cpp stand_in_test.cpp tick_clock_test.cpp vacuum_test.cpp write_failure_test.cpp
-        write_pause_test.cpp write_times_test.cpp
+        write_pause_test.cpp write_times_test.cpp life_cycle_test.cpp
   TEST_LINK qd_store_testing
   BENCHES shard_bench.cpp
   FUZZ log_record_fuzz.cpp

@@ -89,10 +89,13 @@ bool DamageNote::others_have_it() const {
     return set_.in_sync(self_) && set_.in_sync_count() > 1;
 }
 
-bool DamageNote::others_answer() const {
-    if (!any_.load(std::memory_order_relaxed)) return false;
+bool DamageNote::is_replaceable() const {
     const std::lock_guard lock(mutex_);
-    return found_ && set_.in_sync_count() > (set_.in_sync(self_) ? 1U : 0U);
+    return set_.in_sync_count() > (set_.in_sync(self_) ? 1U : 0U);
+}
+
+bool DamageNote::others_answer() const {
+    return any_.load(std::memory_order_relaxed) && is_replaceable();
 }
 
 std::optional<replication::ProcessStart> DamageNote::released() const {

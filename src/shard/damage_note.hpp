@@ -43,6 +43,8 @@ class DamageNote {
     [[nodiscard]] bool is_wanted() const;
     /// This copy is in the set, and so is another one.
     [[nodiscard]] bool others_have_it() const;
+    /// Another replica is in sync, so this one can be replaced.
+    [[nodiscard]] bool is_replaceable() const;
     /// Another member answers in its place.
     [[nodiscard]] bool others_answer() const;
     /// The name of the damage, once nothing that this copy promised counts any more.

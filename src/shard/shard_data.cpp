@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/shard_data.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 
@@ -8,6 +9,7 @@
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/store/file.hpp>
+#include <qdrantd/store/live_files.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -227,6 +229,28 @@ Status ShardData::recover() {
 void ShardData::doubt_files() const {
     ignore_result(store::write_file_durably(path_of(kDoubtedFile), ""),
                   "without it the damage is found again, a little later");
+}
+
+std::optional<std::string> ShardData::find_missing_file() const {
+    if (const auto name = store::find_missing_file(*store_))
+        return fmt::format("{}/{}", kStoreFolder, *name);
+    const auto required = [this] {
+        const std::lock_guard lock(mutex_);
+        const auto segment = fmt::format("{}/{}", kSegmentsFolder, current_.manifest.number);
+        std::vector<std::string> names{std::string(kDurableMarkFile), segment};
+        for (const auto& file : current_.manifest.files) {
+            if (file.name.starts_with("vec-")) names.push_back(segment + "/" + file.name);
+        }
+        return names;
+    };
+    for (const auto& name : required()) {
+        std::error_code error;
+        if (std::filesystem::exists(path_of(name), error) || error) continue;
+        // A checkpoint or a vacuum may have replaced the file since it was listed.
+        const auto still = required();
+        if (std::find(still.begin(), still.end(), name) != still.end()) return name;
+    }
+    return std::nullopt;
 }
 
 /// To be called before the opening erases anything: that does not say whose it is, and a WAL that

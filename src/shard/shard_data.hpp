@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include <qdrantd/engine/segment.hpp>
@@ -77,6 +78,9 @@ class ShardData {
     [[nodiscard]] ShardSchema schema() const;
     /// A file turned out to be damaged: the next opening verifies all of them.
     void doubt_files() const;
+    /// The path, relative to the shard's folder, of a file that the next opening needs and that no
+    /// longer exists. Files that can be rebuilt are not checked.
+    [[nodiscard]] std::optional<std::string> find_missing_file() const;
     /// Counts changes of the schema.
     [[nodiscard]] std::uint64_t schema_version() const;
     void set_schema(ShardSchema schema);

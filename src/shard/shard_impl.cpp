@@ -2,6 +2,7 @@
 #include "shard/shard_impl.hpp"
 
 #include <qdrantd/common/clock.hpp>
+#include <qdrantd/common/fault_point.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/out_of_memory.hpp>
 #include <qdrantd/engine/payload_loading.hpp>
@@ -19,6 +20,7 @@ constexpr Duration kReopenPauseMax = std::chrono::seconds(10);
 /// What has just opened has more urgent things to do first.
 constexpr Duration kLoadPause = std::chrono::seconds(1);
 constexpr Duration kLoadAgainPause = std::chrono::seconds(10);
+constexpr Duration kFileCheckInterval = std::chrono::seconds(3);
 constexpr Duration kClosingPause = std::chrono::milliseconds(20);
 /// So long an operation is waited for after which a digest is to be made.
 constexpr Duration kMomentMax = std::chrono::seconds(5);
@@ -188,11 +190,19 @@ void Shard::Impl::install(std::shared_ptr<ShardData> data) {
         state_.failed = false;
         state_.reopen_pause = kReopenPauseMin;
         state_.refused_since.reset();
+        state_.missing_file.reset();
+        misses_file_ = false;
     }
     follow_config(data);
-    damage_.opened();
+    {
+        // A writer that held the data of a failed shard would keep it from ever being reopened.
+        const std::lock_guard transition(transitions_);
+        if (this->data() != data) return;
+        damage_.opened();
+        writer_->install(data, {});
+    }
     load_vectors_later(data, kLoadPause);
-    writer_->install(std::move(data), {});
+    check_files_later(data);
     loader_.opened();
     field_indexes_.opened(fields);
     indexer_.wake();
@@ -221,8 +231,50 @@ void Shard::Impl::load_vectors_later(std::weak_ptr<ShardData> opened, Duration p
     });
 }
 
+/// Open descriptors keep deleted files readable and writable, so no other operation would notice.
+void Shard::Impl::check_files_later(std::weak_ptr<ShardData> opened) {
+    upkeep_->after(kFileCheckInterval, [this, opened = std::move(opened)] {
+        const auto data = opened.lock();
+        if (!data || data != this->data()) return;
+        check_files(data);
+        check_files_later(data);
+    });
+}
+
+void Shard::Impl::check_files(const std::shared_ptr<ShardData>& data) {
+    std::optional<Error> missing;
+    if (const auto file = data->find_missing_file()) {
+        missing = Error{ErrorCode::kChecksum,
+                        fmt::format("its file `{}` was deleted while the shard was open", *file)};
+    }
+    // The last replica is not marked for good: it is whole again if the file is put back. A replica
+    // with unmerged writes stays open until they have been merged.
+    if (missing && damage_.is_replaceable() && !replicated_->branch()) note_damage(*missing);
+    const std::lock_guard lock(mutex_);
+    if (state_.data != data) return;
+    if (missing && !state_.missing_file)
+        log_error("shard", "file_missing", "folder={} error={:?}", options_.folder,
+                  missing->message);
+    misses_file_ = missing.has_value();
+    state_.missing_file = std::move(missing);
+}
+
+std::optional<Error> Shard::Impl::lost_durability() const {
+    if (!misses_file_.load(std::memory_order_relaxed) || damage_.is_replaceable())
+        return std::nullopt;
+    const std::lock_guard lock(mutex_);
+    if (!state_.data || !state_.missing_file) return std::nullopt;
+    return Error{ErrorCode::kInternal,
+                 fmt::format("shard {} rejects writes because {}; its points can be read until the "
+                             "server stops, so export them now",
+                             options_.id.value, state_.missing_file->message)};
+}
+
 void Shard::Impl::fail(const Error& error) {
     std::shared_ptr<ShardData> closing;
+    const Error failure{ErrorCode::kInternal,
+                        fmt::format("shard {} failed: {}", options_.folder, describe(error))};
+    std::unique_lock transition(transitions_);
     {
         const std::lock_guard lock(mutex_);
         // Not open any more: somebody told before, or it is stopping.
@@ -231,12 +283,12 @@ void Shard::Impl::fail(const Error& error) {
         state_.data.reset();
         if (closing) state_.closing = closing->watch_store();
         state_.failed = true;
-        state_.failure = {ErrorCode::kInternal,
-                          fmt::format("shard {} failed: {}", options_.folder, describe(error))};
+        state_.failure = failure;
     }
-    writer_->install(nullptr, state_.failure);
+    writer_->install(nullptr, failure);
+    transition.unlock();
     shown_answers_->look();
-    loader_.refuse(state_.failure);
+    loader_.refuse(failure);
     if (closing && error.code == ErrorCode::kChecksum) closing->doubt_files();
     note_refusal(error);
     if (may_pass(error)) {
@@ -316,12 +368,14 @@ void Shard::Impl::reopen() {
         return;
     }
     const bool again = may_pass(opened.error());
+    Error failure;
     {
         const std::lock_guard lock(mutex_);
         state_.failure.message =
             fmt::format("shard {} failed: {}", options_.folder, describe(opened.error()));
+        failure = state_.failure;
     }
-    writer_->install(nullptr, state_.failure);
+    writer_->install(nullptr, std::move(failure));
     note_refusal(opened.error());
     if (again) {
         reopen_later({});
@@ -420,6 +474,8 @@ std::optional<CopyDamage> Shard::Impl::damage() const {
 
 std::optional<CopyFault> Shard::Impl::fault() const {
     using Kind = CopyFault::Kind;
+    if (auto lost = lost_durability())
+        return CopyFault{Kind::kDamaged, std::move(lost->message), false};
     if (const auto damage = damage_.found())
         return CopyFault{Kind::kDamaged, damage->reason.message, data() != nullptr};
     {
@@ -493,7 +549,8 @@ bool Shard::Impl::may_rest() const {
                       upkeep_->idle() && comparisons_->idle() && loading_->idle() &&
                       !loader_.loading() && data->segment()->is_verified() && !damage_.found() &&
                       (replicated_ == nullptr || replicated_->idle(*data));
-    if (!idle) return false;
+    // Closing a shard whose files were deleted would discard what is left of it.
+    if (!idle || data->find_missing_file()) return false;
     // RocksDB writes some files when it opens.
     if (const auto& reserve = store::reserve_of(*options_.shared); reserve && reserve->is_given())
         return false;
@@ -535,6 +592,10 @@ void Shard::Impl::submit(model::UpdateOperation operation, WriteOptions options,
 
 void Shard::Impl::submit_now(model::UpdateOperation operation, WriteOptions options,
                              UpdateQueue::Room room, Reply<model::UpdateResult> reply) {
+    if (auto lost = lost_durability()) {
+        room = {};  // before the reply, after which the shard may be closed
+        return reply(std::move(*lost));
+    }
     auto waiter = std::make_shared<Waiter>(options.wait, std::move(reply), shown_answers_);
     if (replicated_ != nullptr) {
         waiter->start_timer(options.deadline, not_confirmed());
@@ -598,6 +659,7 @@ void Shard::Impl::follow_config(const std::shared_ptr<ShardData>& data) {
     std::shared_ptr<engine::Segment> segment;
     while (segment != data->segment()) {
         segment = data->segment();
+        if (fault_point("shard.config")) return fail({ErrorCode::kIo, "fault: shard.config"});
         const auto taken = segment->set_config(data->schema().config);
         if (!taken.ok()) return fail(taken.error());
     }
@@ -614,6 +676,7 @@ ShardInfo Shard::Impl::info() const {
     }
     if (const auto damage = damage_.found(); damage && data)
         info.failure = "the shard is damaged: " + damage->reason.message;
+    if (auto lost = lost_durability()) info.failure = std::move(lost->message);
     info.failed_indexes = field_indexes_.failures();
     info.disk_bytes = store::folder_bytes(options_.folder);
     info.optimizations = optimizations_.list();

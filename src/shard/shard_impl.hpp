@@ -4,6 +4,7 @@
 // and nothing of them runs after stop().
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include <qdrantd/shard/shard.hpp>
@@ -115,6 +116,7 @@ class Shard::Impl {
         Duration reopen_pause = kReopenPauseMin;
         std::weak_ptr<store::KvStore> closing;   // the files that were open before it failed
         std::optional<TimePoint> refused_since;  // by the disk, for now
+        std::optional<Error> missing_file;       // of `data`, at the last check
     };
 
     /// The data, or why there is none.
@@ -135,6 +137,10 @@ class Shard::Impl {
     /// Gives the segment the configuration as of now.
     void follow_config(const std::shared_ptr<ShardData>& data);
     void load_vectors_later(std::weak_ptr<ShardData> opened, Duration pause);
+    void check_files_later(std::weak_ptr<ShardData> opened);
+    void check_files(const std::shared_ptr<ShardData>& data);
+    /// Set while a file is missing and no other replica would keep an acknowledged write.
+    [[nodiscard]] std::optional<Error> lost_durability() const;
     void fail(const Error& error);
     /// Soon, if the open segment is not intact.
     void close_damaged();
@@ -155,8 +161,10 @@ class Shard::Impl {
     DamageNote damage_;
     mutable std::mutex mutex_;
     State state_;
-    std::mutex stopping_;        // one stop at a time
-    std::mutex reopening_;       // one opening at a time, and no exchange of files meanwhile
+    std::atomic<bool> misses_file_{false};  // mirrors State::missing_file for the write path
+    std::mutex transitions_;  // keeps the writer's data in step with State; taken before `mutex_`
+    std::mutex stopping_;     // one stop at a time
+    std::mutex reopening_;    // one opening at a time, and no exchange of files meanwhile
     std::mutex config_changes_;  // one change of the configuration at a time
     const std::shared_ptr<ShownAnswers> shown_answers_;
     OptimizationLog optimizations_;

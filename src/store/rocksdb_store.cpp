@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include <rocksdb/convenience.h>
@@ -16,6 +17,7 @@
 #include <qdrantd/common/guarded.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/store/file.hpp>
+#include <qdrantd/store/live_files.hpp>
 
 #include "store/rocksdb_options.hpp"
 #include "store/write_batch.hpp"
@@ -266,6 +268,12 @@ class RocksdbStore final : public KvStore {
         return note(copier->CreateCheckpoint(path, 0));
     }
 
+    [[nodiscard]] std::optional<std::string> missing_file() const {
+        const auto first = look_for_missing_file();
+        // A flush or a compaction may have replaced the file during the first look.
+        return first && first == look_for_missing_file() ? first : std::nullopt;
+    }
+
     [[nodiscard]] std::uint64_t disk_bytes() const override { return folder_bytes(path_); }
 
     [[nodiscard]] std::size_t open_files() const override {
@@ -304,6 +312,29 @@ class RocksdbStore final : public KvStore {
     }
 
   private:
+    [[nodiscard]] std::optional<std::string> look_for_missing_file() const {
+        std::vector<rocksdb::LiveFileMetaData> tables;
+        db_->GetLiveFilesMetaData(&tables);
+        std::vector<std::string> listed;
+        const auto status = db_->GetEnv()->GetChildren(path_, &listed);
+        if (!status.ok() && !status.IsNotFound() && !status.IsPathNotFound()) return std::nullopt;
+        const std::set<std::string> present(listed.begin(), listed.end());
+        if (!present.contains("CURRENT")) return "CURRENT";
+        bool has_manifest = false;
+        bool has_log = false;
+        for (const auto& name : present) {
+            has_manifest = has_manifest || name.starts_with("MANIFEST-");
+            has_log = has_log || name.ends_with(".log");
+        }
+        if (!has_manifest) return "MANIFEST-*";
+        if (!has_log) return "*.log";
+        for (const auto& table : tables) {
+            auto name = table.name.substr(table.name.rfind('/') + 1);
+            if (!present.contains(name)) return name;
+        }
+        return std::nullopt;
+    }
+
     /// All keys of `range` are erased.
     [[nodiscard]] bool is_worth_rewriting(Family family, const rocksdb::Range& range) const {
         rocksdb::SizeApproximationOptions options;
@@ -477,6 +508,11 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
                      fmt::format("{}: column families are numbered in another order", path)};
     }
     return std::unique_ptr<KvStore>(std::move(store));
+}
+
+std::optional<std::string> find_missing_file(const KvStore& store) {
+    const auto* on_disk = dynamic_cast<const RocksdbStore*>(&store);
+    return on_disk == nullptr ? std::nullopt : on_disk->missing_file();
 }
 
 Status destroy_rocksdb(const std::string& path) { return remove_tree(path); }
