@@ -257,7 +257,8 @@ cluster:
     max_message_queue_size: 100
     # Milliseconds of one tick: heartbeats go every 2, elections begin after 20 to 40 without a leader. At least 1.
     tick_period_ms: 100
-    # Seconds that a new peer tries the members of --bootstrap before it gives up with status 101. At least 1.
+    # Seconds that a new peer tries the members of --bootstrap before it gives up with status 101. Also bounds how long a
+    # restarted peer with a new --uri looks for the other members. At least 1.
     bootstrap_timeout_sec: 15
     # Ticks that a message between peers may take. No meaning here: messages go in a stream, whose end is noticed within 5 seconds.
     # At least 1.

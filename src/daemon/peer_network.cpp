@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "daemon/peer_network.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
@@ -24,7 +25,10 @@ namespace {
 constexpr std::uint64_t kElectionTicks = 40;
 /// A handover needs one round trip to a voter that has everything.
 constexpr std::chrono::seconds kHandover{2};
-constexpr std::chrono::seconds kAnnounceWait{10};
+constexpr std::chrono::seconds kAnnounceCallTimeout{3};
+/// Members that respond may still need this long to gather a majority and elect a leader.
+constexpr std::chrono::seconds kAnnounceElectionWait{60};
+constexpr std::chrono::seconds kLocateInterval{1};
 /// Who runs already answers at once; an address that is gone may be silent.
 constexpr std::chrono::seconds kOwnAddressWait{2};
 
@@ -33,6 +37,15 @@ consensus::ConsensusOptions consensus_options(const ConsensusSettings& settings)
     options.tick = std::chrono::milliseconds(settings.tick_period_ms);
     options.compact_entries = settings.compact_wal_entries;
     return options;
+}
+
+/// Returns false if it was interrupted by `stop`.
+bool sleep_until(Deadline deadline, const std::stop_token& stop) {
+    std::mutex mutex;
+    std::condition_variable_any never;
+    std::unique_lock lock(mutex);
+    never.wait_until(lock, stop, deadline.when(), [] { return false; });
+    return !stop.stop_requested();
 }
 
 /// Waits for a reply that may come on any thread. The caller may be gone when it comes late.
@@ -215,29 +228,73 @@ Status PeerNetwork::serve(cluster::Node& node) {
     return {};
 }
 
+std::map<PeerId, std::string> PeerNetwork::locate_members(const std::stop_token& stop) {
+    const auto& consensus = *consensus_.load();
+    const auto published = consensus.published();
+    const auto& known = published->state.peers();
+    auto found = p2p::locate(known, settings_.cluster.bootstrap, consensus.status().identity,
+                             dial_options(), kOwnAddressWait, stop);
+    for (const auto& [peer, uri] : found) {
+        if (uri != known.at(peer))
+            log_info("daemon", "peer_located", "peer={} uri={}", peer.value, uri);
+        channels_->redirect(peer, uri);
+    }
+    return found;
+}
+
+void PeerNetwork::follow_moved_members(const std::stop_token& stop) {
+    const auto& consensus = *consensus_.load();
+    std::map<PeerId, std::string> found;
+    while (sleep_until(Deadline::after(kLocateInterval), stop)) {
+        const auto published = consensus.published();
+        const auto& known = published->state.peers();
+        const bool recorded = std::all_of(found.begin(), found.end(), [&](const auto& member) {
+            const auto entry = known.find(member.first);
+            return entry == known.end() || entry->second == member.second;
+        });
+        if (recorded && consensus.status().leader != PeerId()) return;
+        found = locate_members(stop);
+    }
+}
+
 Status PeerNetwork::announce() {
+    if (plan_.kind != StartPlan::Kind::kRestart) return {};
+    if (plan_.announce || !settings_.cluster.bootstrap.empty())
+        locator_ =
+            std::jthread([this](const std::stop_token& stop) { follow_moved_members(stop); });
     if (!plan_.announce) return {};
     auto& consensus = *consensus_.load();
     auto self = consensus.status().identity;
     self.uri = plan_.uri;
-    auto known = consensus.published()->state.peers();
-    known.erase(self.peer);
-    log_info("daemon", "announcing_address", "uri={} known_peers={}", self.uri, known.size());
-    Status told;
-    if (known.empty()) {
-        const auto deadline = Deadline::after(kAnnounceWait);
-        auto done = wait_for_reply<bool>(deadline, stop_, [&](Reply<bool> reply) {
-            consensus.announce(self.uri, deadline, std::move(reply));
+    const auto published = consensus.published();
+    const auto& members = published->state.peers();
+    log_info("daemon", "announcing_address", "uri={} known_peers={}", self.uri,
+             members.size() - members.count(self.peer));
+    p2p::AnnounceOptions options;
+    options.dial = dial_options();
+    options.call_timeout = kAnnounceCallTimeout;
+    options.pauses = {Duration::zero()};
+    options.stop = stop_;
+    const auto timeout =
+        Deadline::after(std::chrono::seconds(settings_.cluster.consensus.bootstrap_timeout_sec));
+    const auto election_timeout = Deadline::after(kAnnounceElectionWait);
+    for (;;) {
+        const auto found = locate_members(stop_);
+        auto told = p2p::announce(found, self, options);
+        if (told.ok()) return {};
+        // A peer that knows no other address can still be found by the members, or be the only one.
+        const auto round = Deadline::after(kLocateInterval);
+        const auto proposed = wait_for_reply<bool>(round, stop_, [&](Reply<bool> reply) {
+            consensus.announce(self.uri, round, std::move(reply));
         });
-        if (!done.ok()) told = done.error();
-    } else {
-        p2p::AnnounceOptions options;
-        options.dial = dial_options();
-        options.stop = stop_;
-        told = p2p::announce(known, self, options);
+        if (proposed.ok()) return {};
+        if (!sleep_until(round, stop_))
+            return Error{ErrorCode::kCancelled, "the start was stopped"};
+        if (timeout.passed() && (found.empty() || election_timeout.passed())) {
+            exit_status_ = kCannotStart;
+            return told;
+        }
     }
-    if (!told.ok()) exit_status_ = kCannotStart;
-    return told;
 }
 
 void PeerNetwork::stop_leading() {
@@ -250,6 +307,7 @@ void PeerNetwork::stop_leading() {
 }
 
 void PeerNetwork::stop() {
+    locator_ = {};  // requests the stop and joins
     if (door_) door_->stop();
     channels_->stop();
     consensus_ = nullptr;

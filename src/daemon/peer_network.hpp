@@ -9,9 +9,11 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <thread>
 
 #include <qdrantd/cluster/node.hpp>
 #include <qdrantd/p2p/channels.hpp>
@@ -40,7 +42,8 @@ class PeerNetwork {
     cluster::ClusterOptions cluster_options();
     /// Opens the door for other peers.
     Status serve(cluster::Node& node);
-    /// Tells the members of a changed address; returns when one of them has taken it.
+    /// Tells the members of a changed address and returns once the change is committed. After a
+    /// restart it also starts the search for members whose addresses have changed.
     /// REQUIRES: the node is started.
     Status announce();
     [[nodiscard]] int exit_status() const { return exit_status_; }
@@ -56,6 +59,10 @@ class PeerNetwork {
     Result<consensus::Start> start_of(const consensus::MetaStore& store);
     Result<consensus::Start> join(const consensus::Identity& self);
     [[nodiscard]] p2p::DialOptions dial_options() const;
+    /// Returns the members that respond, and redirects the connections to where they were found.
+    std::map<PeerId, std::string> locate_members(const std::stop_token& stop);
+    /// Repeats the search until there is a leader and the address book is right.
+    void follow_moved_members(const std::stop_token& stop);
 
     const Settings& settings_;
     const std::shared_ptr<const net::Certificates> certificates_;  // null: no TLS between peers
@@ -67,6 +74,7 @@ class PeerNetwork {
     std::unique_ptr<p2p::Server> door_;
     /// The node's, from serve() to stop(); told of lost messages on the connections' thread.
     std::atomic<consensus::Consensus*> consensus_ = nullptr;
+    std::jthread locator_;
     int exit_status_ = 1;
 };
 

@@ -58,6 +58,7 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
     };
     struct Table {
         std::map<PeerId, Way> ways;
+        std::map<PeerId, std::string> book;  // as of the last set_peers()
         PeerId self;
         bool stopped = false;
     };
@@ -149,13 +150,17 @@ void GrpcChannels::set_peers(const std::map<PeerId, std::string>& uris) {
                 continue;
             }
             auto& way = ways[peer];
-            if (way.link && way.link->uri_text() == uri->text()) {
+            // A redirect holds until the peer's own entry changes.
+            const auto before = table->book.find(peer);
+            const bool unchanged = before != table->book.end() && before->second == text;
+            if (way.link && (unchanged || way.link->uri_text() == uri->text())) {
                 if (std::exchange(way.guest, false)) way.calls->dial();
                 continue;
             }
             if (way.link) obsolete.push_back(std::move(way));
             way = make_way(peer, *uri, false);
         }
+        table->book = uris;
     }
     close_ways(std::move(obsolete));
 }

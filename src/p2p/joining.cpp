@@ -2,7 +2,9 @@
 #include <qdrantd/p2p/joining.hpp>
 
 #include <condition_variable>
+#include <deque>
 #include <mutex>
+#include <set>
 #include <stop_token>
 
 #include <fmt/core.h>
@@ -131,6 +133,47 @@ Status announce(const std::map<PeerId, std::string>& known, const consensus::Ide
     }
     if (options.stop.stop_requested()) return stopped();
     return Error{ErrorCode::kUnavailable, "Failed to recover from any known peers"};
+}
+
+std::map<PeerId, std::string> locate(const std::map<PeerId, std::string>& known,
+                                     const std::vector<std::string>& candidates,
+                                     const consensus::Identity& self, const DialOptions& dial,
+                                     Duration patience, const std::stop_token& stop) {
+    using Guess = std::pair<PeerId, std::string>;
+    EventLoop loop;
+    const auto registry = make_call_registry();
+    std::map<std::string, std::shared_ptr<PeerClient>> clients;
+    std::map<PeerId, std::string> found;
+    const auto probe = [&](const std::vector<Guess>& guesses) {
+        std::deque<std::pair<Guess, Answer<consensus::PeerReport>>> calls;
+        for (const auto& [peer, text] : guesses) {
+            const auto uri = PeerUri::parse(text);
+            if (peer == self.peer || !uri.ok() || stop.stop_requested()) continue;
+            auto& client = clients[text];
+            if (!client) client = PeerClient::make(*uri, dial, loop, registry);
+            auto& call = calls.emplace_back();
+            call.first = {peer, text};
+            client->report({self.cluster_id, self.peer, peer}, Deadline::after(patience),
+                           call.second.reply());
+        }
+        for (auto& [guess, answer] : calls) {
+            if (answer.wait(stop, *registry).ok()) found.insert(guess);
+        }
+    };
+    probe(std::vector<Guess>(known.begin(), known.end()));
+    std::set<std::string> unclaimed(candidates.begin(), candidates.end());
+    for (const auto& [peer, uri] : known)
+        unclaimed.insert(uri);
+    for (const auto& [peer, uri] : found)
+        unclaimed.erase(uri);
+    std::vector<Guess> others;
+    for (const auto& [peer, old_uri] : known) {
+        for (const auto& uri : unclaimed) {
+            if (!found.contains(peer) && uri != old_uri) others.emplace_back(peer, uri);
+        }
+    }
+    probe(others);
+    return found;
 }
 
 bool runs_elsewhere(const consensus::Identity& self, DialOptions dial, Duration patience,

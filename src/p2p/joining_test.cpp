@@ -118,6 +118,23 @@ TEST(RunsElsewhere, IsKnownByWhoHasTheSameId) {
     EXPECT_FALSE(runs(PeerId(1), uri_of(free_port())));
 }
 
+TEST(Locate, FindsMembersAtCandidateAddressesAndAtEachOthers) {
+    Peer stayed(1);
+    Peer moved(2);
+    Peer swapped(3);
+    const auto dead = uri_of(free_port());
+    const std::map<PeerId, std::string> known = {{PeerId(1), stayed.uri()},
+                                                 {PeerId(2), swapped.uri()},
+                                                 {PeerId(3), dead},
+                                                 {PeerId(4), dead}};
+    const auto found =
+        locate(known, {moved.uri()}, {kNew, kCluster, "http://new:1"}, {}, kPatience, {});
+    const std::map<PeerId, std::string> expected = {
+        {PeerId(1), stayed.uri()}, {PeerId(2), moved.uri()}, {PeerId(3), swapped.uri()}};
+    EXPECT_EQ(found, expected);
+    EXPECT_TRUE(locate(known, {}, {kNew, kCluster + 1, "http://new:1"}, {}, kPatience, {}).empty());
+}
+
 TEST(Announce, EndsAtOnceWhenToldToStop) {
     const SilentPort silent;
     std::stop_source source;

@@ -144,6 +144,17 @@ TEST(Streams, AMovedMemberIsDialledAtItsNewAddress) {
     EXPECT_EQ(report.wait().error().code, ErrorCode::kNotFound);
 }
 
+TEST(Streams, ARedirectSurvivesChangesOfOtherAddresses) {
+    Peer a(1);
+    Peer b(2);
+    Peer gone(3);
+    a.channels->set_peers({{kB, gone.uri()}});
+    a.channels->redirect(kB, b.uri());
+    a.channels->set_peers({{kB, gone.uri()}, {kC, gone.uri()}});
+    a.send(kB, 5);
+    EXPECT_TRUE(b.inbox.wait_messages(1));
+}
+
 TEST(Streams, AFullQueueDropsAndReports) {
     ChannelsOptions options;
     options.queue_messages = 8;

@@ -4,6 +4,8 @@
 import shutil
 import time
 
+import pytest
+
 from support.peer_process import lasting_port
 from support.waiting import wait_until
 
@@ -176,6 +178,30 @@ def test_an_address_that_was_never_given_is_followed(new_cluster):
     cluster.wait_formed()
 
 
+@pytest.mark.parametrize("hints", ["all peers", pytest.param("first peer", marks=pytest.mark.deep),
+                                   pytest.param("first peer, no --uri", marks=pytest.mark.deep)])
+def test_the_cluster_forms_again_when_all_addresses_change(new_cluster, hints):
+    cluster = new_cluster(1)
+    for _ in range(2):
+        cluster.add(uri=None if "no --uri" in hints else "own").start()
+    cluster.wait_formed()
+    assert cluster[0].set_key("before", 1).result is True
+    for peer in cluster:
+        peer.kill()
+        peer.p2p_port = lasting_port()
+        peer.settings["QDRANT__CLUSTER__P2P__PORT"] = str(peer.p2p_port)
+        peer.uri = peer.uri and peer.p2p_uri
+    for peer in cluster:
+        peer.bootstrap = [one.p2p_uri for one in (cluster if hints == "all peers" else cluster[:1])]
+        peer.launch()
+    for peer in cluster:
+        peer.wait_ready(60)
+    addresses = {str(peer.id): {"uri": peer.p2p_uri} for peer in cluster}
+    wait_until(lambda: all(peer.cluster()["peers"] == addresses for peer in cluster), "all peers know the new addresses")
+    cluster.wait_formed()
+    assert [peer.key("before", linearizable=True) for peer in cluster] == [1, 1, 1]
+
+
 def test_a_copy_of_a_running_peer_is_refused(new_cluster):
     cluster = new_cluster(2)
     original = cluster[1]
@@ -195,6 +221,7 @@ def test_a_changed_address_that_nobody_hears_ends_the_start(new_cluster):
     for peer in cluster:
         assert peer.stop() == 0
     moved.uri = f"http://127.0.0.1:{lasting_port()}"
+    moved.settings["QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC"] = "1"
     assert moved.launch().wait_exit() not in (0, None)
     assert "Failed to recover from any known peers" in moved.log_text()
 

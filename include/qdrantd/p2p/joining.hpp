@@ -53,6 +53,15 @@ struct AnnounceOptions {
 Status announce(const std::map<PeerId, std::string>& known, const consensus::Identity& self,
                 const AnnounceOptions& options);
 
+/// Finds the members that respond, and where. Each is tried at its address in `known` first. The
+/// missing ones are then tried at the remaining addresses of `known` and `candidates`; a peer
+/// rejects calls that are meant for another peer or cluster. Each of the two steps takes at most
+/// `patience`.
+std::map<PeerId, std::string> locate(const std::map<PeerId, std::string>& known,
+                                     const std::vector<std::string>& candidates,
+                                     const consensus::Identity& self, const DialOptions& dial,
+                                     Duration patience, const std::stop_token& stop);
+
 /// Whether another process answers as this very peer where `self.uri` says: then this one has a
 /// copy of its folder. Asks for `patience` at most; false where nobody tells.
 bool runs_elsewhere(const consensus::Identity& self, DialOptions dial, Duration patience,
