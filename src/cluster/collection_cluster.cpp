@@ -478,7 +478,9 @@ Result<meta::Change> CollectionCluster::plan(const Named& target,
     if (const auto* key = std::get_if<DropShardingKey>(&operation))
         return meta::Change(meta::RemoveShardKey{name, incarnation, key->key});
     if (const auto* drop = std::get_if<DropShardReplica>(&operation)) {
-        if (!target.now->state.peers().contains(drop->peer)) {
+        // After `--reinit` replicas are still listed for peers that are no longer members.
+        const auto& known = target.now->state;
+        if (!known.peers().contains(drop->peer) && !known.has_replicas(drop->peer)) {
             return Error{ErrorCode::kBadRequest,
                          fmt::format("Peer {} does not exist", drop->peer.value)};
         }

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A peer is emptied by one call, and a cluster with the autopilot makes up for what it lost."""
 
+import random
 import threading
+
+import pytest
 
 from support.rest_client import NotAnswering
 from support.waiting import wait_until
@@ -152,3 +155,35 @@ def test_a_cluster_mends_itself(new_cluster):
     assert first.client.patch("/collections/c", {"params": {"replication_factor": 3}}).result is True
     wait_copies(first, "c", 3, cluster)
     assert fresh.client.post("/collections/c/points/count", {"exact": True}).result["count"] == 100
+
+
+@pytest.mark.deep
+def test_the_autopilot_restores_the_factor_after_a_reinit(new_cluster):
+    cluster = new_cluster(2, settings=AUTOPILOT)
+    survivor, lost = cluster
+    create(survivor, "c", shard_number=2, replication_factor=2)
+    assert put(survivor, "c", 1).status == 200
+    for peer in cluster:
+        peer.kill()
+    cluster.forget(lost)
+    survivor.reinit = True
+    survivor.start()
+    cluster.add().start()
+    wait_copies(survivor, "c", 2, cluster)
+
+
+@pytest.mark.deep
+def test_a_peer_that_returns_during_its_replacement_leaves_no_surplus(new_cluster):
+    # The rate limit keeps the replacement running until the lost peer is back.
+    cluster = new_cluster(3, settings={**AUTOPILOT, "QDRANT__CLUSTER__REPLICATION__COPY_BYTES_PER_SEC": "100000"})
+    create(cluster[0], "c", shard_number=1, replication_factor=2)
+    for number in range(300):
+        point = {"id": number, "vector": [1, 1], "payload": {"noise": random.Random(number).randbytes(1000).hex()}}
+        assert cluster[0].client.collection("c").upsert([point]).status == 200
+    lost = next(peer for peer in cluster if peer.id in holders(peer, "c")[0])
+    other = next(peer for peer in cluster if peer is not lost)
+    lost.kill()
+    wait_until(lambda: len(holders(other, "c")[0]) == 3, "the replacement begins")
+    lost.start()
+    wait_copies(other, "c", 2, cluster, seconds=90)
+    assert any("a repair has left the shard with 3 replicas" in peer.log_text() for peer in cluster)

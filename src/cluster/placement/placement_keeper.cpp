@@ -126,6 +126,12 @@ void PlacementKeeper::turn() {
     tell_own_marks(state);
     if (!leads()) return forget();
     if (auto stale = next_stale_mark(state)) change_mark(std::move(*stale));
+    // A repair is marked before its transfer is listed. The metadata is read after `beginning_`, so
+    // that it shows every transfer that has begun.
+    if (beginning_ == 0) {
+        if (auto finished = next_finished_repair(parts_.consensus->published()->state))
+            change_mark(std::move(*finished));
+    }
     const auto marks = PlacementMarks::of(state);
     const bool works = empties_peers(marks) || (parts_.settings.autopilot && !marks.paused);
     if (!works) busy_ = false;
@@ -300,6 +306,15 @@ void PlacementKeeper::begin(const PlacementStep& step, std::uint64_t uid) {
                                   step.kind == StepKind::kReplicate,
                                   std::nullopt};
         begun_[copy] = {step, now()};
+    }
+    if (step.kind == StepKind::kReplicate) {
+        // This proposal precedes the transfer's, so a later leader knows of the repair.
+        parts_.consensus->propose(set_repaired(uid, step.shard, true), Deadline::after(kStepTime),
+                                  [](const Result<bool>& marked) {
+                                      if (marked.ok()) return;
+                                      log_info("cluster", "placement_mark_not_set", "error={:?}",
+                                               describe(marked.error()));
+                                  });
     }
     ++beginning_;
     parts_.collections->change_cluster(

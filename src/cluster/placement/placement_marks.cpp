@@ -15,6 +15,7 @@ constexpr std::string_view kZones = "qdrantd:zone/";
 constexpr std::string_view kDrains = "qdrantd:drain/";
 constexpr std::string_view kWitnesses = "qdrantd:witness/";
 constexpr std::string_view kPaused = "qdrantd:autopilot/paused";
+constexpr std::string_view kRepaired = "qdrantd:autopilot/repaired/";
 
 /// Takes a number off the front of `text`.
 template <typename T>
@@ -33,6 +34,18 @@ std::optional<PeerId> peer_of(std::string_view key, std::string_view kind) {
     const auto number = take_number<std::uint64_t>(key);
     if (!number || !key.empty()) return std::nullopt;
     return PeerId(*number);
+}
+
+/// The `UID/SHARD` of a `repaired` mark; nothing for a key of another kind.
+std::optional<std::pair<std::uint64_t, ShardId>> repaired_shard_of(std::string_view key) {
+    if (!key.starts_with(kRepaired)) return std::nullopt;
+    key.remove_prefix(kRepaired.size());
+    const auto uid = take_number<std::uint64_t>(key);
+    if (!uid || !key.starts_with('/')) return std::nullopt;
+    key.remove_prefix(1);
+    const auto shard = take_number<std::uint32_t>(key);
+    if (!shard || !key.empty()) return std::nullopt;
+    return std::pair(*uid, ShardId(*shard));
 }
 
 /// `[since, copies]`.
@@ -65,6 +78,7 @@ PlacementMarks PlacementMarks::of(const meta::State& state) {
         const auto& [key, value] = *at;
         if (!is_own_key(key)) break;
         if (key == kPaused) marks.paused = value == "true";
+        if (const auto shard = repaired_shard_of(key)) marks.repaired.insert(*shard);
         if (const auto peer = peer_of(key, kZones); peer && value.size() > 2)
             marks.zones[*peer] = value.substr(1, value.size() - 2);
         const auto peer = peer_of(key, kDrains);
@@ -109,6 +123,12 @@ meta::SetClusterKey set_witness(PeerId peer, bool witness) {
     return change;
 }
 
+meta::SetClusterKey set_repaired(std::uint64_t uid, ShardId shard, bool repaired) {
+    meta::SetClusterKey change{fmt::format("{}{}/{}", kRepaired, uid, shard.value), std::nullopt};
+    if (repaired) change.value_json = "true";
+    return change;
+}
+
 meta::SetClusterKey set_paused(bool paused) {
     meta::SetClusterKey change{std::string(kPaused), std::nullopt};
     if (paused) change.value_json = "true";
@@ -127,6 +147,24 @@ std::optional<meta::SetClusterKey> next_stale_mark(const meta::State& state) {
         if (!state.peers().contains(peer)) return set_witness(peer, false);
     }
     return std::nullopt;
+}
+
+std::optional<meta::SetClusterKey> next_finished_repair(const meta::State& state) {
+    auto finished = PlacementMarks::of(state).repaired;
+    if (finished.empty()) return std::nullopt;
+    for (const auto& [name, record] : state.collections()) {
+        for (const auto& placement : record->shards) {
+            const auto& copies = placement.set.copies;
+            const auto replicas = std::count_if(copies.begin(), copies.end(), [](const auto& copy) {
+                return copy.state != replication::CopyState::kGone &&
+                       copy.state != replication::CopyState::kListener;
+            });
+            if (static_cast<std::size_t>(replicas) > record->config.params.replication_factor)
+                finished.erase({record->uid, placement.shard});
+        }
+    }
+    if (finished.empty()) return std::nullopt;
+    return set_repaired(finished.begin()->first, finished.begin()->second, false);
 }
 
 }  // namespace qdrantd::cluster

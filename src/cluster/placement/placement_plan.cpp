@@ -31,9 +31,13 @@ struct Shard {
     const std::string* collection = nullptr;
     ShardOfUid name;
     PeerId primary;
-    std::size_t wanted = 1;
+    std::size_t factor = 1;  // replication_factor
+    std::size_t wanted = 1;  // the same, but at most the number of peers
     std::uint64_t bytes = 0;
     std::vector<Copy> copies;
+    /// Peers that have a replica but have not been members since `--reinit`. They count for
+    /// nothing.
+    std::vector<PeerId> former_members;
     bool settled = true;  // no transfer and no earlier step is about it
 
     [[nodiscard]] const Copy* find(PeerId peer) const {
@@ -75,9 +79,13 @@ class Planner {
                    peer.silent <= options_.grace;
         };
         empty_peers(is_lost, StepReason::kPeerLost);
-        if (options_.autopilot) add_missing();
+        if (options_.autopilot) {
+            add_missing();
+            drop_from_former_members();
+        }
         empty_peers([](const Peer& peer) { return peer.drains; }, StepReason::kDrain);
         empty_peers(is_awaited, StepReason::kPeerLost);
+        if (options_.autopilot) drop_surplus();
         const bool all_there = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
             return peer.second.drains || peer.second.silent == Duration::zero();
         });
@@ -125,13 +133,16 @@ class Planner {
                     continue;
                 }
                 shard.primary = placement.set.primary;
-                shard.wanted =
-                    std::clamp<std::size_t>(record->config.params.replication_factor, 1, places_);
+                shard.factor = record->config.params.replication_factor;
+                shard.wanted = std::clamp<std::size_t>(shard.factor, 1, places_);
                 for (const auto& copy : placement.set.copies) {
                     if (copy.state == CopyState::kGone) continue;
                     const auto peer = peers_.find(copy.peer);
-                    const bool answers =
-                        peer != peers_.end() && peer->second.silent == Duration::zero();
+                    if (peer == peers_.end()) {
+                        shard.former_members.push_back(copy.peer);
+                        continue;
+                    }
+                    const bool answers = peer->second.silent == Duration::zero();
                     shard.copies.push_back(
                         {copy.peer, answers && copy.in_sync && copy.state == CopyState::kActive,
                          copy.state == CopyState::kListener});
@@ -398,6 +409,43 @@ class Planner {
                     fmt::format("the collection wants {} copies of each shard, and this one has {}",
                                 shard->wanted, counted(*shard)));
             }
+        }
+    }
+
+    /// Until the full factor is restored, a former member may rejoin and contribute its replica.
+    void drop_from_former_members() {
+        for (auto& shard : shards_) {
+            const auto serving = others_serving(shard, {});
+            if (shard.former_members.empty() || serving < shard.factor) continue;
+            if (is_full()) return;
+            const auto peer = shard.former_members.front();
+            push(shard, StepKind::kDrop, StepReason::kPeerLost, peer, {}, {},
+                 fmt::format("peer {} is no longer a member, and {} other replicas serve",
+                             peer.value, serving));
+        }
+    }
+
+    /// A peer that returns while its replica is being replaced leaves the shard with one too many.
+    /// All replicas must be in sync first, so that the one that goes has no writes of its own.
+    void drop_surplus() {
+        for (auto& shard : shards_) {
+            const auto replicas = counted(shard);
+            if (!shard.settled || !marks_.repaired.contains(shard.name) ||
+                replicas <= shard.factor || others_serving(shard, {}) < replicas)
+                continue;
+            if (is_full()) return;
+            PeerId leaving;
+            std::tuple<std::size_t, double> worst;
+            for (const auto& copy : shard.copies) {
+                const auto& peer = peers_.at(copy.peer);
+                const std::tuple rank(neighbours(shard, copy.peer, {}), peer.load / peer.room);
+                if (copy.listens || (leaving != PeerId() && rank <= worst)) continue;
+                leaving = copy.peer;
+                worst = rank;
+            }
+            push(shard, StepKind::kDrop, StepReason::kBalance, leaving, {}, {},
+                 fmt::format("a repair has left the shard with {} replicas instead of {}", replicas,
+                             shard.factor));
         }
     }
 

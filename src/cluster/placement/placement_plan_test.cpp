@@ -62,6 +62,22 @@ class Cluster {
             }
         }
     }
+    void bring_back(std::uint64_t id) {
+        const PeerId peer(id);
+        silent_.erase(peer);
+        for (const auto& [name, record] : std::map(state.collections())) {
+            for (const auto& placement : record->shards) {
+                if (!placement.has(peer)) continue;
+                PlacementStep recovery;
+                recovery.collection = name;
+                recovery.shard = placement.shard;
+                recovery.from = placement.set.primary;
+                recovery.to = peer;
+                carry_out(recovery);
+            }
+        }
+    }
+    void mark(meta::SetClusterKey change) { apply(std::move(change)); }
     void remove(std::uint64_t id) {
         apply(meta::RemovePeer{PeerId(id)});
         silent_.erase(PeerId(id));
@@ -255,6 +271,37 @@ TEST(PlacementPlan, MissingCopiesAreMadeAfterARemovalAndAHigherFactor) {
     cluster.settle();
     for (const std::uint64_t peer : {1U, 2U, 4U})
         EXPECT_EQ(cluster.copies_on(peer), 4U);
+}
+
+TEST(PlacementPlan, TheFactorIsRestoredAfterAReinit) {
+    auto cluster = cluster_of(2);
+    cluster.create("a", 2, 2);
+    cluster.state.become_only_peer(PeerId(1), "http://x");
+    EXPECT_TRUE(cluster.plan().steps.empty()) << "peer 2 may still rejoin with its replicas";
+    cluster.add_peer(3);
+    cluster.settle();
+    EXPECT_EQ(cluster.copies_on(1), 2U);
+    EXPECT_EQ(cluster.copies_on(2), 0U);
+    EXPECT_EQ(cluster.copies_on(3), 2U);
+}
+
+TEST(PlacementPlan, OnlyTheSurplusOfARepairIsDropped) {
+    auto cluster = cluster_of(2);
+    cluster.create("a", 1, 2);
+    cluster.add_peer(3);
+    cluster.lose(2, std::chrono::hours(1));
+    cluster.carry_out(cluster.plan().steps.at(0));
+    cluster.bring_back(2);
+    const auto replicas = [&] { return cluster.state.collection("a")->shards[0].peers().size(); };
+    cluster.settle();
+    EXPECT_EQ(replicas(), 3U) << "without the mark, an operator asked for the third replica";
+
+    cluster.mark(set_repaired(cluster.state.collection("a")->uid, ShardId(0), true));
+    EXPECT_FALSE(next_finished_repair(cluster.state).has_value());
+    cluster.settle();
+    EXPECT_EQ(replicas(), 2U);
+    cluster.mark(next_finished_repair(cluster.state).value());
+    EXPECT_TRUE(PlacementMarks::of(cluster.state).repaired.empty());
 }
 
 TEST(PlacementPlan, ANewPeerGetsItsShare) {

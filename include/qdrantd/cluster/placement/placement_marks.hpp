@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
@@ -42,6 +43,9 @@ struct PlacementMarks {
     std::map<PeerId, std::string> zones;
     std::map<PeerId, DrainMark> drains;
     std::set<PeerId> witnesses;  // they vote, and have no copies
+    /// The shards, by collection uid, to which the autopilot has added a replica. Only these are
+    /// trimmed, because other surplus replicas were requested by an operator.
+    std::set<std::pair<std::uint64_t, ShardId>> repaired;
     bool paused = false;
 
     static PlacementMarks of(const meta::State& state);
@@ -60,8 +64,11 @@ Status check_gets_copies(const meta::State& state, PeerId peer);
 meta::SetClusterKey set_zone(PeerId peer, const std::string& zone);
 meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainMark>& mark);
 meta::SetClusterKey set_witness(PeerId peer, bool witness);
+meta::SetClusterKey set_repaired(std::uint64_t uid, ShardId shard, bool repaired);
 meta::SetClusterKey set_paused(bool paused);
 /// Removes a mark of a peer that is no member any more, if there is one.
 std::optional<meta::SetClusterKey> next_stale_mark(const meta::State& state);
+/// Removes the `repaired` mark of a shard that has no surplus replica, if there is such a mark.
+std::optional<meta::SetClusterKey> next_finished_repair(const meta::State& state);
 
 }  // namespace qdrantd::cluster

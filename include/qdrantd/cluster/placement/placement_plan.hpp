@@ -7,8 +7,8 @@
 // Invariants. Steps end: each takes a copy from a peer that loses all, makes one that is missing,
 // takes two copies out of one zone, or lowers the sum of load² / room over all peers by more than a
 // tenth of what an even spread would have; nothing undoes what an earlier rule did. A copy that
-// serves is dropped only from a peer that is to be emptied or is lost, while as many others serve
-// as the collection wants.
+// serves is dropped only from a peer that is to be emptied or is lost, or as the surplus of a
+// repair, while as many others serve as the collection wants.
 #pragma once
 
 #include <cstddef>
