@@ -241,6 +241,26 @@ std::string transfer_comment(const CopyStage& stage, bool to_here, std::uint64_t
     return comment;
 }
 
+std::string_view transfer_stage(const meta::Transfer& transfer, const replication::ReplicaSet& set,
+                                bool is_primary) {
+    if (set.in_sync(transfer.key.to)) return "finalizing";
+    if (transfer.filled) return "syncing queued updates";
+    const bool by_snapshot = transfer.method == meta::TransferMethod::kSnapshot;
+    return by_snapshot && is_primary ? "creating snapshot" : "transferring";
+}
+
+std::string CollectionCluster::timed_comment(const ShardName& shard, PeerId to,
+                                             std::string_view stage, TimePoint now) const {
+    constexpr auto kForgottenAfter = std::chrono::minutes(2);
+    const auto seen = seen_stages_.lock();
+    std::erase_if(*seen, [&](const auto& one) { return now - one.second.last > kForgottenAfter; });
+    auto& known = (*seen)[{shard, to}];
+    if (known.name != stage) known = {stage, now, now};
+    known.last = now;
+    const auto elapsed = std::max(now - known.first, Duration::zero());
+    return fmt::format("{} ({:.2f}s)", stage, std::chrono::duration<double>(elapsed).count());
+}
+
 namespace {
 
 /// Of a copy that follows the log: one that needs no files, or has them.
@@ -267,9 +287,20 @@ void CollectionCluster::comment(const meta::CollectionRecord& record,
             std::find_if(info.local.begin(), info.local.end(),
                          [&](const ShardCopyInfo& one) { return one.shard == key.shard; });
         auto points = copy == info.local.end() ? 0 : copy->points;
-        const bool files_go = stage && stage->kind != CopyStage::Kind::kSent;
+        // The target is restoring the files until it reports that it has been filled.
+        const bool files_go = stage && (stage->kind != CopyStage::Kind::kSent || !transfer.filled);
         if (!files_go && !key.to_shard && copy != info.local.end()) {
-            if (const auto fed = stage_of_fed(*copy, key.to)) stage = fed;
+            if (key.to != parts_.self) stage = stage_of_fed(*copy, key.to);
+            // The log shows no progress while a snapshot transfer waits for its files.
+            const bool by_snapshot = transfer.method == meta::TransferMethod::kSnapshot;
+            if (stage && by_snapshot && stage->done == 0 && key.from == parts_.self) stage.reset();
+        }
+        const auto* placed = find_shard(record, key.shard);
+        if (!stage && !key.to_shard && key.from == parts_.self && placed != nullptr) {
+            const auto& set = placed->set;
+            const auto name = transfer_stage(transfer, set, set.primary == parts_.self);
+            info.comments.push_back(timed_comment(shard, key.to, name, now));
+            continue;
         }
         if (key.to_shard && stage) points = stage->all;
         const bool to_here = key.to == parts_.self && !key.to_shard;

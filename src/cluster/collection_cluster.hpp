@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
@@ -13,6 +14,7 @@
 #include <qdrantd/cluster/copies/file_copy.hpp>
 #include <qdrantd/cluster/services/collection_cluster.hpp>
 #include <qdrantd/common/gate.hpp>
+#include <qdrantd/common/guarded.hpp>
 #include <qdrantd/common/reply.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/consensus/transport.hpp>
@@ -100,7 +102,17 @@ class CollectionCluster {
     void propose_later(const std::string& name, const CollectionClusterOperation& operation,
                        Deadline deadline, Reply<bool> reply);
 
+    /// The comment of a stage that has no clock of its own; its time counts from its first
+    /// sighting.
+    [[nodiscard]] std::string timed_comment(const ShardName& shard, PeerId to,
+                                            std::string_view stage, TimePoint now) const;
+
     const Parts parts_;
+    struct SeenStage {
+        std::string_view name;
+        TimePoint first, last;
+    };
+    mutable Guarded<std::map<std::pair<ShardName, PeerId>, SeenStage>> seen_stages_;
     const std::shared_ptr<Gate> gate_ = std::make_shared<Gate>();  // of what waits
 };
 
@@ -112,6 +124,11 @@ std::string_view shown_state(const meta::CollectionRecord& record,
 /// `comment` of a transfer from here or to here (§2.5); `points`: of the shard.
 std::string transfer_comment(const CopyStage& stage, bool to_here, std::uint64_t points,
                              TimePoint now);
+
+/// The stage of a shard transfer as far as the metadata shows it, in Qdrant's terms. `is_primary`:
+/// this peer is the one that sends the data.
+std::string_view transfer_stage(const meta::Transfer& transfer, const replication::ReplicaSet& set,
+                                bool is_primary);
 
 /// The peers that `transport` could not send to lately.
 std::set<PeerId> silent_peers(const meta::State& state, const consensus::Transport* transport);

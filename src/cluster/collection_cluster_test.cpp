@@ -299,6 +299,19 @@ TEST_F(CollectionClusterTest, RefusesWithTheTextsOfTheApi) {
               "Shard transfer 1 -> 2 for collection c:0 does not exist");
 }
 
+TEST(TransferComment, NamesAStageFromTheMetadataAlone) {
+    meta::Transfer transfer;
+    transfer.key = {ShardId(0), {}, kSelf, kOther};
+    transfer.method = meta::TransferMethod::kSnapshot;
+    const auto before = meta::ShardPlacement(ShardId(0), {kSelf}).set;
+    EXPECT_EQ(transfer_stage(transfer, before, true), "creating snapshot");
+    EXPECT_EQ(transfer_stage(transfer, before, false), "transferring");
+    transfer.filled = true;
+    EXPECT_EQ(transfer_stage(transfer, before, false), "syncing queued updates");
+    const auto after = meta::ShardPlacement(ShardId(0), {kSelf, kOther}).set;
+    EXPECT_EQ(transfer_stage(transfer, after, false), "finalizing");
+}
+
 TEST(TransferComment, TellsStageAndProgress) {
     using Kind = CopyStage::Kind;
     const TimePoint began{std::chrono::seconds(10)};

@@ -39,9 +39,9 @@ def test_transfers_and_copies_are_told_as_the_api_says(new_cluster):
         assert all(set(copy) == {"shard_id", "points_count", "state"} for copy in view["local_shards"])
         assert all(set(copy) == {"shard_id", "peer_id", "state"} for copy in view["remote_shards"])
         for one in view["shard_transfers"]:
-            assert set(one) - {"comment"} == {"shard_id", "from", "to", "sync", "method"}
+            assert set(one) == {"shard_id", "from", "to", "sync", "method", "comment"}
             assert one["sync"] is True and one["method"] == "snapshot"
-            assert COMMENT.match(one.get("comment", "transferring (0.00s)")), one
+            assert COMMENT.match(one["comment"]), one
         new = [copy["state"] for copy in view["remote_shards"] if (copy["shard_id"], copy["peer_id"]) == (lacking, cluster[2].id)]
         states += [state for state in new if states[-1:] != [state]]
     assert states in (["Recovery", "Partial", "Active"], ["Recovery", "Active"], ["Partial", "Active"], ["Active"]), states
