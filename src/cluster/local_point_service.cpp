@@ -33,6 +33,8 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
           how_(how),
           reply_(std::move(reply)) {}
 
+    void fail(Error error) { reply_(std::move(error)); }
+
     /// Asks first how much the collection holds.
     void start_within(const model::StrictMode& limits) {
         target_->sizes(how_.deadline, [self = shared_from_this(),
@@ -211,6 +213,7 @@ void LocalPointService::apply(const std::string& collection,
     }
     auto sequence = std::make_shared<Sequence>(target, std::move(operations),
                                                std::move(context.keys), how, std::move(reply));
+    const auto expire = [sequence](Error error) { sequence->fail(std::move(error)); };
     if (explained) {
         collection::ReadOptions read;
         read.deadline = how.deadline;
@@ -223,7 +226,7 @@ void LocalPointService::apply(const std::string& collection,
                 {explained, true}, read,
                 [sequence](const Result<std::uint64_t>& /*points*/) { sequence->next(); });
         };
-        return turns_ ? turns_->run(std::move(begin)) : begin();
+        return turns_ ? turns_->run(how.deadline, std::move(begin), expire) : begin();
     }
     auto begin = [sequence, limits] {
         if (limits != nullptr) {
@@ -232,7 +235,7 @@ void LocalPointService::apply(const std::string& collection,
             sequence->next();
         }
     };
-    return turns_ ? turns_->run(std::move(begin)) : begin();
+    return turns_ ? turns_->run(how.deadline, std::move(begin), expire) : begin();
 }
 
 void LocalPointService::retrieve(const std::string& collection, model::RetrieveRequest request,

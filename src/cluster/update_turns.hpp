@@ -1,23 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many updates of clients this peer carries out at one time (performance.update_rate_limit);
-// others wait for their turns, first come, first served. How to use: check_room(), run() with what
-// begins the update, leave() once it was answered. Thread safety: all methods; what begins runs on
-// any thread that enters or leaves. Ownership: a waiting update belongs to it, and is dropped with
-// it. Errors: kUnavailable where very many wait.
+// Limits how many client updates this peer runs at once (performance.update_rate_limit). The others
+// wait in order of arrival until their deadlines. How to use: check_room(), run(), and leave() once
+// the update has been answered, whether it began or expired. Thread safety: all methods; callbacks
+// run on any thread that enters or leaves, or on the timer's. Ownership: must be owned by a
+// shared_ptr; waiting updates are dropped with it. Errors: kUnavailable when too many updates wait,
+// kTimeout for an update whose deadline passes while it waits.
 #pragma once
 
 #include <cstddef>
-#include <deque>
+#include <cstdint>
+#include <map>
+#include <memory>
 #include <mutex>
 
+#include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/executor.hpp>
 #include <qdrantd/common/result.hpp>
+#include <qdrantd/common/timer.hpp>
 
 namespace qdrantd::cluster {
 
-class UpdateTurns {
+class UpdateTurns : public std::enable_shared_from_this<UpdateTurns> {
   public:
     static constexpr std::size_t kWaitingMax = 10000;
+    using Expire = UniqueFunction<void(Error)>;
 
     /// `most`: at least 1.
     explicit UpdateTurns(std::size_t most) : most_(most) {}
@@ -27,10 +33,18 @@ class UpdateTurns {
         if (waiting_.size() < kWaitingMax) return {};
         return Error{ErrorCode::kUnavailable, "too many updates wait for their turns", 1};
     }
-    void run(Task begin) {
+    /// Calls exactly one of `begin` and `expire`.
+    void run(Deadline deadline, Task begin, Expire expire) {
         {
             const std::lock_guard lock(mutex_);
-            waiting_.push_back(std::move(begin));
+            const auto number = next_number_++;
+            Timer::Ticket timer{};
+            if (running_ + waiting_.size() >= most_ && !deadline.is_never()) {
+                timer = Timer::instance().at(deadline.when(), [weak = weak_from_this(), number] {
+                    if (const auto self = weak.lock()) self->time_out(number);
+                });
+            }
+            waiting_.emplace(number, Waiting{std::move(begin), std::move(expire), timer});
         }
         begin_more();
     }
@@ -43,6 +57,25 @@ class UpdateTurns {
     }
 
   private:
+    struct Waiting {
+        Task begin;
+        Expire expire;
+        Timer::Ticket timer;
+    };
+
+    void time_out(std::uint64_t number) {
+        std::unique_lock lock(mutex_);
+        auto update = waiting_.extract(number);
+        if (update.empty()) return;
+        ++running_;  // balanced by the leave() that follows its response
+        lock.unlock();
+        update.mapped().expire(
+            Error{ErrorCode::kTimeout,
+                  "the update timed out waiting for `performance.update_rate_limit` and was not "
+                  "applied; retry it, or raise the limit",
+                  1});
+    }
+
     /// By one thread at a time: an update may end before its beginning returns, and must not begin
     /// the next one on top of itself.
     void begin_more() {
@@ -50,19 +83,21 @@ class UpdateTurns {
         if (beginning_) return;
         beginning_ = true;
         while (!waiting_.empty() && running_ < most_) {
-            auto begin = std::move(waiting_.front());
-            waiting_.pop_front();
+            auto update = waiting_.extract(waiting_.begin());
             ++running_;
             lock.unlock();
-            begin();
+            if (update.mapped().timer.second != 0) Timer::instance().cancel(update.mapped().timer);
+            update.mapped().begin();
+            update = {};
             lock.lock();
         }
         beginning_ = false;
     }
 
     const std::size_t most_;
-    std::mutex mutex_;  // guards what follows
-    std::deque<Task> waiting_;
+    std::mutex mutex_;                          // guards what follows
+    std::map<std::uint64_t, Waiting> waiting_;  // in order of arrival
+    std::uint64_t next_number_ = 0;
     std::size_t running_ = 0;
     bool beginning_ = false;
 };

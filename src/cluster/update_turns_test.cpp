@@ -3,16 +3,39 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
 #include <vector>
 
 namespace qdrantd::cluster {
 namespace {
 
+void run_without_deadline(UpdateTurns& turns, Task begin) {
+    turns.run(Deadline::never(), std::move(begin), [](const Error&) { ADD_FAILURE(); });
+}
+
+TEST(UpdateTurns, AnUpdateThatWaitsPastItsDeadlineFailsAndNeverBegins) {
+    const auto turns = std::make_shared<UpdateTurns>(1);
+    run_without_deadline(*turns, [] {});
+    const auto expired = std::make_shared<std::promise<Error>>();
+    turns->run(
+        Deadline::after(std::chrono::milliseconds(1)), [] { ADD_FAILURE(); },
+        [turns, expired](Error error) {
+            turns->leave();
+            expired->set_value(std::move(error));
+        });
+    EXPECT_EQ(expired->get_future().get().code, ErrorCode::kTimeout);
+    bool begun = false;
+    run_without_deadline(*turns, [&] { begun = true; });
+    EXPECT_FALSE(begun) << "the first update is still running";
+    turns->leave();
+    EXPECT_TRUE(begun);
+}
+
 TEST(UpdateTurns, OthersWaitInTheirOrder) {
     UpdateTurns turns(2);
     std::vector<int> begun;
     for (int i = 0; i < 4; ++i)
-        turns.run([&begun, i] { begun.push_back(i); });
+        run_without_deadline(turns, [&begun, i] { begun.push_back(i); });
     EXPECT_EQ(begun, (std::vector<int>{0, 1}));
     turns.leave();
     EXPECT_EQ(begun, (std::vector<int>{0, 1, 2}));
@@ -29,10 +52,10 @@ TEST(UpdateTurns, ManyThatEndAtOnceDoNotPileUp) {
         ++ended;
         turns.leave();
     };
-    turns.run([&] {
+    run_without_deadline(turns, [&] {
         for (std::size_t i = 0; i < UpdateTurns::kWaitingMax; ++i) {
             EXPECT_TRUE(turns.check_room().ok());
-            turns.run(end);
+            run_without_deadline(turns, end);
         }
         EXPECT_FALSE(turns.check_room().ok());
         end();
