@@ -515,6 +515,10 @@ class LocalNode final : public Node {
         };
         parts.majority = [this] { return replica_lane_->majority(); };
         parts.cut_off = [this] { return replica_lane_->cut_off(); };
+        parts.is_corrupt = [this, name](PeerId peer) {
+            const auto trouble = health_->corruption_of(peer, name.uid, name.shard);
+            return trouble && !trouble->serves;
+        };
         parts.retries = &searchers_;
         parts.open = open_requests_;
         return std::make_shared<ReplicaRouter>(std::move(parts));
@@ -715,6 +719,14 @@ class LocalNode final : public Node {
             return calls->refuses(peer) || calls->silent(peer);
         };
         parts.cut_off = [this] { return replica_lane_->cut_off(); };
+        parts.is_corrupt = [this](PeerId peer, const ShardName& shard) {
+            return health_->corruption_of(peer, shard.uid, shard.shard).has_value();
+        };
+        parts.is_full = [this](const ShardName& shard) {
+            const auto copy = directory_->copy_here(shard);
+            const auto report = copy ? copy->report() : std::nullopt;
+            return report && report->full;
+        };
         parts.recovers = options_.incoming_transfers_max > 0 && options_.outgoing_transfers_max > 0;
         return std::make_shared<ReturningCopies>(std::move(parts));
     }

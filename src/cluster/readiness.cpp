@@ -61,7 +61,9 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
             bool taken = reports->empty();
             bool refused = false;
             const auto leading = consensus::role_name(raft::Role::kLeader);
-            bool led = false;
+            // The only member of a cluster is about to elect itself.
+            bool led = reports->empty() && self->parts_.consensus->status().lane ==
+                                               consensus::ConsensusStatus::Lane::kWorking;
             for (const auto& report : *reports) {
                 if (report.ok()) furthest = std::max(furthest, report->commit);
                 taken = taken || report.ok();

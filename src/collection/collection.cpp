@@ -265,6 +265,7 @@ class ShardedCollection final : public Collection,
                 for (std::size_t i = 0; i < routes->ids.size(); ++i) {
                     const auto id = routes->ids[i];
                     if (!routes->keyed.serves(id)) (*parts)[i].points = 0;  // others count them
+                    if (!routes->keyed.serves(id)) (*parts)[i].failure.clear();
                     add(sum, id, (*parts)[i]);
                 }
                 reply(std::move(sum));

@@ -181,6 +181,19 @@ def test_damage_on_the_disk_of_a_quiet_shard_is_found(new_cluster):
     assert content(victim) == EXPECTED
 
 
+def test_files_deleted_under_a_running_replica_are_restored(new_cluster):
+    cluster = new_cluster(2)
+    create(cluster, 2, shards=3)
+    victim = cluster[1]
+    folders = [victim.storage / folder for folder in shard_folders(victim.storage)]
+    shutil.rmtree(folders[0] / "store")
+    shutil.rmtree(folders[1])
+    (folders[2] / "durable-mark").unlink()
+    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 3, "the replicas are repaired", 60, poll=0.1)
+    wait_mended(cluster, 2)
+    assert all((folder / "store" / "CURRENT").exists() and (folder / "durable-mark").exists() for folder in folders)
+
+
 def test_the_last_copy_is_kept_as_it_is(new_cluster):
     cluster = new_cluster(3)
     create(cluster, 2, shards=1)
@@ -192,8 +205,8 @@ def test_the_last_copy_is_kept_as_it_is(new_cluster):
     flip(first(folder, "segments/*/vec-*"))
     files = sorted(path.relative_to(folder) for path in folder.rglob("vec-*"))
     last.start(30)
-    # Its copy cannot be filled, so it does not call itself ready.
-    other.launch().wait_answering(30)
+    # Its replica cannot be recovered, which must not keep it from serving other collections.
+    other.start(30)
     info = wait_until(lambda: (now := last.client.get("/collections/c").result)["status"] == "red" and now, "the shard is red", 30)
     assert "damaged" in str(info["optimizer_status"])
 
@@ -202,6 +215,9 @@ def test_the_last_copy_is_kept_as_it_is(new_cluster):
         return told["local_shards"][0]["state"], told["remote_shards"][0]["state"]
     wait_until(lambda: copies()[0] == "Active", "the last copy is the member", 10)
     assert sorted(path.relative_to(folder) for path in folder.rglob("vec-*")) == files
+    advice = f"`force_promote_replica`: shard_id 0, peer_id {other.id}"
+    wait_until(lambda: advice in last.client.get("/cluster/health").result["findings"][0]["action"], "health names the healthy replica")
+    last.client.collection("c").upsert([{"id": 9998, "vector": [1, 2, 3, 4]}]).expect_error(500, "replica of shard 0 is corrupt")
     # Who gives it up gets what the other one has, and both are filled.
     promote = {"force_promote_replica": {"shard_id": 0, "peer_id": other.id, "accept_data_loss": True}}
     wait_until(lambda: last.client.post("/collections/c/cluster", promote).status == 200, "the other copy is promoted", 30)

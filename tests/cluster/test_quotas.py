@@ -58,3 +58,26 @@ def test_a_peer_over_its_quota(tmp_path: Path, new_cluster: Any) -> None:
         wait_until(lambda: exceeded(cluster[1]) == dict.fromkeys((peer.id for peer in cluster), False), lambda: f"{exceeded(cluster[1])}")
         for peer in cluster:
             peer.kill()
+
+
+def test_a_peer_restarted_over_its_quota_gets_its_replicas_back(tmp_path: Path, new_cluster: Any) -> None:
+    with tmpfs(tmp_path / "disk", DISK_MIB) as small:
+        cluster = new_cluster(2)
+        victim = cluster.add(storage=small / "storage").start(30)
+        cluster.wait_formed()
+        body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 3, "wal_config": SMALL_LOG}
+        assert cluster[0].client.put("/collections/c", body).result is True
+        assert put(cluster[0], "c", range(50)).status == 200
+        Filler(small).leave((DISK_MIB << 20) * 35 // 100)
+        assert victim.client.put("/quotas?wait=true", {"enabled": True, "max_disk_usage_percent": 60}).result is True
+        wait_until(lambda: exceeded(victim).get(victim.id), "the quota is exceeded")
+        try:
+            assert victim.stop() == 0
+            victim.start(30)
+
+            def states() -> list[str]:
+                return [one["state"] for one in victim.client.get("/collections/c/cluster").result["local_shards"]]
+            wait_until(lambda: states() == ["Active", "Active"], lambda: f"active replicas: {states()}")
+        finally:
+            for peer in cluster:
+                peer.kill()

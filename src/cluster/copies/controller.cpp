@@ -54,6 +54,7 @@ bool Controller::on_report(PeerId from, const PeerStanding& report, const SetTab
     const bool was_silent = now - std::exchange(seen.heard, now) >= options_.back_after;
     const bool is_new = seen.start != report.start;
     if (is_new) seen.absent.clear();
+    if (is_new) seen.ran_full.clear();
     if (is_new || report.whole) seen.reports.clear();
     seen.start = report.start;
     const bool left = std::exchange(seen.leaves, report.leaves);
@@ -300,6 +301,8 @@ std::optional<SetChange> Controller::recovery_for(const ShardName& shard, const 
     for (const auto& copy : set.copies) {
         const CopyName name(shard, copy.peer);
         if (copy.state != CopyState::kDead) dead_since_.erase(name);
+        if (copy.state != CopyState::kDead && views.at(copy.peer).report.full)
+            peers_.at(copy.peer).ran_full.insert(shard);
         SetChange change;
         change.kind = ChangeKind::kSetState;
         change.epoch = set.epoch;
@@ -310,7 +313,7 @@ std::optional<SetChange> Controller::recovery_for(const ShardName& shard, const 
             const auto since = dead_since_.try_emplace(name, now).first->second;
             const bool both_there = is_well(views, copy.peer, options_.limits) &&
                                     is_well(views, set.primary, options_.limits) &&
-                                    !views.at(copy.peer).report.full &&
+                                    has_space_to_recover(name, set.primary, views) &&
                                     !views.at(copy.peer).report.branch;
             const auto rest = without_rest_.contains(name) ? Duration(0) : rest_of(name);
             if (!both_there || now - since < rest || !has_room(shard, set.primary, copy.peer))
@@ -331,6 +334,19 @@ std::optional<SetChange> Controller::recovery_for(const ShardName& shard, const 
         }
     }
     return std::nullopt;
+}
+
+/// A restart alone must not cost a full peer its replicas. A replica that dropped out while its
+/// peer was running full would only drop out again, and one that lags far would take too much
+/// space.
+bool Controller::has_space_to_recover(const CopyName& name, PeerId primary,
+                                      const PeerViews& views) const {
+    const auto& [shard, peer] = name;
+    const auto& report = views.at(peer).report;
+    if (!report.full) return true;
+    return !peers_.at(peer).ran_full.contains(shard) &&
+           views.at(primary).report.logged.seq.value <=
+               report.logged.seq.value + options_.full_replica_lag_max;
 }
 
 bool Controller::has_room(const ShardName& shard, PeerId from, PeerId to) const {
@@ -467,6 +483,8 @@ void Controller::close_moved(const SetTable& table) {
     for (auto& [peer, seen] : peers_) {
         std::erase_if(seen.reports, is_of_no_set);
         std::erase_if(seen.absent, is_of_no_set);
+        std::erase_if(seen.ran_full,
+                      [&](const ShardName& name) { return !table.sets.contains(name); });
     }
 }
 

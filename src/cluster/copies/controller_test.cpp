@@ -59,6 +59,7 @@ class ControllerTest : public ::testing::Test {
             one.report.start = standing.start;
             one.report.epoch = Epoch(1);
             one.report.logged = {Epoch(1), logged};
+            one.report.full = full.contains(peer);
             standing.shards.push_back(one);
         }
         return controller_.on_report(peer, standing, table_, now_);
@@ -109,12 +110,29 @@ class ControllerTest : public ::testing::Test {
     SetTable table_;
     std::set<PeerId> refusing;
     std::set<PeerId> leaving;
+    std::set<PeerId> full;
     std::map<PeerId, ProcessStart> started;
     std::uint64_t number_ = 0;
 };
 
 TEST_F(ControllerTest, AHealthySetIsLeftAlone) {
     EXPECT_TRUE(pass(seconds(60), {kOne, kTwo, kThree}).empty());
+}
+
+TEST_F(ControllerTest, AFullReplicaRecoversOnlyAfterARestartAndOnlyIfItLacksLittle) {
+    full = {kThree};
+    EXPECT_TRUE(pass(seconds(1), {kOne, kTwo, kThree}).empty());
+    ASSERT_TRUE(carry_out({{shard(0), change(ChangeKind::kRemove, kThree)}}));
+    EXPECT_TRUE(pass(seconds(10), {kOne, kTwo, kThree}).empty());
+    started[kThree] = ProcessStart(301);
+    report(kOne, OpSeq(1000));
+    report(kThree);
+    EXPECT_TRUE(next().empty());
+    report(kOne, OpSeq(12));
+    const auto changes = next();
+    ASSERT_EQ(changes.size(), 1U);
+    EXPECT_EQ(changes[0].change.peer, kThree);
+    EXPECT_EQ(changes[0].change.state, CopyState::kCatchingUp);
 }
 
 TEST_F(ControllerTest, ASilentPrimaryIsReplacedAfterThreeSeconds) {

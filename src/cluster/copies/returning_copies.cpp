@@ -41,9 +41,13 @@ bool ReturningCopies::is_active(const ShardName& shard) const {
 
 bool ReturningCopies::can_be_filled(const ShardName& shard) const {
     const auto set = parts_.set_of(shard);
-    return set && std::any_of(set->copies.begin(), set->copies.end(), [&](const auto& copy) {
-               return copy.in_sync && copy.peer != parts_.self && !parts_.away(copy.peer);
-           });
+    if (!set) return false;
+    // A full replica recovers within moments if it lacks little, and otherwise not at all.
+    if (!set->in_sync(parts_.self) && parts_.is_full(shard)) return false;
+    return std::any_of(set->copies.begin(), set->copies.end(), [&](const auto& copy) {
+        return copy.in_sync && copy.peer != parts_.self && !parts_.away(copy.peer) &&
+               !parts_.is_corrupt(copy.peer, shard);
+    });
 }
 
 void ReturningCopies::look(Deadline deadline, UniqueFunction<void()> done) {
@@ -58,7 +62,11 @@ void ReturningCopies::look(Deadline deadline, UniqueFunction<void()> done) {
                                          pending.begin() + static_cast<std::ptrdiff_t>(count));
             pending.erase(pending.begin(), pending.begin() + static_cast<std::ptrdiff_t>(count));
             for (std::size_t i = 0; i < count; ++i) {
-                if (!(*healthy)[i]) pending.push_back(asked[i]);
+                if ((*healthy)[i]) {
+                    self->hopeless_since_.reset();
+                } else {
+                    pending.push_back(asked[i]);
+                }
             }
             done();
         });

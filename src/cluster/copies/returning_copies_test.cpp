@@ -61,6 +61,10 @@ class ReturningCopiesTest : public ::testing::Test {
         parts.copy_here = [this](const ShardName& shard) { return copies_[shard]; };
         parts.away = [this](PeerId peer) { return away_.contains(peer); };
         parts.cut_off = [this] { return cut_off_; };
+        parts.is_corrupt = [this](PeerId, const ShardName& shard) {
+            return corrupt_.contains(shard);
+        };
+        parts.is_full = [this](const ShardName&) { return full_; };
         parts.recovers = recovers;
         parts.patience = patience_;
         auto made = std::make_shared<ReturningCopies>(std::move(parts));
@@ -79,6 +83,8 @@ class ReturningCopiesTest : public ::testing::Test {
     std::map<ShardName, std::shared_ptr<FakeCopy>> copies_;
     std::map<ShardName, std::shared_ptr<const replication::ReplicaSet>> sets_;
     std::set<PeerId> away_;
+    std::set<ShardName> corrupt_;
+    bool full_ = false;
     bool cut_off_ = false;
     Duration patience_ = std::chrono::hours(1);
 };
@@ -127,6 +133,26 @@ TEST_F(ReturningCopiesTest, WhereNobodyCanFillThemTheyHoldNothingUpForEver) {
     EXPECT_FALSE(look(*make()));
     cut_off_ = true;
     EXPECT_TRUE(look(*make()));
+}
+
+TEST_F(ReturningCopiesTest, AReplicaWhoseSourceIsCorruptDoesNotBlockReadiness) {
+    patience_ = {};
+    place(kFirst, CopyState::kDead);
+    corrupt_ = {kFirst};
+    const auto copies = make();
+    EXPECT_FALSE(look(*copies)) << "the other shard can still recover";
+    copies_[kSecond]->healthy = true;
+    EXPECT_TRUE(look(*copies));
+}
+
+TEST_F(ReturningCopiesTest, AReplicaWithoutSpaceToRecoverDoesNotBlockReadiness) {
+    patience_ = {};
+    place(kFirst, CopyState::kDead);
+    copies_[kSecond]->healthy = true;
+    const auto copies = make();
+    EXPECT_FALSE(look(*copies));
+    full_ = true;
+    EXPECT_TRUE(look(*copies));
 }
 
 }  // namespace

@@ -79,6 +79,12 @@ class FindingsTest : public ::testing::Test {
             {record_.uid, record_.incarnation, ShardId(0)}, kind, serves, 90, 7, std::move(reason)};
         facts_.peers.at(peer).condition->troubles.push_back(std::move(one));
     }
+    /// Takes the replica out of the in-sync set with a log that ends at `seq`.
+    void stale(PeerId peer, std::uint64_t seq) {
+        set_copy(peer, false, CopyState::kDead);
+        facts_.peers.at(peer).condition->stale_replicas.push_back(
+            {{record_.uid, record_.incarnation, ShardId(0)}, {Epoch(1), OpSeq(seq)}});
+    }
     static Kinds kinds(const std::vector<Finding>& found) {
         Kinds kinds;
         for (const auto& finding : found)
@@ -198,10 +204,39 @@ TEST_F(FindingsTest, AShardWithoutACopyInSyncIsLost) {
     record_.shards = {meta::ShardPlacement(ShardId(0), {kA, kB})};
     set_copy(kA, false, CopyState::kDead);
     remove(kB);
+    stale(kA, 10);
     const auto finding = only();
     EXPECT_EQ(finding.kind, Kind::kShardLost);
     EXPECT_EQ(finding.severity, Severity::kUnavailable);
-    EXPECT_NE(finding.action.find("there is one on peer 1"), std::string::npos) << finding.action;
+    EXPECT_NE(finding.action.find("shard_id 0, peer_id 1"), std::string::npos) << finding.action;
+}
+
+TEST_F(FindingsTest, ACorruptLastReplicaIsReplacedByTheMostRecentHealthyOne) {
+    const auto expect_advice = [this](const std::string& text) {
+        const auto found = of_docs();
+        ASSERT_FALSE(found.empty());
+        for (const auto& finding : found)
+            EXPECT_NE(finding.action.find(text), std::string::npos) << finding.action;
+    };
+    trouble(kA, CopyTrouble::Kind::kDamaged, false);
+    stale(kB, 10);
+    stale(kC, 11);
+    expect_advice("`force_promote_replica`: shard_id 0, peer_id 3");
+    trouble(kC, CopyTrouble::Kind::kDamaged, true);
+    expect_advice("`force_promote_replica`: shard_id 0, peer_id 2");
+    lose(kB);
+    expect_advice("Recover the shard from a snapshot");
+}
+
+TEST_F(FindingsTest, AnUnreachableTargetOfReshardingFailsNoRequests) {
+    record_.shards.emplace_back(ShardId(1), std::vector{kC});
+    record_.config.params.replication_factor = 1;
+    record_.resharding.emplace().shard = ShardId(1);
+    lose(kC);
+    EXPECT_EQ(only().severity, Severity::kDegraded);
+    EXPECT_NE(only().action.find("abort_resharding"), std::string::npos);
+    record_.resharding->stage = meta::ReshardingStage::kReadCommitted;
+    EXPECT_EQ(only().severity, Severity::kUnavailable);
 }
 
 TEST_F(FindingsTest, AShardWhoseCopiesAreAwayIsUnavailable) {

@@ -232,6 +232,20 @@ ClusterHealthPtr HealthWatch::judge(const HealthFacts& facts) {
     return health;
 }
 
+std::optional<CopyTrouble> HealthWatch::corruption_of(PeerId peer, std::uint64_t uid,
+                                                      ShardId shard) const {
+    const std::lock_guard lock(mutex_);
+    if (!views_) return std::nullopt;
+    const auto view = views_->find(peer);
+    if (view == views_->end() || !view->second.condition) return std::nullopt;
+    for (const auto& trouble : view->second.condition->troubles) {
+        if (trouble.kind == CopyTrouble::Kind::kDamaged && trouble.shard.uid == uid &&
+            trouble.shard.shard == shard)
+            return trouble;
+    }
+    return std::nullopt;
+}
+
 std::vector<Finding> HealthWatch::of_collection(const std::string& name) const {
     std::shared_ptr<const Views> known;
     {

@@ -88,12 +88,13 @@ void OwnCondition::look_at_shard(const meta::CollectionRecord& record,
         return;
     }
     const auto* member = placement.set.find(parts_.self);
-    // A listener that gets nothing may lack nothing.
-    if (member == nullptr || member->in_sync ||
-        member->state != replication::CopyState::kCatchingUp)
-        return;
-    const auto filling = parts_.filling ? parts_.filling(trouble.shard) : Filling();
+    if (member == nullptr || member->in_sync) return;
     const auto report = copy->report();
+    if (report && condition.stale_replicas.size() < PeerCondition::kTroublesMax)
+        condition.stale_replicas.push_back({trouble.shard, report->logged});
+    // A listener that gets nothing may lack nothing.
+    if (member->state != replication::CopyState::kCatchingUp) return;
+    const auto filling = parts_.filling ? parts_.filling(trouble.shard) : Filling();
     const auto still =
         standstills_.of(trouble.shard, filling.bytes + (report ? report->logged.seq.value : 0),
                         parts_.clock->now());

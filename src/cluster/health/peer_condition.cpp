@@ -46,6 +46,14 @@ std::string encode(const PeerCondition& condition) {
         out.varint(trouble.operations);
         out.str(shortened(trouble.reason));
     }
+    out.varint(condition.stale_replicas.size());
+    for (const auto& replica : condition.stale_replicas) {
+        out.varint(replica.shard.uid);
+        out.u64(replica.shard.incarnation);
+        out.varint(replica.shard.shard.value);
+        out.varint(replica.log_end.epoch.value);
+        out.varint(replica.log_end.seq.value);
+    }
     return bytes;
 }
 
@@ -69,6 +77,15 @@ Result<PeerCondition> decode_condition(std::string_view bytes) {
         trouble.seconds = in.varint();
         trouble.operations = in.varint();
         trouble.reason = in.str();
+    }
+    for (auto left = in.at_end() ? 0 : in.varint(); left > 0 && in.ok(); --left) {
+        if (condition.stale_replicas.size() == PeerCondition::kTroublesMax) break;
+        auto& replica = condition.stale_replicas.emplace_back();
+        replica.shard.uid = in.varint();
+        replica.shard.incarnation = in.u64();
+        replica.shard.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
+        replica.log_end.epoch = Epoch(in.varint());
+        replica.log_end.seq = OpSeq(in.varint());
     }
     if (known && in.ok()) return condition;
     return Error{ErrorCode::kFormat, "what another peer tells of its condition is damaged"};

@@ -16,6 +16,7 @@ PeerCondition some_condition() {
     is.memory_free = 5;
     is.troubles = {{{1, 2, ShardId(3)}, CopyTrouble::Kind::kDamaged, true, 4, 1204, "a checksum"},
                    {{5, 6, ShardId(0)}, CopyTrouble::Kind::kStuck, false, 90, 0, ""}};
+    is.stale_replicas = {{{7, 8, ShardId(9)}, {Epoch(2), OpSeq(300)}}};
     return is;
 }
 
@@ -33,10 +34,16 @@ TEST(PeerCondition, LeavesOutWhatLaterVersionsAdd) {
     EXPECT_EQ(*read, some_condition());
 }
 
-TEST(PeerCondition, RefusesBytesThatEndEarly) {
+TEST(PeerCondition, RefusesBytesThatEndEarlyExceptWhereOlderVersionsEnd) {
+    auto older = some_condition();
+    older.stale_replicas.clear();
+    const auto older_size = encode(older).size() - 1;
     const auto bytes = encode(some_condition());
-    for (std::size_t size = 0; size < bytes.size(); ++size)
-        EXPECT_FALSE(decode_condition(std::string_view(bytes).substr(0, size)).ok()) << size;
+    for (std::size_t size = 0; size < bytes.size(); ++size) {
+        const auto read = decode_condition(std::string_view(bytes).substr(0, size));
+        EXPECT_EQ(read.ok() && *read == older, size == older_size) << size;
+        EXPECT_EQ(read.ok(), size == older_size) << size;
+    }
 }
 
 TEST(PeerCondition, CutsReasonsBetweenCharacters) {

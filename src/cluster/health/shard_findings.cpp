@@ -35,6 +35,8 @@ Copies copies_of(const Standing& standing, const meta::CollectionRecord& record,
     std::size_t listeners = 0;
     for (const auto& copy : placement.set.copies) {
         if (copy.state == CopyState::kGone) continue;
+        // After `--reinit` the metadata still lists the replicas of the peers that were lost.
+        if (!copy.in_sync && !standing.facts().peers.contains(copy.peer)) continue;
         if (copy.state == CopyState::kListener) {
             ++listeners;
         } else if (copy.in_sync) {
@@ -107,6 +109,29 @@ std::string action_of(const Standing& standing, const meta::ShardPlacement& plac
         copies.there.front().value, target->value);
 }
 
+/// How to recover a shard whose in-sync replicas are lost, with the smallest loss first.
+std::string recovery_advice(const Standing& standing, const meta::CollectionRecord& record,
+                            const meta::ShardPlacement& placement) {
+    const auto best = standing.best_stale_replica(record, placement);
+    if (!best) return "Recover the shard from a snapshot or a backup.";
+    return fmt::format(
+        "Promote the most recent healthy replica with `force_promote_replica`: shard_id {}, "
+        "peer_id "
+        "{}, accept_data_loss true. That loses only the writes that this replica has missed, if "
+        "any; a snapshot or a backup is better only if it is newer.",
+        placement.shard.value, best->value);
+}
+
+/// False for a shard that resharding or `replicate_points` is still filling, or has emptied.
+bool takes_requests(const meta::CollectionRecord& record, ShardId shard) {
+    const auto& resharding = record.resharding;
+    if (resharding && resharding->shard == shard && resharding->leaves_out_shard()) return false;
+    return std::any_of(record.shards.begin(), record.shards.end(), [shard](const auto& placement) {
+        return placement.shard == shard && (placement.stage == meta::ShardStage::kActive ||
+                                            placement.stage == meta::ShardStage::kActiveRead);
+    });
+}
+
 Finding shard_finding(FindingKind kind, Severity severity, const std::string& name,
                       const meta::CollectionRecord& record, ShardId shard) {
     Finding finding;
@@ -165,17 +190,26 @@ std::optional<Finding> find_in_copies(const Standing& standing, const std::strin
             "Shard {} of `{}` has no copy left that is up to date: "
             "requests that need it fail.",
             shard, name);
-        finding.action = "Recover a snapshot of the shard.";
-        if (copies.known() > 0) {
-            finding.action += fmt::format(
-                " Or promote an older copy with `force_promote_replica`, which loses what it "
-                "misses; there is one on {}.",
-                peers_text(copies.behind.empty() ? copies.gone : copies.behind));
+        finding.action = recovery_advice(standing, record, placement);
+        if (!copies.gone.empty()) {
+            finding.action +=
+                fmt::format(" An older replica on {} can be promoted once it is back.",
+                            peers_text(copies.gone));
         }
         return finding;
     }
     if (copies.there.empty()) {
         auto finding = make(FindingKind::kShardUnavailable, Severity::kUnavailable);
+        if (std::all_of(copies.away.begin(), copies.away.end(),
+                        [&](PeerId peer) { return standing.is_there(peer); })) {
+            finding.message = fmt::format(
+                "Shard {} of `{}` cannot be used: its in-sync replica on {} is corrupt or closed.",
+                shard, name, peers_text(copies.away));
+            finding.action =
+                "If that replica cannot be opened again, the shard must be recovered. " +
+                recovery_advice(standing, record, placement);
+            return finding;
+        }
         const auto away = peers_text(copies.away);
         finding.message = fmt::format(
             "Shard {} of `{}` cannot be used: its copy on {} does not "
@@ -183,9 +217,9 @@ std::optional<Finding> find_in_copies(const Standing& standing, const std::strin
             shard, name, away);
         finding.next = "It serves again as soon as a peer with a copy is back.";
         finding.action = fmt::format(
-            "Bring back {}. What is lost for good comes back from a "
-            "snapshot only.",
-            away);
+            "Bring back {}, which loses nothing. If that is impossible, the shard must be "
+            "recovered. {}",
+            away, recovery_advice(standing, record, placement));
         return finding;
     }
     if (!standing.has_majority() && !copies.away.empty()) {
@@ -282,7 +316,7 @@ std::optional<Finding> find_in_trouble(const Standing& standing, const std::stri
             if (others) {
                 finding.next = "It is filled anew from another copy.";
             } else {
-                finding.action = "No other copy can take its place: recover a snapshot.";
+                finding.action = recovery_advice(standing, record, *placed);
             }
             return finding;
         }
@@ -316,18 +350,31 @@ std::optional<Finding> find_in_trouble(const Standing& standing, const std::stri
 
 void find_in_shards(const Standing& standing, const std::string& name,
                     const meta::CollectionRecord& record, std::vector<Finding>& found) {
+    const auto add = [&](std::optional<Finding> finding) {
+        if (!finding) return;
+        if (finding->severity > Severity::kDegraded && !takes_requests(record, *finding->shard)) {
+            const bool unusable = finding->severity == Severity::kUnavailable;
+            if (unusable && finding->copies) {
+                finding->message =
+                    fmt::format("Shard {} of `{}` cannot be used, which holds up the resharding.",
+                                finding->shard->value, name);
+                if (record.resharding && record.resharding->may_abort())
+                    finding->action = "Bring its replicas back, or call `abort_resharding`.";
+            }
+            finding->severity = Severity::kDegraded;
+            finding->message += " Other shards serve all requests meanwhile.";
+        }
+        found.push_back(*std::move(finding));
+    };
     if (standing.facts().clustered) {
         for (const auto& placement : record.shards) {
             // One that is still being made for a tenant has one copy, and serves nothing yet.
             if (placement.stage != meta::ShardStage::kActive) continue;
-            if (auto finding = find_in_copies(standing, name, record, placement))
-                found.push_back(*std::move(finding));
+            add(find_in_copies(standing, name, record, placement));
         }
     }
-    for (const auto& [peer, trouble] : standing.troubles_of(record)) {
-        if (auto finding = find_in_trouble(standing, name, record, peer, *trouble))
-            found.push_back(*std::move(finding));
-    }
+    for (const auto& [peer, trouble] : standing.troubles_of(record))
+        add(find_in_trouble(standing, name, record, peer, *trouble));
 }
 
 }  // namespace qdrantd::cluster

@@ -15,6 +15,8 @@ Standing::Standing(const HealthFacts& facts) : facts_(facts) {
         if (!view.condition) continue;
         for (const auto& trouble : view.condition->troubles)
             troubles_.emplace(Copy(trouble.shard.uid, trouble.shard.shard, peer), &trouble);
+        for (const auto& replica : view.condition->stale_replicas)
+            log_ends_.emplace(Copy(replica.shard.uid, replica.shard.shard, peer), replica.log_end);
     }
 }
 
@@ -38,6 +40,33 @@ std::vector<std::pair<PeerId, const CopyTrouble*>> Standing::troubles_of(
             found.emplace_back(std::get<PeerId>(at->first), at->second);
     }
     return found;
+}
+
+std::optional<PeerId> Standing::best_stale_replica(const meta::CollectionRecord& record,
+                                                   const meta::ShardPlacement& placement) const {
+    std::optional<PeerId> best;
+    replication::LogPosition longest;
+    for (const auto& copy : placement.set.copies) {
+        if (copy.in_sync || copy.state == replication::CopyState::kGone || !is_there(copy.peer))
+            continue;
+        const Copy name(record.uid, placement.shard, copy.peer);
+        const auto [first, last] = troubles_.equal_range(name);
+        const bool healthy = std::all_of(first, last, [](const auto& one) {
+            const auto& trouble = *one.second;
+            return trouble.kind == CopyTrouble::Kind::kStuck ||
+                   (trouble.serves && trouble.kind != CopyTrouble::Kind::kDamaged);
+        });
+        // Peers of older versions do not report where their logs end.
+        const auto reported = log_ends_.find(name);
+        const bool known = reported != log_ends_.end();
+        const auto end = known ? reported->second : replication::LogPosition();
+        const bool has_data =
+            known ? end.seq > OpSeq(0) : copy.incarnation > replication::Incarnation(1);
+        if (!healthy || !has_data || (best && end <= longest)) continue;
+        best = copy.peer;
+        longest = end;
+    }
+    return best;
 }
 
 std::optional<std::pair<PeerId, const CopyTrouble*>> Standing::stand_in_of(std::uint64_t uid,

@@ -27,6 +27,11 @@ class Standing {
     [[nodiscard]] std::vector<std::pair<PeerId, const CopyTrouble*>> troubles_of(
         const meta::CollectionRecord& record) const;
 
+    /// The reachable, healthy replica outside the in-sync set whose promotion loses the fewest
+    /// writes. Replicas that have never received any data do not qualify.
+    [[nodiscard]] std::optional<PeerId> best_stale_replica(
+        const meta::CollectionRecord& record, const meta::ShardPlacement& placement) const;
+
     /// The copy that takes the shard's writes alone.
     [[nodiscard]] std::optional<std::pair<PeerId, const CopyTrouble*>> stand_in_of(
         std::uint64_t uid, ShardId shard) const;
@@ -41,6 +46,7 @@ class Standing {
     std::size_t voters_ = 0;
     std::size_t voters_there_ = 0;
     std::multimap<Copy, const CopyTrouble*> troubles_;
+    std::map<Copy, replication::LogPosition> log_ends_;  // of replicas outside the in-sync set
 };
 
 /// `peer 5`, `peers 5 and 7`, `peers 5, 7 and 3 others`. REQUIRES: there is one.

@@ -150,6 +150,8 @@ class ReplicaRouterTest : public ::testing::Test {
         parts.unconfirmed = [this] { ++unconfirmed_; };
         parts.why_no_stand_in = [this] { return *why_no_stand_in_.read(); };
         parts.lacks_here = [this] { return lacks_.load(); };
+        parts.is_corrupt = [this](PeerId peer) { return peer == corrupt_; };
+        parts.corruption_confirmed = milliseconds(20);
         parts.open = open_;
         parts.retries = &pool_;
         parts.write_watch = milliseconds(20);
@@ -243,7 +245,19 @@ class ReplicaRouterTest : public ::testing::Test {
     Duration read_rounds_ = seconds(30);
     std::atomic<int> uses_ = 0;  // of what goes with the process
     const std::shared_ptr<OpenRequests> open_ = std::make_shared<OpenRequests>();
+    PeerId corrupt_;
 };
+
+TEST_F(ReplicaRouterTest, AWriteFailsEarlyWhenEveryInSyncReplicaIsCorrupt) {
+    place({kTwo}, kTwo);
+    corrupt_ = kTwo;
+    copies_[kTwo]->write_error = Error{ErrorCode::kUnavailable, "the shard is not open"};
+    auto router = make();
+    const auto result = write(router).get();
+    ASSERT_FALSE(result.ok());
+    EXPECT_NE(result.error().message.find("replica of shard 3 is corrupt"), std::string::npos)
+        << result.error().message;
+}
 
 TEST_F(ReplicaRouterTest, WritesGoToThePrimaryOnce) {
     auto router = make();

@@ -113,6 +113,17 @@ std::optional<Error> RoutedWrite::hopeless() const {
             return copy.in_sync && copy.peer != parts.self && parts.refuses(copy.peer);
         });
     if (one_is_gone && now() - began_ < kGraceOfGone) return std::nullopt;
+    const auto is_lost = [&](const auto& copy) {
+        return !copy.in_sync || parts.is_corrupt(copy.peer);
+    };
+    if (now() - began_ >= parts.corruption_confirmed && set->in_sync_count() > 0 &&
+        std::all_of(set->copies.begin(), set->copies.end(), is_lost)) {
+        return Error{
+            ErrorCode::kInternal,
+            fmt::format("every in-sync replica of shard {} is corrupt; `GET /cluster/health` "
+                        "tells how to recover the shard",
+                        parts.shard.value)};
+    }
     return all_away(parts);
 }
 

@@ -57,6 +57,9 @@ class Controller {
         /// Copies of one collection that catch up at one time, to a peer and from one. 0: never.
         std::uint32_t incoming_max = 1;
         std::uint32_t outgoing_max = 1;
+        /// A replica without free space may recover once after a restart if it lacks at most this
+        /// many log entries.
+        std::uint64_t full_replica_lag_max = 100;
         ReignBalance::Options balance;
     };
     using Refuses = std::function<bool(PeerId)>;
@@ -105,6 +108,8 @@ class Controller {
         std::map<ShardName, replication::ReplicaReport> reports;
         /// Since when whole reports leave out a copy that the sets name.
         std::map<ShardName, TimePoint> absent;
+        /// The replicas that this process has run without free space while they were not dead.
+        std::set<ShardName> ran_full;
     };
     struct Open {
         replication::SetChange change;
@@ -166,6 +171,9 @@ class Controller {
     [[nodiscard]] std::optional<replication::SetChange> recovery_for(
         const ShardName& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views, TimePoint now);
+    /// REQUIRES: the replica and the primary have reported.
+    [[nodiscard]] bool has_space_to_recover(const CopyName& name, PeerId primary,
+                                            const replication::PeerViews& views) const;
     [[nodiscard]] bool has_room(const ShardName& shard, PeerId from, PeerId to) const;
     void count_transfers(const SetTable& table, TimePoint now);
     /// Whether its log grew, or a whole state came to it, within that time.

@@ -35,6 +35,10 @@ class ReturningCopies : public std::enable_shared_from_this<ReturningCopies> {
         std::function<bool(PeerId)> away;  // it is gone or silent
         /// No majority of peers is there, see ReplicaRouter::Parts.
         std::function<bool()> cut_off;
+        /// Whether that peer's replica is corrupt, which disqualifies it as a source of recovery.
+        std::function<bool(PeerId, const ShardName&)> is_corrupt;
+        /// Whether the local replica is out of disk space or over a quota.
+        std::function<bool(const ShardName&)> is_full;
         /// Dead copies are filled without being asked for.
         bool recovers = true;
         /// Nobody is waited for who was not there for so long.

@@ -56,6 +56,9 @@ class HealthWatch final : public HealthService, public std::enable_shared_from_t
     [[nodiscard]] ClusterHealthPtr last() const override;
     /// What is the matter with a collection, by the newest metadata and the last look at the peers.
     [[nodiscard]] std::vector<Finding> of_collection(const std::string& name) const;
+    /// The corruption that `peer` reported for its replica of the shard at the last check, if any.
+    [[nodiscard]] std::optional<CopyTrouble> corruption_of(PeerId peer, std::uint64_t uid,
+                                                           ShardId shard) const;
 
   private:
     using Views = std::map<PeerId, PeerView>;

@@ -12,6 +12,7 @@
 
 #include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/common/result.hpp>
+#include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::cluster {
 
@@ -36,6 +37,13 @@ struct CopyTrouble {
     bool operator==(const CopyTrouble&) const = default;
 };
 
+/// A healthy replica outside the in-sync set, and therefore a candidate for a forced promotion.
+struct StaleReplica {
+    ShardAddress shard;
+    replication::LogPosition log_end;
+    bool operator==(const StaleReplica&) const = default;
+};
+
 struct PeerCondition {
     /// Of what is told; a peer with more has other worries.
     static constexpr std::size_t kTroublesMax = 10'000;
@@ -45,6 +53,7 @@ struct PeerCondition {
     std::uint64_t disk_bytes = 0, disk_free = 0;      // 0 bytes: nothing is known
     std::uint64_t memory_bytes = 0, memory_free = 0;  // the same
     std::vector<CopyTrouble> troubles;
+    std::vector<StaleReplica> stale_replicas;  // at most kTroublesMax; older versions send none
     bool operator==(const PeerCondition&) const = default;
 };
 

@@ -50,6 +50,8 @@ class ReplicaRouter final : public collection::ShardClient {
         std::function<std::optional<std::string>()> why_no_stand_in = [] { return std::string(); };
         /// Whether the copy here has logged what it cannot show, and what may be acknowledged.
         std::function<bool()> lacks_here = [] { return false; };
+        /// Whether the replica on that peer was reported as corrupt and closed.
+        std::function<bool(PeerId)> is_corrupt = [](PeerId) { return false; };
         Executor* retries = nullptr;  // carries second tries out
         /// All above is used under its passes; closed before that goes. Null: made here.
         std::shared_ptr<OpenRequests> open;
@@ -64,6 +66,8 @@ class ReplicaRouter final : public collection::ShardClient {
         Duration stand_in = std::chrono::seconds(6);
         /// Within this time another copy reigns that has room on its disk, if there is one.
         Duration room_elsewhere = std::chrono::seconds(5);
+        /// A report of corruption is renewed within this time, unless the replica was repaired.
+        Duration corruption_confirmed = std::chrono::seconds(4);
         /// Within this time copies that hold up others are out of the set.
         Duration held_up = std::chrono::seconds(10);
     };
