@@ -35,6 +35,7 @@ qd_module(cluster
     start_keeper.cpp
     strict_request.cpp
     update_parts.cpp
+    fenced_services.cpp
   TESTS
     audit_search_test.cpp
     bounded_calls_test.cpp

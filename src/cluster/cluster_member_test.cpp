@@ -2,6 +2,7 @@
 #include "cluster/cluster_member.hpp"
 
 #include <qdrantd/cluster/placement/placement_marks.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
 
 #include "cluster/cluster_fixture.hpp"
 #include "cluster/standalone_cluster.hpp"
@@ -134,6 +135,39 @@ TEST_F(ClusterMemberTest, APeerThatTheLeaderHasNotFoundIsNotReady) {
     EXPECT_FALSE(ready(*member));
     consensus_.leader = kOther;
     EXPECT_TRUE(ready(*member));
+}
+
+TEST_F(ClusterMemberTest, TheOnlyMemberIsReadyOnceItLeads) {
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto member = make();
+    EXPECT_FALSE(ready(*member));
+    consensus_.leader = kSelf;
+    EXPECT_TRUE(ready(*member));
+}
+
+TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerHasExpired) {
+    const PeerId unreachable(3);
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    agree(meta::PutPeer{unreachable, "http://third:6335"});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto time_until_acknowledged = [&](const Result<Duration>& remaining) {
+        PeerCatchUp others(&transport_, kSelf, [&](PeerId peer, auto, Reply<Duration> reply) {
+            EXPECT_EQ(peer, unreachable);
+            reply(remaining);
+        });
+        const auto began = SystemClock::instance().now();
+        const auto done = answer_of<bool>([&](Reply<bool> reply) {
+            others.wait(*log_.published(), Deadline::after(Duration::zero()),
+                        [reply = std::move(reply)]() mutable { reply(true); });
+        });
+        EXPECT_TRUE(done.ok());
+        return SystemClock::instance().now() - began;
+    };
+    const Duration lease = std::chrono::milliseconds(50);
+    EXPECT_GE(time_until_acknowledged(lease), lease);
+    transport_.failures["http://third:6335"].count = 1;
+    EXPECT_GE(time_until_acknowledged(Error{ErrorCode::kUnsupported, "an older leader"}),
+              replication::kLeaseOutside);
 }
 
 TEST_F(ClusterMemberTest, APeerThatReachesNobodyPasses) {

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/cluster/node.hpp>
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -48,6 +42,8 @@
 #include "cluster/audit_search.hpp"
 #include "cluster/cluster_member.hpp"
 #include "cluster/cost_book.hpp"
+#include "cluster/fenced_services.hpp"
+#include "cluster/folder_lock.hpp"
 #include "cluster/folders.hpp"
 #include "cluster/inference.hpp"
 #include "cluster/level_keeper.hpp"
@@ -64,31 +60,6 @@
 namespace qdrantd::cluster {
 
 namespace {
-
-/// Keeps a second process off the same data, for as long as it lives.
-class FolderLock {
-  public:
-    static Result<std::unique_ptr<FolderLock>> take(const std::string& folder) {
-        const auto path = folder + "/.lock";
-        const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0644);
-        if (file < 0)
-            return Error{ErrorCode::kIo,
-                         fmt::format("cannot open {}: {}", path, std::strerror(errno))};
-        auto lock = std::unique_ptr<FolderLock>(new FolderLock(file));
-        if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
-            return Error{ErrorCode::kIo,
-                         fmt::format("the storage folder {} is in use by another process", folder)};
-        }
-        return lock;
-    }
-    ~FolderLock() { ::close(file_); }
-    FolderLock(const FolderLock&) = delete;
-    FolderLock& operator=(const FolderLock&) = delete;
-
-  private:
-    explicit FolderLock(int file) : file_(file) {}
-    const int file_;
-};
 
 /// Versions before the replicated metadata kept their collections in a database of that name.
 Status refuse_old_storage(const std::string& folder) {
@@ -129,8 +100,12 @@ class LocalNode final : public Node {
 
     ~LocalNode() override { stop(); }
 
-    PointService& points() override { return points_; }
-    QueryService& queries() override { return queries_; }
+    PointService& points() override {
+        return fenced_ ? static_cast<PointService&>(*fenced_) : points_;
+    }
+    QueryService& queries() override {
+        return fenced_ ? static_cast<QueryService&>(*fenced_) : queries_;
+    }
     CollectionService& collections() override { return *collections_; }
     ClusterService& cluster() override { return *cluster_; }
     SnapshotService& snapshots() override { return *snapshots_; }
@@ -176,6 +151,7 @@ class LocalNode final : public Node {
         if (backups_) backups_->refuse();
         if (snapshots_) snapshots_->refuse();
         if (reconciler_) reconciler_->refuse();
+        if (fence_) fence_->stop();
         // Answers of other peers may come until the network stops, and find nothing of this.
         open_requests_->close();
         inference_.stop();
@@ -319,6 +295,7 @@ class LocalNode final : public Node {
                             [this] { return log_->published(); });
         directory_->on_motion([this] { replica_lane_->hurry(); });
         make_stand_ins();
+        make_fence();
         whole_copies_ = std::make_unique<WholeCopies>(WholeCopies::Parts{
             self_, options_.storage_path + "/copies", options_.cluster->calls, &registry_,
             [this](const ShardName& shard) { return directory_->find_set(shard); }, 2,
@@ -366,6 +343,26 @@ class LocalNode final : public Node {
             [this](PeerId from, const std::string& message) { directory_->take(from, message); });
     }
 
+    void make_fence() {
+        MetadataFence::Dependencies deps;
+        deps.has_lease = [this] {
+            return directory_->lease().may_serve(reconciler_->applied(), SystemClock::boot_now());
+        };
+        deps.without_quorum = std::bind_front(&ReplicaLane::cut_off, replica_lane_.get());
+        deps.routes_current = std::bind_front(&Reconciler::routes_current, reconciler_.get());
+        deps.barrier = std::bind_front(&consensus::MetaLog::barrier, log_.get());
+        deps.executor = &searchers_;
+        fence_ = std::make_shared<MetadataFence>(std::move(deps));
+        fenced_.emplace(FencedServices::Dependencies{&points_, &queries_, fence_.get(),
+                                                     &directory_->lease(), reconciler_.get(),
+                                                     options_.read_timeout});
+        lease_remaining_ = std::bind_front(&ReplicaLane::lease_remaining, replica_lane_.get());
+        call_table_.serve(CallKind::kLeaseRemaining, [this](PeerId, const std::string& body,
+                                                            Deadline, Reply<std::string> reply) {
+            replica_lane_->answer_lease_remaining(body, std::move(reply));
+        });
+    }
+
     void make_stand_ins() {
         stand_ins_ = StandIns::make(
             {self_, options_.cluster->calls, consensus_, directory_.get(), options_.stand_ins});
@@ -405,10 +402,11 @@ class LocalNode final : public Node {
         parts.copy.calls = options_.cluster->calls;
         parts.copy.unmerged = unmerged_.get();
         parts.copy.when_settled = when_settled();
-        parts.copy.when_shown = [others = std::make_shared<PeerCatchUp>(transport, self_)](
-                                    const auto& now, Deadline deadline, auto done) {
-            others->wait(now, deadline, std::move(done));
-        };
+        parts.copy.when_shown =
+            [others = std::make_shared<PeerCatchUp>(transport, self_, lease_remaining_)](
+                const auto& now, Deadline deadline, auto done) {
+                others->wait(now, deadline, std::move(done));
+            };
         parts.filling = [this](const ShardName& shard) {
             return whole_copies_->coming(shard).has_value();
         };
@@ -425,6 +423,7 @@ class LocalNode final : public Node {
         parts.leads = [this] { return consensus_->status().role == raft::Role::kLeader; };
         parts.term = [this] { return consensus_->status().term; };
         parts.unmerged = unmerged_.get();
+        parts.lease_remaining = lease_remaining_;
         reshard_lane_ = std::make_unique<ReshardLane>(parts);
         reshard_lane_->serve_in(call_table_);
     }
@@ -584,6 +583,8 @@ class LocalNode final : public Node {
         };
         parts.open_shards = open_shards_;
         parts.growth = quota_guard_;
+        parts.fence = fence_.get();
+        parts.lease_remaining = lease_remaining_;
         parts.default_method = options_.transfer_method.value_or(meta::TransferMethod::kSnapshot);
         if (has_copies()) {
             make_points_lane(transport);
@@ -787,6 +788,9 @@ class LocalNode final : public Node {
     // Shards speak by these until they are closed.
     std::unique_ptr<ReplicaDirectory> directory_;  // of a peer of a cluster
     std::unique_ptr<ReplicaLane> replica_lane_;
+    std::shared_ptr<MetadataFence> fence_;
+    std::optional<FencedServices> fenced_;
+    PeerCatchUp::LeaseRemaining lease_remaining_;
     std::shared_ptr<StandIns> stand_ins_;
     std::shared_ptr<UnmergedTracker> unmerged_;
     std::shared_ptr<BranchMerges> branch_merges_;

@@ -5,6 +5,8 @@
 
 #include <qdrantd/common/gather.hpp>
 #include <qdrantd/common/log.hpp>
+#include <qdrantd/common/timer.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
 
 namespace qdrantd::cluster {
 
@@ -13,32 +15,49 @@ namespace {
 /// A peer that is there has applied an entry within some round trips.
 constexpr Duration kPatience = std::chrono::seconds(3);
 
+/// Replies once `peer` cannot hold a lease from before entry `index`: at `latest`, or sooner if the
+/// leader has not granted the peer a lease recently.
+void outlast_lease(const PeerCatchUp::LeaseRemaining& lease_remaining, PeerId peer,
+                   std::uint64_t index, Deadline latest, Reply<bool> reply) {
+    if (!lease_remaining || latest.passed()) return reply(true);
+    lease_remaining(
+        peer, index, [latest, reply = std::move(reply)](const Result<Duration>& remaining) mutable {
+            const auto wait = remaining.ok() ? std::min(*remaining, latest.left()) : latest.left();
+            if (wait == Duration::zero()) return reply(true);
+            Timer::instance().after(wait, [reply = std::move(reply)]() mutable { reply(true); });
+        });
+}
+
 }  // namespace
 
 void PeerCatchUp::wait(const consensus::Published& now, Deadline deadline,
                        UniqueFunction<void()> done) {
-    std::vector<PeerId> peers;
-    if (transport_ != nullptr) {
-        const auto failures = transport_->send_failures();
-        for (const auto& [peer, uri] : now.state.peers()) {
-            if (peer != self_ && !failures.contains(uri)) peers.push_back(peer);
-        }
-    }
+    if (transport_ == nullptr) return done();
+    const auto& peers = now.state.peers();
     auto gather = Gather<bool>::make(
         peers.size(),
         [done = std::move(done)](const Result<std::vector<bool>>&) mutable { done(); });
+    const auto failures = transport_->send_failures();
     const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kPatience).when()));
-    for (std::size_t i = 0; i < peers.size(); ++i) {
-        transport_->wait_applied(
-            peers[i], now.index, until,
-            [peer = peers[i], index = now.index,
-             part = gather->part(i)](const Result<std::uint64_t>& applied) mutable {
-                if (!applied.ok()) {
+    const auto leases_end = Deadline::after(replication::kLeaseOutside);
+    std::size_t number = 0;
+    for (const auto& [peer, uri] : peers) {
+        auto part = gather->part(number++);
+        if (peer == self_) {
+            part(true);
+        } else if (failures.contains(uri)) {
+            outlast_lease(lease_remaining_, peer, now.index, leases_end, std::move(part));
+        } else {
+            transport_->wait_applied(
+                peer, now.index, until,
+                [lease_remaining = lease_remaining_, peer = peer, index = now.index, leases_end,
+                 part = std::move(part)](const Result<std::uint64_t>& applied) mutable {
+                    if (applied.ok()) return part(true);
                     log_warn("cluster", "peer_behind", "peer={} index={} error={:?}", peer.value,
                              index, describe(applied.error()));
-                }
-                part(true);
-            });
+                    outlast_lease(lease_remaining, peer, index, leases_end, std::move(part));
+                });
+        }
     }
 }
 

@@ -31,6 +31,13 @@ bool is_member(const meta::State& state, PeerId self) {
     return state.peers().empty() || state.peers().contains(self);
 }
 
+/// Replica sets are left out: routers get them from the replica directory as soon as they apply.
+bool routes_differ(const meta::CollectionRecord& one, const meta::CollectionRecord& other) {
+    return &one != &other &&
+           (one.keys_version != other.keys_version || one.config_version != other.config_version ||
+            one.schema != other.schema);
+}
+
 collection::ShardUse use_of(meta::ShardStage stage) {
     using meta::ShardStage;
     if (stage == ShardStage::kActive) return collection::ShardUse::kAll;
@@ -90,6 +97,8 @@ void Reconciler::adopt(PublishedPtr now) {
     for (const auto& [name, record] : now->state.collections()) {
         auto& local = locals_[record->uid];
         if (!local) local = make_local(name, record, now->state, !started_);
+        if (routes_differ(*local->record, *record)) set_outdated(record->uid, true);
+        if (local->record->keys_version != record->keys_version) sharding_changed_at_ = now->index;
         local->record = record;
         (meta::is_staged(name) ? table.staged : table.collections).emplace(name, local->target);
         table.lives.emplace(std::pair(record->uid, record->incarnation), local->target);
@@ -98,6 +107,24 @@ void Reconciler::adopt(PublishedPtr now) {
         table.aliases.emplace(alias, target);
     now_ = std::move(now);
     options_.registry->publish(std::move(table));
+    applied_ = now_->index;
+}
+
+void Reconciler::set_outdated(std::uint64_t uid, bool outdated) {
+    if (outdated) {
+        outdated_.insert(uid);
+    } else {
+        outdated_.erase(uid);
+    }
+    any_outdated_ = !outdated_.empty();
+}
+
+bool Reconciler::routes_current(std::string_view name) const {
+    if (!any_outdated_) return true;
+    const std::lock_guard lock(mutex_);
+    if (name.empty()) return outdated_.empty();
+    const auto record = now_->state.collection(options_.registry->resolve(name));
+    return !record || !outdated_.contains(record->uid);
 }
 
 Reconciler::LocalPtr Reconciler::make_local(const std::string& name,
@@ -312,6 +339,7 @@ void Reconciler::retire(std::uint64_t uid, Local& local) {
     {
         const std::lock_guard lock(mutex_);
         locals_.erase(uid);
+        set_outdated(uid, false);
     }
     log_info("cluster", "collection_removed", "collection={}", local.name);
     answer_settled();
@@ -326,6 +354,10 @@ bool Reconciler::settle(Local& local, std::uint64_t index) {
         member = is_member(now_->state, options_.self);
     }
     if (record != local.told) tell(local, record, member);
+    if (any_outdated_) {
+        const std::lock_guard lock(mutex_);
+        set_outdated(record->uid, routes_differ(*record, *local.record));
+    }
     Status opened;
     if (!local.from_start && !local.opened) {
         opened = open(local, index);

@@ -14,7 +14,9 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <qdrantd/cluster/calls/registry.hpp>
@@ -86,6 +88,13 @@ class Reconciler final : public consensus::MetaObserver {
 
     /// The time spent opening the shards of collection `uid` ahead of their first use.
     [[nodiscard]] Duration open_time(std::uint64_t uid) const;
+    /// The index of the metadata whose names and aliases the registry shows.
+    [[nodiscard]] std::uint64_t applied() const { return applied_.load(); }
+    /// The index at which the shard keys or the hash ring of any collection last changed.
+    [[nodiscard]] std::uint64_t sharding_changed_at() const { return sharding_changed_at_.load(); }
+    /// Whether the collection, given by name or alias, has been told its newest sharding,
+    /// configuration and payload schema. An empty name asks about all collections.
+    [[nodiscard]] bool routes_current(std::string_view name) const;
 
     /// Ends work on the lane that takes long; answers all who wait.
     void refuse();
@@ -116,6 +125,8 @@ class Reconciler final : public consensus::MetaObserver {
     };
 
     void adopt(PublishedPtr now);
+    /// REQUIRES: the lock is held.
+    void set_outdated(std::uint64_t uid, bool outdated);
     [[nodiscard]] LocalPtr make_local(const std::string& name, const meta::CollectionPtr& record,
                                       const meta::State& state, bool from_start) const;
     [[nodiscard]] bool must_have_shards(const meta::CollectionRecord& record,
@@ -148,6 +159,11 @@ class Reconciler final : public consensus::MetaObserver {
     PublishedPtr now_;
     std::map<std::uint64_t, LocalPtr> locals_;  // by uid
     std::vector<Waiting> waiting_;
+    std::set<std::uint64_t> outdated_;  // uids for which routes_current() is false
+    // Requests read the next three without the lock.
+    std::atomic<bool> any_outdated_ = false;
+    std::atomic<std::uint64_t> applied_ = 0;
+    std::atomic<std::uint64_t> sharding_changed_at_ = 0;
     bool started_ = false;
     bool posted_ = false;
     bool replaced_ = false;  // since the last walk

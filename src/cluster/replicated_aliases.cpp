@@ -92,19 +92,25 @@ void ReplicatedCollections::update_aliases(std::vector<AliasAction> actions, Dea
 }
 
 void ReplicatedCollections::list_aliases(Reply<std::vector<AliasInfo>> reply) {
-    std::vector<AliasInfo> aliases;
-    for (const auto& [alias, target] : parts_.registry->table()->aliases)
-        aliases.push_back({alias, target});
-    reply(std::move(aliases));
+    read_metadata([this, reply = std::move(reply)]() mutable {
+        const auto table = parts_.registry->table();
+        std::vector<AliasInfo> aliases;
+        for (const auto& [alias, target] : table->aliases)
+            aliases.push_back({alias, target});
+        reply(std::move(aliases));
+    });
 }
 
 void ReplicatedCollections::list_collection_aliases(std::string collection,
                                                     Reply<std::vector<AliasInfo>> reply) {
-    std::vector<AliasInfo> aliases;
-    for (const auto& [alias, target] : parts_.registry->table()->aliases) {
-        if (target == collection) aliases.push_back({alias, target});
-    }
-    reply(std::move(aliases));
+    read_metadata([this, collection = std::move(collection), reply = std::move(reply)]() mutable {
+        const auto table = parts_.registry->table();
+        std::vector<AliasInfo> aliases;
+        for (const auto& [alias, target] : table->aliases) {
+            if (target == collection) aliases.push_back({alias, target});
+        }
+        reply(std::move(aliases));
+    });
 }
 
 void ReplicatedCollections::create_field_index(std::string collection, model::JsonPath path,

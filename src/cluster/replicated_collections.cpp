@@ -24,6 +24,7 @@ namespace {
 constexpr std::uint32_t kShardsMax = 1024;
 /// How long shards on other peers are waited for where a collection is shown.
 constexpr auto kInfoWait = std::chrono::seconds(2);
+constexpr auto kMetadataReadWait = std::chrono::seconds(1);
 constexpr std::size_t kWarningsMax = 20;
 
 Error missing(std::string_view name) {
@@ -140,7 +141,7 @@ bool all_on(PeerId peer, const meta::CollectionRecord& record) {
 ReplicatedCollections::ReplicatedCollections(const Parts& parts)
     : parts_(parts),
       lane_(*parts_.control),
-      others_(std::make_shared<PeerCatchUp>(parts_.transport, parts_.self)),
+      others_(std::make_shared<PeerCatchUp>(parts_.transport, parts_.self, parts_.lease_remaining)),
       shards_({parts_.self, parts_.log, parts_.registry, &lane_, parts_.transport,
                [this](std::uint64_t uid, const PublishedPtr& now, Deadline deadline,
                       Reply<bool> reply) { when_shown(uid, now, deadline, std::move(reply)); },
@@ -429,7 +430,33 @@ void ReplicatedCollections::propose_removal(const std::string& name, Deadline de
         });
 }
 
+void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
+                                           Deadline deadline, Reply<bool> reply) {
+    if (parts_.fence == nullptr || is_real(name))
+        return shards_.change(name, std::move(operation), deadline, std::move(reply));
+    // A stale alias would direct the change at another collection.
+    when_current<bool>(
+        deadline, std::move(reply),
+        [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
+            shards_.change(name, operation, deadline, std::move(answer));
+        });
+}
+
+void ReplicatedCollections::read_metadata(Task read) const {
+    if (parts_.fence == nullptr || parts_.fence->is_open(MetadataFence::kAllCollections))
+        return read();
+    parts_.fence->wait(MetadataFence::kAllCollections, Deadline::after(kMetadataReadWait),
+                       [read = std::move(read)](const Status& /*current*/) mutable { read(); });
+}
+
 void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
+    read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
+        describe_collection(name, std::move(reply));
+    });
+}
+
+void ReplicatedCollections::describe_collection(const std::string& name,
+                                                Reply<CollectionInfo> reply) {
     auto target = parts_.registry->find(name);
     const auto real = parts_.registry->resolve(name);
     const auto record = parts_.log->published()->state.collection(real);
@@ -452,14 +479,19 @@ void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
 }
 
 void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {
-    std::vector<std::string> names;
-    for (const auto& [name, target] : parts_.registry->table()->collections)
-        names.push_back(name);
-    reply(std::move(names));
+    read_metadata([this, reply = std::move(reply)]() mutable {
+        const auto table = parts_.registry->table();
+        std::vector<std::string> names;
+        for (const auto& [name, target] : table->collections)
+            names.push_back(name);
+        reply(std::move(names));
+    });
 }
 
 void ReplicatedCollections::exists(std::string name, Reply<bool> reply) {
-    reply(!parts_.registry->resolve(name).empty());
+    read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
+        reply(!parts_.registry->resolve(name).empty());
+    });
 }
 
 }  // namespace qdrantd::cluster

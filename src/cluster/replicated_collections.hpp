@@ -12,6 +12,7 @@
 
 #include <qdrantd/cluster/calls/registry.hpp>
 #include <qdrantd/cluster/node.hpp>
+#include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/common/executor.hpp>
@@ -54,6 +55,9 @@ class ReplicatedCollections final : public CollectionService {
         std::function<std::vector<std::string>(std::uint64_t)> notes_of = nullptr;
         /// Asked before indexes and vector names are made; null: no limit.
         std::shared_ptr<shard::GrowthLimit> growth = nullptr;
+        /// Both are null on a standalone server.
+        MetadataFence* fence = nullptr;
+        PeerCatchUp::LeaseRemaining lease_remaining = nullptr;
     };
     explicit ReplicatedCollections(const Parts& parts);
 
@@ -99,12 +103,12 @@ class ReplicatedCollections final : public CollectionService {
                      });
     }
     void change_cluster(std::string name, CollectionClusterOperation operation, Deadline deadline,
-                        Reply<bool> reply) override {
-        shards_.change(name, std::move(operation), deadline, std::move(reply));
-    }
+                        Reply<bool> reply) override;
     void shard_keys(std::string name,
                     Reply<std::optional<std::vector<model::ShardKey>>> reply) override {
-        shards_.keys(name, std::move(reply));
+        read_metadata([this, name, reply = std::move(reply)]() mutable {
+            shards_.keys(name, std::move(reply));
+        });
     }
     void shard_work(std::string name, Deadline deadline,
                     Reply<std::vector<ShardWork>> reply) override;
@@ -164,6 +168,10 @@ class ReplicatedCollections final : public CollectionService {
     }
     /// `name` itself is a collection here: an alias may name another one by now.
     [[nodiscard]] bool is_real(const std::string& name) const;
+    /// Runs `read` once the metadata is current, or after a second with the metadata that this peer
+    /// has: operators must be able to inspect a peer that has lost its quorum.
+    void read_metadata(Task read) const;
+    void describe_collection(const std::string& name, Reply<CollectionInfo> reply);
     /// Runs `again` once the knowledge is current; else answers with what kept it from that.
     template <typename T>
     void when_current(Deadline deadline, Reply<T> reply, UniqueFunction<void(Reply<T>)> again) {

@@ -40,6 +40,7 @@ PeerStanding LeaseKeeper::ask(const std::vector<ShardReport>& shards, std::uint6
 
 void LeaseKeeper::on_grant(const replication::LeaseGrant& grant, TimePoint now) {
     const std::lock_guard lock(mutex_);
+    if (!holder_.valid(now, UINT64_MAX)) ++lapses_;
     holder_.on_grant(grant, now);
 }
 

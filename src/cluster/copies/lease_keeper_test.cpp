@@ -76,5 +76,16 @@ TEST(LeaseKeeper, ServesFromTheTimeOfAsking) {
     EXPECT_FALSE(keeper.may_serve(120, at(kLease)));
 }
 
+TEST(LeaseKeeper, CountsALapseOnlyWhenAGrantComesAfterTheLeaseExpired) {
+    LeaseKeeper keeper(kSelf, replication::ProcessStart(3));
+    const auto renew = [&](Duration time) {
+        keeper.on_grant({keeper.ask({}, 4, 100, at(time)).lease.number, 100}, at(time));
+        return keeper.lapses();
+    };
+    const auto first = renew(Duration(0));
+    EXPECT_EQ(renew(kAskEvery), first);
+    EXPECT_EQ(renew(kAskEvery + kLease), first + 1);
+}
+
 }  // namespace
 }  // namespace qdrantd::cluster

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <qdrantd/cluster/calls/shard_call.hpp>
+#include <qdrantd/common/bytes.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/metrics.hpp>
 #include <qdrantd/meta/metadata_level.hpp>
@@ -174,6 +176,8 @@ void ReplicaLane::follow_leadership(const consensus::ConsensusStatus& status, Ti
     const bool hears_first =
         level >= meta::kLevelOfStandIns && (!led_at_ || at - *led_at_ >= kMayStandIn);
     controller_.emplace(at, parts_.controller, hears_first);
+    elected_ = now();
+    granted_.clear();
     proved_ = {};
     log_debug("cluster", "controls_replicas", "term={} hears_first={}", term_, hears_first);
 }
@@ -263,15 +267,58 @@ void ReplicaLane::end_round(std::uint64_t term, const Result<std::uint64_t>& ind
         return;
     }
     proved_ = now();
-    const auto commit = std::max(*index, status.commit);
-    const auto& members = parts_.consensus->published()->state.peers();
+    const auto published = parts_.consensus->published();
+    // The status may lag behind the published index, which answer_lease_remaining() relies on.
+    const auto commit = std::max({*index, status.commit, published->index});
+    const auto& members = published->state.peers();
     for (auto& one : asked) {
         LeaseAnswer answer;
         answer.time = parts_.directory->time().now();
         if (members.contains(one.from))
             answer.grant = controller_->grant(one.request, commit, now());
+        if (answer.grant) granted_[one.from] = now();
         one.reply(encode(answer, one.timed));
     }
+}
+
+void ReplicaLane::lease_remaining(PeerId peer, std::uint64_t index, Reply<Duration> reply) {
+    std::string body;
+    ByteWriter out(body);
+    out.u64(peer.value);
+    out.varint(index);
+    Reply<std::string> decode = [reply =
+                                     std::move(reply)](const Result<std::string>& answer) mutable {
+        const auto ms = answer.ok() ? read_number(*answer) : Result<std::uint64_t>(answer.error());
+        if (!ms.ok()) return reply(ms.error());
+        reply(Duration(std::chrono::milliseconds(std::min<std::uint64_t>(*ms, UINT32_MAX))));
+    };
+    const auto leader = parts_.consensus->status().leader;
+    if (leader == parts_.self) return answer_lease_remaining(body, std::move(decode));
+    parts_.calls->call(leader, CallKind::kLeaseRemaining, std::move(body),
+                       Deadline::after(kCallTime), std::move(decode));
+}
+
+/// Once the entry is applied here, every later grant requires it, so only earlier grants count.
+void ReplicaLane::answer_lease_remaining(const std::string& body, Reply<std::string> reply) {
+    ByteReader in(body);
+    const PeerId peer(in.u64());
+    const auto index = in.varint();
+    if (!in.ok())
+        return reply(Error{ErrorCode::kFormat, "malformed lease query from another peer"});
+    const auto held = std::make_shared<Reply<std::string>>(std::move(reply));
+    const auto answer = [this, peer, held] {
+        const auto status = parts_.consensus->status();
+        if (!controller_ || !leads(status) || status.term != term_) return (*held)(not_leading());
+        // The previous leader may have granted a lease just before the election.
+        const auto last = granted_.contains(peer) ? granted_.at(peer) : elected_;
+        const auto left = std::max(last + replication::kLeaseOutside - now(), Duration::zero());
+        (*held)(number_bytes(static_cast<std::uint64_t>(
+            std::chrono::ceil<std::chrono::milliseconds>(left).count())));
+    };
+    parts_.consensus->wait_applied(index, Deadline::after(kCallTime),
+                                   [this, held, answer](const Result<std::uint64_t>& applied) {
+                                       if (!applied.ok() || !post(answer)) (*held)(not_leading());
+                                   });
 }
 
 void ReplicaLane::propose(const ShardChange& change) {

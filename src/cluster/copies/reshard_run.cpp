@@ -11,6 +11,7 @@
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/model/wire.hpp>
 #include <qdrantd/replication/merge.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
 
 namespace qdrantd::cluster {
 
@@ -466,7 +467,10 @@ Status ReshardRun::wait_for_peers(Requests which) {
             // Its process is gone, and what it was asked with it; or it has no serving lease any
             // more.
             const bool away = parts_.calls->refuses(peer) || parts_.calls->silent(peer);
-            if (peer != parts_.self && away) break;
+            if (peer != parts_.self && away) {
+                outlast_lease(peer, begin.published->index);
+                break;
+            }
             const auto ready = goes_by(now, peer, which);
             if (ready.ok() && *ready) break;
             if (ready.ok()) silent = Deadline::after(kSilentMax);
@@ -479,6 +483,12 @@ Status ReshardRun::wait_for_peers(Requests which) {
         }
     }
     return {};
+}
+
+void ReshardRun::outlast_lease(PeerId peer, std::uint64_t index) const {
+    const auto remaining = answer_of<Duration>(
+        [&](auto reply) { parts_.lease_remaining(peer, index, std::move(reply)); });
+    pause(remaining.ok() ? *remaining : replication::kLeaseOutside);
 }
 
 Result<bool> ReshardRun::goes_by(const Now& now, PeerId peer, Requests which) const {

@@ -58,6 +58,7 @@ enum class CallKind : std::uint8_t {
     kCosts = 52,
     kQuota = 60,
     kUnmergedWrites = 75,
+    kLeaseRemaining = 80,
     kCancel = 85,  // sent by the transport itself, with the id of the call that is to stop
     kTermStatistics = 86,
     kQueryWithStatistics = 87,

@@ -7,6 +7,7 @@
 // least every kAllEvery while there are at most kReportsMax. Source: docs/replication.md.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -35,12 +36,16 @@ class LeaseKeeper {
 
     /// `applied`: consensus index up to which the copies here know their sets.
     [[nodiscard]] bool may_serve(std::uint64_t applied, TimePoint now) const;
+    /// Counts the grants that arrived when no lease was running. Two equal readings prove that the
+    /// peer was not without a lease in between, provided that it has one at the second reading.
+    [[nodiscard]] std::uint64_t lapses() const { return lapses_.load(); }
 
   private:
     const PeerId self_;
     const replication::ProcessStart start_;
     mutable std::mutex mutex_;
     replication::LeaseHolder holder_;
+    std::atomic<std::uint64_t> lapses_ = 0;
     std::map<ShardName, replication::ReplicaReport> told_;
     std::uint64_t term_ = 0;
     bool all_ = true;

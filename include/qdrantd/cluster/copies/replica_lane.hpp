@@ -57,6 +57,12 @@ class ReplicaLane {
     void answer_report(PeerId from, const std::string& body, Reply<std::string> reply);
     void answer_proposals(PeerId from, const std::string& body, Reply<std::string> reply);
 
+    /// Asks the leader for how long `peer` may still hold a lease that does not require the
+    /// metadata entry `index`. After an error, assume replication::kLeaseOutside from the entry's
+    /// commit.
+    void lease_remaining(PeerId peer, std::uint64_t index, Reply<Duration> reply);
+    void answer_lease_remaining(const std::string& body, Reply<std::string> reply);
+
     /// Whether a leader that a majority follows was known at the last turn.
     [[nodiscard]] bool majority() const { return majority_.load(std::memory_order_relaxed); }
 
@@ -119,10 +125,12 @@ class ReplicaLane {
     PeerId leader_;                    // at the last turn
     CutOff alone_;
     std::optional<Controller> controller_;
-    std::uint64_t term_ = 0;    // in which this peer leads
-    TimePoint proved_{};        // end of the last round that a majority answered
-    TimePoint round_began_{};   // the last one
-    std::vector<Asked> asked_;  // wait for the next round
+    TimePoint elected_{};
+    std::map<PeerId, TimePoint> granted_;  // the last lease of each peer in this term
+    std::uint64_t term_ = 0;               // in which this peer leads
+    TimePoint proved_{};                   // end of the last round that a majority answered
+    TimePoint round_began_{};              // the last one
+    std::vector<Asked> asked_;             // wait for the next round
     SetTable table_;
     std::map<std::uint64_t, std::string> names_;  // of collections, by uid
     ReplicaDirectory::PublishedPtr tabled_;

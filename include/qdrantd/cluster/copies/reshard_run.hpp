@@ -28,6 +28,8 @@ class ReshardRun : private PointsMover {
         std::function<bool()> leads;
         /// The current consensus term.
         std::function<std::uint64_t()> term;
+        /// See ReplicaLane::lease_remaining().
+        std::function<void(PeerId, std::uint64_t index, Reply<Duration>)> lease_remaining;
     };
     ReshardRun(const Parts& parts, std::uint64_t uid, std::uint64_t incarnation);
 
@@ -66,6 +68,8 @@ class ReshardRun : private PointsMover {
     /// under way.
     Status wait_for_peers(Requests which);
     Result<bool> goes_by(const Now& now, PeerId peer, Requests which) const;
+    /// A peer that is skipped may route by the previous step until its lease expires.
+    void outlast_lease(PeerId peer, std::uint64_t index) const;
 
     /// As answer_of(), again and again while shards or peers are away.
     template <typename T, typename Ask>
