@@ -10,6 +10,8 @@ import pytest
 
 from support import extreme_requests as extreme
 from support.file_systems import folder_in_memory
+from support.peer_process import PeerProcess
+from support.server_process import ServerProcess
 from support.waiting import SLOWDOWN
 
 # The request's own timeout, and time to transfer and decode megabytes.
@@ -27,17 +29,24 @@ class Target:
         self.channel = channel
         self.outcomes = collections.Counter()
         self.fill(extreme.READ_ONLY)
-        self.fill(extreme.WRITABLE)
+        self.reset()
         server.client.collection(extreme.WITHOUT_SHARDS).create({**extreme.CONFIG, "sharding_method": "custom"}).result
         self.memory_max = server.resident_bytes() + MEMORY_GROWTH_MAX
 
-    def fill(self, name):
+    def reset(self):
+        self.fill(extreme.WRITABLE)
+        # A standalone server has no shard keys, and rejects the requests that use them.
+        self.fill(extreme.KEYED, extreme.SHARD_KEYS if isinstance(self.server, PeerProcess) else ())
+
+    def fill(self, name, shard_keys=()):
         collection = self.server.client.collection(name)
         collection.drop().result
-        collection.create(extreme.CONFIG).result
+        collection.create({**extreme.CONFIG, "sharding_method": "custom" if shard_keys else "auto"}).result
+        for key in shard_keys:
+            collection.client.put(f"{collection.path}/shards", {"shard_key": key, "shards_number": 1}).result
         for field, schema in extreme.INDEXES.items():
             collection.create_index(field, schema).result
-        collection.upsert([extreme.point(number) for number in range(extreme.POINT_COUNT)]).result
+        collection.upsert([extreme.point(number) for number in range(extreme.POINT_COUNT)], shard_key=shard_keys or None).result
 
     def accepts(self, request):
         """Whether the request succeeds. Anything but a result or an explained client error fails the test."""
@@ -60,9 +69,9 @@ class Target:
 
 
 @pytest.fixture
-def target(new_server, tmp_path):
+def target(request, new_server, tmp_path):
     with folder_in_memory(tmp_path) as folder:
-        server = new_server(folder).start()
+        server = new_server(folder, kind=getattr(request, "param", ServerProcess)).start()
         try:
             with grpc.insecure_channel(f"{server.host}:{server.grpc_port}", [("grpc.max_receive_message_length", -1)]) as channel:
                 yield Target(server, channel)
@@ -82,7 +91,8 @@ def test_every_pair_of_query_features(target):
     assert served == {*extreme.RANKINGS, *extreme.OPTIONS}
 
 
-@pytest.mark.parametrize("seconds", [10, pytest.param(300, marks=pytest.mark.deep)])
+@pytest.mark.parametrize("target", [ServerProcess, PeerProcess], ids=["standalone", "cluster"], indirect=True)
+@pytest.mark.parametrize("seconds", [5, pytest.param(150, marks=pytest.mark.deep)])
 def test_exaggerated_requests(target, seed, seconds):
     requests = extreme.extreme_requests(seed.rng())
     end = time.monotonic() + seconds
@@ -90,7 +100,7 @@ def test_exaggerated_requests(target, seed, seconds):
     for count in itertools.count(1):
         target.accepts(next(requests))
         if count % REQUESTS_BETWEEN_RESETS == 0:
-            target.fill(extreme.WRITABLE)
+            target.reset()
         if count >= REQUESTS_BETWEEN_RESETS and time.monotonic() > end:
             break
     assert len(target.outcomes) == 4, target.outcomes

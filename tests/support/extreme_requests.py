@@ -23,7 +23,8 @@ Json = Any
 
 POINT_COUNT = 120
 TIMEOUT_SECONDS = 2
-READ_ONLY, WRITABLE, WITHOUT_SHARDS = "read_only", "writable", "without_shards"
+READ_ONLY, WRITABLE, WITHOUT_SHARDS, KEYED, SHORT_LIVED = "read_only", "writable", "without_shards", "keyed", "short_lived"
+SHARD_KEYS = ["first", 2]
 
 DENSE = [0.5, -1.0, 0.25, 2.0]
 SPARSE = {"indices": [1, 7], "values": [0.5, 1.5]}
@@ -150,6 +151,7 @@ def ordinary_update(rng: random.Random, selected: Json) -> Json:
     return rng.choice([
         {"upsert": {"points": [point(rng.randrange(200)), point(1)]}},
         {"upsert": {"points": [point(2)], "update_filter": selected}},
+        {"upsert": {"batch": {"ids": [7], "vectors": {"dense": [DENSE], "multi": [MULTI]}, "payloads": [{"tag": "batch"}]}}},
         {"update_vectors": {"points": [{"id": 1, "vector": point(5)["vector"]}]}},
         {"delete": rng.choice([{"points": [100, 101]}, {"filter": {"must": [CONDITIONS["has id"], CONDITIONS["match"]]}}])},
         {"delete_vectors": {"vector": ["multi"], **selector}},
@@ -165,8 +167,18 @@ def ordinary_request(rng: random.Random) -> Request:
     query = pair_request(*rng.choice(FEATURE_PAIRS))
     read_from = rng.choice([READ_ONLY, READ_ONLY, READ_ONLY, WRITABLE, WITHOUT_SHARDS])
     draw = rng.random()
-    if draw < 0.45:
+    if draw < 0.35:
         return Request(query.kind, read_from, query.body)
+    if draw < 0.40:
+        return Request(query.kind, KEYED, {**query.body, "shard_key": SHARD_KEYS})
+    if draw < 0.47:
+        older = {"limit": 5, "offset": 1, "filter": selected, "params": {"hnsw_ef": 16}}
+        kind, body = rng.choice([
+            ("search", {**older, "vector": {"name": "dense", "vector": DENSE}}),
+            ("recommend", {**older, "positive": [1, DENSE], "negative": [2], "using": "dense", "strategy": "best_score"}),
+            ("discover", {**older, "target": 3, "context": [PAIR], "using": "dense"}),
+        ])
+        return Request(kind, read_from, body)
     if draw < 0.65:
         kind, body = rng.choice([
             ("query batch", {"searches": [query_with(rng.choice(list(RANKINGS)), "paging")]}),
@@ -178,6 +190,9 @@ def ordinary_request(rng: random.Random) -> Request:
             ("matrix", {"sample": 5, "limit": 2, "using": "dense", "filter": selected}),
         ])
         return Request(kind, read_from, body)
+    if draw < 0.70:
+        (name, operation), = ordinary_update(rng, selected).items()
+        return Request("update", KEYED, {"operations": [{name: {**operation, "shard_key": SHARD_KEYS}}]})
     if draw < 0.92:
         return Request("update", rng.choice([WRITABLE, WRITABLE, WITHOUT_SHARDS]), {"operations": [ordinary_update(rng, selected)]})
     kind, body = rng.choice([
@@ -247,6 +262,11 @@ ENDPOINTS: dict[str, tuple[str, str, str, Callable[[Json, str], Any] | None]] = 
     "matrix": ("POST", "/points/search/matrix/pairs", "SearchMatrixPairs",
                lambda body, name: with_fields(query_message(body, name, api.SearchMatrixPoints), sample=body["sample"])),
     "update": ("POST", "/points/batch", "UpdateBatch", update_message),
+    "search": ("POST", "/points/search", "", None),
+    "recommend": ("POST", "/points/recommend", "", None),
+    "discover": ("POST", "/points/discover", "", None),
+    "create": ("PUT", "", "", None),
+    "drop": ("DELETE", "", "", None),
     "index": ("PUT", "/index", "", None),
     "configure": ("PATCH", "", "", None),
 }
@@ -256,7 +276,9 @@ def for_rest(request: Request, rng: random.Random | None = None) -> Encoded:
     """With `rng`, the request is exaggerated."""
     method, tail, _, _ = ENDPOINTS[request.kind]
     text, change = exaggerated_json(request.body, rng) if rng else (json.dumps(request.body), "unchanged")
-    path = f"/collections/{request.collection}{tail}?wait=true&timeout={TIMEOUT_SECONDS}"
+    # A change of the metadata that runs out of time is an error of the server, so it gets the default timeout.
+    timeout = f"&timeout={TIMEOUT_SECONDS}" if tail else ""
+    path = f"/collections/{request.collection}{tail}?wait=true{timeout}"
     return Encoded(method, path, text.encode(), f"REST {request}, {change}")
 
 
@@ -269,8 +291,23 @@ def for_grpc(request: Request, rng: random.Random | None = None) -> Encoded:
     return Encoded("gRPC", f"/qdrant.Points/{method}", message.SerializeToString(), f"gRPC {request}, {change}")
 
 
+def life_of_a_collection(rng: random.Random) -> Iterator[Encoded]:
+    """An exaggerated configuration, then ordinary use of the collection."""
+    config = merged(CONFIG, {"hnsw_config": {"m": 8, "ef_construct": 20}, "metadata": {"owner": "someone"},
+                             "strict_mode_config": {"enabled": True, "max_query_limit": 100, "search_max_oversampling": 4.0},
+                             "vectors": {"dense": {"quantization_config": {"scalar": {"quantile": 0.9}}}},
+                             "sparse_vectors": {"sparse": {"index": {"full_scan_threshold": 5}}}})
+    yield for_rest(Request("create", SHORT_LIVED, config), rng)
+    yield for_rest(Request("update", SHORT_LIVED, {"operations": [{"upsert": {"points": [point(number) for number in range(POINT_COUNT)]}}]}))
+    for ranking in rng.sample(list(RANKINGS), 3):
+        yield for_rest(Request("query", SHORT_LIVED, RANKINGS[ranking]))
+    yield for_rest(Request("drop", SHORT_LIVED, {}))
+
+
 def extreme_requests(rng: random.Random) -> Iterator[Encoded]:
     while True:
+        if rng.random() < 0.01:
+            yield from life_of_a_collection(rng)
         request = ordinary_request(rng)
         over_grpc = ENDPOINTS[request.kind][3] is not None and rng.random() < 0.5
         yield for_grpc(request, rng) if over_grpc else for_rest(request, rng)
