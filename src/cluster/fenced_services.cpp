@@ -2,6 +2,7 @@
 #include "cluster/fenced_services.hpp"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/core.h>
 
@@ -162,7 +163,39 @@ void fenced_write(const FencedServices::Dependencies& deps,
         });
 }
 
+std::shared_ptr<MetadataFence> make_fence(const ReplicaLane& lane, const LeaseKeeper& lease,
+                                          const Reconciler& reconciler, consensus::MetaLog& log,
+                                          Executor& executor) {
+    MetadataFence::Dependencies deps;
+    deps.has_lease = [&lease, &reconciler] {
+        return lease.may_serve(reconciler.applied(), SystemClock::boot_now());
+    };
+    deps.without_quorum = std::bind_front(&ReplicaLane::cut_off, &lane);
+    deps.routes_current = std::bind_front(&Reconciler::routes_current, &reconciler);
+    deps.barrier = std::bind_front(&consensus::MetaLog::barrier, &log);
+    deps.executor = &executor;
+    return std::make_shared<MetadataFence>(std::move(deps));
+}
+
 }  // namespace
+
+FencedServices::FencedServices(PointService& points, QueryService& queries, ReplicaLane& lane,
+                               const LeaseKeeper& lease, const Reconciler& reconciler,
+                               consensus::MetaLog& log, Executor& executor, Duration read_timeout)
+    : lane_(lane),
+      fence_(make_fence(lane, lease, reconciler, log, executor)),
+      deps_{&points, &queries, fence_.get(), &lease, &reconciler, read_timeout} {}
+
+void FencedServices::serve_in(CallTable& table) {
+    table.serve(CallKind::kLeaseRemaining,
+                [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
+                    lane_.answer_lease_remaining(body, std::move(reply));
+                });
+}
+
+PeerCatchUp::LeaseRemaining FencedServices::lease_remaining() {
+    return std::bind_front(&ReplicaLane::lease_remaining, &lane_);
+}
 
 void FencedServices::update(const std::string& collection,
                             std::vector<model::UpdateOperation> operations, WriteContext context,

@@ -8,11 +8,14 @@
 
 #include <memory>
 
+#include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/copies/lease_keeper.hpp>
+#include <qdrantd/cluster/copies/replica_lane.hpp>
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 
+#include "cluster/peer_catch_up.hpp"
 #include "cluster/reconciler.hpp"
 
 namespace qdrantd::cluster {
@@ -27,7 +30,17 @@ class FencedServices final : public PointService, public QueryService {
         const Reconciler* reconciler = nullptr;
         Duration read_timeout{};  // of reads that have no deadline
     };
-    explicit FencedServices(const Dependencies& dependencies) : deps_(dependencies) {}
+    /// `executor` resumes the requests that waited at the fence.
+    FencedServices(PointService& points, QueryService& queries, ReplicaLane& lane,
+                   const LeaseKeeper& lease, const Reconciler& reconciler, consensus::MetaLog& log,
+                   Executor& executor, Duration read_timeout);
+
+    void serve_in(CallTable& table);
+    PointService& points() { return *this; }
+    QueryService& queries() { return *this; }
+    MetadataFence& fence() { return *fence_; }
+    /// For those who acknowledge metadata changes.
+    PeerCatchUp::LeaseRemaining lease_remaining();
 
     void update(const std::string& collection, std::vector<model::UpdateOperation> operations,
                 WriteContext context, Reply<std::vector<model::UpdateResult>> reply) override;
@@ -51,6 +64,8 @@ class FencedServices final : public PointService, public QueryService {
                Reply<std::vector<model::FacetHit>> reply) override;
 
   private:
+    ReplicaLane& lane_;
+    const std::shared_ptr<MetadataFence> fence_;
     const Dependencies deps_;
 };
 

@@ -61,4 +61,13 @@ void warn_of_foreign_data(const std::string& storage_path) {
     }
 }
 
+Status refuse_old_storage(const std::string& folder) {
+    std::error_code error;
+    if (!std::filesystem::exists(folder + "/catalog", error)) return {};
+    return Error{ErrorCode::kFormat,
+                 fmt::format("{} holds a `catalog` folder: it was written by a version that this "
+                             "one cannot read. Start with another storage folder",
+                             folder)};
+}
+
 }  // namespace qdrantd::cluster

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/common/result.hpp>
+
 namespace qdrantd::cluster {
 
 struct ForeignData {
@@ -18,5 +20,7 @@ struct ForeignData {
 std::vector<ForeignData> find_foreign_data(const std::string& storage_path);
 /// A warning for each program whose data is there, with what to do.
 void warn_of_foreign_data(const std::string& storage_path);
+/// Fails for the storage of versions that kept their collections in a `catalog` database.
+Status refuse_old_storage(const std::string& folder);
 
 }  // namespace qdrantd::cluster

@@ -45,6 +45,7 @@
 #include "cluster/fenced_services.hpp"
 #include "cluster/folder_lock.hpp"
 #include "cluster/folders.hpp"
+#include "cluster/foreign_data.hpp"
 #include "cluster/inference.hpp"
 #include "cluster/level_keeper.hpp"
 #include "cluster/local_point_service.hpp"
@@ -60,16 +61,6 @@
 namespace qdrantd::cluster {
 
 namespace {
-
-/// Versions before the replicated metadata kept their collections in a database of that name.
-Status refuse_old_storage(const std::string& folder) {
-    std::error_code error;
-    if (!std::filesystem::exists(folder + "/catalog", error)) return {};
-    return Error{ErrorCode::kFormat,
-                 fmt::format("{} holds a `catalog` folder: it was written by a version that this "
-                             "one cannot read. Start with another storage folder",
-                             folder)};
-}
 
 constexpr auto kHandOverTime = std::chrono::seconds(3);
 constexpr auto kShowTime = std::chrono::seconds(5);
@@ -100,12 +91,8 @@ class LocalNode final : public Node {
 
     ~LocalNode() override { stop(); }
 
-    PointService& points() override {
-        return fenced_ ? static_cast<PointService&>(*fenced_) : points_;
-    }
-    QueryService& queries() override {
-        return fenced_ ? static_cast<QueryService&>(*fenced_) : queries_;
-    }
+    PointService& points() override { return fenced_ ? fenced_->points() : points_; }
+    QueryService& queries() override { return fenced_ ? fenced_->queries() : queries_; }
     CollectionService& collections() override { return *collections_; }
     ClusterService& cluster() override { return *cluster_; }
     SnapshotService& snapshots() override { return *snapshots_; }
@@ -151,7 +138,7 @@ class LocalNode final : public Node {
         if (backups_) backups_->refuse();
         if (snapshots_) snapshots_->refuse();
         if (reconciler_) reconciler_->refuse();
-        if (fence_) fence_->stop();
+        if (fenced_) fenced_->fence().stop();
         // Answers of other peers may come until the network stops, and find nothing of this.
         open_requests_->close();
         inference_.stop();
@@ -295,7 +282,9 @@ class LocalNode final : public Node {
                             [this] { return log_->published(); });
         directory_->on_motion([this] { replica_lane_->hurry(); });
         make_stand_ins();
-        make_fence();
+        fenced_.emplace(points_, queries_, *replica_lane_, directory_->lease(), *reconciler_, *log_,
+                        searchers_, options_.read_timeout);
+        fenced_->serve_in(call_table_);
         whole_copies_ = std::make_unique<WholeCopies>(WholeCopies::Parts{
             self_, options_.storage_path + "/copies", options_.cluster->calls, &registry_,
             [this](const ShardName& shard) { return directory_->find_set(shard); }, 2,
@@ -343,26 +332,6 @@ class LocalNode final : public Node {
             [this](PeerId from, const std::string& message) { directory_->take(from, message); });
     }
 
-    void make_fence() {
-        MetadataFence::Dependencies deps;
-        deps.has_lease = [this] {
-            return directory_->lease().may_serve(reconciler_->applied(), SystemClock::boot_now());
-        };
-        deps.without_quorum = std::bind_front(&ReplicaLane::cut_off, replica_lane_.get());
-        deps.routes_current = std::bind_front(&Reconciler::routes_current, reconciler_.get());
-        deps.barrier = std::bind_front(&consensus::MetaLog::barrier, log_.get());
-        deps.executor = &searchers_;
-        fence_ = std::make_shared<MetadataFence>(std::move(deps));
-        fenced_.emplace(FencedServices::Dependencies{&points_, &queries_, fence_.get(),
-                                                     &directory_->lease(), reconciler_.get(),
-                                                     options_.read_timeout});
-        lease_remaining_ = std::bind_front(&ReplicaLane::lease_remaining, replica_lane_.get());
-        call_table_.serve(CallKind::kLeaseRemaining, [this](PeerId, const std::string& body,
-                                                            Deadline, Reply<std::string> reply) {
-            replica_lane_->answer_lease_remaining(body, std::move(reply));
-        });
-    }
-
     void make_stand_ins() {
         stand_ins_ = StandIns::make(
             {self_, options_.cluster->calls, consensus_, directory_.get(), options_.stand_ins});
@@ -402,11 +371,9 @@ class LocalNode final : public Node {
         parts.copy.calls = options_.cluster->calls;
         parts.copy.unmerged = unmerged_.get();
         parts.copy.when_settled = when_settled();
-        parts.copy.when_shown =
-            [others = std::make_shared<PeerCatchUp>(transport, self_, lease_remaining_)](
-                const auto& now, Deadline deadline, auto done) {
-                others->wait(now, deadline, std::move(done));
-            };
+        parts.copy.when_shown = std::bind_front(
+            &PeerCatchUp::wait,
+            std::make_shared<PeerCatchUp>(transport, self_, fenced_->lease_remaining()));
         parts.filling = [this](const ShardName& shard) {
             return whole_copies_->coming(shard).has_value();
         };
@@ -423,7 +390,7 @@ class LocalNode final : public Node {
         parts.leads = [this] { return consensus_->status().role == raft::Role::kLeader; };
         parts.term = [this] { return consensus_->status().term; };
         parts.unmerged = unmerged_.get();
-        parts.lease_remaining = lease_remaining_;
+        parts.lease_remaining = fenced_->lease_remaining();
         reshard_lane_ = std::make_unique<ReshardLane>(parts);
         reshard_lane_->serve_in(call_table_);
     }
@@ -583,11 +550,11 @@ class LocalNode final : public Node {
         };
         parts.open_shards = open_shards_;
         parts.growth = quota_guard_;
-        parts.fence = fence_.get();
-        parts.lease_remaining = lease_remaining_;
         parts.default_method = options_.transfer_method.value_or(meta::TransferMethod::kSnapshot);
         if (has_copies()) {
             make_points_lane(transport);
+            parts.fence = &fenced_->fence();
+            parts.lease_remaining = fenced_->lease_remaining();
             parts.calls = options_.cluster->calls;
             parts.notes_of = [this](std::uint64_t uid) { return branch_merges_->texts_of(uid); };
             parts.points_stage_of = [this](const ShardName& shard, ShardId to) {
@@ -788,9 +755,7 @@ class LocalNode final : public Node {
     // Shards speak by these until they are closed.
     std::unique_ptr<ReplicaDirectory> directory_;  // of a peer of a cluster
     std::unique_ptr<ReplicaLane> replica_lane_;
-    std::shared_ptr<MetadataFence> fence_;
     std::optional<FencedServices> fenced_;
-    PeerCatchUp::LeaseRemaining lease_remaining_;
     std::shared_ptr<StandIns> stand_ins_;
     std::shared_ptr<UnmergedTracker> unmerged_;
     std::shared_ptr<BranchMerges> branch_merges_;
