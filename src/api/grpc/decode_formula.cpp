@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/decode_formula.hpp"
 
+#include <array>
+#include <charconv>
+#include <cmath>
+
 #include <fmt/core.h>
 
 #include <qdrantd/model/datetime.hpp>
@@ -11,6 +15,17 @@
 namespace qdrantd::rpc {
 
 namespace {
+
+/// The protocol carries the numbers of a formula as floats. This recovers the decimal that the
+/// client wrote, so that 0.1 means the same here as over REST. Whole numbers are taken exactly.
+double as_written(float value) {
+    if (!std::isfinite(value) || std::trunc(value) == value) return value;
+    std::array<char, 32> digits{};
+    const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value);
+    double widened = value;
+    std::from_chars(digits.data(), end.ptr, widened);
+    return widened;
+}
 
 using List = model::ListExpression::Kind;
 using Unary = model::UnaryExpression::Kind;
@@ -53,8 +68,8 @@ Result<model::Expression> decay_expression(model::Decay::Kind kind,
     if (params.has_target()) {
         QD_ASSIGN(decay.target, decode_operand(params.target(), depth));
     }
-    if (params.has_scale()) decay.scale = params.scale();
-    if (params.has_midpoint()) decay.midpoint = params.midpoint();
+    if (params.has_scale()) decay.scale = as_written(params.scale());
+    if (params.has_midpoint()) decay.midpoint = as_written(params.midpoint());
     return model::Expression{std::move(decay)};
 }
 
@@ -63,7 +78,8 @@ Result<model::Expression> division_expression(const qdrant::DivExpression& param
     QD_ASSIGN(division.left, required_operand(params.has_left(), params.left(), "div left", depth));
     QD_ASSIGN(division.right,
               required_operand(params.has_right(), params.right(), "div right", depth));
-    if (params.has_by_zero_default()) division.by_zero_default = params.by_zero_default();
+    if (params.has_by_zero_default())
+        division.by_zero_default = as_written(params.by_zero_default());
     return model::Expression{std::move(division)};
 }
 
@@ -107,7 +123,7 @@ Result<model::Expression> decode_expression(const qdrant::Expression& expression
     using Decay = model::Decay::Kind;
     switch (expression.variant_case()) {
         case Case::kConstant:
-            return model::Expression{static_cast<double>(expression.constant())};
+            return model::Expression{as_written(expression.constant())};
         case Case::kVariable:
             return variable_expression(expression.variable());
         case Case::kCondition:

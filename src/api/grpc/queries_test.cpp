@@ -287,7 +287,8 @@ TEST(FormulaMessages, HoldEveryExpression) {
     using List = model::ListExpression;
     using Unary = model::UnaryExpression;
     using Decay = model::Decay;
-    EXPECT_EQ(node<double>("constant: 0.25"), 0.25);
+    EXPECT_EQ(node<double>("constant: 0.1"), 0.1);
+    EXPECT_EQ(node<double>("constant: 1767225728"), 1767225728.0);
     EXPECT_EQ(node<model::ScoreVariable>("variable: '$score[2]'").prefetch, 2U);
     EXPECT_EQ(node<model::PayloadVariable>("variable: 'a[].b'").key.to_string(), "a[].b");
     const std::array lists{std::pair{"sum", List::Kind::kSum}, std::pair{"mult", List::Kind::kMult},
