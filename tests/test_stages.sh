@@ -9,7 +9,7 @@ front_stages=(system api clients)
 back_stages=(build lint)
 test_stages=(server "${front_stages[@]}" "${back_stages[@]}" unit)
 # Long runs, by `./dev test --deep` after the others.
-deep_stages=(integrations deep-clients deep-api deep-system upgrades deep-sim mutants packages instructions fuzz
+deep_stages=(headers integrations deep-clients deep-api deep-system upgrades deep-sim mutants packages instructions fuzz
     asan-build asan-unit asan-api asan-chaos tsan-build tsan-unit tsan-api tsan-chaos)
 reports=$root/build/reports
 # The release build and one sanitizer build, with the compiler cache and what tests write.
@@ -69,6 +69,7 @@ system_test_folders() {
 }
 
 stage_lint() { verb_lint; }
+stage_headers() { verb_lint --only headers; }
 # With what tests of running servers call.
 stage_server() { build_targets release qdrantd alter_payloads; }
 stage_build() { QD_KEEP_GOING=1 build_targets release all; }

@@ -91,9 +91,15 @@ def tidy_unit(tree: Tree, unit: Unit) -> tuple[list[Finding], bool]:
     return findings, result.returncode in (0, 1) and "[clang-diagnostic-error]" not in result.stdout
 
 
-def compile_alone(tree: Tree, header: str) -> list[Finding]:
-    result = run([COMPILER, "-std=c++20", "-fsyntax-only", "-w", "-I", "include", "-x", "c++", header], tree.root)
-    return [Finding(header, 0, "does not compile alone:\n" + result.stderr)] if result.returncode else []
+def check_headers(tree: Tree, jobs: int) -> list[Finding]:
+    """Compiles each public header by itself, without the precompiled headers that would hide a missing include."""
+    def compile_alone(header: str) -> list[Finding]:
+        result = run([COMPILER, "-std=c++20", "-fsyntax-only", "-w", "-I", "include", "-x", "c++", header], tree.root)
+        return [Finding(header, 0, "does not compile alone:\n" + result.stderr)] if result.returncode else []
+
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        return [finding for found in pool.map(compile_alone, [name for name in tree.cpp() if name.startswith("include/")])
+                for finding in found]
 
 
 def check_tidy(tree: Tree, jobs: int, prepare_build: Callable[[], list[Finding]]) -> list[Finding]:
@@ -108,20 +114,15 @@ def check_tidy(tree: Tree, jobs: int, prepare_build: Callable[[], list[Finding]]
     units = units_covering(read_units(tree), pending)
     findings = {Finding(name, 0, "no translation unit of the build includes this file")
                 for name in pending.difference(*(unit.files for unit in units))}
-
-    def is_public(name: str) -> bool:
-        return name.startswith("include/")
-
     checked: set[str] = set()
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for unit, (found, complete) in zip(units, pool.map(lambda unit: tidy_unit(tree, unit), units)):
             findings.update(found)
+            print(f"   {unit.path}: {len(found)} findings", flush=True)
             if complete:
                 checked |= unit.files & pending
                 # Recorded as the run goes, so that an interrupted run is not lost. A header waits for all units that use it.
                 ledger.record({name for name in checked if name.endswith(".cpp")} - {finding.path for finding in findings})
-        for found in pool.map(lambda header: compile_alone(tree, header), filter(is_public, sorted(pending))):
-            findings.update(found)
     ledger.record(checked - {finding.path for finding in findings})
     return sorted(findings, key=lambda finding: (finding.path, finding.line))
 

@@ -17,6 +17,9 @@ import check_scripts
 import check_text
 from sources import Finding, Tree
 
+# Run by `./dev test --deep`, or when asked for by name.
+DEEP_CHECKS = ("headers",)
+
 
 def check_selftest(tree: Tree) -> list[Finding]:
     """A check that cannot fail is none: each is shown a planted mistake."""
@@ -37,6 +40,7 @@ def main() -> int:
         "format": lambda: check_compile.check_format(tree, args.jobs),
         "text": lambda: check_text.check(tree),
         "layers": lambda: check_layers.check(tree),
+        "headers": lambda: check_compile.check_headers(tree, args.jobs),
         "docs": lambda: check_docs.check(tree),
         "python": lambda: check_scripts.check_python(tree),
         "types": lambda: check_scripts.check_types(tree),
@@ -45,7 +49,7 @@ def main() -> int:
         "selftest": lambda: check_selftest(tree),
         "tidy": lambda: check_compile.check_tidy(tree, args.jobs, lambda: check_compile.prepare_tidy_build(tree, args.jobs)),
     }
-    wanted = args.only or list(checks)
+    wanted = args.only or [name for name in checks if name not in DEEP_CHECKS]
     unknown = [name for name in wanted if name not in checks]
     if unknown:
         parser.error(f"unknown check {unknown[0]}; there are {' '.join(checks)}")

@@ -147,11 +147,10 @@ def tidy(tree):
     return check_compile.check_tidy(tree, 1, list)
 
 
-def test_tidy_finds_a_header_that_depends_on_its_includer(plant):
-    tree = plant_build(plant, {"include/qdrantd/store/good.hpp": "#pragma once\nstruct Good {};\n",
-                               "include/qdrantd/store/bad.hpp": "#pragma once\nGood make();\n",
-                               "src/store/a.cpp": "#include <qdrantd/store/good.hpp>\n#include <qdrantd/store/bad.hpp>\n"})
-    assert [finding.path for finding in tidy(tree)] == ["include/qdrantd/store/bad.hpp"]
+def test_headers_finds_one_that_depends_on_its_includer(plant):
+    tree = plant({"include/qdrantd/store/good.hpp": "#pragma once\nstruct Good {};\n",
+                  "include/qdrantd/store/bad.hpp": "#pragma once\nGood make();\n"})
+    assert [finding.path for finding in check_compile.check_headers(tree, 1)] == ["include/qdrantd/store/bad.hpp"]
 
 
 def test_tidy_reports_a_bad_name_on_every_run(plant):
