@@ -15,6 +15,29 @@ Error damaged() { return {ErrorCode::kFormat, "what another peer tells of its co
 
 ShardId take_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
 
+/// Where the target's part of a comment begins, or its size if it has none.
+std::size_t target_part(std::string_view comment) {
+    return std::min({comment.find("downloading ("), comment.find("restoring ("), comment.size()});
+}
+
+/// A comment has at most one part from the sender, followed by one from the target. If the source
+/// is not the primary, both report a stage; the primary sends the data, so its report wins.
+std::string join_comments(std::string_view known, std::string_view added, bool from_source) {
+    constexpr std::string_view kSeparator = " | ";
+    auto sender = known.substr(0, target_part(known));
+    auto target = known.substr(sender.size());
+    if (sender.ends_with(kSeparator)) sender.remove_suffix(kSeparator.size());
+    if (target_part(added) == 0) {
+        target = added;
+    } else if (sender.empty() || !from_source) {
+        sender = added;
+    }
+    std::string joined(sender);
+    if (!sender.empty() && !target.empty()) joined += kSeparator;
+    joined += target;
+    return joined;
+}
+
 }  // namespace
 
 std::string encode(const CollectionLife& life) {
@@ -98,12 +121,7 @@ void add_told(CollectionClusterInfo& info, PeerId peer, const CopiesTold& told) 
                                          [&key = key](const auto& one) { return one.key == key; });
         if (listed == info.transfers.end() || comment.empty()) continue;
         auto& known = info.comments[static_cast<std::size_t>(listed - info.transfers.begin())];
-        // The source's comes first.
-        if (known.empty()) {
-            known = comment;
-        } else {
-            known = key.from == peer ? comment + " | " + known : known + " | " + comment;
-        }
+        known = join_comments(known, comment, key.from == peer);
     }
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/copies_told.hpp"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 namespace qdrantd::cluster {
@@ -39,6 +41,21 @@ TEST(CopiesTold, SourceAndTargetOfATransferAreJoined) {
               std::vector<std::string>{"transferring (2.10s) | downloading (2.00s)"});
     EXPECT_FALSE(info.local.front().numbers);
     EXPECT_EQ(info.remote.front().numbers->points, 9U);
+}
+
+TEST(CopiesTold, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
+    const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
+    const std::string sending = "transferring (2.10s) | Transferring records (3/12)";
+    const std::vector<std::pair<PeerId, std::string>> reports{
+        {kOne, "transferring (0.40s)"}, {kTwo, "downloading (2.00s)"}, {PeerId(3), sending}};
+    std::vector<std::size_t> order{0, 1, 2};
+    do {
+        CollectionClusterInfo info;
+        info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
+        for (const auto index : order)
+            add_told(info, reports[index].first, {{}, {{key, reports[index].second}}});
+        EXPECT_EQ(info.comments, std::vector<std::string>{sending + " | downloading (2.00s)"});
+    } while (std::next_permutation(order.begin(), order.end()));
 }
 
 }  // namespace

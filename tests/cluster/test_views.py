@@ -58,7 +58,7 @@ def test_transfers_and_copies_are_told_as_the_api_says(new_cluster):
             assert copy["num_vectors"] == copy["num_points"] and copy["vectors_size_bytes"] >= copy["num_points"] * 256
     assert sum(shard["replicas"][0]["num_points"] for shard in last["collections"]["c"]["shards"]) == 12_000
     comments = [transfer["comment"] for one in telemetry for transfer in one["collections"]["c"]["shard_transfers"] if "comment" in transfer]
-    assert all(COMMENT.match(comment) for comment in comments), comments
+    assert [comment for comment in comments if not COMMENT.match(comment)] == []
     assert comments or len(telemetry) < 20, "of that many looks, some were while the copy was fed"
 
 
