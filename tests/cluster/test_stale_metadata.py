@@ -12,8 +12,8 @@ from support.waiting import SLOWDOWN, wait_until
 POINTS = 300
 
 
-def create(peer: Any, name: str) -> None:
-    body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 3}
+def create(peer: Any, name: str, replicas: int) -> None:
+    body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": replicas}
     assert peer.client.put(f"/collections/{name}", body).result is True
 
 
@@ -42,8 +42,10 @@ def receive(connection: http.client.HTTPConnection) -> Any:
 def test_a_thawed_peer_follows_an_alias_switch_and_a_resharding(new_cluster: Any) -> None:
     cluster = new_cluster(3)
     frozen, other = cluster.followers()
-    for name in ("blue", "green", "resharded"):
-        create(other, name)
+    for name in ("blue", "green"):
+        create(other, name, replicas=3)
+    # With three replicas the resharding would wait for the frozen peer, which might hold writes without quorum.
+    create(other, "resharded", replicas=2)
     switch_alias(other, "blue")
     assert other.client.collection("resharded").upsert([{"id": n, "vector": [n, 1]} for n in range(POINTS)]).status == 200
     count_path = "/collections/resharded/points/count"
