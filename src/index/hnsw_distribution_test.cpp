@@ -17,9 +17,8 @@ using model::Distance;
 using test::TestRows;
 using Floats = std::vector<float>;
 
-double envd(const char* n, double d) { const char* v = std::getenv(n); return v ? std::atof(v) : d; } // TMP
-const std::uint32_t kSourceDimensions = static_cast<std::uint32_t>(envd("XD", 64));
-constexpr std::size_t kDefaultBeam = 325;
+constexpr std::uint32_t kSourceDimensions = 64;
+constexpr std::size_t kAddedBeam = 225;
 
 Floats gaussian(TestRows& data, float deviation) {
     Floats vector(kSourceDimensions);
@@ -62,21 +61,18 @@ void build_index(HnswIndex& index, Slot size, Slot batch_from = kNoSlot) {
     ASSERT_TRUE(index.adopt(*batch));
 }
 
-std::size_t g_scored = 0; // TMP
 double recall_of(const TestRows& data, const HnswIndex& index, const std::vector<Floats>& queries,
                  std::size_t k = 10) {
     std::size_t right = 0;
-    SearchCost cost; // TMP
     for (const Floats& query : queries) {
         vec::VectorRows aligned(kSourceDimensions, vec::make_anonymous_chunks());
         EXPECT_TRUE(aligned.reserve(0).ok());
         aligned.write(0, query.data());
-        auto hits = index.search(query.data(), k, std::max(kDefaultBeam, k + 225), {}, {}, &cost);
+        auto hits = index.search(query.data(), k, k + kAddedBeam, {});
         for (auto& hit : hits)
             hit.raw = data.similarity(aligned.row(0), hit.slot);
         right += test::count_right(hits, data.exact(aligned.row(0), k));
     }
-    g_scored = cost.scored / queries.size(); // TMP
     return static_cast<double>(right) / static_cast<double>(k * queries.size());
 }
 
@@ -114,7 +110,6 @@ TEST_P(DriftingData, RecallDoesNotDependOnTheOrderOfArrival) {
         build_index(index, kTotal, GetParam().in_batch ? kEarly : kNoSlot);
         recalls.push_back(recall_of(data, index, queries));
     }
-    std::printf("mixed %.3f ordered %.3f\n", recalls[0], recalls[1]); // TMP
     EXPECT_GT(recalls[0], 0.2);
     EXPECT_GE(recalls[1], recalls[0] - 0.08);
 }
@@ -128,8 +123,10 @@ INSTANTIATE_TEST_SUITE_P(
         DriftCase{"ScalarInBatch", Distance::kCosine, kScalarQuantizer, true},
         DriftCase{"ScalarManhattan", Distance::kManhattan, kScalarQuantizer},
         DriftCase{"Binary", Distance::kCosine, {model::BinaryQuantization{}, {}, {}}},
-        DriftCase{"ProductEuclid", Distance::kEuclid,
-                  {model::ProductQuantization{model::ProductQuantization::Compression::kX8}, {}, {}}},
+        DriftCase{
+            "ProductEuclid",
+            Distance::kEuclid,
+            {model::ProductQuantization{model::ProductQuantization::Compression::kX8}, {}, {}}},
         DriftCase{"TurboDot", Distance::kDot, {model::TurboQuantization{}, {}, {}}}),
     [](const auto& one) { return one.param.name; });
 
@@ -145,7 +142,7 @@ class UnequalLengths : public testing::TestWithParam<LengthCase> {};
 
 TEST_P(UnequalLengths, DotSearchFindsTheLargestProducts) {
     SCOPED_TRACE(test::replay(test::test_seed()));
-    const Slot kTotal = static_cast<Slot>(envd("XN", 6000));
+    constexpr Slot kTotal = 6000;
     const LengthCase& shape = GetParam();
     TestRows data(kSourceDimensions, Distance::kDot, test::test_seed());
     const Floats common = gaussian(data, shape.common);
@@ -168,29 +165,21 @@ TEST_P(UnequalLengths, DotSearchFindsTheLargestProducts) {
     for (const Slot batch_from : {kNoSlot, Slot{1024}}) {
         HnswOptions options;
         options.distance = Distance::kDot;
-        if (envd("XQ", 0) > 0) options.codes = CodeOptions::of(kScalarQuantizer); // TMP
         HnswIndex index(options, data.rows());
-        const auto t0 = std::clock(); // TMP
         build_index(index, kTotal, batch_from);
-        std::printf("%s %s build %.2fs", shape.name.c_str(), batch_from == kNoSlot ? "insert" : "batch", static_cast<double>(std::clock() - t0) / CLOCKS_PER_SEC); // TMP
         for (const auto* queries : {&similar, &opposite, &unrelated}) {
             for (const std::size_t k : {10U, 500U}) {
-                const double recall = recall_of(data, index, *queries, k);
-                std::printf("  %.3f(%zu)", recall, g_scored); // TMP
-                if (envd("XN", 0) == 0) // TMP
-                EXPECT_GE(recall, 0.95) << "top " << k << ", batch from " << batch_from;
+                EXPECT_GE(recall_of(data, index, *queries, k), 0.95)
+                    << "top " << k << ", batch from " << batch_from;
             }
         }
-        std::printf("\n"); // TMP
     }
 }
 
 INSTANTIATE_TEST_SUITE_P(Shapes, UnequalLengths,
                          testing::Values(LengthCase{"LogNormal", 1, 0.7F, 1, kNoSlot},
                                          LengthCase{"FewOutliers", 0.3F, 1, 0.02F, 1000},
-                                         LengthCase{"FarFromOrigin", 3, 1, 0.05F, kNoSlot}
-, LengthCase{"Mild", 0.3F, 1, 0.3F, kNoSlot}, LengthCase{"Noise", 0, 30, 0, kNoSlot}, LengthCase{"NoiseLog", 0, 30, 0.5F, kNoSlot} // TMP
-),
+                                         LengthCase{"FarFromOrigin", 3, 1, 0.05F, kNoSlot}),
                          [](const auto& one) { return one.param.name; });
 
 TEST(DotGraphFile, IsOutdatedOnlyIfUnequalRowsWereLinkedByInnerProduct) {

@@ -51,6 +51,10 @@ constexpr Slot kCodedPerTurn = 128;
 constexpr std::uint32_t kMostBatchLinks = 32;
 // A batch takes no more than this part of the memory that is left.
 constexpr std::uint64_t kBatchShare = 4;
+// A Dot query that is unlike the rows is searched again with a beam so many times as wide, or by a
+// scan. A scan scores so many rows in the time that a walk takes for each node of its beam.
+constexpr std::size_t kUnlikeQueryBeams = 4;
+constexpr std::size_t kScannedPerKept = 32;
 // The calibration is checked whenever the graph has grown by this fraction, but not more often
 // than every so many inserts. A clipped code counts for several inserts.
 constexpr std::size_t kCheckedGrowth = 64;
@@ -139,7 +143,7 @@ struct HnswIndex::Impl {
                       [&](Slot slot) { return slot >= bound || graph.levels(slot) == 0; });
     }
     template <typename View>
-    void find_nodes(View& view, Place start, std::size_t k, std::size_t ef,
+    void find_nodes(View& view, const float* query, Place start, std::size_t k, std::size_t ef,
                     const SlotFilter& filter, SearchContext& context);
     [[nodiscard]] bool codes_are_due() const;
     std::size_t code_some(std::size_t limit);
@@ -404,13 +408,20 @@ std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
 
 /// Leaves the candidates in context.chosen.
 template <typename View>
-void HnswIndex::Impl::find_nodes(View& view, Place start, std::size_t k, std::size_t ef,
-                                 const SlotFilter& filter, SearchContext& context) {
+void HnswIndex::Impl::find_nodes(View& view, const float* query, Place start, std::size_t k,
+                                 std::size_t ef, const SlotFilter& filter, SearchContext& context) {
     auto nodes = walk(graph, view, start, k, ef, filter, context);
-    // Inverted edges connect the rows above any positive inner product. A query that points away
-    // from the data has its best rows among the shortest instead, to which no path leads.
-    if (lengths.vary() && !nodes.empty() && candidate_similarity(nodes.back()) <= 0)
-        nodes = scan_nodes(graph, view, start.bound, ef, filter, context);
+    if (lengths.vary() && !nodes.empty()) {
+        // Inverted edges connect the rows above any positive inner product. A query that points
+        // away from the data has its best rows among the shortest instead, to which no path leads.
+        const bool points_away = candidate_similarity(nodes.back()) <= 0;
+        if (points_away || is_unlike_rows(graph, rows, lengths, query, nodes, *context.other_row)) {
+            const std::size_t wider = kUnlikeQueryBeams * ef;
+            nodes = points_away || graph.size() <= kScannedPerKept * wider
+                        ? scan_nodes(graph, view, start.bound, ef, filter, context)
+                        : walk(graph, view, start, k, wider, filter, context);
+        }
+    }
     unfold(graph, nodes, k, filter, context.chosen);
 }
 
@@ -443,7 +454,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     const auto walk_by = [&](const CodedRows& walked) {
         CodeView view(walked, context->query_code);
         view.bind_query(query);
-        find_nodes(view, start, k, ef, filter, *context);
+        find_nodes(view, query, start, k, ef, filter, *context);
     };
     std::size_t rescored = 0;
     const auto rescore_chosen = [&] {
@@ -465,7 +476,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
             walk_by(*coded);
         } else {
             RowView view(rows, row_query);
-            find_nodes(view, start, k, ef, filter, *context);
+            find_nodes(view, query, start, k, ef, filter, *context);
         }
         if (rescores) rescore_chosen();
     }

@@ -10,6 +10,7 @@
 #include <span>
 #include <vector>
 
+#include "index/hnsw/row_lengths.hpp"
 #include "index/hnsw/walks.hpp"
 
 namespace qdrantd::index::hnsw {
@@ -147,6 +148,38 @@ inline void unfold(const Graph& graph, std::span<const Candidate> nodes, std::si
             ++taken;
         }
     }
+}
+
+/// Whether a Dot query is much less aligned with the `nodes` that it found than rows are with their
+/// neighbours. Its best rows are then scattered over the graph. REQUIRES: lengths.vary().
+inline bool is_unlike_rows(const Graph& graph, const vec::VectorRows& rows,
+                           const RowLengths& lengths, const float* query,
+                           std::span<const Candidate> nodes, vec::RowQuery& scratch) {
+    constexpr std::size_t kComparedNodes = 64;
+    constexpr std::size_t kComparedNeighbours = 4;
+    constexpr float kAlignedShare = 0.7F;
+    // Below this cosine, the length of a row says more about its score than its direction does.
+    constexpr float kAlignedCosine = 0.5F;
+    const auto inverse_length = [&](Slot slot) { return std::sqrt(lengths.inverse_square(slot)); };
+    Scored aligned{candidate_slot(nodes.front()), 0};
+    for (const Candidate node : nodes.first(std::min(nodes.size(), kComparedNodes))) {
+        const float projection = candidate_similarity(node) * inverse_length(candidate_slot(node));
+        if (projection > aligned.similarity) aligned = {candidate_slot(node), projection};
+    }
+    const float cosine =
+        aligned.similarity / std::sqrt(vec::reference_dot(query, query, rows.dimension()));
+    if (cosine >= kAlignedShare) return false;
+    if (cosine < kAlignedCosine && lengths.vary_widely()) return true;
+    scratch.set_linked_row(rows.encoded(aligned.slot));
+    const Link* const links = graph.links0(aligned.slot);
+    for (std::size_t i = 0; i < kComparedNeighbours; ++i) {
+        const Slot other = links[i].load(std::memory_order_acquire);
+        if (other == kNoSlot) break;
+        const float between =
+            scratch.raw(rows.encoded(other)) * inverse_length(aligned.slot) * inverse_length(other);
+        if (cosine < kAlignedShare * between) return true;
+    }
+    return false;
 }
 
 /// Scores every node below `bound`, and returns the `ef` closest accepted ones, closest first.

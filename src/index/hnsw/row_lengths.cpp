@@ -14,6 +14,7 @@ namespace {
 
 // Unit vectors that were rounded to bytes stay within this ratio of squared lengths.
 constexpr double kEqualLengthsRatio = 1.1 * 1.1;
+constexpr double kWideLengthsRatio = 4 * 4;
 constexpr std::size_t kLongestRows = 64;
 // Sums of inverse squares within these bounds stay finite and normal floats.
 constexpr double kSquaredLengthMin = 1e-36;
@@ -55,6 +56,11 @@ void RowLengths::observe(Slot slot) {
 void RowLengths::assume_varying() {
     const std::lock_guard lock(mutex_);
     start_varying();
+}
+
+bool RowLengths::vary_widely() const {
+    const std::lock_guard lock(mutex_);
+    return most_ > kWideLengthsRatio * least_;
 }
 
 void RowLengths::start_varying() {

@@ -30,6 +30,8 @@ class RowLengths {
     /// Whether the observed lengths, apart from zero, differ by more than a tenth. Stays true.
     [[nodiscard]] bool vary() const { return vary_.load(std::memory_order_acquire); }
     void assume_varying();
+    /// Whether some observed row is more than four times as long as another.
+    [[nodiscard]] bool vary_widely() const;
     /// Appends the slots of the longest observed rows.
     void append_longest(std::vector<Slot>& out) const;
 
