@@ -7,7 +7,7 @@ namespace qdrantd {
 
 namespace {
 
-/// Longer retries would let other peers take a running backup for abandoned.
+/// A request that is being retried occupies a thread and delays the report of the failure.
 constexpr std::uint32_t kS3RetryTimeoutSecMax = 300;
 
 /// Null and empty text both keep the default.

@@ -25,6 +25,7 @@ struct SystemAuthorities {
     std::string bundle;     // empty: the system has none
     std::string directory;  // empty: libcurl's default
     bool bundle_from_environment = false;
+    std::string missing_bundle;  // named by SSL_CERT_FILE, but it does not exist
 };
 
 const SystemAuthorities& system_authorities() {
@@ -34,8 +35,11 @@ const SystemAuthorities& system_authorities() {
             return std::string(value == nullptr ? "" : value);
         };
         const auto named = variable("SSL_CERT_FILE");
-        return SystemAuthorities{named.empty() ? find_ca_bundle() : named, variable("SSL_CERT_DIR"),
-                                 !named.empty()};
+        // As in OpenSSL, a variable that names no file does not make every connection fail.
+        std::error_code absent;
+        const bool exists = std::filesystem::exists(named, absent);
+        return SystemAuthorities{exists ? named : find_ca_bundle(), variable("SSL_CERT_DIR"),
+                                 exists, exists ? std::string() : named};
     }();
     return found;
 }
@@ -80,6 +84,9 @@ std::string reason_of(CURLcode code, const Trust& trust) {
     std::string text = curl_easy_strerror(code);
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         text += ": no authority of the system or of tls.ca_cert signed it for this host";
+    const auto& missing = system_authorities().missing_bundle;
+    if (code == CURLE_PEER_FAILED_VERIFICATION && !missing.empty())
+        text += fmt::format(" (SSL_CERT_FILE names {}, which does not exist)", missing);
     if (code == CURLE_SSL_CACERT_BADFILE)
         text += fmt::format(": cannot load CA certificates from {}", unloadable_authorities(trust));
     return text;

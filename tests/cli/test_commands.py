@@ -93,7 +93,10 @@ def test_a_server_with_a_key_and_a_certificate(new_server: Callable[..., Any], c
     cli.run("collections", *trust, url=url, QDRANTD_API_KEY="secret")
     cli.run("collections", url=url, QDRANTD_API_KEY="secret", SSL_CERT_FILE=str(authority.certificate))
     assert "from absent.pem" in cli.run("collections", "--ca-file", "absent.pem", url=url, status=3).stderr
-    assert "from absent.pem (SSL_CERT_FILE)" in cli.run("collections", *trust, url=url, status=3, SSL_CERT_FILE="absent.pem").stderr
+    cli.file("junk.pem", "junk")
+    assert "from junk.pem (SSL_CERT_FILE)" in cli.run("collections", *trust, url=url, status=3, SSL_CERT_FILE="junk.pem").stderr
+    cli.run("collections", *trust, url=url, QDRANTD_API_KEY="secret", SSL_CERT_FILE="absent.pem")
+    assert "SSL_CERT_FILE names absent.pem" in cli.run("collections", url=url, status=3, SSL_CERT_FILE="absent.pem").stderr
     cli.run("collections", *trust, "--api-key-file", cli.file("key", "secret\n"), url=url)
 
 
