@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from support.command_line import CommandLine
+from support.file_systems import tmpfs
 from support.server_process import ServerProcess
 from support.waiting import wait_until
 
@@ -267,3 +268,37 @@ def test_every_peer_reports_failing_backups_also_after_a_restart(new_cluster, tm
     dismissed, kept = listed(cluster[1], "failed")[::-1]
     assert cluster[1].client.delete(f"/backups/{dismissed}").result is True
     assert listed(cluster[1], "failed") == [kept]
+
+
+def test_a_full_target_allows_restoring_and_deleting(new_server, tmp_path: Path) -> None:
+    with tmpfs(tmp_path / "target", 8) as target:
+        server = new_server(settings=target_settings(target)).start()
+        fill(server, "a", 1500)
+        backup = back_up(server)
+        with pytest.raises(OSError, match="No space left"):
+            (target / "filler").write_bytes(bytes(8 << 20))
+        server.client.post("/backups", wait=True).expect_error(507, "No space left")
+        assert restore(server, backup, rename={"a": "b"}).status == 200
+        assert count(server, "b") == 1500
+        assert server.client.delete(f"/backups/{backup['name']}").result is True
+        assert parts(target) == []
+        assert server.stop() == 0
+
+
+@pytest.mark.deep
+def test_the_survivor_reports_a_killed_backup_and_takes_over_the_schedule(new_cluster, tmp_path: Path) -> None:
+    target = tmp_path / "target"
+    target.mkdir()
+    # The first scheduled backup blocks while it reads the marker of the target.
+    marker = target / "qdrantd-backups"
+    os.mkfifo(marker)
+    cluster = new_cluster(2, settings=target_settings(target, schedule="10s"))
+    coordinator, survivor = cluster.peers
+    fill(survivor, "a", 50, shard_number=2, replication_factor=2)
+    (killed,) = wait_until(lambda: listed(survivor, "running"), "the other peer sees the backup")
+    coordinator.kill()
+    marker.unlink()
+    wait_until(lambda: killed in listed(survivor, "failed"), "the killed backup is shown as failed")
+    name = wait_until(lambda: listed(survivor), "the survivor follows the schedule", seconds=60)[0]
+    backup = survivor.client.get(f"/backups/{name}").result
+    assert (backup["collection_count"], backup["without_quorum"]) == (1, True)
