@@ -289,6 +289,12 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
         const std::stop_callback ending(stop, [&node] { node.end_snapshots(); });
         QD_TRY(node.restore(to_start_snapshots(restore)));
     }
+    // gRPC listens before /readyz can report the server as ready. If its port was also given to
+    // another listener, that listener takes it first.
+    const auto& service = settings.service;
+    const bool port_is_shared =
+        service.grpc_port == service.http_port || service.grpc_port == service.metrics_port;
+    if (doors.grpc != nullptr && !port_is_shared) QD_TRY(start_grpc(*doors.grpc, service));
     if (auto listening = doors.rest.start(); !listening.ok())
         return name_setting(std::move(listening).error());
     log_info("daemon", fmt::format("Qdrant HTTP listening on {}", doors.rest.port()), "");
@@ -298,7 +304,7 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
         log_info("daemon", fmt::format("Qdrant metrics listening on {}", doors.metrics->port()),
                  "");
     }
-    if (doors.grpc != nullptr) QD_TRY(start_grpc(*doors.grpc, settings.service));
+    if (doors.grpc != nullptr && port_is_shared) QD_TRY(start_grpc(*doors.grpc, service));
     return {};
 }
 

@@ -2,6 +2,7 @@
 """What clients notice of being connected to one peer of several: its health, snapshots of its shards, and large batches for the others."""
 
 import grpc
+import pytest
 from qdrant_client import grpc as api
 
 from support.uploads import upload
@@ -62,6 +63,7 @@ def test_a_snapshot_of_some_shards_is_reported_until_all_are_restored(new_cluste
     assert "warnings" not in standalone.client.post("/collections/restored/snapshots").json
 
 
+@pytest.mark.deep
 def test_a_batch_larger_than_a_message_between_peers(new_cluster):
     cluster = new_cluster(2)
     wide = cluster[0].client.collection("wide")
