@@ -52,6 +52,14 @@ ensure_node() {
     ensure_packages <(printf '%s\n' nodejs npm)
 }
 
+# The S3 server of the tests, which Debian has no package of. Without micromamba those tests fail and say what to install.
+ensure_seaweedfs() {
+    local prefix=$root/build/seaweedfs
+    if [ -x "$prefix/bin/weed" ] || command -v weed >/dev/null || ! command -v micromamba >/dev/null; then return 0; fi
+    say "installing SeaweedFS from conda-forge"
+    micromamba create -y -q -p "$prefix" -c conda-forge seaweedfs=4.18 || die "cannot install SeaweedFS into $prefix"
+}
+
 # The Python environment, made anew when the list of packages changes.
 ensure_venv() {
     local list=$root/tests/requirements.txt stamp=$venv/requirements.txt

@@ -138,7 +138,7 @@ stage_fuzz() {
 }
 stage_asan-build() { QD_KEEP_GOING=1 build_targets asan all; }
 stage_asan-unit() { run_ctest asan '^(unit|script|crash)$' 3600; }
-stage_asan-api() { run_pytest asan asan-api 5400 -m "not deep" tests/api; }
+stage_asan-api() { run_pytest asan asan-api 5400 -m "not deep" tests/api && run_pytest asan asan-extreme 1800 -m deep tests/api/test_extreme_requests.py; }
 stage_asan-chaos() { run_pytest asan asan-chaos 1800 -m "not deep" tests/chaos/test_chaos.py; }
 stage_tsan-build() { QD_KEEP_GOING=1 build_targets tsan all; }
 stage_tsan-unit() { run_ctest tsan '^(unit|script|crash)$' 3600; }
@@ -210,6 +210,7 @@ run_test_stages() {
     ensure_packages "$root/cmake/packages.txt" "$root/tests/packages.txt"
     ensure_node
     ensure_venv
+    ensure_seaweedfs
     rm -rf "$reports"
     mkdir -p "$logs" "$reports"
     : >"$rows"
