@@ -63,6 +63,11 @@ class Network:
         _run("ip", "netns", "exec", self.name(receiver), "nft", "add", "rule", "inet", "cut", "input",
              "ip", "saddr", self.address(sender), "drop")
 
+    def reject(self, sender: int, receiver: int) -> None:
+        """`receiver` resets every connection from or to `sender`, as a firewall does. The resets themselves pass."""
+        _run("ip", "netns", "exec", self.name(receiver), "nft", "add", "rule", "inet", "cut", "input",
+             "ip", "saddr", self.address(sender), "tcp flags & rst == 0", "reject", "with", "tcp", "reset")
+
     def split(self, one, other):
         """Nothing passes between the hosts of the two lists."""
         for a, b in itertools.product(one, other):

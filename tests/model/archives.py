@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Operations on backups and snapshots.
+
+The content of a restored collection is recorded as a read of the original collection at the time of the backup or snapshot, so
+the reference model checks it like any other read.
+"""
+
+import random
+
+from model import reads
+from model.context import COLLECTIONS, PLAIN_COLLECTIONS, Archive, Context, layout
+from model.audit import read_metadata, read_until_success
+from model.convergence import wait_healthy
+from model.history import MetadataWrite, Read, Write
+from model.operations import operation
+from model.points import DELETED
+from model.testbed import Peer, call, peer_id
+from support.waiting import wait_until
+
+ROLLBACK_SECONDS = 60
+
+
+@operation(weight=1.5)
+def back_up(context: Context, rng: random.Random) -> bool:
+    """Takes a backup under faults. The end of the step restores one collection from it, which must succeed."""
+    backup = _take_backup(context, context.coordinator(rng))
+    if backup:
+        restore = rng.choice([_restore_beside, _restore_beside, _restore_in_place])
+        context.deferred.append(lambda: restore(context, rng, backup))
+    return backup is not None
+
+
+@operation(weight=1)
+def restore_backup(context: Context, rng: random.Random) -> bool:
+    """Restores a collection under a new name during the faults. It must end up complete, or not exist if the restore failed."""
+    backup = rng.choice(context.backups) if context.backups else _take_backup(context, context.coordinator(rng))
+    if backup is None:
+        return False
+    source, name = rng.choice(COLLECTIONS), f"restored{context.unique_number()}"
+    restored = _restore(context, context.coordinator(rng), backup, {"collections": [source], "rename": {source: name}})
+
+    def verify() -> None:
+        peer = context.coordinator(rng)
+        if not restored:
+            wait_until(lambda: not _exists(peer, name) or read_until_success(peer, reads.count, name).count,
+                       f"the failed restore of `{name}` is completed or rolled back", ROLLBACK_SECONDS, poll=0.5)
+        if restored or _exists(peer, name):
+            _record_content(context, peer, name, source, backup, "restored backup")
+            _drop(context, peer, name)
+    context.deferred.append(verify)
+    return restored
+
+
+@operation(weight=1)
+def take_snapshot(context: Context, rng: random.Random) -> bool:
+    """Takes a snapshot of one peer's shards under faults. The end of the step recovers it under a new name."""
+    peer, source = context.coordinator(rng), rng.choice(COLLECTIONS)
+    before = layout(peer, source)
+    response = context.administer(peer, "POST", f"/collections/{source}/snapshots", wait=True)
+    if not response.ok:
+        return False
+    # A snapshot comes from the local replicas, which may have been behind since the step began.
+    snapshot = Archive(response.result["name"], context.step_begin, context.history.now())
+    complete = before is not None and before == layout(peer, source) and not before[1] and (
+        {one.shard for one in before[0]} == {one.shard for one in before[0] if one.peer == peer_id(peer) and one.state == "Active"})
+
+    def verify() -> None:
+        name = f"recovered{context.unique_number()}"
+        location = (peer.folder / "snapshots" / source / snapshot.name).as_uri()
+        recovery = context.administer(peer, "PUT", f"/collections/{name}/snapshots/recover", {"location": location}, wait=True)
+        assert recovery.ok or (not complete and recovery.status == 400), f"snapshot {snapshot.name} cannot be recovered: {recovery}"
+        if recovery.ok:
+            _record_content(context, peer, name, source, snapshot, "restored snapshot", complete)
+            _drop(context, peer, name)
+    context.deferred.append(verify)
+    return True
+
+
+def _take_backup(context: Context, peer: Peer) -> Archive | None:
+    begin = context.history.now()
+    response = context.administer(peer, "POST", "/backups", wait=True)
+    if not response.ok or response.result["state"] != "complete":
+        return None
+    backup = Archive(response.result["name"], begin, context.history.now())
+    context.backups.append(backup)
+    return backup
+
+
+def _restore(context: Context, peer: Peer, backup: Archive, body: dict[str, object]) -> bool:
+    return context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, wait=True).ok
+
+
+def _restore_on_healthy_cluster(context: Context, peer: Peer, backup: Archive, body: dict[str, object]) -> None:
+    """Status 409 means that an earlier backup or restore still holds the target."""
+    def accepted() -> bool:
+        response = context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, wait=True)
+        assert response.status in (200, 409), f"complete backup {backup.name} cannot be restored: {response}"
+        return response.ok
+    wait_until(accepted, f"the restore of backup {backup.name} is accepted", ROLLBACK_SECONDS, poll=1)
+
+
+def _restore_beside(context: Context, rng: random.Random, backup: Archive) -> None:
+    peer, source, name = context.coordinator(rng), rng.choice(COLLECTIONS), f"restored{context.unique_number()}"
+    _restore_on_healthy_cluster(context, peer, backup, {"collections": [source], "rename": {source: name}})
+    _record_content(context, peer, name, source, backup, "restored backup")
+    _drop(context, peer, name)
+
+
+def _restore_in_place(context: Context, rng: random.Random, backup: Archive) -> None:
+    """Overwrites a live collection. The model continues from the restored content once that content has been recorded."""
+    history, peer, source = context.history, context.coordinator(rng), rng.choice(PLAIN_COLLECTIONS)
+    begin = history.now()
+    _restore_on_healthy_cluster(context, peer, backup, {"collections": [source], "overwrite": True})
+    history.add(Write("restore", source, [], DELETED, id_range=[0, 1 << 63], peer=peer_id(peer), begin=begin, end=history.now(), acknowledged=True))
+    content, now = _record_content(context, peer, source, source, backup, "restored backup"), history.now()
+    for point, fields in content.points:
+        history.add(Write("restore", source, [point], fields, peer=peer_id(peer), begin=now, end=now, acknowledged=True))
+    for entry, value in read_metadata(context, peer).items():
+        if entry.startswith(f"{source}/"):
+            history.add(MetadataWrite(entry, value, now, now, True))
+    wait_healthy(context)
+
+
+def _record_content(context: Context, peer: Peer, name: str, source: str, archive: Archive, origin: str, complete: bool = True) -> Read:
+    read = read_until_success(peer, reads.scroll_everything, name)
+    read.target, read.origin, read.complete = source, origin, complete
+    read.peer, read.begin, read.end = peer_id(peer), archive.begin, archive.end
+    context.history.add(read)
+    context.statistics[origin] += 1
+    return read
+
+
+def _exists(peer: Peer, collection: str) -> bool:
+    return call(peer, "GET", f"/collections/{collection}").status != 404
+
+
+def _drop(context: Context, peer: Peer, collection: str) -> None:
+    wait_until(lambda: context.administer(peer, "DELETE", f"/collections/{collection}").ok, f"`{collection}` is deleted", poll=0.5)

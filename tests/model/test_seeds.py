@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the model test against real clusters: a few seeds by default, many with `--deep`."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+RUN = Path(__file__).with_name("run.py")
+
+
+def run_seeds(first, seeds, steps, folder, say):
+    command = [sys.executable, RUN, "--seed", str(first), "--seeds", str(seeds), "--steps", str(steps), "--jobs", "4", "--folder", folder]
+    run = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    assert run.returncode == 0, run.stdout
+    say("\n    ".join(run.stdout.splitlines()[-2:]))
+
+
+def test_a_few_seeds_yield_no_finding(tmp_path, say):
+    """The seeds are fixed, so that a change is judged by the same schedules as the one before it."""
+    run_seeds(1, seeds=4, steps=1, folder=tmp_path, say=say)
+
+
+@pytest.mark.deep
+def test_fresh_seeds_yield_no_finding(seed, tmp_path, say):
+    run_seeds(seed.value, seeds=24, steps=2, folder=tmp_path, say=say)

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The peers of one run as real processes, each with its own network namespace and its own small file system."""
+
+import contextlib
+import shutil
+import subprocess
+import threading
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from support.file_systems import tmpfs
+from support.peer_group import PeerGroup
+from support.peer_network import NetworkedPeer, network
+from support.rest_client import Answer, NotAnswering, RestClient
+from support.waiting import wait_until
+
+PEERS_MAX = 4
+FIRST_PEER_ID = 100
+DISK_MIB = 400
+READY_SECONDS = 90
+REQUEST_SECONDS = 30
+
+Peer = NetworkedPeer
+
+
+@dataclass(frozen=True)
+class ClusterConfig:
+    peers: int
+    replication_factor: int
+    shards: int
+    autopilot: bool
+    writes_without_quorum: bool
+    log_tail_mb: int
+
+
+@dataclass
+class Response:
+    """`status` is 0 if no response arrived. A request that was not `sent` certainly had no effect."""
+
+    status: int
+    result: Any = None
+    error: str = ""
+    sent: bool = True
+
+    @property
+    def ok(self) -> bool:
+        return self.status == 200
+
+    def __str__(self) -> str:
+        return f"{self.status} {self.error}".strip()
+
+
+def call(peer: Peer, method: str, path: str, body: Any = None, seconds: float = REQUEST_SECONDS, **query: Any) -> Response:
+    """Sends one request on a new connection and never repeats it."""
+    client = RestClient(peer.host, peer.lasting_http_port, timeout=seconds, retry=False)
+    try:
+        answer: Answer = client.request(method, path, body, **query)
+    except NotAnswering as failure:
+        return Response(0, error=repr(failure.__cause__), sent=not isinstance(failure.__cause__, ConnectionRefusedError))
+    finally:
+        client.close()
+    if answer.status != 200:
+        return Response(answer.status, error=answer.text[:400])
+    if not answer.body.startswith(b"{"):
+        return Response(200, answer.text)
+    document = answer.json
+    return Response(200, document.get("result", document))
+
+
+class Testbed:
+    """`members` are the peers of the cluster. Clients use only the `serving` ones, which have been ready since their last start."""
+
+    def __init__(self, folder: Path, config: ClusterConfig, stack: contextlib.ExitStack) -> None:
+        self.config = config
+        self.net = stack.enter_context(network(PEERS_MAX))
+        self.members: list[Peer] = []
+        self.serving: set[Peer] = set()
+        self.impaired: set[Peer] = set()
+        self.all_peers: list[Peer] = []
+        self._folder, self._stack = folder, stack
+        self._lock = threading.Lock()
+        (folder / "backups").mkdir()
+
+    def form(self) -> None:
+        for _ in range(self.config.peers):
+            self.add_peer()
+        PeerGroup(None).wait_formed(self.members, len(self.members))
+
+    def add_peer(self) -> Peer | None:
+        """Starts a new peer and waits until it is ready. Returns None if the network has no host left."""
+        with self._lock:
+            place = len(self.all_peers)
+            if place == PEERS_MAX:
+                return None
+            folder = self._folder / f"peer{FIRST_PEER_ID + place}"
+            disk = self._stack.enter_context(tmpfs(folder / "disk", DISK_MIB))
+            contacts = sorted(self.members, key=lambda member: member in self.impaired)
+            peer = Peer(folder, self.net, place, storage=disk / "storage", peer_id=FIRST_PEER_ID + place, settings=self._settings(),
+                        bootstrap=[member.p2p_uri for member in contacts])
+            self._stack.callback(peer.kill)
+            self.all_peers.append(peer)
+        self.start(peer)
+        self.members.append(peer)
+        return peer
+
+    def start(self, peer: Peer) -> None:
+        peer.launch().wait_answering(READY_SECONDS)
+        wait_until(lambda: peer.assert_running() or call(peer, "GET", "/readyz").ok, f"peer {peer_id(peer)} is ready", READY_SECONDS, poll=0.1)
+        assert peer.id == peer_id(peer)
+        self.serving.add(peer)
+
+    @contextlib.contextmanager
+    def full_disk(self, peer: Peer) -> Iterator[None]:
+        """Shrinks the file system to what it holds. The kernel refuses that if the peer has written more in the meantime."""
+        disk = peer.storage.parent
+        wait_until(lambda: _resize(disk, shutil.disk_usage(disk).used), f"{disk} shrinks")
+        try:
+            yield
+        finally:
+            assert _resize(disk, DISK_MIB << 20), f"{disk} could not be enlarged again"
+
+    def _settings(self) -> dict[str, str]:
+        settings = {
+            "BACKUPS__FOLDER": self._folder / "backups",
+            "CLUSTER__AUTOPILOT__ENABLED": str(self.config.autopilot).lower(),
+            "CLUSTER__AUTOPILOT__GRACE_SEC": 2,
+            "CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": READY_SECONDS,
+            "CLUSTER__REPLICATION__LOG_TAIL_MB": self.config.log_tail_mb,
+            "CLUSTER__REPLICATION__WITHOUT_MAJORITY": "stand_in" if self.config.writes_without_quorum else "refuse",
+            "STORAGE__WAL__WAL_CAPACITY_MB": 4,
+        }
+        return {f"QDRANT__{name}": str(value) for name, value in settings.items()}
+
+
+def peer_id(peer: Peer) -> int:
+    return FIRST_PEER_ID + int(peer.place)
+
+
+def _resize(disk: Path, size_bytes: int) -> bool:
+    return subprocess.run(["mount", "-o", f"remount,size={size_bytes}", str(disk)], capture_output=True, check=False).returncode == 0
