@@ -8,7 +8,7 @@ from support.copy_digests import CopiesDiffer, compare_copies
 from support.waiting import wait_until
 
 RECOVERY_SECONDS = 90
-POLL_SECONDS = 0.3
+POLL_SECONDS = 0.5
 
 
 def wait_healthy(context: Context) -> None:

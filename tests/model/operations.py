@@ -160,9 +160,10 @@ def rebuild_vector_index(context: Context, rng: random.Random) -> bool:
 
 
 def _reshard(context: Context, rng: random.Random, direction: str) -> bool:
-    collection = rng.choice(COLLECTIONS)
-    key = {"shard_key": shard_key_name(rng.choice(list(context.shard_keys)))} if collection == KEYED_COLLECTION else {}
-    return _update_cluster(context, context.coordinator(rng), collection, {"start_resharding": {"direction": direction, **key}})
+    """Tries the collections in random order, since one may have a single shard or be in the middle of another resharding."""
+    peer, key = context.coordinator(rng), {"shard_key": shard_key_name(rng.choice(list(context.shard_keys)))}
+    return any(_update_cluster(context, peer, name, {"start_resharding": {"direction": direction, **(key if name == KEYED_COLLECTION else {})}})
+               for name in rng.sample(COLLECTIONS, len(COLLECTIONS)))
 
 
 def _update_cluster(context: Context, peer: Peer, collection: str, body: Json) -> bool:

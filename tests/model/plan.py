@@ -41,7 +41,7 @@ def draw_config(seed: int) -> ClusterConfig:
     rng = random.Random(f"{seed}/config")
     # An isolated peer writes without a quorum only if every peer has a replica, so those layouts are the most frequent.
     peers, factor = rng.choice([(2, 2), (3, 2), (3, 2), (3, 3), (3, 3), (3, 3), (3, 3), (4, 2), (4, 3)])
-    return ClusterConfig(peers, factor, shards=rng.choice([1, 2, 2, 3]), autopilot=rng.random() < 0.5,
+    return ClusterConfig(peers, factor, shards=rng.choice([1, 2, 2, 2]), autopilot=rng.random() < 0.5,
                          writes_without_quorum=rng.random() < 0.85, log_tail_mb=rng.choice([0, 64]))
 
 

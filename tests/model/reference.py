@@ -76,7 +76,10 @@ class Reference:
         return self._writes[collection].keys()
 
     def writes(self, collection: str, point: int) -> list[Write]:
-        return [write for write, _ in self._writes[collection].get(point, [])]
+        """The writes to a point, and those to its id through an alias, which the server may have misrouted."""
+        related = {id(write): write for name, points in self._writes.items() for write, _ in points.get(point, [])
+                   if name == collection or write.target != name}
+        return sorted(related.values(), key=lambda write: write.begin)
 
     def values(self, collection: str, point: int, field: str, begin: float, end: float) -> set[int]:
         if (collection, point) not in self._registers:

@@ -6,7 +6,7 @@ import json
 import math
 import random
 import re
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -26,7 +26,8 @@ from support.waiting import DeadlinePassed, let_run, wait_until
 # Health must report an outage that has lasted this long.
 DETECTION_SECONDS = 3.0
 BURST_LEAD_SECONDS = 0.15
-TRAILING_SECONDS = 1.0
+# Clients go on for this long after the last fault, so that their requests meet the recovery.
+TRAILING_SECONDS = 2.5
 WITHOUT_QUORUM_METRICS = re.compile(r"^qdrantd_cluster_(?:stand_in_operations|stale_reads)_total (\S+)$", re.MULTILINE)
 
 
@@ -120,13 +121,13 @@ class _SeedRun:
             wait_converged(context)
 
     def _disturb(self, number: int, step: plan.Step) -> None:
-        with self._workload.running(self._rng("clients", number)):
-            with ThreadPoolExecutor(len(step.faults) + len(step.operations)) as pool:
-                tasks = [pool.submit(self._inject, one, self._rng("fault", number, index)) for index, one in enumerate(step.faults)]
-                tasks += [pool.submit(self._operate, one, self._rng("operation", number, index)) for index, one in enumerate(step.operations)]
-            for task in tasks:
-                task.result()
+        with ThreadPoolExecutor(len(step.faults) + len(step.operations)) as pool, self._workload.running(self._rng("clients", number)):
+            faults = [pool.submit(self._inject, one, self._rng("fault", number, index)) for index, one in enumerate(step.faults)]
+            others = [pool.submit(self._operate, one, self._rng("operation", number, index)) for index, one in enumerate(step.operations)]
+            wait(faults)
             let_run(TRAILING_SECONDS)
+        for task in faults + others:
+            task.result()
 
     def _inject(self, planned: plan.PlannedFault, rng: random.Random) -> None:
         fault, victim = FAULTS[planned.name], self._bed.members[planned.victim]

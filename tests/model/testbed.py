@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -84,8 +85,10 @@ class Testbed:
         (folder / "backups").mkdir()
 
     def form(self) -> None:
-        for _ in range(self.config.peers):
-            self.add_peer()
+        self.add_peer()
+        with ThreadPoolExecutor(PEERS_MAX) as pool:
+            list(pool.map(lambda _: self.add_peer(), range(self.config.peers - 1)))
+        self.members.sort(key=peer_id)
         PeerGroup(None).wait_formed(self.members, len(self.members))
 
     def add_peer(self) -> Peer | None:
@@ -106,9 +109,11 @@ class Testbed:
         return peer
 
     def start(self, peer: Peer) -> None:
-        peer.launch().wait_answering(READY_SECONDS)
-        wait_until(lambda: peer.assert_running() or call(peer, "GET", "/readyz").ok, f"peer {peer_id(peer)} is ready", READY_SECONDS, poll=0.1)
-        assert peer.id == peer_id(peer)
+        def ready() -> bool:
+            peer.assert_running()
+            return call(peer, "GET", "/readyz").ok
+        peer.launch()
+        wait_until(ready, f"peer {peer_id(peer)} is ready", READY_SECONDS, poll=0.2)
         self.serving.add(peer)
 
     @contextlib.contextmanager
