@@ -9,14 +9,15 @@ import random
 
 from model import reads
 from model.context import COLLECTIONS, PLAIN_COLLECTIONS, Archive, Context, layout
-from model.audit import read_metadata, read_until_success
-from model.convergence import wait_healthy
+from model.audit import audit_points, read_metadata, read_until_success
+from model.convergence import wait_converged, wait_healthy
 from model.history import MetadataWrite, Read, Write
 from model.operations import operation
 from model.points import DELETED
-from model.testbed import Peer, call, peer_id
+from model.testbed import Peer, Response, call, peer_id
 from support.waiting import wait_until
 
+ARCHIVE_SECONDS = 120
 ROLLBACK_SECONDS = 60
 
 
@@ -53,10 +54,10 @@ def restore_backup(context: Context, rng: random.Random) -> bool:
 
 @operation(weight=1)
 def take_snapshot(context: Context, rng: random.Random) -> bool:
-    """Takes a snapshot of one peer's shards under faults. The end of the step recovers it under a new name."""
+    """Takes a snapshot of one peer's shards under faults. The end of the step recovers it, in place or under a new name."""
     peer, source = context.coordinator(rng), rng.choice(COLLECTIONS)
     before = layout(peer, source)
-    response = context.administer(peer, "POST", f"/collections/{source}/snapshots", wait=True)
+    response = context.administer(peer, "POST", f"/collections/{source}/snapshots", seconds=ARCHIVE_SECONDS, wait=True)
     if not response.ok:
         return False
     # A snapshot comes from the local replicas, which may have been behind since the step began.
@@ -64,10 +65,20 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
     complete = before is not None and before == layout(peer, source) and not before[1] and (
         {one.shard for one in before[0]} == {one.shard for one in before[0] if one.peer == peer_id(peer) and one.state == "Active"})
 
+    def recover(name: str) -> Response:
+        body = {"location": (peer.folder / "snapshots" / source / snapshot.name).as_uri(), "priority": "snapshot"}
+        return context.administer(peer, "PUT", f"/collections/{name}/snapshots/recover", body, seconds=ARCHIVE_SECONDS, wait=True)
+
     def verify() -> None:
+        if complete and source in PLAIN_COLLECTIONS and rng.random() < 0.5:
+            begin, recovery = context.history.now(), recover(source)
+            # Status 400 means that the shards or the vectors of the collection have changed since the snapshot.
+            assert recovery.status in (200, 400), f"snapshot {snapshot.name} cannot be recovered in place: {recovery}"
+            if recovery.ok:
+                _adopt_content(context, peer, source, snapshot, "restored snapshot", begin)
+                return
         name = f"recovered{context.unique_number()}"
-        location = (peer.folder / "snapshots" / source / snapshot.name).as_uri()
-        recovery = context.administer(peer, "PUT", f"/collections/{name}/snapshots/recover", {"location": location}, wait=True)
+        recovery = recover(name)
         assert recovery.ok or (not complete and recovery.status == 400), f"snapshot {snapshot.name} cannot be recovered: {recovery}"
         if recovery.ok:
             _record_content(context, peer, name, source, snapshot, "restored snapshot", complete)
@@ -78,7 +89,7 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
 
 def _take_backup(context: Context, peer: Peer) -> Archive | None:
     begin = context.history.now()
-    response = context.administer(peer, "POST", "/backups", wait=True)
+    response = context.administer(peer, "POST", "/backups", seconds=ARCHIVE_SECONDS, wait=True)
     if not response.ok or response.result["state"] != "complete":
         return None
     backup = Archive(response.result["name"], begin, context.history.now())
@@ -87,13 +98,13 @@ def _take_backup(context: Context, peer: Peer) -> Archive | None:
 
 
 def _restore(context: Context, peer: Peer, backup: Archive, body: dict[str, object]) -> bool:
-    return context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, wait=True).ok
+    return context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, seconds=ARCHIVE_SECONDS, wait=True).ok
 
 
 def _restore_on_healthy_cluster(context: Context, peer: Peer, backup: Archive, body: dict[str, object]) -> None:
     """Status 409 means that an earlier backup or restore still holds the target."""
     def accepted() -> bool:
-        response = context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, wait=True)
+        response = context.administer(peer, "POST", f"/backups/{backup.name}/restore", body, seconds=ARCHIVE_SECONDS, wait=True)
         assert response.status in (200, 409), f"complete backup {backup.name} cannot be restored: {response}"
         return response.ok
     wait_until(accepted, f"the restore of backup {backup.name} is accepted", ROLLBACK_SECONDS, poll=1)
@@ -107,18 +118,24 @@ def _restore_beside(context: Context, rng: random.Random, backup: Archive) -> No
 
 
 def _restore_in_place(context: Context, rng: random.Random, backup: Archive) -> None:
-    """Overwrites a live collection. The model continues from the restored content once that content has been recorded."""
-    history, peer, source = context.history, context.coordinator(rng), rng.choice(PLAIN_COLLECTIONS)
-    begin = history.now()
+    peer, source, begin = context.coordinator(rng), rng.choice(PLAIN_COLLECTIONS), context.history.now()
     _restore_on_healthy_cluster(context, peer, backup, {"collections": [source], "overwrite": True})
+    _adopt_content(context, peer, source, backup, "restored backup", begin)
+
+
+def _adopt_content(context: Context, peer: Peer, source: str, archive: Archive, origin: str, begin: float) -> None:
+    """Records the content of a collection that was overwritten since `begin`, and lets the model continue from that content."""
+    history = context.history
     history.add(Write("restore", source, [], DELETED, id_range=[0, 1 << 63], peer=peer_id(peer), begin=begin, end=history.now(), acknowledged=True))
-    content, now = _record_content(context, peer, source, source, backup, "restored backup"), history.now()
+    content, now = _record_content(context, peer, source, source, archive, origin), history.now()
     for point, fields in content.points:
         history.add(Write("restore", source, [point], fields, peer=peer_id(peer), begin=now, end=now, acknowledged=True))
     for entry, value in read_metadata(context, peer).items():
         if entry.startswith(f"{source}/"):
             history.add(MetadataWrite(entry, value, now, now, True))
     wait_healthy(context)
+    wait_converged(context)
+    audit_points(context, context.bed.members, "audit after a restore in place")
 
 
 def _record_content(context: Context, peer: Peer, name: str, source: str, archive: Archive, origin: str, complete: bool = True) -> Read:

@@ -64,7 +64,11 @@ def summarize(findings: list[Finding]) -> Iterator[str]:
 
 def _check_read(reference: Reference, read: Read) -> list[Finding]:
     """A read through an alias is right if it is right for one of the collections that the alias may have named."""
-    candidates = [list(_compare(reference, read, name)) for name in reference.collections(read.target, read.begin, read.end)]
+    collections = reference.collections(read.target, read.begin, read.end)
+    if read.pages > 1 and len(collections) > 1:
+        # The pages may come from different collections, so no single collection has to explain them.
+        return []
+    candidates = [list(_compare(reference, read, name)) for name in collections]
     return min(candidates, key=len, default=[Finding("wrong_metadata", f"{_describe(read)}: the alias does not exist", read.origin)])
 
 

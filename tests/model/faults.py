@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from model.context import COLLECTIONS, Context, layout
-from model.testbed import Peer, peer_id
+from model.testbed import Peer, fill_disk, free_disk, peer_id
 from support.damage import Damage, files_by_kind, shard_folders
-from support.waiting import wait_until
+from support.waiting import let_run, wait_until
 
 Injector = Callable[[Context, Peer, random.Random], Iterator[None]]
 
@@ -87,9 +87,13 @@ def rejecting_partition(context: Context, victim: Peer, _rng: random.Random) -> 
 
 
 @fault(weight=1, seconds=(2, 7), outage=False)
-def full_disk(context: Context, victim: Peer, _rng: random.Random) -> Iterator[None]:
-    with context.bed.full_disk(victim):
-        yield
+def full_disk(_context: Context, victim: Peer, rng: random.Random) -> Iterator[None]:
+    """A peer releases its spare files when the disk is full. Half of the faults take that space away too."""
+    for _ in range(rng.choice([1, 3])):
+        fill_disk(victim)
+        let_run(0.4)
+    yield
+    free_disk(victim)
 
 
 @fault(weight=1, seconds=(0.2, 2), exclusive=True)

@@ -45,6 +45,7 @@ class Read:
     """A successful read of those points among `ids` (default: all) that have the field `selector`.
 
     The result is `points` or `count`. If the read is not `complete`, it may omit points. `origin` says who read, and why.
+    A read of several `pages` resolves an alias again for each page.
     """
 
     kind: str
@@ -54,6 +55,7 @@ class Read:
     ids: list[int] | None = None
     selector: str = EXISTS
     complete: bool = True
+    pages: int = 1
     origin: str = "client"
     peer: int = 0
     begin: float = 0.0

@@ -37,6 +37,7 @@ def scroll_pages(peer: Peer, target: str, _ids: list[int]) -> Read | Response:
         offset = response.result["next_page_offset"]
         if offset is None:
             break
+        read.pages += 1
     return read
 
 

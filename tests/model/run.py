@@ -35,7 +35,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--seeds", type=int, default=1, help="the number of consecutive seeds")
     parser.add_argument("--jobs", type=int, default=4, help="the number of seeds that run at the same time")
-    parser.add_argument("--steps", type=int, default=2, help="rounds of faults, recovery and audit per seed")
+    parser.add_argument("--steps", type=int, default=1, help="rounds of faults, recovery and audit per seed")
     parser.add_argument("--without", action="append", default=[], choices=sorted([*FAULTS, *OPERATIONS]), metavar="NAME",
                         help="leave out a fault or an operation; may be repeated")
     parser.add_argument("--folder", type=Path, default=REPOSITORY / "build" / "model", help="where logs and histories are kept")

@@ -146,6 +146,14 @@ def test_a_write_may_reach_either_collection_after_an_alias_switch_with_unknown_
     assert kinds(*before, found(4, "green", a=7), nothing(4, "blue")) == []
 
 
+def test_the_pages_of_a_scroll_may_come_from_both_collections_only_during_an_alias_switch():
+    def mixed(at, pages):
+        return Read("scroll", "live", [(1, {}), (2, {})], pages=pages, begin=at, end=at + 1)
+    before = [alias(1, "blue"), upsert(2, 7, point=1, target="blue"), upsert(2, 8, point=2, target="green"), alias(5, "green")]
+    assert kinds(*before, mixed(5, pages=2)) == []
+    assert kinds(*before, mixed(5, pages=1)) == kinds(*before, mixed(6, pages=2)) == ["unexpected_point"]
+
+
 def test_acknowledged_metadata_must_be_seen():
     assert kinds(alias(1, "blue"), MetadataRead(alias_entry("live"), "blue", 100, 2, 3)) == []
     assert kinds(alias(1, "blue"), MetadataRead(alias_entry("live"), None, 100, 2, 3)) == ["wrong_metadata"]

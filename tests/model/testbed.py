@@ -5,7 +5,6 @@ import contextlib
 import shutil
 import subprocess
 import threading
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -116,16 +115,6 @@ class Testbed:
         wait_until(ready, f"peer {peer_id(peer)} is ready", READY_SECONDS, poll=0.2)
         self.serving.add(peer)
 
-    @contextlib.contextmanager
-    def full_disk(self, peer: Peer) -> Iterator[None]:
-        """Shrinks the file system to what it holds. The kernel refuses that if the peer has written more in the meantime."""
-        disk = peer.storage.parent
-        wait_until(lambda: _resize(disk, shutil.disk_usage(disk).used), f"{disk} shrinks")
-        try:
-            yield
-        finally:
-            assert _resize(disk, DISK_MIB << 20), f"{disk} could not be enlarged again"
-
     def _settings(self) -> dict[str, str]:
         settings = {
             "BACKUPS__FOLDER": self._folder / "backups",
@@ -141,6 +130,16 @@ class Testbed:
 
 def peer_id(peer: Peer) -> int:
     return FIRST_PEER_ID + int(peer.place)
+
+
+def fill_disk(peer: Peer) -> None:
+    """Shrinks the file system to what it holds. The kernel refuses that if the peer has written more in the meantime."""
+    disk = peer.storage.parent
+    wait_until(lambda: _resize(disk, shutil.disk_usage(disk).used), f"{disk} shrinks")
+
+
+def free_disk(peer: Peer) -> None:
+    assert _resize(peer.storage.parent, DISK_MIB << 20), f"{peer.storage.parent} could not be enlarged again"
 
 
 def _resize(disk: Path, size_bytes: int) -> bool:
