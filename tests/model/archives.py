@@ -6,6 +6,7 @@ the reference model checks it like any other read.
 """
 
 import random
+from pathlib import Path
 
 from model import reads
 from model.context import COLLECTIONS, PLAIN_COLLECTIONS, Archive, Context, layout
@@ -66,8 +67,7 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
         {one.shard for one in before[0]} == {one.shard for one in before[0] if one.peer == peer_id(peer) and one.state == "Active"})
 
     def recover(name: str) -> Response:
-        body = {"location": (peer.folder / "snapshots" / source / snapshot.name).as_uri(), "priority": "snapshot"}
-        return context.administer(peer, "PUT", f"/collections/{name}/snapshots/recover", body, seconds=ARCHIVE_SECONDS, wait=True)
+        return _recover_snapshot(context, peer, name, peer.folder / "snapshots" / source / snapshot.name)
 
     def verify() -> None:
         if complete and source in PLAIN_COLLECTIONS and rng.random() < 0.5:
@@ -85,6 +85,19 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
             _drop(context, peer, name)
     context.deferred.append(verify)
     return True
+
+
+def _recover_snapshot(context: Context, peer: Peer, collection: str, file: Path) -> Response:
+    """A recovery fails with status 501 or 503, and changes nothing, if the autopilot moves one of its shards in the meantime."""
+    def attempt() -> Response | None:
+        response = context.administer(peer, "PUT", f"/collections/{collection}/snapshots/recover",
+                                      {"location": file.as_uri(), "priority": "snapshot"}, seconds=ARCHIVE_SECONDS, wait=True)
+        if context.bed.config.autopilot and response.status in (501, 503):
+            context.statistics["snapshot recoveries interrupted by the autopilot"] += 1
+            return None
+        return response
+    response: Response = wait_until(attempt, f"snapshot {file.name} is recovered beside the autopilot", ROLLBACK_SECONDS, poll=1)
+    return response
 
 
 def _take_backup(context: Context, peer: Peer) -> Archive | None:

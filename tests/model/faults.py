@@ -101,13 +101,14 @@ def corrupt_file(context: Context, victim: Peer, rng: random.Random) -> Iterator
     """Corrupts one file of a replica once it has left the in-sync set.
 
     A log that loses its tail looks like one that was never written, so no server could protect a replica that stays in the set.
+    A run corrupts one file at most, since a second one could hit the only intact replica of a shard.
     """
-    context.corrupted = True
+    intact, context.corrupted = not context.corrupted, True
     _kill(context, victim)
     witness = next(peer for peer in context.bed.members if peer is not victim)
     wait_until(lambda: _is_out_of_sync(witness, victim), f"the replicas of killed peer {peer_id(victim)} leave their in-sync sets", 60, poll=0.2)
     folders = [victim.storage / one for one in shard_folders(victim.storage) if files_by_kind(victim.storage / one)]
-    if folders:
+    if folders and intact:
         folder = rng.choice(folders)
         kinds = files_by_kind(folder)
         damage = Damage(rng, folder, rng.choice(sorted(kinds)), kinds)

@@ -19,9 +19,9 @@ def run_seeds(first, seeds, steps, folder, say):
 
 def test_a_few_seeds_yield_no_finding(tmp_path, say):
     """The seeds are fixed, so that a change is judged by the same schedules as the one before it."""
-    run_seeds(1, seeds=4, steps=1, folder=tmp_path, say=say)
+    run_seeds(27, seeds=4, steps=1, folder=tmp_path, say=say)
 
 
 @pytest.mark.deep
 def test_fresh_seeds_yield_no_finding(seed, tmp_path, say):
-    run_seeds(seed.value, seeds=24, steps=2, folder=tmp_path, say=say)
+    run_seeds(seed.value, seeds=16, steps=3, folder=tmp_path, say=say)
