@@ -25,6 +25,7 @@ def wait_healthy(context: Context) -> None:
                 findings = response.result["findings"] if response.ok else []
                 problem = f"peer {peer_id(peer)}: {[(one['kind'], one['message']) for one in findings[:6]] or response}"
                 _replace_missing_replicas(context, peer, findings)
+                _repeat_failed_backup(context, peer, findings)
                 return False
         return True
     wait_until(healthy, lambda: f"health is ok after the faults ended; {problem}", RECOVERY_SECONDS, POLL_SECONDS)
@@ -56,6 +57,12 @@ def _cancel_drains(context: Context) -> None:
     for peer in list(context.draining):
         if context.administer(context.bed.members[0], "DELETE", f"/cluster/peer/{peer_id(peer)}/drain").ok:
             context.draining.discard(peer)
+
+
+def _repeat_failed_backup(context: Context, peer: Peer, findings: list[Json]) -> None:
+    """A backup may fail under faults. Health then stays degraded until one succeeds."""
+    if {finding["kind"] for finding in findings if finding["severity"] != "info"} == {"backup_failed"}:
+        context.administer(peer, "POST", "/backups", wait=True)
 
 
 def _replace_missing_replicas(context: Context, peer: Peer, findings: list[Json]) -> None:
