@@ -27,7 +27,7 @@ from support.waiting import SLOWDOWN  # noqa: E402
 
 STEP_SECONDS_MAX = 400
 # Each seed has its own network, mounts and process ids. Seeds cannot collide, and the kernel removes whatever a killed run leaves.
-ISOLATION = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+ISOLATION = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
 def parse_arguments() -> argparse.Namespace:
