@@ -163,6 +163,7 @@ def ordinary_update(rng: random.Random, selected: Json) -> Json:
 
 
 def ordinary_request(rng: random.Random) -> Request:
+    body: Json
     selected = {rng.choice(["must", "should", "must_not"]): [rng.choice(list(CONDITIONS.values()))]}
     query = pair_request(*rng.choice(FEATURE_PAIRS))
     read_from = rng.choice([READ_ONLY, READ_ONLY, READ_ONLY, WRITABLE, WITHOUT_SHARDS])

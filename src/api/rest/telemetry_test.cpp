@@ -70,7 +70,7 @@ TEST(Telemetry, TellsMoreOfCollectionsWithEachLevel) {
     EXPECT_TRUE(has(first, R"("collection_data":{"things":{"cpu":7,)"));
     EXPECT_TRUE(has(first, R"("last_responded":"2023-11-14T22:13:20.000000Z")"));
     const auto second = shown({.level = 2});
-    EXPECT_TRUE(has(second, R"("collections":[{"id":"things","config":{)"));
+    EXPECT_TRUE(has(second, R"("collections":[{"id":"things","init_time_ms":0,"config":{)"));
     EXPECT_TRUE(has(second, R"({"id":"things","running_snapshots":0,"running_snapshot_recovery":0,)"
                             R"("total_snapshot_creations":3})"));
     EXPECT_FALSE(has(second, R"("shards")"));
