@@ -37,7 +37,7 @@ def delete(peer, name, ids):
 
 def operate(peer, name, **operation):
     answer = peer.client.post(f"/collections/{name}/cluster", operation, timeout=60)
-    assert answer.status == 200, answer
+    assert answer.status == 200, str(answer)
 
 
 def view(peer, name):
@@ -97,7 +97,7 @@ def merged_content(overruled):
 
 def assert_content(peer, name, expected):
     """A lookup by id finds only points in the shard that owns them; the count also sees those in other shards."""
-    found = peer.client.post(f"/collections/{name}/points", {"ids": list(range(300))}).result
+    found = peer.client.post(f"/collections/{name}/points", {"ids": list(range(300)), "with_payload": True}).result
     assert {point["id"]: point["payload"]["v"] for point in found} == expected, name
     assert peer.client.post(f"/collections/{name}/points/count", {"exact": True}).result["count"] == len(expected), name
 
@@ -154,9 +154,11 @@ def test_writes_that_cannot_be_merged_are_quarantined_and_reported(new_cluster):
 
 
 @pytest.mark.deep
-def test_writes_that_a_forced_promotion_replaces_are_kept_and_mentioned(new_cluster):
+def test_writes_that_a_snapshot_recovery_replaces_are_kept_and_mentioned(new_cluster):
     isolated, peer = diverge(new_cluster(3), {"forced": 1})
-    operate(peer, "forced", force_promote_replica={"shard_id": 0, "peer_id": peer.id, "accept_data_loss": True})
+    path = "/collections/forced/shards/0/snapshots"
+    name = peer.client.post(path, None, wait=True).result["name"]
+    assert peer.client.put(path + "/recover", {"location": name, "priority": "snapshot"}, wait=True).result is True
     isolated.start()
     wait_until(lambda: health(peer)["verdict"] == "ok", lambda: f"a healthy cluster: {health(peer)}", 90, poll=0.2)
     assert [finding["severity"] for finding in unmerged_findings(peer)] == ["info"]
