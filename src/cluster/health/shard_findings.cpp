@@ -352,7 +352,10 @@ void find_in_shards(const Standing& standing, const std::string& name,
                     const meta::CollectionRecord& record, std::vector<Finding>& found) {
     const auto add = [&](std::optional<Finding> finding) {
         if (!finding) return;
-        if (finding->severity > Severity::kDegraded && !takes_requests(record, *finding->shard)) {
+        // Unmerged writes are at risk whether or not their shard still serves requests.
+        if (finding->severity > Severity::kDegraded &&
+            finding->kind != FindingKind::kUnmergedWrites &&
+            !takes_requests(record, *finding->shard)) {
             const bool unusable = finding->severity == Severity::kUnavailable;
             if (unusable && finding->copies) {
                 finding->message =
