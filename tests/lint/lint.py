@@ -15,6 +15,7 @@ import check_docs
 import check_layers
 import check_scripts
 import check_text
+import check_tidy
 from sources import Finding, Tree
 
 # Run by `./dev test --deep`, or when asked for by name.
@@ -47,7 +48,7 @@ def main() -> int:
         "shell": lambda: check_scripts.check_shell(tree),
         "page": lambda: check_scripts.check_page(tree),
         "selftest": lambda: check_selftest(tree),
-        "tidy": lambda: check_compile.check_tidy(tree, args.jobs, lambda: check_compile.prepare_tidy_build(tree, args.jobs)),
+        "tidy": lambda: check_tidy.check(tree, args.jobs, lambda: check_tidy.prepare_build(tree, args.jobs)),
     }
     wanted = args.only or [name for name in checks if name not in DEEP_CHECKS]
     unknown = [name for name in wanted if name not in checks]

@@ -14,6 +14,7 @@ import check_docs  # noqa: E402
 import check_layers  # noqa: E402
 import check_scripts  # noqa: E402
 import check_text  # noqa: E402
+import check_tidy  # noqa: E402
 import ledger  # noqa: E402
 from sources import Tree  # noqa: E402
 
@@ -135,16 +136,16 @@ def plant_build(plant, files):
     rules = pathlib.Path(__file__).resolve().parents[2] / ".clang-tidy"
     tree = plant({".clang-tidy": rules.read_text()} | files)
     entries = [{"directory": str(tree.root), "file": str(tree.root / name),
-                "command": f"{check_compile.COMPILER} -std=c++20 -I{tree.root}/include -c {tree.root / name}"}
+                "command": f"{check_compile.COMPILER} -std=c++20 -I{tree.root}/include -o a.o -c {tree.root / name}"}
                for name in tree.files if name.endswith(".cpp")]
-    database = tree.root / check_compile.BUILD / "compile_commands.json"
+    database = tree.root / check_tidy.BUILD / "compile_commands.json"
     database.parent.mkdir(parents=True, exist_ok=True)
     database.write_text(json.dumps(entries))
     return tree
 
 
 def tidy(tree):
-    return check_compile.check_tidy(tree, 1, list)
+    return check_tidy.check(tree, 1, list)
 
 
 def test_headers_finds_one_that_depends_on_its_includer(plant):
@@ -165,11 +166,19 @@ def test_tidy_reports_a_bad_name_on_every_run(plant):
 def test_tidy_checks_a_file_again_only_after_it_or_the_rules_changed(plant):
     files = {"src/store/a.hpp": "#pragma once\nint good_name();\n", "src/store/a.cpp": '#include "a.hpp"\n'}
     assert tidy(plant_build(plant, files)) == []
-    assert check_compile.check_tidy(plant_build(plant, files), 1, lambda: pytest.fail("nothing has changed")) == []
+    assert check_tidy.check(plant_build(plant, files), 1, lambda: pytest.fail("nothing has changed")) == []
     rules = "Checks: '-*,modernize-use-trailing-return-type'\nHeaderFilterRegex: src\n"
     assert "trailing return type" in texts(tidy(plant_build(plant, files | {".clang-tidy": rules})))
     assert tidy(plant_build(plant, files)) == []
     assert "BadName" in texts(tidy(plant_build(plant, files | {"src/store/a.hpp": "#pragma once\nint BadName();\n"})))
+
+
+def test_tidy_checks_sources_that_cannot_share_a_translation_unit(plant):
+    tree = plant_build(plant, {"src/store/a.cpp": "namespace {\nint same() { return 1; }\n}\n#define QD_B 1\n",
+                               "src/store/b.cpp": "namespace {\nint same() { return 2; }\n}\nint BadName();\n",
+                               "src/store/c.cpp": "#ifdef QD_B\n#error a clash that names do not show\n#endif\nint WorseName();\n"})
+    assert [finding.path for finding in tidy(tree)] == ["src/store/b.cpp", "src/store/c.cpp"]
+    assert "WorseName" in texts(tidy(tree))
 
 
 def test_tidy_does_not_pass_what_it_could_not_check(plant):
