@@ -249,19 +249,23 @@ void Shard::Impl::check_files(const std::shared_ptr<ShardData>& data) {
     }
     // The last replica is not marked for good: it is whole again if the file is put back. A replica
     // with unmerged writes stays open until they have been merged.
-    if (missing && damage_.is_replaceable() && !replicated_->branch()) note_damage(*missing);
+    const auto has_unmerged_writes = [this] {
+        const auto report = replicated_->report();
+        return report && report->branch;
+    };
+    const bool repairable = missing && damage_.is_replaceable() && !has_unmerged_writes();
+    if (repairable) note_damage(*missing);
     const std::lock_guard lock(mutex_);
     if (state_.data != data) return;
     if (missing && !state_.missing_file)
         log_error("shard", "file_missing", "folder={} error={:?}", options_.folder,
                   missing->message);
-    misses_file_ = missing.has_value();
+    misses_file_ = missing && !repairable;
     state_.missing_file = std::move(missing);
 }
 
 std::optional<Error> Shard::Impl::lost_durability() const {
-    if (!misses_file_.load(std::memory_order_relaxed) || damage_.is_replaceable())
-        return std::nullopt;
+    if (!misses_file_.load(std::memory_order_relaxed)) return std::nullopt;
     const std::lock_guard lock(mutex_);
     if (!state_.data || !state_.missing_file) return std::nullopt;
     return Error{ErrorCode::kInternal,

@@ -226,6 +226,7 @@ Result<model::ScrollPage> ReshardRun::read_points(const Now& now, ShardId source
 
 Status ReshardRun::begin_copying() {
     copied_ = false;
+    covered_.clear();
     // They know that writes may have to be routed again, and leave out what is copied.
     QD_TRY(wait_for_peers(Requests::kAll));
     QD_TRY(step(Stage::kMigrating));
@@ -260,7 +261,10 @@ Status ReshardRun::copy_all(ShardId source) {
         request.offset = page.next_offset;
         if (!request.offset) break;
         QD_TRY(look());
-        if (pages % kPagesMax == 0) QD_TRY(follow(source));
+        if (pages % kPagesMax != 0) continue;
+        // The sources that are already copied too, or a purge would cut their logs in the meantime.
+        for (const auto& [followed, covered] : covered_)
+            QD_TRY(follow(followed));
     }
     log_info("cluster", "points_copied", "collection={:?} from={} points={}", now.name,
              source.value, copied);

@@ -292,9 +292,13 @@ void UnmergedTracker::poll(const meta::State& state) {
                 [held = weak_from_this(), peer](Result<PeerReport> response) {
                     // A peer that does not respond is recognized by the age of its last report.
                     const auto self = held.lock();
-                    if (!self || !response.ok()) return;
+                    if (!self) return;
                     const std::lock_guard lock(self->mutex_);
-                    self->reports_[peer] = std::move(*response);
+                    if (response.ok()) {
+                        self->reports_[peer] = std::move(*response);
+                    } else {
+                        self->reports_.try_emplace(peer);
+                    }
                 });
     }
 }
@@ -365,9 +369,12 @@ Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
     const bool silent = peer != deps_.self && deps_.calls->silent(peer);
     const std::lock_guard lock(mutex_);
     const auto last = reports_.find(peer);
+    // Just after a partition has healed, the peer is reachable but its last report predates it.
+    const bool outdated = last != reports_.end() && recent_report(peer) == nullptr;
+    const bool unheard = down || silent || (outdated && peer != deps_.self);
     for (const auto& [name, record] : state.collections()) {
         const bool holds = last != reports_.end() && last->second.unmerged.contains(record->uid);
-        if (!holds && !((down || silent) && is_suspect(state, *record, peer))) continue;
+        if (!holds && !(unheard && is_suspect(state, *record, peer))) continue;
         const auto reason = (holds ? peer_holds_writes(peer) : peer_may_hold_writes(peer)).message;
         // Replacing a peer whose process is known to be gone must stay possible without `force`.
         if (force || (down && !holds)) {
