@@ -25,7 +25,8 @@ TIDY = "clang-tidy-22"
 BUILD = "build/tidy"
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 UNNAMED_NAMESPACE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
-DECLARED_NAME = re.compile(r"^(?:struct|class|enum class|using) (\w+)|^[\w\[][^(={;\n]*?(\w+)(?:\[\w*\])?(?:\(| =|\{|;)", re.MULTILINE)
+DECLARED_NAME = re.compile(r"^(?:struct|class|enum class) (\w+)|^(?!namespace |using [\w:]+;)[\w\[][^(={;\n]*?\b(\w+)(?:\[\w*\])?(?:\(| =|\{|;)",
+                           re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,8 +74,7 @@ class Sources:
 
 def private_names(text: str) -> set[str]:
     """Roughly, what a formatted source declares in its unnamed namespaces."""
-    return {first or second for block in UNNAMED_NAMESPACE.findall(text) for first, second in DECLARED_NAME.findall(block)
-            if not (second or "").startswith("TEST")}
+    return {first or second for block in UNNAMED_NAMESPACE.findall(text) for first, second in DECLARED_NAME.findall(block)}
 
 
 def form_units(tree: Tree, sources: Sources, names: list[str]) -> list[Unit]:
