@@ -185,8 +185,7 @@ TEST(Segment, ScrollsInIdOrderPageByPage) {
             request.limit = 50;
             if (filtered) request.filter = keyword_filter("k", "x");
             Ids all;
-            std::size_t pages = 0;
-            for (;; ++pages) {
+            for (;;) {
                 const auto page = s->scroll(request, Deadline::never()).value();
                 const auto ids = numbers_of(page.points);
                 all.insert(all.end(), ids.begin(), ids.end());
