@@ -71,9 +71,9 @@ def test_files_are_layered_under_variables(new_server, tmp_path):
 
 def test_lines_that_operators_look_for(new_server):
     server = new_server().start()
+    wait_until(lambda: f"Qdrant HTTP listening on {server.http_port}" in server.log_text(), "the HTTP port in the log")
     text = server.log_text()
     assert "Version: 1.20.3" in text
-    assert f"Qdrant HTTP listening on {server.http_port}" in text
     assert re.search(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z +(INFO|WARN) ", text, re.MULTILINE), text
 
 

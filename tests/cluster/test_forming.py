@@ -92,7 +92,7 @@ def test_settings_take_variables(new_peer):
     assert list(peer.cluster()["peers"].items()) == [("4711", {"uri": peer.p2p_uri})]
     assert "WARN" in peer.log_text() and "--bootstrap names this peer itself" in peer.log_text()
     assert "Distributed mode disabled" not in peer.log_text()
-    assert f"Qdrant HTTP listening on {peer.http_port}" in peer.log_text()
+    wait_until(lambda: f"Qdrant HTTP listening on {peer.http_port}" in peer.log_text(), "the HTTP port in the log")
     assert peer.stop() == 0
     # An id is honoured only while there is no Raft state.
     peer.settings["QDRANT__CLUSTER__PEER_ID"] = "4712"
