@@ -64,9 +64,9 @@ void CommonTimeFile::load(Clocks now) {
 void CommonTimeFile::turn(Clocks now) {
     const auto common = static_cast<std::int64_t>(time_.now(now.monotonic, now.wall).value);
     const Offsets offsets{common - monotonic_micros(now.monotonic), common - now.wall};
-    gauge("qdrantd_cluster_clock_offset_milliseconds",
+    gauge("qdrantd_cluster_clock_offset_seconds",
           "The common time of the peers minus the wall clock of this peer.")
-        .set(offsets.wall / 1000);
+        .set(offsets.wall / 1'000'000);
     const bool large = std::abs(offsets.wall) >= kLargeOffsetMicros;
     if (large && !large_offset_) {
         log_warn("cluster", "clock_offset",
