@@ -11,5 +11,7 @@ find_program(QD_MOLD mold)
 if(QD_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
+# Packages and the image list the shared libraries that the server really uses.
+add_link_options("LINKER:--as-needed")
 set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <LINK_FLAGS> <OBJECTS>")
 set(CMAKE_CXX_ARCHIVE_APPEND "<CMAKE_AR> qT <TARGET> <LINK_FLAGS> <OBJECTS>")
