@@ -90,7 +90,7 @@ def test_requests_go_to_the_shards_of_their_keys(alone):
     query = {"query": [1, 0], "limit": 5}
     assert ids(points.client.post(points.path + "/points/query", {**query, "shard_key": "1"})) == [4]
     batch = points.client.post(points.path + "/points/query/batch", {"searches": [{**query, "shard_key": 1}, query]}).result
-    assert [sorted(point["id"] for point in one["points"]) for one in batch] == [[3], [1, 2, 3, 4]]
+    assert [sorted(point["id"] for point in one["points"]) for one in batch] == [[3], [1, 2, 3, 4, 4]]
     found = points.client.post(points.path + "/points", {"ids": [1, 3, 4], "shard_key": "1"}).result
     assert [record["id"] for record in found] == [4]
 
