@@ -140,7 +140,7 @@ TEST_F(AuditLogTest, AStreamGetsTheSameLines) {
         (*log)->note(event("here"));
     }
     EXPECT_FALSE(std::filesystem::exists(options_.folder));
-    std::rewind(stream);
+    ASSERT_EQ(std::fseek(stream, 0, SEEK_SET), 0);
     std::string text(1000, '\0');
     text.resize(std::fread(text.data(), 1, text.size(), stream));
     std::fclose(stream);

@@ -45,7 +45,7 @@ class Commands {
     CLI::App* add(CLI::App* parent, const std::string& name, const std::string& what,
                   const std::string& example);
     template <typename Options>
-    void runs(CLI::App* command, std::shared_ptr<Options> options,
+    void runs(CLI::App* command, const std::shared_ptr<Options>& options,
               Result<int> (*run)(const Context&, const Options&)) {
         command->callback([this, options, run] {
             if (!parsed_.run)

@@ -23,11 +23,7 @@ constexpr std::chrono::seconds kClockDifference{10};
 /// Of an instant as RFC 3339 has it, in UTC.
 std::optional<WallTime> time_of(const std::string& text) {
     std::tm parts{};
-    if (std::sscanf(text.c_str(), "%4d-%2d-%2dT%2d:%2d:%2d", &parts.tm_year, &parts.tm_mon,
-                    &parts.tm_mday, &parts.tm_hour, &parts.tm_min, &parts.tm_sec) != 6)
-        return std::nullopt;
-    parts.tm_year -= 1900;
-    parts.tm_mon -= 1;
+    if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) == nullptr) return std::nullopt;
     return WallTime(std::chrono::seconds(timegm(&parts)));
 }
 

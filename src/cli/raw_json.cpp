@@ -8,7 +8,7 @@ namespace {
 using simdjson::ondemand::json_type;
 
 simdjson::error_code read_raw(simdjson::ondemand::value value, std::string_view& json) {
-    json_type type{};
+    auto type = json_type::null;
     if (const auto code = value.type().get(type)) return code;
     if (type == json_type::object) {
         simdjson::ondemand::object object;

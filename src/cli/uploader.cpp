@@ -123,7 +123,7 @@ Status Uploader::write(Server& server, const Batch& batch, std::size_t first, st
     if (!batch.shard_key.empty()) body += fmt::format(R"(,"shard_key":{})", batch.shard_key);
     body += "}";
     QD_ASSIGN(const auto answer, server.send_patiently("PUT", path_, body));
-    const auto refusal = refusal_of(answer);
+    auto refusal = refusal_of(answer);
     if (refusal.ok()) {
         points_ += last - first;
         return {};

@@ -16,7 +16,7 @@ TEST(ForeignData, TellsWhoseCollectionsAreInTheFolder) {
     for (const std::string path :
          {"collections/books/version.info", "collections/1-77/0/CURRENT",
           "collections/authors/version.info", "collection/notes/storage.sqlite"}) {
-        const std::filesystem::path file(storage + "/" + path);
+        const auto file = std::filesystem::path(storage) / path;
         std::filesystem::create_directories(file.parent_path());
         std::ofstream(file) << "{}";
     }

@@ -116,7 +116,8 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         std::visit([&](auto& work) { run(index, step, work, std::move(sources)); }, step.work);
     }
 
-    void run(std::size_t index, const query::Step& step, query::AskShards& work, Sources sources) {
+    void run(std::size_t index, const query::Step& step, query::AskShards& work,
+             const Sources& sources) {
         ask(index, step, std::move(work.request), sources);
     }
 
@@ -126,7 +127,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     }
 
     void run(std::size_t index, const query::Step& step, query::PickDiverse& work,
-             Sources sources) {
+             const Sources& sources) {
         const auto self = shared_from_this();
         auto work_out = [self, index, &step](Result<Hits> candidates) {
             if (!candidates.ok()) return self->end(index, std::move(candidates));

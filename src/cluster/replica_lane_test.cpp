@@ -85,14 +85,14 @@ struct LanePeer {
     LanePeer(const std::string& folder, PeerId self, FakeLog& log)
         : copies(folder, self, log), calls(copies.calls), consensus(self, log), lane(parts()) {
         copies.on_propose = [this](const ShardChange& change) { lane.propose(change); };
-        table.serve(CallKind::kReport,
-                    [this](PeerId from, std::string body, Deadline, Reply<std::string> reply) {
-                        lane.answer_report(from, std::move(body), std::move(reply));
-                    });
-        table.serve(CallKind::kPropose,
-                    [this](PeerId from, std::string body, Deadline, Reply<std::string> reply) {
-                        lane.answer_proposals(from, std::move(body), std::move(reply));
-                    });
+        table.serve(CallKind::kReport, [this](PeerId from, const std::string& body, Deadline,
+                                              Reply<std::string> reply) {
+            lane.answer_report(from, body, std::move(reply));
+        });
+        table.serve(CallKind::kPropose, [this](PeerId from, const std::string& body, Deadline,
+                                               Reply<std::string> reply) {
+            lane.answer_proposals(from, body, std::move(reply));
+        });
         table.hear([this](PeerId from, const std::string& message) {
             copies.directory.take(from, message);
         });

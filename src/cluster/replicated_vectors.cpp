@@ -46,9 +46,10 @@ void ReplicatedCollections::delete_vector(std::string collection, std::string na
 
 void ReplicatedCollections::change_vector(VectorChange change, Knowledge knowledge,
                                           Reply<model::UpdateResult> reply) {
+    const auto deadline = change.deadline;
     lane_.run_async<model::UpdateResult>(
-        change.deadline, std::move(reply),
-        [this, change, knowledge](Reply<model::UpdateResult> answer) {
+        deadline, std::move(reply),
+        [this, change = std::move(change), knowledge](Reply<model::UpdateResult> answer) {
             propose_vector(change, knowledge, std::move(answer));
         });
 }
@@ -88,7 +89,7 @@ void ReplicatedCollections::propose_vector(const VectorChange& change, Knowledge
                 when_settled_everywhere(uid, change, std::move(reply));
             } else {
                 // Somebody was faster: change what is there now.
-                change_vector(std::move(change), Knowledge::kOwn, std::move(reply));
+                change_vector(change, Knowledge::kOwn, std::move(reply));
             }
         });
 }

@@ -15,7 +15,7 @@ class ReshardingStepsTest : public ::testing::Test {
         record_.resharding.emplace();
         record_.resharding->shard = ShardId(1);
     }
-    std::string progress(Stage stage, CollectionClusterOperation operation) {
+    std::string progress(Stage stage, const CollectionClusterOperation& operation) {
         record_.resharding->stage = stage;
         const auto found = progress_of("c", record_, operation);
         if (!found.ok()) return found.error().message;

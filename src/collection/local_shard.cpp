@@ -327,7 +327,7 @@ void LocalShard::read(Executor& on, ReadOptions options, Reply<T> reply, Work wo
                 (*answer)(std::move(shard).error());
                 return;
             }
-            read_settled<T>(**shard, deadline, std::move(answer), std::move(work));
+            read_settled<T>(**shard, deadline, answer, std::move(work));
         });
     if (!posted.ok()) (*answer)(std::move(posted).error());
 }
@@ -345,7 +345,7 @@ Error why_unsettled(const shard::Shard& shard) {
 
 template <typename T, typename Work>
 void LocalShard::read_settled(shard::Shard& shard, Deadline deadline,
-                              std::shared_ptr<Reply<T>> answer, Work work) {
+                              const std::shared_ptr<Reply<T>>& answer, Work work) {
     const auto asker = std::this_thread::get_id();
     shard.settle(deadline, [this, &shard, asker, deadline, answer,
                             work = std::move(work)](Result<bool> settled) mutable {

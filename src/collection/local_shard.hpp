@@ -140,8 +140,8 @@ class LocalShard final : public ShardClient,
     /// REQUIRES: an EventThread.
     [[nodiscard]] bool ends_soon(const model::QueryRequest& request);
     template <typename T, typename Work>
-    void read_settled(shard::Shard& shard, Deadline deadline, std::shared_ptr<Reply<T>> answer,
-                      Work work);
+    void read_settled(shard::Shard& shard, Deadline deadline,
+                      const std::shared_ptr<Reply<T>>& answer, Work work);
     /// `tell(shard)` if it is open and stays so meanwhile.
     template <typename Tell>
     bool if_open(Tell tell);

@@ -19,6 +19,7 @@ class RoomWhenUsed final : public shard::UpdateRoom {
 
 }  // namespace
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep the request.
 void ShardClient::term_statistics(model::QueryRequest /*request*/, ReadOptions /*options*/,
                                   Reply<model::TermStatistics> reply) {
     reply(Error{ErrorCode::kUnsupported, "this replica does not report term statistics"});

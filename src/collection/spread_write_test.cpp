@@ -152,7 +152,7 @@ TEST_F(SpreadWriteTest, AClientWithoutQueueHasRoomWhenItIsUsed) {
                                     [&](auto got) { room = std::move(*got); });
     const int before = shards_[0].updates;
     room->update(model::DeletePoints{std::vector<model::PointId>{}}, {},
-                 [](Result<model::UpdateResult> result) { EXPECT_TRUE(result.ok()); });
+                 [](const Result<model::UpdateResult>& result) { EXPECT_TRUE(result.ok()); });
     EXPECT_EQ(shards_[0].updates, before + 1);
 }
 

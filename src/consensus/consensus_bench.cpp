@@ -22,7 +22,7 @@ void propose_all(Consensus& peer, std::size_t count, std::uint64_t& counter) {
         answers.push_back(answer->get_future());
         peer.propose(meta::SetClusterKey{"k" + std::to_string(i), std::to_string(++counter)},
                      Deadline::after(std::chrono::seconds(10)),
-                     [answer](Result<bool> given) { answer->set_value(given.ok()); });
+                     [answer](const Result<bool>& given) { answer->set_value(given.ok()); });
     }
     for (auto& answer : answers) {
         if (!answer.get()) std::abort();

@@ -56,19 +56,19 @@ class LocalNetwork {
         restart(peer, Join{std::move(*given), uri_of(peer)});
         return true;
     }
-    Consensus& restart(PeerId peer, Start start) {
-        auto opened = try_open(peer, std::move(start));
+    Consensus& restart(PeerId peer, const Start& start) {
+        auto opened = try_open(peer, start);
         auto& place = place_of(peer);
         const std::unique_lock lock(place.mutex);
         place.peer = std::move(opened).value();
         place.peer->start();
         return *place.peer;
     }
-    Result<std::unique_ptr<Consensus>> try_open(PeerId peer, Start start) {
+    Result<std::unique_ptr<Consensus>> try_open(PeerId peer, const Start& start) {
         QD_ASSIGN(auto store,
                   MetaStore::open(folder_ + "/" + std::to_string(peer.value), shared_, peer));
         auto& place = place_of(peer);
-        return Consensus::open(std::move(store), std::move(start), options_, place, place.observer);
+        return Consensus::open(std::move(store), start, options_, place, place.observer);
     }
     void stop(PeerId peer) { place_of(peer).close(); }
 

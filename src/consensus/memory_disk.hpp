@@ -13,7 +13,7 @@ class MemoryDisk final : public store::KvStore {
   public:
     explicit MemoryDisk(std::shared_ptr<store::MemoryStore> memory) : memory_(std::move(memory)) {}
 
-    static DurableMeta::Opener opener(std::shared_ptr<store::MemoryStore> memory) {
+    static DurableMeta::Opener opener(const std::shared_ptr<store::MemoryStore>& memory) {
         return [memory](store::OpenMode) -> Result<std::unique_ptr<store::KvStore>> {
             return std::unique_ptr<store::KvStore>(std::make_unique<MemoryDisk>(memory));
         };

@@ -346,7 +346,7 @@ TEST_F(NodeTest, EqualChangesUnderWayShareOneProposal) {
     const auto create = meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kOne}}}};
     for (int i = 0; i < 3; ++i) {
         cluster_.node(kOne).propose(create, cluster_.in_ticks(10),
-                                    [&](Result<bool> answer) { answers.push_back(answer); });
+                                    [&](const Result<bool>& answer) { answers.push_back(answer); });
     }
     cluster_.run(2);
     ASSERT_EQ(answers.size(), 3U);
@@ -422,14 +422,14 @@ TEST_F(NodeTest, WaitingForAnIndexEndsWhenItIsApplied) {
     const auto target = cluster_.published(kOne)->index + 1;
     std::optional<Result<std::uint64_t>> answer;
     cluster_.node(kTwo).wait_applied(target, cluster_.in_ticks(50),
-                                     [&](Result<std::uint64_t> given) { answer = given; });
+                                     [&](const Result<std::uint64_t>& given) { answer = given; });
     EXPECT_FALSE(answer.has_value());
     ASSERT_TRUE(cluster_.change(kOne, set_key("a")).ok());
     ASSERT_TRUE(cluster_.run_until([&] { return answer.has_value(); }, 20));
     EXPECT_GE(**answer, target);
     answer.reset();
     cluster_.node(kTwo).wait_applied(target + 100, cluster_.in_ticks(5),
-                                     [&](Result<std::uint64_t> given) { answer = given; });
+                                     [&](const Result<std::uint64_t>& given) { answer = given; });
     cluster_.run(7);
     EXPECT_EQ(answer->error().code, ErrorCode::kTimeout);
 }

@@ -129,7 +129,7 @@ int make_arena(unsigned& arena) {
     if (error != ENOENT) return error;
     extent_hooks_t* chosen = &hooks;
     constexpr std::size_t kPointerBytes = sizeof(void*);
-    return ::mallctl("arenas.create", &arena, &length, &chosen, kPointerBytes);
+    return ::mallctl("arenas.create", &arena, &length, static_cast<void*>(&chosen), kPointerBytes);
 }
 
 int nameless_file(const std::string& folder) {

@@ -449,7 +449,7 @@ TEST_F(SettingsTest, S3HasExactlyOneSourceOfCredentials) {
     const auto with = [](Environment variables) {
         variables.emplace_back("BUCKET", "b");
         for (auto& [name, value] : variables)
-            name = "QDRANT__BACKUPS__S3__" + name;
+            name.insert(0, "QDRANT__BACKUPS__S3__");
         return variables;
     };
     const auto from_file = loaded(

@@ -29,7 +29,7 @@ class ChunkedColumn {
     ChunkedColumn& operator=(const ChunkedColumn&) = delete;
     ~ChunkedColumn() {
         for (auto& chunk : chunks_)
-            std::free(chunk.load(std::memory_order_relaxed));
+            std::free(static_cast<void*>(chunk.load(std::memory_order_relaxed)));
     }
 
     /// Makes sure that `slot` and all below it have memory.

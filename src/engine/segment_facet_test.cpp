@@ -15,7 +15,7 @@ class SegmentFacet : public ::testing::Test {
         EXPECT_TRUE(hits.ok()) << (hits.ok() ? "" : describe(hits.error()));
         return hits.ok() ? *hits : Hits();
     }
-    void index(const char* path, model::FieldSchema schema) {
+    void index(const char* path, const model::FieldSchema& schema) {
         ASSERT_TRUE(segment->create_field_index(path_of(path), schema).ok());
     }
 

@@ -382,7 +382,7 @@ TEST(SegmentVectors, SparseVectorsWeighRareDimensionsMore) {
     model::CollectionConfig config;
     config.params.sparse_vectors["s"].modifier = model::SparseModifier::kIdf;
     SegmentFixture s(config);
-    const auto put = [&](std::uint64_t id, std::vector<std::uint32_t> dimensions,
+    const auto put = [&](std::uint64_t id, const std::vector<std::uint32_t>& dimensions,
                          const std::string& json) {
         SparseVector vector{dimensions, std::vector<float>(dimensions.size(), 1.0F)};
         s.apply(PutPoints{{{PointId(id), {{"s", vector}}, payload_of_json(json)}}});

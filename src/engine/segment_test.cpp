@@ -216,7 +216,7 @@ TEST(Segment, ReadsTakeRoomWhileTheyGather) {
     for (std::uint64_t n = 1; n <= 100; ++n)
         s.put(PointId(n), {1}, R"({"k":")" + text + R"("})");
     const AnswerRooms rooms({.one_bytes = 5'000'000});
-    const auto ask = [&](std::uint64_t limit, model::PayloadSelector payload) {
+    const auto ask = [&](std::uint64_t limit, const model::PayloadSelector& payload) {
         model::ScrollRequest scroll;
         scroll.limit = limit;
         scroll.with_payload = payload;

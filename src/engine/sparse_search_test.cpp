@@ -40,7 +40,8 @@ class SparseSearchTest : public ::testing::Test {
     SparseVector vector(double share, bool negative) {
         SparseVector made;
         for (std::uint32_t dimension = 0; dimension < kDimensions; ++dimension) {
-            if (!random_.chance(share / (1 + dimension / 4))) continue;
+            const auto rarity = 1 + dimension / 4;
+            if (!random_.chance(share / rarity)) continue;
             made.indices.push_back(dimension * 977);
             const auto steps = random_.between(negative ? -3 * steps_ : 0, 3 * steps_);
             made.values.push_back(static_cast<float>(steps) / static_cast<float>(2 * steps_));

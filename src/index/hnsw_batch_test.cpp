@@ -176,7 +176,7 @@ double found_in_clusters(std::size_t size, std::uint64_t seed, bool in_batch) {
         const auto hits = index.search(data.rows().row(slot), 1, 64, {});
         right += !hits.empty() && hits.front().slot == slot ? 1U : 0U;
     }
-    return static_cast<double>(right) / (kAll / 10);
+    return static_cast<double>(right) / (kAll / 10.0);
 }
 
 TEST(HnswIndex, TightClustersAreReached) {

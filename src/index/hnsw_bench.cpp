@@ -401,18 +401,18 @@ Options parse(int argc, char** argv) {
         if (name == "--json") {
             options.json = value;
         } else if (name == "--limit") {
-            options.limit = static_cast<std::uint32_t>(std::max(100, std::atoi(value)));
+            options.limit = static_cast<std::uint32_t>(std::max(100, std::stoi(value)));
         } else if (name == "--dimension") {
             options.dimension =
-                static_cast<std::uint32_t>(std::max(16, std::atoi(value) / 16 * 16));
+                static_cast<std::uint32_t>(std::max(16, std::stoi(value) / 16 * 16));
         } else if (name == "--rounds") {
-            options.rounds = std::max(1, std::atoi(value));
+            options.rounds = std::max(1, std::stoi(value));
         } else if (name == "--build-rounds") {
-            options.build_rounds = std::max(1, std::atoi(value));
+            options.build_rounds = std::max(1, std::stoi(value));
         } else if (name == "--ef-construct") {
             options.ef_construct.clear();
             for (const char* at = value; *at != '\0'; at += std::strcspn(at, ","), at += *at == ',')
-                options.ef_construct.push_back(static_cast<std::uint32_t>(std::atoi(at)));
+                options.ef_construct.push_back(static_cast<std::uint32_t>(std::stoi(at)));
         } else {
             fmt::print(stderr, "unknown option {}\n", name);
             std::exit(2);

@@ -267,7 +267,9 @@ std::size_t HnswIndex::Impl::survey_some(std::size_t limit) {
     for (Slot slot = from; slot < to; ++slot) {
         if (graph.levels(slot) > 0) lengths.observe(slot);
     }
-    if (to > from && (surveyed += to - from) == survey_end && edges == Edges::kUnchecked)
+    if (to <= from) return survey_end - to;
+    const auto surveyed_now = surveyed += to - from;
+    if (surveyed_now == survey_end && edges == Edges::kUnchecked)
         edges = lengths.vary() ? Edges::kOutdated : Edges::kCurrent;
     return survey_end - to;
 }
@@ -346,8 +348,8 @@ bool HnswIndex::Impl::codes_are_stale(std::span<const Slot> arriving) const {
 
 void HnswIndex::Impl::check_calibration(std::size_t inserts) {
     const std::size_t interval = std::max(kInsertsPerCheckMin, graph.size() / kCheckedGrowth);
-    if ((unchecked_inserts += inserts) < interval || unchecked_inserts.exchange(0) < interval)
-        return;
+    const auto unchecked = unchecked_inserts += inserts;
+    if (unchecked < interval || unchecked_inserts.exchange(0) < interval) return;
     if (!codes_are_stale({})) return;
     const std::unique_lock mode(mode_mutex);
     requantized += graph.size();

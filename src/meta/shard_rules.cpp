@@ -186,7 +186,7 @@ Result<bool> apply(CollectionRecord& record, const AbortTransfer& change,
                    const RuleContext& context) {
     const auto found = find_transfer(record, change.key);
     if (found == record.transfers.end()) return no_transfer(change.key, change.collection);
-    const auto transfer = *found;
+    const auto transfer = std::move(*found);
     record.transfers.erase(found);
     if (transfer.key.to_shard) {
         give_up_points(record, transfer);

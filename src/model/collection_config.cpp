@@ -7,6 +7,7 @@ namespace {
 
 template <typename T, typename U>
 void take(T& target, const std::optional<U>& given) {
+    // NOLINTNEXTLINE(bugprone-optional-value-conversion): not every target is an optional.
     if (given) target = *given;
 }
 

@@ -143,15 +143,19 @@ QuantizationConfig decode_quantization(const Json& json) {
     QuantizationConfig config;
     const FieldReader methods{json};
     const Json* own = nullptr;
-    if ((own = methods.given("scalar")) != nullptr) {
+    if (methods.given("scalar") != nullptr) {
+        own = methods.given("scalar");
         FieldReader{*own}("quantile", config.method.emplace<ScalarQuantization>().quantile);
-    } else if ((own = methods.given("product")) != nullptr) {
+    } else if (methods.given("product") != nullptr) {
+        own = methods.given("product");
         config.method = ProductQuantization{value_of(kCompressionWords, own->at("compression"))};
-    } else if ((own = methods.given("binary")) != nullptr) {
+    } else if (methods.given("binary") != nullptr) {
+        own = methods.given("binary");
         auto& binary = config.method.emplace<BinaryQuantization>();
         FieldReader{*own}("encoding", binary.encoding, kEncodingWords);
         FieldReader{*own}("query_encoding", binary.query_encoding, kQueryEncodingWords);
-    } else if ((own = methods.given("turbo")) != nullptr) {
+    } else if (methods.given("turbo") != nullptr) {
+        own = methods.given("turbo");
         FieldReader{*own}("bits", config.method.emplace<TurboQuantization>().bits, kBitsWords);
     } else {
         throw Undecodable{"unknown method of quantization"};

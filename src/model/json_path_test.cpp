@@ -55,8 +55,7 @@ TEST(JsonPath, RefusesWhatIsNoPath) {
                              "\xFF",
                              "a\xC3",
                              "a[18446744073709551616]",
-                             "a\xE2\x80\x93"
-                             "b"}) {
+                             "a\u2013b"}) {
         const auto parsed = JsonPath::parse(text);
         ASSERT_FALSE(parsed.ok()) << text;
         EXPECT_EQ(parsed.error().code, ErrorCode::kBadInput);

@@ -35,7 +35,8 @@ TextMatcher::TextMatcher(const MatchText& match, std::shared_ptr<const text::Ana
         text_ = match.text;
         return;
     }
-    analyzer_ = analyzer ? std::move(analyzer) : plain_words();
+    analyzer_ = std::move(analyzer);
+    if (!analyzer_) analyzer_ = plain_words();
     const bool phrase = kind_ == MatchText::Kind::kPhrase;
     const auto use = kind_ == MatchText::Kind::kText ? text::Use::kFilter : text::Use::kAnyWord;
     words_ = analyzer_->tokens(match.text, phrase ? text::Use::kPhrase : use);

@@ -265,7 +265,7 @@ TEST(FieldSchema, EchoesItsForm) {
 
 TEST(Validate, NamesTheMistake) {
     const auto params = example_config().params;
-    const auto message = [&](NamedVectors vectors) {
+    const auto message = [&](const NamedVectors& vectors) {
         const auto status = validate_vectors(params, vectors);
         return status.ok() ? std::string() : status.error().message;
     };

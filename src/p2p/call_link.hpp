@@ -76,7 +76,7 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     };
     struct Outgoing {
         std::uint64_t id = 0;
-        cluster::CallKind kind{};
+        cluster::CallKind kind = cluster::CallKind::kUpdate;
         std::string body;
     };
 

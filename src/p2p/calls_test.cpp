@@ -29,7 +29,7 @@ std::string text_of(std::size_t bytes) {
 class Callee final : public cluster::PeerCallHandler {
   public:
     struct Held {
-        CallKind kind{};
+        CallKind kind = CallKind::kUpdate;
         std::string body;
         Deadline deadline;
         Reply<std::string> reply;
@@ -385,17 +385,18 @@ class CallLinkTest : public ::testing::Test {
     std::condition_variable opened_;
     std::vector<std::shared_ptr<FakeStream>> streams_;
     std::vector<Gate::Pass> passes_;
-    std::shared_ptr<CallLink> link_ = std::make_shared<CallLink>(
-        LinkContext{options_, loop_, gate_, nullptr, random_, identity_}, kB,
-        *PeerUri::parse("http://127.0.0.1:1/"),
-        [this](const PeerUri&, const DialOptions&, EventLoop&, const Route&,
-               std::shared_ptr<CallStreamOwner>, Gate::Pass pass) -> std::shared_ptr<CallStream> {
-            const std::lock_guard lock(mutex_);
-            passes_.push_back(std::move(pass));
-            streams_.push_back(std::make_shared<FakeStream>());
-            opened_.notify_all();
-            return streams_.back();
-        });
+    std::shared_ptr<CallLink> link_ =
+        std::make_shared<CallLink>(LinkContext{options_, loop_, gate_, nullptr, random_, identity_},
+                                   kB, *PeerUri::parse("http://127.0.0.1:1/"),
+                                   [this](const PeerUri&, const DialOptions&, EventLoop&,
+                                          const Route&, const std::shared_ptr<CallStreamOwner>&,
+                                          Gate::Pass pass) -> std::shared_ptr<CallStream> {
+                                       const std::lock_guard lock(mutex_);
+                                       passes_.push_back(std::move(pass));
+                                       streams_.push_back(std::make_shared<FakeStream>());
+                                       opened_.notify_all();
+                                       return streams_.back();
+                                   });
 };
 
 TEST_F(CallLinkTest, AStreamWhoseEndIsToldBeforeItsHelloIsNotWrittenTo) {

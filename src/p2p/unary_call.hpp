@@ -45,7 +45,7 @@ class UnaryCall final : public grpc::ServerBidiReactor<Request, Response> {
     void refuse(const Error& error) { finish(*open_, to_grpc(error)); }
     /// `write` puts the value into the response.
     template <typename Value, typename Write>
-    Reply<Value> reply(Write write) {
+    Reply<Value> reply(const Write& write) {
         return [open = open_, write](Result<Value> result) {
             if (!result.ok()) return finish(*open, to_grpc(result.error()));
             const std::lock_guard lock(open->mutex);

@@ -33,7 +33,7 @@ using Unary = model::UnaryExpression::Kind;
 class FormulaTest : public ::testing::Test {
   protected:
     Result<float> score(Expression root, const std::string& payload = "{}",
-                        std::vector<std::optional<float>> scores = {}) {
+                        const std::vector<std::optional<float>>& scores = {}) {
         const model::Formula formula{std::move(root), defaults};
         if (auto valid = check_formula(formula); !valid.ok()) return valid.error();
         const std::function<bool(std::string_view)> has_vector = [](std::string_view name) {

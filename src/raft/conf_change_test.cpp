@@ -6,7 +6,8 @@
 namespace qdrantd::raft {
 namespace {
 
-ConfState state(std::vector<std::uint64_t> voters, std::vector<std::uint64_t> learners = {}) {
+ConfState state(const std::vector<std::uint64_t>& voters,
+                const std::vector<std::uint64_t>& learners = {}) {
     ConfState conf;
     for (const auto peer : voters)
         conf.voters.emplace_back(peer);

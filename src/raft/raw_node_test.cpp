@@ -12,7 +12,7 @@
 namespace qdrantd::raft {
 namespace {
 
-ConfState voters(std::vector<std::uint64_t> ids) {
+ConfState with_voters(const std::vector<std::uint64_t>& ids) {
     ConfState conf;
     for (const auto peer : ids)
         conf.voters.emplace_back(peer);
@@ -61,20 +61,20 @@ void elect(RawNode& node, MemoryLog& log) {
 }
 
 TEST(RawNode, RefusesOptionsThatDoNotValidate) {
-    const MemoryLog log(voters({1}));
+    const MemoryLog log(with_voters({1}));
     const auto node = RawNode::create(Config{}, log, silent_events());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kValidation);
 }
 
 TEST(RawNode, RefusesALogThatContradictsItsHardState) {
-    MemoryLog commit_beyond(voters({1}));
+    MemoryLog commit_beyond(with_voters({1}));
     commit_beyond.set_hard_state({3, kNoPeer, 5});
     auto node = RawNode::create(config_of(1), commit_beyond, silent_events());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kChecksum);
 
-    MemoryLog term_behind(voters({1}));
+    MemoryLog term_behind(with_voters({1}));
     Ready ready;
     ready.entries = {{1, 4, EntryKind::kData, "x"}};
     ready.hard_state = HardState{3, kNoPeer, 0};
@@ -83,26 +83,26 @@ TEST(RawNode, RefusesALogThatContradictsItsHardState) {
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kChecksum);
 
-    MemoryLog applied_beyond(voters({1}));
+    MemoryLog applied_beyond(with_voters({1}));
     applied_beyond.set_applied(1);
     EXPECT_FALSE(RawNode::create(config_of(1), applied_beyond, silent_events()).ok());
 }
 
 TEST(RawNode, FindsTheMembershipInTheLog) {
-    MemoryLog log(voters({1}));
+    MemoryLog log(with_voters({1}));
     Ready ready;
-    ready.entries = {{1, 1, EntryKind::kConfig, encode_conf_entry({{}, voters({1, 2})})},
-                     {2, 1, EntryKind::kConfig, encode_conf_entry({{}, voters({1, 2, 3})})}};
+    ready.entries = {{1, 1, EntryKind::kConfig, encode_conf_entry({{}, with_voters({1, 2})})},
+                     {2, 1, EntryKind::kConfig, encode_conf_entry({{}, with_voters({1, 2, 3})})}};
     ready.hard_state = HardState{1, kNoPeer, 1};
     log.save(ready);
     const auto status = start(log)->status();
-    EXPECT_EQ(status.conf, voters({1, 2, 3}));
+    EXPECT_EQ(status.conf, with_voters({1, 2, 3}));
     EXPECT_EQ(status.conf_index, 2U);
     EXPECT_FALSE(status.conf_committed);
 }
 
 TEST(RawNode, SingleVoterLeadsOnlyWhenItsVoteIsDurable) {
-    MemoryLog log(voters({1}));
+    MemoryLog log(with_voters({1}));
     auto node = start(log);
     ASSERT_TRUE(node->campaign().ok());
     EXPECT_EQ(node->status().role, Role::kCandidate);
@@ -121,7 +121,7 @@ TEST(RawNode, SingleVoterLeadsOnlyWhenItsVoteIsDurable) {
 }
 
 TEST(RawNode, PromisesWaitForTheDisk) {
-    MemoryLog log(voters({1, 2, 3}));
+    MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     ASSERT_TRUE(node->step(message(MessageKind::kVote, 2, 5)).ok());
     auto ready = turn(*node, log);
@@ -142,7 +142,7 @@ TEST(RawNode, PromisesWaitForTheDisk) {
 // What lies behind an append may be another leader's, and is neither acknowledged nor committed
 // with it.
 TEST(RawNode, AppendVouchesOnlyForWhatItCovers) {
-    MemoryLog log(voters({1, 2, 3}));
+    MemoryLog log(with_voters({1, 2, 3}));
     Ready tail;
     tail.entries = {
         {1, 1, EntryKind::kNoop, ""}, {2, 1, EntryKind::kData, "a"}, {3, 1, EntryKind::kData, "b"}};
@@ -163,7 +163,7 @@ TEST(RawNode, AppendVouchesOnlyForWhatItCovers) {
 
 // An emptied voter has forgotten whom it follows, so its answer to a heartbeat confirms no read.
 TEST(RawNode, EmptiedVoterConfirmsNoRead) {
-    MemoryLog log(voters({1, 2}));
+    MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     ASSERT_NO_FATAL_FAILURE(elect(*node, log));
     turn(*node, log);
@@ -186,7 +186,7 @@ TEST(RawNode, EmptiedVoterConfirmsNoRead) {
 }
 
 TEST(RawNode, RefusesMalformedMessages) {
-    MemoryLog log(voters({1, 2, 3}));
+    MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     std::vector<Message> bad;
     bad.push_back(message(static_cast<MessageKind>(99), 2, 1));
@@ -222,7 +222,7 @@ TEST(RawNode, RefusesMalformedMessages) {
 }
 
 TEST(RawNode, APeerThatIsReachedHearsOfItsLeaderAtOnce) {
-    MemoryLog log(voters({1, 2}));
+    MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     node->report_reached(PeerId{2});
     EXPECT_FALSE(node->has_ready()) << "it does not lead";
@@ -238,7 +238,7 @@ TEST(RawNode, APeerThatIsReachedHearsOfItsLeaderAtOnce) {
 }
 
 TEST(RawNode, WhoFollowedAProcessThatIsGoneAsksForVotesSoon) {
-    MemoryLog log(voters({1, 2, 3}));
+    MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     ASSERT_TRUE(node->step(message(MessageKind::kHeartbeat, 3, 1)).ok());
     turn(*node, log);
@@ -262,7 +262,7 @@ TEST(RawNode, WhoFollowedAProcessThatIsGoneAsksForVotesSoon) {
 }
 
 TEST(RawNode, SaysSoWhenThereIsNoLeader) {
-    MemoryLog log(voters({1, 2}));
+    MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     EXPECT_EQ(node->propose("x").error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(node->read_index().error().code, ErrorCode::kUnavailable);
@@ -270,7 +270,7 @@ TEST(RawNode, SaysSoWhenThereIsNoLeader) {
 }
 
 TEST(RawNode, BoundsProposalsAndReads) {
-    MemoryLog log(voters({1, 2}));
+    MemoryLog log(with_voters({1, 2}));
     auto config = config_of(1);
     config.max_entry_bytes = 100;
     config.max_uncommitted_bytes = 300;
@@ -290,7 +290,7 @@ TEST(RawNode, BoundsProposalsAndReads) {
 TEST(RawNode, SameSeedSameOutputs) {
     std::string first;
     for (int run = 0; run < 2; ++run) {
-        MemoryLog log(voters({1, 2, 3}));
+        MemoryLog log(with_voters({1, 2, 3}));
         auto node = start(log);
         std::string trace;
         for (int tick = 0; tick < 300; ++tick) {

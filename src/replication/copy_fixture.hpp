@@ -14,8 +14,8 @@ namespace qdrantd::replication {
 
 inline Effect effect(const char* text) { return std::make_shared<const std::string>(text); }
 
-inline ReplicaSet set_of(std::vector<std::uint64_t> members,
-                         std::vector<std::uint64_t> others = {}) {
+inline ReplicaSet set_of(const std::vector<std::uint64_t>& members,
+                         const std::vector<std::uint64_t>& others = {}) {
     ReplicaSet set;
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
@@ -121,8 +121,9 @@ struct Copy {
     std::vector<TransferNeeded> transfers;
 };
 
-inline Message append(std::uint64_t epoch, LogPosition previous, std::vector<std::uint64_t> epochs,
-                      std::uint64_t confirmed, std::uint64_t from = 1, std::uint64_t to = 2) {
+inline Message append(std::uint64_t epoch, LogPosition previous,
+                      const std::vector<std::uint64_t>& epochs, std::uint64_t confirmed,
+                      std::uint64_t from = 1, std::uint64_t to = 2) {
     Message message;
     message.from = PeerId(from);
     message.to = PeerId(to);

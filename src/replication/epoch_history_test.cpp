@@ -6,7 +6,7 @@
 namespace qdrantd::replication {
 namespace {
 
-EpochHistory make(std::vector<std::pair<std::uint64_t, std::uint64_t>> starts) {
+EpochHistory make(const std::vector<std::pair<std::uint64_t, std::uint64_t>>& starts) {
     std::vector<EpochStart> list;
     for (const auto& [epoch, first] : starts)
         list.push_back({Epoch(epoch), OpSeq(first)});

@@ -12,9 +12,9 @@ namespace qdrantd::shard {
 
 namespace {
 
-const model::PointId& id_of(const model::PointId& id) { return id; }
+model::PointId id_of(const model::PointId& id) { return id; }
 template <typename Point>
-const model::PointId& id_of(const Point& point) {
+model::PointId id_of(const Point& point) {
     return point.id;
 }
 

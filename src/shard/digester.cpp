@@ -102,7 +102,7 @@ Status Digester::add_all(Job& job) const {
         return {};
     };
     std::string scratch;
-    const auto walked = job.points->for_each([&](OpSeq, model::Point point) -> Status {
+    auto walked = job.points->for_each([&](OpSeq, model::Point point) -> Status {
         QD_TRY(keep_going());
         add(job.digest, std::move(point), scratch);
         return {};

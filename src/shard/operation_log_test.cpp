@@ -255,7 +255,7 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
 TEST_F(OperationLogTest, DamageIsFound) {
     fill(3);
     const auto value = store_.get(engine::kLogFamily, log_key(OpSeq(2))).value().value();
-    const auto put = [&](std::string changed) {
+    const auto put = [&](const std::string& changed) {
         store::WriteBatch batch;
         batch.put(engine::kLogFamily, log_key(OpSeq(2)), changed);
         ASSERT_TRUE(store_.write(batch, store::Sync::kNoSync).ok());

@@ -425,7 +425,8 @@ TEST(ReplicatedShard, AHandOverMovesTheReignWithoutAnError) {
     copies.start(2);
     ASSERT_TRUE(copies.write(put(1, 3)).ok());
     std::promise<bool> begun;
-    copies.shard(1).hand_over(PeerId(2), [&](Status status) { begun.set_value(status.ok()); });
+    copies.shard(1).hand_over(PeerId(2),
+                              [&](const Status& status) { begun.set_value(status.ok()); });
     EXPECT_TRUE(begun.get_future().get());
     EXPECT_TRUE(wait_until([&] { return reigns(copies, 2); }));
     EXPECT_EQ(copies.set().in_sync_count(), 2U);

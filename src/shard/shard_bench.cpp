@@ -95,7 +95,7 @@ void upload(benchmark::State& state) {
         window.enter();
         opened.value()->update(
             std::move(operation), WriteOptions{},
-            [&window](Result<model::UpdateResult> result) { window.leave(result.ok()); });
+            [&window](const Result<model::UpdateResult>& result) { window.leave(result.ok()); });
     }
     if (window.drain() > 0) state.SkipWithError("an update was refused");
     const double used = cpu_seconds() - cpu;

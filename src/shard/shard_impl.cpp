@@ -180,6 +180,7 @@ std::shared_ptr<ShardData> Shard::Impl::data() const {
     return state_.data;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the caller gives up its reference.
 void Shard::Impl::install(std::shared_ptr<ShardData> data) {
     const auto fields = data->schema().fields;
     {

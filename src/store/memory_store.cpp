@@ -113,7 +113,7 @@ std::unique_ptr<Iterator> MemoryStore::iterate(Family family, std::string lower,
     const auto end = upper.empty() ? rows.end() : rows.lower_bound(upper);
     RowList copy;
     for (auto row = rows.lower_bound(lower); row != end && row != rows.end(); ++row) {
-        copy.push_back(*row);
+        copy.emplace_back(*row);
     }
     return std::make_unique<ListIterator>(std::move(copy));
 }

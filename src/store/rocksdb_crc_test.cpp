@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace rocksdb::crc32c {
+// NOLINTNEXTLINE(readability-identifier-naming): RocksDB names it.
 std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size);
 }  // namespace rocksdb::crc32c
 extern "C" std::uint32_t qdrantd_rocksdb_crc(std::uint32_t crc, const char* data, std::size_t size);

@@ -27,7 +27,7 @@ inline UChar32 next_character(std::string_view text, std::size_t& at) {
     auto i = static_cast<std::int64_t>(at);
     const auto size = static_cast<std::int64_t>(text.size());
     UChar32 character = kBroken;
-    U8_NEXT(bytes, i, size, character);
+    U8_NEXT(bytes, i, size, character);  // NOLINT(bugprone-inc-dec-in-conditions): a macro of ICU.
     at = static_cast<std::size_t>(i);
     return character < 0 ? kBroken : character;
 }

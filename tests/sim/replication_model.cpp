@@ -113,8 +113,9 @@ void Model::fail(const State& state, const std::string& why) {
     for (auto step = state.steps; step; step = step->before)
         lines.push_back(step->what);
     std::string text = why;
-    for (auto line = lines.rbegin(); line != lines.rend(); ++line)
-        text += "\n  " + *line;
+    std::reverse(lines.begin(), lines.end());
+    for (const auto& line : lines)
+        text.append("\n  ").append(line);
     throw Violation(text);
 }
 

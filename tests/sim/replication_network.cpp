@@ -9,7 +9,7 @@
 
 namespace qdrantd::replication::sim {
 
-void World::send(PeerId from, PeerId to, Payload payload) {
+void World::send(PeerId from, PeerId to, const Payload& payload) {
     // Proposals find the leader of the time of their arrival.
     if (faults_ && random_.chance(plan_.loss)) return;
     const int copies = faults_ && random_.chance(plan_.duplication) ? 2 : 1;

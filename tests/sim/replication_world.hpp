@@ -123,7 +123,7 @@ class World {
     void say(const std::string& line) const;
 
     // replication_network.cpp: packets, faults, transfers
-    void send(PeerId from, PeerId to, Payload payload);
+    void send(PeerId from, PeerId to, const Payload& payload);
     void deliver_due();
     void deliver(const Packet& packet);
     void take(Peer& peer, const Packet& packet);

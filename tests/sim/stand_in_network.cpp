@@ -10,7 +10,7 @@
 
 namespace qdrantd::replication::sim::alone {
 
-void World::send(PeerId from, PeerId to, Payload payload) {
+void World::send(PeerId from, PeerId to, const Payload& payload) {
     if (faults_ && random_.chance(plan_.loss)) return;
     const int copies = faults_ && random_.chance(plan_.duplication) ? 2 : 1;
     for (int i = 0; i < copies; ++i) {

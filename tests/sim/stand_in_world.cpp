@@ -127,7 +127,7 @@ void World::apply_consensus(Peer& one) {
     one.replica->set_changed(consensus_->state(one.index));
     for (auto& message :
          release(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
-        send(one.id, message.to, std::move(message));
+        send(one.id, message.to, message);
     pump(one);
 }
 

@@ -176,7 +176,7 @@ class World {
     void forget(Peer& peer, const LeaseGrant& grant) const;
 
     // stand_in_network.cpp: packets, faults, transfers
-    void send(PeerId from, PeerId to, Payload payload);
+    void send(PeerId from, PeerId to, const Payload& payload);
     void deliver_due();
     void take(Peer& peer, const Packet& packet);
     void take_write(Peer& peer, PeerId from, const WriteRequest& request);

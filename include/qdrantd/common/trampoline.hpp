@@ -17,7 +17,7 @@ class Trampoline {
     /// Runs `step` now, or leaves it to the thread that is still inside the previous step.
     /// REQUIRES: every call passes an equivalent `step`.
     template <typename Step>
-    void run(Step step) {
+    void run(const Step& step) {
         if (pending_.fetch_add(1) != 0) return;
         do {
             step();

@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 
 #include <cstdio>
+#include <fstream>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -82,11 +83,8 @@ std::string padded_body(std::size_t size) {
 std::size_t resident_bytes() {
     std::size_t pages = 0;
     std::size_t resident = 0;
-    auto* file = std::fopen("/proc/self/statm", "r");
-    if (file == nullptr) return 0;
-    const int read = std::fscanf(file, "%zu %zu", &pages, &resident);
-    std::fclose(file);
-    return read == 2 ? resident * 4096 : 0;
+    EXPECT_TRUE(std::ifstream("/proc/self/statm") >> pages >> resident);
+    return resident * 4096;
 }
 
 TEST_F(ConnectionTest, KeepsConnectionsAndAnswersPipelinedRequestsInOrder) {

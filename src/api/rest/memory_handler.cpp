@@ -43,16 +43,14 @@ void append_named(std::string& out, const Uses& uses, NameOf name_of, Append app
 
 void append_vector_uses(std::string& out,
                         const std::map<std::string, model::VectorMemory>& vectors) {
-    append_named(
-        out, vectors, [](const std::string& name) -> const std::string& { return name; },
-        [&out](const model::VectorMemory& use) {
-            append_use(out, "storage", use.storage);
-            out.push_back(',');
-            append_use(out, "index", use.index);
-            if (use.quantized == model::MemoryUse()) return;
-            out.push_back(',');
-            append_use(out, "quantized", use.quantized);
-        });
+    append_named(out, vectors, std::identity(), [&out](const model::VectorMemory& use) {
+        append_use(out, "storage", use.storage);
+        out.push_back(',');
+        append_use(out, "index", use.index);
+        if (use.quantized == model::MemoryUse()) return;
+        out.push_back(',');
+        append_use(out, "quantized", use.quantized);
+    });
 }
 
 void append_memory(std::string& out, const model::MemoryReport& report) {

@@ -22,7 +22,7 @@ using metrics::Answers;
 template <typename All, typename Value>
 void append_by_collection(MetricText& out, const All& all, const ShownNames& names,
                           std::string_view name, std::string_view type, std::string_view help,
-                          Value value) {
+                          const Value& value) {
     out.begin(name, type, help);
     for (const auto& [collection, one] : all)
         out.add({{"id", names.of(collection)}}, value(one));
@@ -273,8 +273,8 @@ void append_copy_metrics(MetricText& out, const CopiesOfAll& all, const ShownNam
     append_active_copies(out, all);
     out.gauge("collections_total", "number of collections", all.size());
     append_vector_counts(out, all, names);
-    const auto append = [&](std::string_view name, std::string_view help, auto value) {
-        append_by_collection(out, all, names, name, "gauge", help, std::move(value));
+    const auto append = [&](std::string_view name, std::string_view help, const auto& value) {
+        append_by_collection(out, all, names, name, "gauge", help, value);
     };
     append("collection_points", "points in the copies here",
            sum_here([](const auto& copy) { return copy.points; }));

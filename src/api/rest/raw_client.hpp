@@ -74,7 +74,7 @@ class RawClient {
         }
         answer.body = received_.substr(0, length);
         received_.erase(0, length);
-        answer.status = std::atoi(answer.head.c_str() + 9);
+        answer.status = std::stoi(answer.head.substr(9, 3));
         return answer;
     }
 

@@ -45,7 +45,7 @@ TEST(ShortFloat, SaysWhatTheLibrarySays) {
         for (std::uint32_t near = 0; near < 200; ++near)
             ASSERT_TRUE(check((exponent << 23U) + near - 100));
     }
-    for (float value = 1; value < 1e7F; value *= 10)
+    for (const float value : {1e0F, 1e1F, 1e2F, 1e3F, 1e4F, 1e5F, 1e6F})
         ASSERT_TRUE(check(std::bit_cast<std::uint32_t>(value)));
     ASSERT_TRUE(check(last));
 }

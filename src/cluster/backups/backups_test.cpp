@@ -86,7 +86,7 @@ class BackupTargetTest : public ::testing::Test {
                               const std::map<std::string, std::string>& contents) const {
         shard::SnapshotList list{Epoch(2), OpSeq(9), {}};
         for (const auto& [name, bytes] : contents) {
-            const auto path = root_ + "/" + folder + "/" + name;
+            const auto path = fmt::format("{}/{}/{}", root_, folder, name);
             fs::create_directories(fs::path(path).parent_path());
             std::ofstream(path) << bytes;
             list.files.push_back({name, bytes.size(), 0});
@@ -150,7 +150,7 @@ TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
     const auto fetched = fetch_shard(*list, back, objects, moving_);
     ASSERT_TRUE(fetched.ok()) << describe(fetched.error());
     for (const auto& [name, bytes] : changed)
-        EXPECT_EQ(store::read_file(back + "/" + name).value(), bytes) << name;
+        EXPECT_EQ(store::read_file(fmt::format("{}/{}", back, name)).value(), bytes) << name;
     const auto read = shard::read_snapshot_list(back);
     ASSERT_TRUE(read.ok()) << describe(read.error());
     EXPECT_TRUE(shard::verify_snapshot(back, *read).ok()) << "with the checksums of snapshots";

@@ -69,8 +69,9 @@ std::vector<BackupDescription> merge_listing(const Catalog& catalog,
     std::stable_sort(entries.begin(), entries.end(),
                      [](const auto& a, const auto& b) { return a.sequence < b.sequence; });
     std::vector<BackupDescription> backups;
-    for (auto at = entries.rbegin(); at != entries.rend(); ++at)
-        backups.push_back(std::move(at->backup));
+    for (auto& entry : entries)
+        backups.push_back(std::move(entry.backup));
+    std::reverse(backups.begin(), backups.end());
     return backups;
 }
 

@@ -26,7 +26,7 @@ std::string bytes_of(const T& value) {
 
 /// `reply`, given the bytes that `write` makes of the value.
 template <typename T, typename Write>
-Reply<T> writing(Reply<std::string> reply, Write write) {
+Reply<T> writing(Reply<std::string> reply, const Write& write) {
     return [reply = std::move(reply), write](Result<T> result) mutable {
         if (result.ok()) {
             reply(write(*result));

@@ -155,7 +155,7 @@ Roaring TextIndex::with_any(const std::vector<std::string>& words) const {
 Roaring TextIndex::with_phrase(std::string_view phrase) const {
     if (!keeps_.phrases) return {};
     const auto words = analyzer_->tokens(phrase, text::Use::kPhrase);
-    const auto candidates = with_all(unique(words));
+    auto candidates = with_all(unique(words));
     if (words.size() < 2 || candidates.isEmpty()) return candidates;
     std::string sequence;
     for (const auto& word : words)

@@ -47,7 +47,7 @@ TEST(StagedWork, StagesFollowEachOther) {
         for (int i = 0; i < 3; ++i) {
             threads.emplace_back([&] {
                 while (const auto share = work.work())
-                    shares += static_cast<int>(*share * 4 * kParts + 0.5);
+                    shares += static_cast<int>(std::lround(*share * 4 * kParts));
             });
         }
     }

@@ -29,7 +29,7 @@ inline Error no_collection(std::string_view name) {
 /// Waits for the answer of a call; it comes, for every service answers what it still has when it
 /// stops. `keep_going` may end the waiting before.
 template <typename T, typename Call>
-Result<T> answer_of(Call call, const std::function<Status()>& keep_going = {}) {
+Result<T> answer_of(Call&& call, const std::function<Status()>& keep_going = {}) {
     auto promise = std::make_shared<std::promise<Result<T>>>();
     auto answer = promise->get_future();
     call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
