@@ -52,10 +52,12 @@ class Sources:
 
     def _read_includes(self, path: str) -> set[str]:
         folders = (posixpath.dirname(path), "include", "src", "")
-        return {posixpath.join(folder, name) for name in INCLUDE.findall(self._tree.text(path)) for folder in folders} & self._known
+        names = (name.removeprefix(f"{self._tree.root}/") for name in INCLUDE.findall(self._tree.text(path)))
+        return {posixpath.join(folder, name) for name in names for folder in folders} & self._known
 
     def _reached_from(self, source: str) -> set[str]:
-        reached, waiting = {source}, [source]
+        reached = {source}
+        waiting = [source, *(option for option in self.options[source] if option.endswith("cmake_pch.hxx"))]
         while waiting:
             new = self._included_by(waiting.pop()) - reached
             reached |= new
