@@ -683,8 +683,9 @@ class LocalNode final : public Node {
             const auto found = registry_.find(shard.uid, shard.incarnation);
             return found ? found->here(shard.shard) : nullptr;
         };
-        parts.away = [calls = options_.cluster->calls](PeerId peer) {
-            return calls->refuses(peer) || calls->silent(peer);
+        parts.away = [this, calls = options_.cluster->calls](PeerId peer) {
+            const bool member = log_->published()->state.peers().contains(peer);
+            return !member || calls->refuses(peer) || calls->silent(peer);
         };
         parts.cut_off = [this] { return replica_lane_->cut_off(); };
         parts.is_corrupt = [this](PeerId peer, const ShardName& shard) {

@@ -116,6 +116,11 @@ def test_the_folder_of_one_peer_opens_whole(new_cluster: Any, tmp_path: Path, re
     cluster.wait_formed()
     for name in ("copied", "tenants"):
         collection = survivor.client.collection(name)
+        # Since the second release a peer leaves the in-sync sets when it stops, and this one did not stop last.
+        for shard in survivor.client.get(f"/collections/{name}/cluster").result["local_shards"]:
+            if release != RELEASES[0] and shard["state"] == "Dead":
+                promotion = {"shard_id": shard["shard_id"], "peer_id": survivor.id, "accept_data_loss": True}
+                assert survivor.client.post(f"/collections/{name}/cluster", {"force_promote_replica": promotion}).result is True
         wait_until(lambda: collection.count(exact=True).status == 200, f"{name} to serve", 30)
     assert described(survivor.client, ["copied", "tenants"]) == expected(release, "peer_of_three")
     survivor.client.collection("copied").upsert([{"id": 500, "vector": [1, 2]}]).result
