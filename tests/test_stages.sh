@@ -2,12 +2,12 @@
 # shellcheck shell=bash
 # Sourced by ./dev: the stages of `./dev test`. A stage that cannot run fails; none is left out in silence.
 #
-# Tests of running servers wait more than they compute, so a whole run has them beside the stages that only compute, at a lower priority.
-# Unit tests come last and have the machine to themselves.
+# Tests of running servers wait more than they compute, so a whole run has three lanes at once: the system tests, the API tests, and at a
+# lower priority the stages that only compute. Unit tests come last and have the machine to themselves.
 
-front_stages=(system api clients)
-back_stages=(build lint)
-test_stages=(server "${front_stages[@]}" "${back_stages[@]}" unit)
+api_lane=(api clients)
+compute_lane=(build lint)
+test_stages=(server system "${api_lane[@]}" "${compute_lane[@]}" unit)
 # Long runs, by `./dev test --deep` after the others.
 deep_stages=(headers integrations deep-clients deep-api deep-system upgrades deep-sim mutants packages instructions fuzz
     asan-build asan-unit asan-api asan-chaos tsan-build tsan-unit tsan-api tsan-chaos)
@@ -83,7 +83,7 @@ stage_system() {
     export QDRANTD_KILLS=${QDRANTD_KILLS-15} QDRANTD_POWER_CUTS=${QDRANTD_POWER_CUTS-4}
     export QDRANTD_DAMAGES=${QDRANTD_DAMAGES-120} QDRANTD_CHAOS_SECONDS=${QDRANTD_CHAOS_SECONDS-30}
     # shellcheck disable=SC2086
-    run_pytest release system 2100 -m "not deep" $folders
+    run_pytest release system 3300 -m "not deep" $folders
 }
 stage_clients() { run_pytest release clients 900 -m "not deep" tests/clients; }
 stage_deep-api() { run_pytest release deep-api 3600 -m deep tests/api; }
@@ -178,25 +178,37 @@ run_stage() {
     printf '%-12s %6d s  %s\n' "$stage" $((SECONDS - started)) "$word" >>"$rows"
 }
 
-# Runs front and back stages at the same time, and prints what the back ones said when they are done.
-run_side_by_side() {
-    local stage back log=$logs/back_stages.log
-    # Job control gives them a process group, and SIGINT its usual meaning, which some tests send.
+# start_lane NAME NICENESS STAGE...: runs the stages in the background, with their output in a log.
+start_lane() {
+    local name=$1 niceness=$2 stage
+    shift 2
+    # Job control gives the lane a process group, and SIGINT its usual meaning, which some tests send.
     set -m
     (
-        renice -n 19 -p "$BASHPID" >/dev/null
-        ionice -c 3 -p "$BASHPID" || true
-        for stage in "${back_stages[@]}"; do run_stage "$stage"; done
-    ) >"$log" 2>&1 </dev/null &
-    back=$!
+        if [ "$niceness" != 0 ]; then
+            renice -n "$niceness" -p "$BASHPID" >/dev/null
+            ionice -c 3 -p "$BASHPID" || true
+        fi
+        for stage in "$@"; do run_stage "$stage"; done
+    ) >"$logs/$name-lane.log" 2>&1 </dev/null &
     set +m
+}
+
+# Runs the three lanes, and prints the output of those in the background when they are done.
+run_side_by_side() {
+    local api compute
+    start_lane api 0 "${api_lane[@]}"
+    api=$!
+    start_lane compute 19 "${compute_lane[@]}"
+    compute=$!
     # shellcheck disable=SC2064
-    trap "kill -TERM -- -$back 2>/dev/null; exit 130" INT TERM
-    for stage in "${front_stages[@]}"; do run_stage "$stage"; done
-    say "waiting for: ${back_stages[*]}"
-    wait "$back" || say "the back stages ended early"
+    trap "kill -TERM -- -$api -$compute 2>/dev/null; exit 130" INT TERM
+    run_stage system
+    say "waiting for: ${api_lane[*]} ${compute_lane[*]}"
+    wait "$api" || say "the API lane ended early"
+    wait "$compute" || say "the compute lane ended early"
     trap - INT TERM
-    cat "$log"
+    cat "$logs/api-lane.log" "$logs/compute-lane.log"
 }
 
 # run_test_stages WHOLE STAGE...: a whole run begins with all test stages and drops what it need not keep. Goes on after a failure, so that one
