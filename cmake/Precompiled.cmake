@@ -38,9 +38,12 @@ function(qd_add_precompiled name)
     DEPENDS ${target} "${header}"
     COMMENT "Compiling the inline functions of ${target}"
     VERBATIM)
-  add_library(${target}_code STATIC EXCLUDE_FROM_ALL "${object}")
-  set_target_properties(${target}_code PROPERTIES LINKER_LANGUAGE CXX)
-  target_link_libraries(${target}_code PUBLIC fmt::fmt)
+  # Linked as an object, not from an archive. Otherwise the linker takes standard templates from any member of a third party's archive
+  # that has them, and everything else in that member comes along.
+  add_custom_target(${target}_object DEPENDS "${object}")
+  add_library(${target}_code INTERFACE)
+  add_dependencies(${target}_code ${target}_object)
+  target_link_libraries(${target}_code INTERFACE "${object}" fmt::fmt)
 endfunction()
 
 # What clang-tidy needs of a build.
@@ -69,6 +72,8 @@ endfunction()
 # qd_precompile(<target> <base|model|cluster> [TEST]). TEST adds GoogleTest and the options of test code.
 function(qd_precompile target tier)
   if("TEST" IN_LIST ARGN)
+    # First, so that the optimized functions win over those of the test's own header.
+    target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
     string(APPEND tier _test)
     target_compile_options(${target} PRIVATE ${QD_TEST_OPTIONS})
   endif()
