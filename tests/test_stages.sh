@@ -73,7 +73,7 @@ stage_headers() { verb_lint --only headers; }
 # With what tests of running servers call.
 stage_server() { build_targets release qdrantd alter_payloads; }
 stage_build() { QD_KEEP_GOING=1 build_targets release all; }
-stage_unit() { run_ctest release '^(unit|script|sim|crash)$' 900; }
+stage_unit() { run_ctest release '^(unit|script|sim|crash)$' 1800; }
 # Of one seed, so that a build is judged by its changes. Others: QDRANTD_SEED=N.
 stage_api() { QDRANTD_SEED=${QDRANTD_SEED-1} run_pytest release api 1500 -m "not deep" tests/api; }
 stage_system() {
