@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from model import reads
 from model.context import COLLECTIONS, KEYED_COLLECTION, Context
-from model.history import MetadataRead, Read, alias_entry
+from model.history import MetadataRead, MetadataWrite, Read, alias_entry
 from model.points import Json
 from model.testbed import Peer, Response, call, peer_id
 from model.workload import observe
@@ -34,6 +34,18 @@ def audit_metadata(context: Context) -> None:
 
 def read_metadata(context: Context, peer: Peer) -> dict[str, str | None]:
     """The values of the current alias and of all other metadata entries that the run has changed."""
+    found = _all_metadata(peer)
+    return {entry: found.get(entry) for entry in sorted(context.metadata_entries)}
+
+
+def record_initial_metadata(context: Context) -> None:
+    """A change that fails leaves the value that the collection was created with, so the reference model has to know that value."""
+    begin = context.history.now()
+    for entry, value in _all_metadata(context.bed.members[0]).items():
+        context.history.add(MetadataWrite(entry, value, begin, context.history.now(), True))
+
+
+def _all_metadata(peer: Peer) -> dict[str, str]:
     found = {alias_entry(one["alias_name"]): one["collection_name"] for one in _get(peer, "/aliases")["aliases"]}
     for name in COLLECTIONS:
         info = _get(peer, f"/collections/{name}")
@@ -43,7 +55,7 @@ def read_metadata(context: Context, peer: Peer) -> dict[str, str | None]:
         found |= {f"{name}/index/{key}": index["data_type"] for key, index in info["payload_schema"].items()}
         found |= {f"{name}/vector/{vector}": "exists" for vector in [*params["vectors"], *params["sparse_vectors"]]}
     found |= {f"{KEYED_COLLECTION}/shard_key/{one['key']}": "exists" for one in _get(peer, f"/collections/{KEYED_COLLECTION}/shards")["shard_keys"]}
-    return {entry: found.get(entry) for entry in sorted(context.metadata_entries)}
+    return found
 
 
 def read_until_success(peer: Peer, reader: reads.Reader, target: str) -> Read:

@@ -82,6 +82,7 @@ class _SeedRun:
                     "sharding_method": "custom" if name == KEYED_COLLECTION else "auto", "optimizers_config": {"flush_interval_sec": 1}}
             response = self._context.administer(self._bed.members[0], "PUT", f"/collections/{name}", body, timeout=30)
             assert response.ok, f"collection `{name}` cannot be created: {response}"
+        audit.record_initial_metadata(self._context)
         rng = self._rng("setup")
         wait_until(lambda: operations.create_shard_key(self._context, rng) and len(self._context.shard_keys) == 2, "two shard keys exist")
         self._workload.load(rng)
