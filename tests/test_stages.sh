@@ -2,12 +2,12 @@
 # shellcheck shell=bash
 # Sourced by ./dev: the stages of `./dev test`. A stage that cannot run fails; none is left out in silence.
 #
-# Tests of running servers wait more than they compute, so a whole run has three lanes at once: the system tests, the API tests, and at a
+# Tests of running servers wait more than they compute, so a whole run has three groups of stages at once: the system tests, the API tests, and at a
 # lower priority the stages that only compute. Unit tests come last and have the machine to themselves.
 
-api_lane=(api clients)
-compute_lane=(build lint)
-test_stages=(server system "${api_lane[@]}" "${compute_lane[@]}" unit)
+api_stages=(api clients)
+compute_stages=(build lint)
+test_stages=(server system "${api_stages[@]}" "${compute_stages[@]}" unit)
 # Long runs, by `./dev test --deep` after the others.
 deep_stages=(headers integrations deep-clients deep-api deep-system upgrades deep-sim mutants packages instructions fuzz
     asan-build asan-unit asan-api asan-chaos tsan-build tsan-unit tsan-api tsan-chaos)
@@ -178,11 +178,11 @@ run_stage() {
     printf '%-12s %6d s  %s\n' "$stage" $((SECONDS - started)) "$word" >>"$rows"
 }
 
-# start_lane NAME NICENESS STAGE...: runs the stages in the background, with their output in a log.
-start_lane() {
+# start_group NAME NICENESS STAGE...: runs the stages in the background, with their output in a log.
+start_group() {
     local name=$1 niceness=$2 stage
     shift 2
-    # Job control gives the lane a process group, and SIGINT its usual meaning, which some tests send.
+    # Job control gives these stages a process group, and SIGINT its usual meaning, which some tests send.
     set -m
     (
         if [ "$niceness" != 0 ]; then
@@ -190,25 +190,25 @@ start_lane() {
             ionice -c 3 -p "$BASHPID" || true
         fi
         for stage in "$@"; do run_stage "$stage"; done
-    ) >"$logs/$name-lane.log" 2>&1 </dev/null &
+    ) >"$logs/$name-stages.log" 2>&1 </dev/null &
     set +m
 }
 
-# Runs the three lanes, and prints the output of those in the background when they are done.
+# Runs the three groups of stages, and prints the output of those in the background when they are done.
 run_side_by_side() {
     local api compute
-    start_lane api 0 "${api_lane[@]}"
+    start_group api 0 "${api_stages[@]}"
     api=$!
-    start_lane compute 19 "${compute_lane[@]}"
+    start_group compute 19 "${compute_stages[@]}"
     compute=$!
     # shellcheck disable=SC2064
     trap "kill -TERM -- -$api -$compute 2>/dev/null; exit 130" INT TERM
     run_stage system
-    say "waiting for: ${api_lane[*]} ${compute_lane[*]}"
-    wait "$api" || say "the API lane ended early"
-    wait "$compute" || say "the compute lane ended early"
+    say "waiting for: ${api_stages[*]} ${compute_stages[*]}"
+    wait "$api" || say "the API stages ended early"
+    wait "$compute" || say "the build and lint stages ended early"
     trap - INT TERM
-    cat "$logs/api-lane.log" "$logs/compute-lane.log"
+    cat "$logs/api-stages.log" "$logs/compute-stages.log"
 }
 
 # run_test_stages WHOLE STAGE...: a whole run begins with all test stages and drops what it need not keep. Goes on after a failure, so that one
