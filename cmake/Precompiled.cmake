@@ -10,6 +10,10 @@ add_link_options("LINKER:--gc-sections")
 
 # Options of test code. Optimizing tests takes much longer than running them unoptimized.
 set(QD_TEST_OPTIONS -O0)
+# The same holds for the cluster and API modules under a sanitizer: their tests wait for peers and disks, and compute little.
+if(NOT QD_SANITIZE STREQUAL "")
+  set(QD_TIER_OPTIONS_cluster -O0)
+endif()
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "qdrantd is built with Clang: use a preset, such as `cmake --preset release`")
@@ -51,7 +55,7 @@ add_custom_target(tidy_inputs)
 
 foreach(tier IN ITEMS base model cluster)
   set(header "${CMAKE_SOURCE_DIR}/cmake/precompiled/${tier}.hpp")
-  qd_add_precompiled(${tier} HEADERS "${header}")
+  qd_add_precompiled(${tier} HEADERS "${header}" OPTIONS ${QD_TIER_OPTIONS_${tier}})
   qd_add_precompiled(${tier}_test HEADERS "${header}" <gtest/gtest.h> OPTIONS ${QD_TEST_OPTIONS})
   target_link_libraries(qd_precompiled_${tier}_test PRIVATE GTest::gtest)
   add_dependencies(tidy_inputs qd_precompiled_${tier} qd_precompiled_${tier}_test)
@@ -76,6 +80,8 @@ function(qd_precompile target tier)
     target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
     string(APPEND tier _test)
     target_compile_options(${target} PRIVATE ${QD_TEST_OPTIONS})
+  else()
+    target_compile_options(${target} PRIVATE ${QD_TIER_OPTIONS_${tier}})
   endif()
   target_precompile_headers(${target} REUSE_FROM qd_precompiled_${tier})
   target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
