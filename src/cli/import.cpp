@@ -77,8 +77,7 @@ Result<bool> FileImport::next(Record& record) {
             records_ += *more ? 1U : 0U;
             return more;
         }
-        if (more.error().code != ErrorCode::kFormat)
-            return Error{more.error().code, fmt::format("{}: {}", path_, more.error().message)};
+        if (more.error().code != ErrorCode::kFormat) return with_context(path_, more.error());
         ++records_;
         if (!refuse(record.line, more.error())) return stopped();
     }
@@ -160,8 +159,7 @@ Status FileImport::upload(Uploader& uploader, Record& record, bool more) {
 
 Result<Totals> FileImport::run() {
     auto opened = open_records(path_, options_.hints);
-    if (!opened.ok())
-        return Error{opened.error().code, fmt::format("{}: {}", path_, opened.error().message)};
+    if (!opened.ok()) return with_context(path_, opened.error());
     source_ = std::move(opened).value();
     Record record;
     QD_ASSIGN(bool more, next(record));

@@ -468,7 +468,7 @@ class ShardedCollection final : public Collection,
 
     Status bring(const ShardFolders& snapshots) override {
         const std::lock_guard one(placing_);
-        if (closed_) return Error{ErrorCode::kUnavailable, std::string(kBeingClosed)};
+        if (closed_) return collection_closing();
         for (const auto& [id, folder] : snapshots) {
             if (!routes()->here.contains(id)) continue;
             return Error{ErrorCode::kUnavailable,
@@ -669,7 +669,7 @@ class ShardedCollection final : public Collection,
     /// REQUIRES: the snapshots are prepared.
     Status exchange(const ShardFolders& snapshots, const std::function<Status()>& agree) {
         const std::lock_guard one(placing_);
-        if (closed_) return Error{ErrorCode::kUnavailable, std::string(kBeingClosed)};
+        if (closed_) return collection_closing();
         const auto before = routes();
         for (const auto& [id, folder] : snapshots)
             QD_TRY(local_shard(id));  // it may have gone meanwhile

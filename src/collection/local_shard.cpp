@@ -18,7 +18,7 @@ namespace {
 constexpr auto kStall = std::chrono::milliseconds(3);
 constexpr auto kStallsFor = std::chrono::seconds(1);
 
-Error stopping() { return {ErrorCode::kUnavailable, std::string(kBeingClosed)}; }
+Error stopping() { return collection_closing(); }
 
 /// `reply`, keeping the gate open until it was called.
 template <typename T>

@@ -25,12 +25,11 @@ Result<model::UpdateResult> merge_parts(std::vector<Result<model::UpdateResult>>
         }
     }
     if (!failure) return merge_results(done);
-    if (!done.empty()) {
-        failure->message =
-            fmt::format("{} out of {} shards failed to apply operation. First error captured: {}",
-                        parts.size() - done.size(), parts.size(), failure->message);
-    }
-    return std::move(*failure);
+    if (done.empty()) return std::move(*failure);
+    return with_context(
+        fmt::format("{} out of {} shards failed to apply operation. First error captured",
+                    parts.size() - done.size(), parts.size()),
+        std::move(*failure));
 }
 
 }  // namespace

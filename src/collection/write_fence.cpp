@@ -3,13 +3,6 @@
 
 namespace qdrantd::collection {
 
-namespace {
-
-/// Travels between peers as text, for there is no code of its own.
-constexpr std::string_view kTooEarly = "the shard keys of the collection have changed meanwhile";
-
-}  // namespace
-
 Status WriteFence::enter(std::uint64_t version) {
     if (version == 0) return {};
     const std::lock_guard lock(mutex_);
@@ -35,11 +28,15 @@ bool WriteFence::is_clear(std::uint64_t version) const {
     return oldest_ >= version && (open_.empty() || open_.begin()->first >= version);
 }
 
-Error routed_too_early() { return {ErrorCode::kPreconditionFailed, std::string(kTooEarly), 1}; }
+Error routed_too_early() {
+    return {ErrorCode::kPreconditionFailed,
+            "the shard keys of the collection have changed meanwhile", 1,
+            ErrorReason::kShardKeysChanged};
+}
 
 bool is_routed_too_early(const Error& error) {
     return error.code == ErrorCode::kPreconditionFailed &&
-           error.message.find(kTooEarly) != std::string::npos;
+           error.reason == ErrorReason::kShardKeysChanged;
 }
 
 }  // namespace qdrantd::collection

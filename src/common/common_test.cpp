@@ -21,6 +21,17 @@ Result<int> quarter(int n) {
     return half(first);
 }
 
+TEST(Result, ContextPreservesEverythingButTheMessage) {
+    Error error{
+        ErrorCode::kUnavailable, "label: cause", 3, ErrorReason::kWriteRejected, 7, PeerId(5)};
+    const auto wrapped = with_context("shard 2", error);
+    EXPECT_EQ(cause_of(wrapped), "cause");
+    error.message = "shard 2: label: cause";
+    error.cause_offset = 16;
+    EXPECT_EQ(wrapped, error);
+    EXPECT_EQ(with_context("a", {ErrorCode::kIo, "b"}), (Error{ErrorCode::kIo, "a: b"}));
+}
+
 TEST(Result, PassesErrorsOn) {
     EXPECT_EQ(*quarter(8), 2);
     EXPECT_EQ(quarter(6).error().message, "odd");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/common/result.hpp>
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 namespace qdrantd {
@@ -49,6 +51,22 @@ std::string_view error_code_name(ErrorCode code) {
             return "token_refused";
     }
     return "unknown";
+}
+
+Error make_error(ErrorCode code, ErrorReason reason, std::string message) {
+    return {code, std::move(message), std::nullopt, reason};
+}
+
+Error with_context(std::string_view context, Error error) {
+    const auto prefix = fmt::format("{}: ", context);
+    error.message.insert(0, prefix);
+    if (error.cause_offset > 0) error.cause_offset += static_cast<std::uint32_t>(prefix.size());
+    return error;
+}
+
+std::string_view cause_of(const Error& error) {
+    const auto offset = std::min<std::size_t>(error.cause_offset, error.message.size());
+    return std::string_view(error.message).substr(offset);
 }
 
 std::string describe(const Error& error) {

@@ -131,10 +131,9 @@ Result<consensus::Start> PeerNetwork::join(const consensus::Identity& self) {
     auto answer =
         p2p::join(plan_.bootstrap, {self.peer, plan_.uri, settings_.cluster.p2p_port}, options);
     if (!answer.ok()) {
-        return Error{answer.error().code,
-                     fmt::format("Can't initialize consensus: Failed to initialize Consensus for "
-                                 "new Raft state: {}",
-                                 answer.error().message)};
+        return with_context(
+            "Can't initialize consensus: Failed to initialize Consensus for new Raft state",
+            answer.error());
     }
     const auto mine = answer->uris.find(self.peer);
     if (mine == answer->uris.end()) {

@@ -155,24 +155,24 @@ Error no_field_type() {
 Status check_collection_name(std::string_view name) {
     const auto length = count_characters(name);
     if (length < 1 || length > kNameCharactersMax) {
-        return Error{
-            ErrorCode::kValidation,
+        return make_error(
+            ErrorCode::kValidation, ErrorReason::kPathParameter,
             fmt::format("collection_name: value \"{}\" invalid, must be from 1 to {} characters",
-                        name.substr(0, 1024), kNameCharactersMax)};
+                        name.substr(0, 1024), kNameCharactersMax));
     }
     const auto bad = name.find_first_of(std::string_view("/\0", 2));
     if (bad == std::string_view::npos) return {};
-    return Error{ErrorCode::kValidation,
-                 fmt::format("collection_name: collection name cannot contain \"{}\" char",
-                             name[bad] == '/' ? "/" : "\\u{0}")};
+    return make_error(ErrorCode::kValidation, ErrorReason::kPathParameter,
+                      fmt::format("collection_name: collection name cannot contain \"{}\" char",
+                                  name[bad] == '/' ? "/" : "\\u{0}"));
 }
 
 Status check_vector_name_length(std::string_view name) {
     const auto length = count_characters(name);
     if (length >= 1 && length <= kNameCharactersMax) return {};
-    return Error{ErrorCode::kValidation,
-                 fmt::format("vector_name: value invalid, must be from 1 to {} characters",
-                             kNameCharactersMax)};
+    return make_error(ErrorCode::kValidation, ErrorReason::kPathParameter,
+                      fmt::format("vector_name: value invalid, must be from 1 to {} characters",
+                                  kNameCharactersMax));
 }
 
 std::uint32_t vector_size(std::uint64_t given) {

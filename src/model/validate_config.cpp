@@ -60,12 +60,9 @@ Status check_vector_name(std::string_view kind, std::string_view name) {
 
 Status check_hnsw(const HnswConfig& hnsw) {
     const auto too_large = [](std::string_view field, std::uint64_t value, std::uint64_t limit) {
-        return Error{
-            ErrorCode::kValidation,
-            fmt::format(
-                "Validation error in JSON body: [hnsw_config.{}: value {} invalid, must be {} or "
-                "smaller]",
-                field, value, limit)};
+        return Error{ErrorCode::kValidation,
+                     fmt::format("hnsw_config.{}: value {} invalid, must be {} or smaller", field,
+                                 value, limit)};
     };
     if (hnsw.m > kLinksMax) return too_large("m", hnsw.m, kLinksMax);
     if (hnsw.payload_m.value_or(0) > kLinksMax)
@@ -102,7 +99,8 @@ Status check_sparse(const std::string& name, const SparseVectorParams& vector,
 Status validate_collection_name(std::string_view name) {
     QD_TRY(check_collection_name(name));
     if (const auto fault = name_fault("collection", name); !fault.empty())
-        return Error{ErrorCode::kValidation, "collection_name: " + fault};
+        return make_error(ErrorCode::kValidation, ErrorReason::kPathParameter,
+                          "collection_name: " + fault);
     return {};
 }
 

@@ -10,6 +10,7 @@ qd_module(p2p
     channels.cpp
     consensus_handler.cpp
     credentials.cpp
+    error_wire.cpp
     event_loop.cpp
     incoming.cpp
     joining.cpp
@@ -22,6 +23,7 @@ qd_module(p2p
     status_map.cpp
   TESTS
     calls_test.cpp
+    error_wire_test.cpp
     joining_test.cpp
     outage_test.cpp
     peer_uri_test.cpp

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <cstddef>
-#include <string_view>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 
@@ -38,11 +37,7 @@ inline constexpr int kFrameItems = 64;
 inline constexpr std::size_t kFrameBytes = 1U << 20;
 inline constexpr std::chrono::milliseconds kLongestCall = std::chrono::hours(24);
 
-/// How a refusal ends that says that the caller is no member here yet, and how long a caller that
-/// just joined lets its calls wait for that.
-inline constexpr std::string_view kCallerUnknown = "is not known as a member of the cluster";
+/// How long the calls of a peer that just joined wait while the called peer does not know it yet.
 inline constexpr std::chrono::milliseconds kCallerUnknownMax{2000};
-/// How a refusal ends that says that the caller is a member no more.
-inline constexpr std::string_view kCallerRemoved = "was removed from the cluster";
 
 }  // namespace qdrantd::p2p

@@ -9,14 +9,12 @@
 #include <qdrantd/common/metrics.hpp>
 
 #include "p2p/call_limits.hpp"
+#include "p2p/error_wire.hpp"
 #include "p2p/status_map.hpp"
 
 namespace qdrantd::p2p {
 
 namespace {
-
-/// How gRPC tells that nobody listens at the port.
-constexpr std::string_view kRefused = "Connection refused";
 
 std::uint64_t milliseconds_left(Deadline deadline) {
     if (deadline.is_never()) return 0;
@@ -26,7 +24,8 @@ std::uint64_t milliseconds_left(Deadline deadline) {
 
 Result<std::string> result_of(internal::CallAnswer& answer) {
     if (answer.error() == 0) return std::move(*answer.mutable_body());
-    Error error{error_code_of(answer.error()), std::move(*answer.mutable_text())};
+    auto error = decode_error(error_code_of(answer.error()), std::move(*answer.mutable_text()),
+                              answer.reason());
     if (answer.retry_after() > 0) error.retry_after_sec = answer.retry_after() - 1;
     return error;
 }
@@ -42,8 +41,9 @@ CallLink::CallLink(LinkContext context, PeerId peer, PeerUri uri, Opener opener)
       heard_at_(SystemClock::instance().now()) {}
 
 Error CallLink::away() const {
-    return {ErrorCode::kUnavailable, fmt::format("peer {} at {} {}: {}", peer_.value, uri_text_,
-                                                 cluster::kNotSent, last_error_)};
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent,
+                      fmt::format("peer {} at {} cannot be reached: {}", peer_.value, uri_text_,
+                                  last_error_.message));
 }
 
 void CallLink::heard() {
@@ -53,7 +53,7 @@ void CallLink::heard() {
 CallLink::Standing CallLink::standing() const {
     const std::lock_guard lock(mutex_);
     if (stage_ == Stage::kOpen) return Standing::kTaken;
-    const bool removed = failing_ && last_error_.find(kCallerRemoved) != std::string::npos;
+    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemoved;
     return removed ? Standing::kRemoved : Standing::kUnknown;
 }
 
@@ -333,7 +333,7 @@ std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
 }
 
 bool CallLink::joined_lately(const Error& refusal) {
-    if (refusal.message.find(kCallerUnknown) == std::string::npos) return false;
+    if (refusal.reason != ErrorReason::kCallerUnknown) return false;
     const auto now = SystemClock::instance().now();
     if (!unknown_since_) unknown_since_ = now;
     return now - *unknown_since_ < kCallerUnknownMax;
@@ -347,19 +347,19 @@ void CallLink::on_ended(Error error) {
     const bool was_open = stage_ == Stage::kBroken;
     const bool waits = !was_open && joined_lately(error);
     stage_ = Stage::kPausing;
-    last_error_ = std::move(error.message);
+    last_error_ = std::move(error);
     last_end_ = SystemClock::instance().now();
     const auto level = outage_.lasts(last_end_) ? LogLevel::kWarn : LogLevel::kDebug;
     log_at(level, "p2p", was_open ? "stream of calls broke" : "calls do not reach peer",
-           "peer={} uri={} error={:?}", peer_.value, uri_text_, last_error_);
+           "peer={} uri={} error={:?}", peer_.value, uri_text_, last_error_.message);
     failing_ = !was_open && !waits;
-    refuses_ = !was_open && last_error_.find(kRefused) != std::string::npos;
+    refuses_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
     refused_at_ = began_;  // a sign of life may have come since
     auto replies = take_replies(was_open || waits);
     // Those that are told now were sent where the stream was open.
     const auto why = was_open ? Error{ErrorCode::kUnavailable,
                                       fmt::format("the connection to peer {} at {} broke: {}",
-                                                  peer_.value, uri_text_, last_error_)}
+                                                  peer_.value, uri_text_, last_error_.message)}
                               : away();
     const bool gone = refuses_;
     const auto attempt = attempt_;

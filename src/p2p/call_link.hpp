@@ -110,8 +110,8 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     bool broken_ = false;    // the stream must not be written to; also while connecting
     bool writing_ = false;
     bool failing_ = false;  // since the last stream that was accepted
-    std::string last_error_;
-    TimePoint began_{};  // the last try
+    Error last_error_;      // why the last stream ended
+    TimePoint began_{};     // the last try
     TimePoint last_end_{};
     std::optional<TimePoint> unknown_since_;  // until a stream is accepted
     std::uint64_t next_id_ = 1;

@@ -13,6 +13,7 @@
 
 #include "internal/calls.grpc.pb.h"
 #include "p2p/call_limits.hpp"
+#include "p2p/error_wire.hpp"
 #include "p2p/peer_client.hpp"
 #include "p2p/status_map.hpp"
 
@@ -133,8 +134,9 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
         const PeerId sender(in_.address().from());
         // A new member is known here a moment later: it tries again.
         if (incoming_.handler.standing(sender) != Standing::kMember) {
-            return Error{ErrorCode::kUnavailable,
-                         fmt::format("peer {} {}", sender.value, kCallerUnknown)};
+            return make_error(
+                ErrorCode::kUnavailable, ErrorReason::kCallerUnknown,
+                fmt::format("peer {} is not known as a member of the cluster", sender.value));
         }
         if (sender_ == PeerId()) return greet(sender);
         if (sender != sender_) return wrong_input("another sender on the same stream");
@@ -224,7 +226,9 @@ void AnswerBox::answer(std::uint64_t id, Result<std::string> result) {
     } else {
         const auto& error = result.error();
         answer.set_error(wire_number(error.code));
-        answer.set_text(error.message);
+        auto wire = encode_error(error);
+        answer.set_text(std::move(wire.text));
+        answer.set_reason(std::move(wire.reason));
         if (error.retry_after_sec) answer.set_retry_after(*error.retry_after_sec + 1);
     }
     std::unique_lock lock(mutex_);

@@ -164,6 +164,15 @@ TEST_F(CallsTest, AnswersComeInAnyOrderWithTheirErrors) {
     EXPECT_EQ(call("busy").wait().error(), (Error{ErrorCode::kRateLimited, "wait a bit", 7}));
 }
 
+TEST_F(CallsTest, ReasonAndMessageReachTheCaller) {
+    auto pending = call("held");
+    auto held = callee_.wait_held(1);
+    ASSERT_EQ(held.size(), 1U);
+    const auto error = make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer, "moved");
+    held[0].reply(error);
+    EXPECT_EQ(pending.wait().error(), error);
+}
+
 TEST_F(CallsTest, ACallEndsAtItsDeadline) {
     ASSERT_TRUE(call("echo open").wait().ok());
     auto late = call("held", Deadline::after(std::chrono::milliseconds(30)));
@@ -421,7 +430,8 @@ TEST_F(CallLinkTest, AStreamWhoseEndIsToldBeforeItsHelloIsNotWrittenTo) {
 }
 
 TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
-    const Error unknown{ErrorCode::kUnavailable, fmt::format("peer 1 {}", kCallerUnknown)};
+    const auto unknown =
+        make_error(ErrorCode::kUnavailable, ErrorReason::kCallerUnknown, "who is peer 1?");
     auto first = call();
     wait_stream(1);
     loop_.post([&] { link_->on_ended(unknown); });
@@ -448,7 +458,21 @@ TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
         ASSERT_TRUE(told.wait().ok());
     }
     EXPECT_EQ(third.wait().error().code, ErrorCode::kUnavailable);
-    EXPECT_NE(call().wait().error().message.find(kCallerUnknown), std::string::npos);
+    const auto unsent = call().wait().error();
+    EXPECT_EQ(unsent.reason, ErrorReason::kNotSent);
+    EXPECT_NE(unsent.message.find(unknown.message), std::string::npos);
+}
+
+TEST_F(CallLinkTest, LearnsFromTheReasonThatThisPeerWasRemoved) {
+    auto first = call();
+    wait_stream(1);
+    loop_.post([this] {
+        link_->on_ended(
+            make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved, ""));
+    });
+    EXPECT_EQ(first.wait().error().reason, ErrorReason::kNotSent);
+    EXPECT_EQ(link_->standing(), CallLink::Standing::kRemoved);
+    EXPECT_FALSE(link_->refuses());
 }
 
 }  // namespace

@@ -55,7 +55,8 @@ Status check_key(const Incoming& incoming, const grpc::ServerContextBase& contex
 /// Whether this peer is meant, by one of its cluster.
 Status check_meant(const Incoming& incoming, const internal::Address& address);
 inline Error caller_removed(PeerId peer) {
-    return refused(fmt::format("peer {} {}", peer.value, kCallerRemoved));
+    return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
+                      fmt::format("peer {} was removed from the cluster", peer.value));
 }
 /// The same, and by one that was not removed.
 Status check_address(const Incoming& incoming, const internal::Address& address);

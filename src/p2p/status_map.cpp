@@ -3,6 +3,8 @@
 
 #include <qdrantd/common/bytes.hpp>
 
+#include "p2p/error_wire.hpp"
+
 namespace qdrantd::p2p {
 
 namespace {
@@ -75,6 +77,14 @@ ErrorCode code_of(StatusCode status) {
     }
 }
 
+/// gRPC reports the errno of a failed connection attempt only in the text of its status.
+Error transport_error(const grpc::Status& status) {
+    const bool refused = status.error_message().find("Connection refused") != std::string::npos;
+    return make_error(code_of(status.error_code()),
+                      refused ? ErrorReason::kConnectionRefused : ErrorReason::kNone,
+                      status.error_message());
+}
+
 }  // namespace
 
 std::uint8_t wire_number(ErrorCode code) {
@@ -91,7 +101,10 @@ ErrorCode error_code_of(std::uint32_t number) {
     return ErrorCode::kInternal;
 }
 
-grpc::Status to_grpc(const Error& error) {
+grpc::Status to_grpc(Error error) {
+    // Truncating before encoding cannot cut off a phrase that older peers search for.
+    if (error.message.size() > kMessageMax) error.message.resize(kMessageMax);
+    const auto wire = encode_error(error);
     for (const auto& row : kRows) {
         if (row.code != error.code) continue;
         std::string details;
@@ -100,23 +113,24 @@ grpc::Status to_grpc(const Error& error) {
         out.u8(row.number);
         out.u8(error.retry_after_sec.has_value());
         out.u32(error.retry_after_sec.value_or(0));
-        return {row.status, error.message.substr(0, kMessageMax), details};
+        return {row.status, wire.text, details + wire.reason};
     }
-    return {StatusCode::INTERNAL, error.message.substr(0, kMessageMax)};
+    return {StatusCode::INTERNAL, wire.text};
 }
 
 Error from_grpc(const grpc::Status& status) {
-    Error error{code_of(status.error_code()), status.error_message()};
     const auto details = status.error_details();
     ByteReader in(details);
     const auto version = in.u8();
     const auto number = in.u8();
     const auto has_retry = in.u8() != 0;
     const auto retry = in.u32();
-    if (!in.ok() || version != kDetailsVersion) return error;
+    if (!in.ok() || version != kDetailsVersion) return transport_error(status);
+    auto code = code_of(status.error_code());
     for (const auto& row : kRows) {
-        if (row.number == number) error.code = row.code;
+        if (row.number == number) code = row.code;
     }
+    auto error = decode_error(code, status.error_message(), in.take(in.left()));
     if (has_retry) error.retry_after_sec = retry;
     return error;
 }

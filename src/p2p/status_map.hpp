@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Errors as gRPC statuses and back. Between our own peers the class survives exactly: it travels
-// in the status details; others see the usual code.
+// Errors as gRPC statuses and back. Between our own peers the code and the reason survive
+// exactly, because they travel in the status details; other programs see the usual gRPC code.
 #pragma once
 
 #include <grpcpp/support/status.h>
@@ -14,7 +14,7 @@ std::uint8_t wire_number(ErrorCode code);
 /// kInternal for a number that this version does not know.
 ErrorCode error_code_of(std::uint32_t number);
 
-grpc::Status to_grpc(const Error& error);
+grpc::Status to_grpc(Error error);
 /// REQUIRES: not ok.
 Error from_grpc(const grpc::Status& status);
 

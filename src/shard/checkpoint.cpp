@@ -21,7 +21,7 @@ constexpr std::uint64_t kFlushedAtRest = 1UL << 20;
 /// tried again later. Without memory, what is in memory may be half changed (decision 0007).
 bool passes(const Error& error) {
     return error.code == ErrorCode::kInsufficientStorage ||
-           (error.code == ErrorCode::kUnavailable && error != out_of_memory());
+           (error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kOutOfMemory);
 }
 
 TimePoint now() { return SystemClock::instance().now(); }

@@ -8,24 +8,26 @@ namespace {
 
 using Kind = WriteFailure::Kind;
 
-TEST(WriteFailure, SurvivesAsCodeAndText) {
+TEST(WriteFailure, SurvivesAsAnErrorWithAnyLabel) {
     for (const auto kind : {Kind::kRefused, Kind::kUnknown, Kind::kNoMajority, Kind::kCannotLog,
                             Kind::kCrowded, Kind::kOverQuota}) {
         const WriteFailure failure{kind, PeerId(UINT64_MAX), "since: it is so"};
-        const auto error = failure.to_error();
+        auto error = failure.to_error();
         EXPECT_EQ(error.code, kind == Kind::kCannotLog   ? ErrorCode::kIo
                               : kind == Kind::kOverQuota ? ErrorCode::kInsufficientStorage
                                                          : ErrorCode::kUnavailable);
-        EXPECT_EQ(WriteFailure::of(Error{error.code, error.message}), failure);
+        EXPECT_EQ(WriteFailure::of(error), failure);
+        error.message.replace(0, error.cause_offset, error.cause_offset, 'x');
+        EXPECT_EQ(WriteFailure::of(with_context("shard 3", error)), failure);
     }
 }
 
 TEST(WriteFailure, OtherErrorsAreFinal) {
     EXPECT_FALSE(WriteFailure::of({ErrorCode::kNotFound, "No point with id 1 found"}));
-    EXPECT_FALSE(WriteFailure::of({ErrorCode::kInternal, "write refused, primary=1: x"}));
-    EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, "write refused, primary=x: x"}));
-    EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, "write refused, primary=1"}));
-    EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, ""}));
+    EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, "write refused, primary=1: x"}));
+    EXPECT_FALSE(
+        WriteFailure::of(make_error(ErrorCode::kInternal, ErrorReason::kWriteRejected, "")));
+    EXPECT_FALSE(WriteFailure::of(make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent, "")));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sizes, file names, licence lines and words that must not stay in the tree."""
+"""Sizes, file names, licence lines, words that must not stay in the tree, and code that inspects error messages."""
 
 from __future__ import annotations
 
@@ -22,6 +22,34 @@ NEEDS_LICENCE = CODE_SUFFIXES
 # Data whose bytes are compared or played: no licence line, no size limit.
 DATA_FOLDERS = ("tests/golden/", "tests/fuzz/", "tests/raft/scripts/",
                 "tests/replication/scripts/")
+# An expression that holds the text of an error: `error.message`, `last_error_`, `status.error_message()`, `e.what()`.
+MESSAGE = r"(?:\b\w*(?:message|error)_?(?:\(\))?|\bwhat\(\)|\b(?:cause_of|describe|public_text)\((?:[^()]|\(\))*\))"
+MESSAGE_MEMBER = r"(?:\.|->)(?:error_)?message\b(?:\(\))?(?!\s*(?:\.|->|\())"
+MESSAGE_INSPECTION = re.compile("|".join([
+    MESSAGE + r"\s*\.\s*(?:r?find\w*|starts_with|ends_with|contains|compare)\s*\(",
+    MESSAGE_MEMBER + r"\s*[=!]=",
+    r"[=!]=\s*(?:[\w.]|->|\(\))+" + MESSAGE_MEMBER,
+    r"\bstring_view(?:\s+\w+\s*=\s*|(?:\s+\w+)?[({])(?:[\w.]|->|\(\))+" + MESSAGE_MEMBER + r"\s*(?:;|[)}]\s*[.;])",
+    r"\b(?:regex_search|regex_match|strstr|strn?cmp|sscanf|from_chars|sto[iu]?l*)\s*\([^;]*?(?:\.|->)message\b",
+]))
+MAY_INSPECT_MESSAGES = {
+    "src/api/rest/error_response.cpp",  # recognizes Qdrant's text for a snapshot checksum mismatch
+    "src/common/public_text.cpp",  # removes directories from any message
+    "src/common/result.cpp",  # implements cause_of()
+    "src/p2p/error_wire.cpp",  # speaks to peers that send no reasons
+    "src/p2p/status_map.cpp",  # classifies the texts of gRPC
+}
+
+
+def check_message_inspection(name: str, text: str) -> list[Finding]:
+    """Product code decides on Error::code and Error::reason, so that any message can be reworded."""
+    test_support = name.endswith("_fixture.hpp") or "/testing/" in name
+    if not name.endswith(CPP_SUFFIXES) or is_test(name) or test_support or name in MAY_INSPECT_MESSAGES:
+        return []
+    code = re.sub(r'("(?:[^"\\\n]|\\.)*")|//.*', lambda found: '""' if found[1] else "", text)
+    return [Finding(name, code.count("\n", 0, found.start()) + 1,
+                    "code inspects the text of an error: set an ErrorReason at the origin and compare that")
+            for found in MESSAGE_INSPECTION.finditer(code)]
 
 
 def check_lines(name: str, text: str) -> list[Finding]:
@@ -69,7 +97,7 @@ def check(tree: Tree) -> list[Finding]:
         if b"\0" in raw[:8192]:
             continue
         text = raw.decode("utf-8", errors="replace")
-        findings += check_lines(name, text) + check_licence(name, text)
+        findings += check_lines(name, text) + check_licence(name, text) + check_message_inspection(name, text)
         if raw and not raw.endswith(b"\n"):
             findings.append(Finding(name, 0, "no line end at the end of the file"))
         if name.endswith(".hpp") and "#pragma once" not in text:

@@ -97,6 +97,40 @@ def test_text_passes_what_is_right(plant):
     assert check_text.check(tree) == []
 
 
+@pytest.mark.parametrize("code", [
+    'if (error.message.find("full") != npos) retry();',
+    'if (result.error()\n        .message\n        .starts_with(kPrefix)) retry();',
+    'if (failure->message == "full") retry();',
+    "if (kFull != result.error().message) retry();",
+    "const bool gone = last_error_.find(kRefused) != npos;",
+    'const bool gone = status.error_message().ends_with("refused");',
+    'const bool gone = describe(result.error()).contains("refused");',
+    "const std::string_view text = error.message;",
+    "std::from_chars(error.message.data(), end, peer);",
+])
+def test_text_finds_inspection_of_error_messages(plant, code):
+    names = ["src/store/a.cpp", "src/store/a_test.cpp", *check_text.MAY_INSPECT_MESSAGES]
+    findings = check_text.check(plant({name: SPDX + code + "\n" for name in names}))
+    assert [finding.path for finding in findings] == ["src/store/a.cpp"]
+    assert "inspects the text of an error" in texts(findings)
+
+
+@pytest.mark.parametrize("code", [
+    "if (error.reason == ErrorReason::kNotSent) retry();",
+    'log_warn("store", "failed", "error={:?}", error.message);',
+    'error.message += " (service.host)";',
+    "if (asked.message.kind != kAppend || from == asked.message.from) return;",
+    "// Do not call error.message.find() here.",
+])
+def test_text_passes_other_uses_of_messages(plant, code):
+    assert check_text.check(plant({"src/store/a.cpp": SPDX + code + "\n"})) == []
+
+
+def test_files_that_may_inspect_messages_exist():
+    root = pathlib.Path(__file__).parents[2]
+    assert [name for name in check_text.MAY_INSPECT_MESSAGES if not (root / name).is_file()] == []
+
+
 DOCS = {
     "README.md": "[a](docs/ARCHITECTURE.md)\n",
     "docs/ARCHITECTURE.md": "<!-- modules:begin -->\n| floor | module | may use |\n|---:|---|---|\n"

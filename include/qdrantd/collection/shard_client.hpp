@@ -54,8 +54,11 @@ struct ReadOptions {
     std::shared_ptr<model::StageReport> report = {};
 };
 
-/// What a shard answers that is being removed or stopped, or whose files are being exchanged.
-inline constexpr std::string_view kBeingClosed = "the collection is being closed";
+/// The error of a shard that is being removed or stopped, or whose files are being replaced.
+inline Error collection_closing() {
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kCollectionClosing,
+                      "the collection is being closed");
+}
 
 class ShardClient {
   public:

@@ -13,7 +13,9 @@
 
 namespace qdrantd {
 
-inline Error out_of_memory() { return {ErrorCode::kUnavailable, "out of memory", 1}; }
+inline Error out_of_memory() {
+    return {ErrorCode::kUnavailable, "out of memory", 1, ErrorReason::kOutOfMemory};
+}
 
 template <typename Work>
 auto or_out_of_memory(Work&& work) -> decltype(work()) {

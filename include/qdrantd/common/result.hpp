@@ -11,6 +11,9 @@
 #include <utility>
 #include <variant>
 
+#include <qdrantd/common/error_reason.hpp>
+#include <qdrantd/common/ids.hpp>
+
 namespace qdrantd {
 
 /// The one list of failure classes of the daemon. Doors map it to a status in one table each.
@@ -39,14 +42,30 @@ enum class ErrorCode : std::uint8_t {
 
 std::string_view error_code_name(ErrorCode code);
 
+/// Code decides on `code` and `reason`. The message is for people, and may be reworded at any time.
 struct [[nodiscard]] Error {
     ErrorCode code = ErrorCode::kInternal;
     std::string message;  // without the class prefix; doors add it
     /// Seconds after which a rate limited or overloaded caller may try again.
     std::optional<std::uint32_t> retry_after_sec = std::nullopt;
+    ErrorReason reason = ErrorReason::kNone;
+    /// For reasons whose message is a label followed by a cause: where the cause begins. Else 0.
+    std::uint32_t cause_offset = 0;
+    /// For the reasons of replicated writes: the primary as far as the replica knows. Else 0.
+    PeerId primary = PeerId();
 
     bool operator==(const Error&) const = default;
 };
+
+/// An error with a typed reason.
+Error make_error(ErrorCode code, ErrorReason reason, std::string message);
+
+/// Prepends "context: " to the message and preserves everything else. Use it to wrap an error,
+/// because `Error{error.code, ...}` drops the reason and the retry delay.
+Error with_context(std::string_view context, Error error);
+
+/// The message without its label (see Error::cause_offset). The view points into `error`.
+std::string_view cause_of(const Error& error);
 
 /// "code: message", for logs.
 std::string describe(const Error& error);

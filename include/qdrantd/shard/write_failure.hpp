@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Why a replicated shard did not do a write that is not at fault itself, for the coordinator that
 // tries it again. How to use: WriteFailure::of(error) of the error a write was answered with;
-// nothing means that the error is final (the request's own, or of the whole disk). It survives a
-// wire that keeps code and text. Thread safety: values, pure functions.
+// nothing means that the error is final (the request's own, or of the whole disk). The kind
+// travels as the ErrorReason of the error. Thread safety: values, pure functions.
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,8 @@
 #include <qdrantd/cluster/services/operation_checks.hpp>
 #include <qdrantd/model/config_checks.hpp>
 
+#include "api/grpc/refusals.hpp"
+
 namespace qdrantd::rpc {
 
 /// `decoded`: anything that has a check() in one of the two headers.
@@ -24,7 +26,7 @@ Status checked(const Decoded& decoded) {
         found += detail;
     });
     if (found.empty()) return {};
-    return Error{ErrorCode::kValidation, fmt::format("Validation error in body: [{}]", found)};
+    return invalid_fields(found);
 }
 
 }  // namespace qdrantd::rpc

@@ -3,6 +3,8 @@
 
 #include <fmt/core.h>
 
+#include "api/grpc/refusals.hpp"
+
 namespace qdrantd::rpc {
 
 namespace {
@@ -23,10 +25,7 @@ Deadline deadline_of(const Head& head, std::optional<std::uint64_t> timeout_sec,
     return earlier(head.deadline, Deadline::after(time));
 }
 
-Error no_time() {
-    return {ErrorCode::kValidation,
-            "Validation error in body: [timeout: value 0 invalid, must be 1 or larger]"};
-}
+Error no_time() { return invalid("timeout", "value 0 invalid, must be 1 or larger"); }
 
 /// All copies that count have every acknowledged write: one that can show it is enough.
 Result<bool> stale_allowed(const qdrant::ReadConsistency& consistency) {

@@ -11,13 +11,20 @@ constexpr std::string_view kBeforeField = "Validation error in body: [";
 
 }  // namespace
 
+Error invalid_fields(std::string_view issues) {
+    auto error = make_error(ErrorCode::kValidation, ErrorReason::kInvalidField,
+                            fmt::format("{}{}]", kBeforeField, issues));
+    error.cause_offset = static_cast<std::uint32_t>(kBeforeField.size());
+    return error;
+}
+
 Error invalid(std::string_view field, std::string_view detail) {
-    return {ErrorCode::kValidation, fmt::format("{}{}: {}]", kBeforeField, field, detail)};
+    return invalid_fields(fmt::format("{}: {}", field, detail));
 }
 
 Error below(std::string_view parent, Error error) {
-    if (error.code == ErrorCode::kValidation && error.message.starts_with(kBeforeField)) {
-        error.message.insert(kBeforeField.size(), fmt::format("{}.", parent));
+    if (error.reason == ErrorReason::kInvalidField) {
+        error.message.insert(error.cause_offset, fmt::format("{}.", parent));
     }
     return error;
 }

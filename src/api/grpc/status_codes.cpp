@@ -3,6 +3,8 @@
 
 #include <qdrantd/common/public_text.hpp>
 
+#include "api/grpc/refusals.hpp"
+
 namespace qdrantd::rpc {
 
 namespace {
@@ -62,12 +64,8 @@ std::string shortened(std::string text) {
 /// Checks below the doors name the field only.
 std::string text_of(const Error& error) {
     if (error.code != ErrorCode::kValidation) return public_text(error);
-    constexpr std::string_view kOtherDoor = "Validation error in JSON body";
-    if (error.message.starts_with(kOtherDoor)) {
-        return "Validation error in body" + error.message.substr(kOtherDoor.size());
-    }
-    if (error.message.starts_with("Validation error")) return error.message;
-    return fmt::format("Validation error in body: [{}]", error.message);
+    if (error.reason == ErrorReason::kInvalidField) return error.message;
+    return invalid_fields(error.message).message;
 }
 
 }  // namespace

@@ -113,10 +113,10 @@ Result<std::optional<cluster::Severity>> fails_on(const QueryParams& params) {
     for (const auto one : {Severity::kDegraded, Severity::kAtRisk, Severity::kUnavailable}) {
         if (*word == cluster::verdict_name(one)) return std::optional(one);
     }
-    return Error{ErrorCode::kFormat,
-                 fmt::format("Deserialize error in query parameters: fail_on: unknown variant "
-                             "`{}`, expected one of `degraded`, `at_risk`, `unavailable`",
-                             *word)};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      fmt::format("Deserialize error in query parameters: fail_on: unknown variant "
+                                  "`{}`, expected one of `degraded`, `at_risk`, `unavailable`",
+                                  *word));
 }
 
 void cluster_health(const Services& services, Request& request, Responder responder) {
@@ -140,9 +140,9 @@ Result<PeerId> peer_in_path(const std::string& text) {
     const auto* end = text.data() + text.size();
     const auto parsed = std::from_chars(text.data(), end, id);
     if (parsed.ec == std::errc() && parsed.ptr == end) return PeerId(id);
-    return Error{
-        ErrorCode::kFormat,
-        fmt::format("Deserialize error in path parameters: can not parse \"{}\" to a u64", text)};
+    return make_error(
+        ErrorCode::kFormat, ErrorReason::kPreformatted,
+        fmt::format("Deserialize error in path parameters: can not parse \"{}\" to a u64", text));
 }
 
 void add_cluster_routes(Router& router, const Services& services) {

@@ -153,7 +153,8 @@ void delete_index(const Services& services, Request& request, Responder responde
     auto path = model::JsonPath::parse(request.params[1]);
     if (!path.ok()) {
         return responder.refuse(
-            {ErrorCode::kFormat, "Deserialize error in path parameters: " + path.error().message});
+            make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                       "Deserialize error in path parameters: " + path.error().message));
     }
     services.collections.delete_field_index(std::move(request.params[0]), *std::move(path),
                                             context->wait, context->deadline,

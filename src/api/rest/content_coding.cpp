@@ -31,7 +31,8 @@ bool begins_zstd(char first) {
 }
 
 Error broken() {
-    return {ErrorCode::kFormat, "Format error in JSON body: the compressed body is malformed"};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      "Format error in JSON body: the compressed body is malformed");
 }
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
@@ -134,7 +135,8 @@ std::string compress(Coding coding, std::string_view body) {
 }
 
 Error over_limit(std::size_t limit) {
-    return {ErrorCode::kFormat, fmt::format("JSON payload has exceeded limit ({} bytes).", limit)};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      fmt::format("JSON payload has exceeded limit ({} bytes).", limit));
 }
 
 struct Inflater::Impl {
@@ -251,7 +253,8 @@ Status Inflater::push(std::string_view piece, std::string& out, std::size_t limi
 
 Status Inflater::finish() const {
     if (impl_->complete) return {};
-    return Error{ErrorCode::kFormat, "Format error in JSON body: the compressed body is cut off"};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      "Format error in JSON body: the compressed body is cut off");
 }
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/error_response.hpp"
 
+#include <fmt/core.h>
+
 #include <qdrantd/common/public_text.hpp>
 
 #include "api/rest/json_text.hpp"
@@ -48,28 +50,26 @@ std::uint32_t status_of(ErrorCode code) {
     return 500;
 }
 
-/// Checks below the doors name the field only; the doors' own texts are whole.
-std::string validation_text(const std::string& message) {
-    if (message.starts_with("Validation error")) return message;
-    const bool path =
-        message.starts_with("collection_name: ") || message.starts_with("vector_name: ");
+/// Checks below the API front end name only the field, and not the part of the request.
+std::string validation_text(const Error& error) {
+    const bool path = error.reason == ErrorReason::kPathParameter;
     return fmt::format("Validation error in {}: [{}]", path ? "path parameters" : "JSON body",
-                       message);
+                       error.message);
 }
 
-std::string format_text(const std::string& message) {
-    for (const std::string_view own : {"Format error", "Deserialize error", "JSON payload"}) {
-        if (message.starts_with(own)) return message;
-    }
-    return "Format error in JSON body: " + message;
+std::string format_text(const Error& error) {
+    // Snapshot recovery reports a checksum mismatch with Qdrant's complete text.
+    if (error.message.starts_with("Format error: ")) return error.message;
+    return "Format error in JSON body: " + error.message;
 }
 
 std::string text_of(const Error& error) {
+    if (error.reason == ErrorReason::kPreformatted) return error.message;
     switch (error.code) {
         case ErrorCode::kValidation:
-            return validation_text(error.message);
+            return validation_text(error);
         case ErrorCode::kFormat:
-            return format_text(error.message);
+            return format_text(error);
         default:
             return public_text(error);
     }

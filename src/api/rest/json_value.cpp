@@ -132,7 +132,7 @@ Status Issues::status() const {
         if (i > 0) text += "; ";
         text += issues_[i];
     }
-    return Error{ErrorCode::kValidation, text + "]"};
+    return make_error(ErrorCode::kValidation, ErrorReason::kPreformatted, text + "]");
 }
 
 JsonValue::Kind JsonValue::kind() const {
@@ -296,7 +296,7 @@ Error JsonValue::fail(std::string_view detail) const {
     append_path(path, false);
     std::string text = "Format error in JSON body: ";
     if (!path.empty()) text += path + ": ";
-    return {ErrorCode::kFormat, text.append(detail)};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted, text.append(detail));
 }
 
 Error JsonValue::wrong_type(std::string_view what) const {
@@ -408,10 +408,10 @@ Result<JsonValue> JsonParser::parse(std::string& text, Issues& issues) {
         return Error{ErrorCode::kUnavailable, "out of memory while parsing the request body"};
     }
     if (code != simdjson::SUCCESS) {
-        return Error{ErrorCode::kFormat,
-                     "Format error in JSON body: " +
-                         locate_json_error(text, kMaxJsonDepth)
-                             .value_or(std::string(simdjson::error_message(code)))};
+        return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                          "Format error in JSON body: " +
+                              locate_json_error(text, kMaxJsonDepth)
+                                  .value_or(std::string(simdjson::error_message(code))));
     }
     JsonValue value;
     value.handle_ = handle_of(root);

@@ -14,7 +14,8 @@ constexpr std::size_t kHeadersMax = 16UL * 1024;
 constexpr std::size_t kBoundaryMax = 200;
 
 Error bad(std::string_view what) {
-    return {ErrorCode::kFormat, fmt::format("Format error in multipart body: {}", what)};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      fmt::format("Format error in multipart body: {}", what));
 }
 
 char lower(char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); }

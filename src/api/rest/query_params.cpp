@@ -23,7 +23,8 @@ int hex_value(char c) {
 }
 
 Error undecodable(std::string_view detail) {
-    return {ErrorCode::kFormat, fmt::format("Deserialize error in query parameters: {}", detail)};
+    return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                      fmt::format("Deserialize error in query parameters: {}", detail));
 }
 
 std::chrono::seconds seconds_of(std::uint64_t count) {
@@ -72,9 +73,9 @@ Result<ShardId> parse_shard_id(const std::string& text) {
     const auto* end = text.data() + text.size();
     const auto [at, failed] = std::from_chars(text.data(), end, number);
     if (failed == std::errc() && at == end && !text.empty()) return ShardId(number);
-    return Error{
-        ErrorCode::kFormat,
-        fmt::format("Deserialize error in path parameters: can not parse `{}` to a u32", text)};
+    return make_error(
+        ErrorCode::kFormat, ErrorReason::kPreformatted,
+        fmt::format("Deserialize error in path parameters: can not parse `{}` to a u32", text));
 }
 
 Result<QueryParams> QueryParams::parse(std::string_view query) {
@@ -172,9 +173,10 @@ Result<cluster::WriteContext> QueryParams::write_context() const {
 Result<Deadline> QueryParams::admin_deadline() const {
     QD_ASSIGN(const auto timeout, number("timeout"));
     if (timeout && *timeout == 0) {
-        return Error{ErrorCode::kValidation,
-                     "Validation error in query parameters: [timeout: value 0 invalid, must be 1 "
-                     "or larger]"};
+        return make_error(
+            ErrorCode::kValidation, ErrorReason::kPreformatted,
+            "Validation error in query parameters: [timeout: value 0 invalid, must be 1 "
+            "or larger]");
     }
     return Deadline::after(timeout ? seconds_of(*timeout) : kAdminWait);
 }

@@ -112,10 +112,10 @@ Result<Router::Match> Router::match(Method method, std::string_view path) const 
     for (const auto& [node, text] : found.params) {
         auto decoded = percent_decode(text);
         if (!decoded) {
-            return Error{ErrorCode::kFormat,
-                         fmt::format("Deserialize error in path parameters: `{}` is not valid "
-                                     "percent-encoded UTF-8",
-                                     node->name)};
+            return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                              fmt::format("Deserialize error in path parameters: `{}` is not valid "
+                                          "percent-encoded UTF-8",
+                                          node->name));
         }
         if (node->name == "collection_name") QD_TRY(model::check_collection_name(*decoded));
         match.params.push_back(*std::move(decoded));

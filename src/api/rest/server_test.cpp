@@ -230,6 +230,17 @@ TEST_F(ServerTest, MapsEveryErrorClass) {
     EXPECT_EQ(answer.status, 422);
     EXPECT_NE(answer.body.find("Validation error in JSON body: [limit: value 0 invalid]"),
               std::string::npos);
+    const auto text_for = [&](ErrorCode code, ErrorReason reason) {
+        points_.failure = make_error(code, reason, "x");
+        return c.ask("POST", "/collections/c/points/count", "{}").body;
+    };
+    EXPECT_NE(text_for(ErrorCode::kValidation, ErrorReason::kPathParameter)
+                  .find("Validation error in path parameters: [x]"),
+              std::string::npos);
+    EXPECT_NE(text_for(ErrorCode::kFormat, ErrorReason::kNone).find("Format error in JSON body: x"),
+              std::string::npos);
+    EXPECT_NE(text_for(ErrorCode::kFormat, ErrorReason::kPreformatted).find(R"("error":"x")"),
+              std::string::npos);
     points_.failure = Error{ErrorCode::kRateLimited, "slow down", 7};
     answer = c.ask("POST", "/collections/c/points/count", "{}");
     EXPECT_EQ(answer.status, 429);

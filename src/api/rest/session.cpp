@@ -445,17 +445,17 @@ asio::awaitable<Status> Session::read_body(Request& request) {
     const auto limit = worker_.options().max_request_bytes;
     const auto coding = coding_of(header(http::field::content_encoding));
     if (!coding) {
-        co_return Error{ErrorCode::kFormat,
-                        fmt::format("Format error in JSON body: content encoding `{}` is not "
-                                    "supported",
-                                    header(http::field::content_encoding))};
+        co_return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                             fmt::format("Format error in JSON body: content encoding `{}` is not "
+                                         "supported",
+                                         header(http::field::content_encoding)));
     }
     const auto length = parser_->content_length();
     if (length && *length > limit) {
-        co_return Error{
-            ErrorCode::kFormat,
+        co_return make_error(
+            ErrorCode::kFormat, ErrorReason::kPreformatted,
             fmt::format("JSON payload ({} bytes) is larger than allowed (limit: {} bytes).",
-                        *length, limit)};
+                        *length, limit));
     }
     if (!co_await send_continue()) co_return gone();
     allow_transfer(now(), 0);
@@ -554,8 +554,8 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, Coding cod
             consume(used);
             if (!pushed.ok()) co_return pushed;
             if (code && code != http::error::need_more) {
-                co_return Error{ErrorCode::kFormat,
-                                "Format error in JSON body: malformed chunked encoding"};
+                co_return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                                     "Format error in JSON body: malformed chunked encoding");
             }
             if (used > 0) continue;
         }

@@ -86,8 +86,9 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
     if (auto wanted = target.check(request); !wanted.ok()) co_return wanted;
     const auto boundary = multipart_boundary(header(http::field::content_type));
     if (!boundary || !body_expected()) {
-        co_return Error{ErrorCode::kFormat,
-                        "Format error in multipart body: a multipart/form-data body is expected"};
+        co_return make_error(
+            ErrorCode::kFormat, ErrorReason::kPreformatted,
+            "Format error in multipart body: a multipart/form-data body is expected");
     }
     if (!co_await send_continue()) co_return gone();
     auto file = std::make_shared<std::shared_ptr<ReceivedFile>>();
@@ -121,8 +122,8 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
             error_code code;
             used = parser_->put(asio::buffer(buffered().data(), end_ - begin_), code);
             if (fed.ok() && code && code != http::error::need_more) {
-                fed = Error{ErrorCode::kFormat,
-                            "Format error in multipart body: malformed chunked encoding"};
+                fed = make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                                 "Format error in multipart body: malformed chunked encoding");
             }
         } else if (begin_ < end_) {
             used = static_cast<std::size_t>(std::min<std::uint64_t>(length - got, end_ - begin_));

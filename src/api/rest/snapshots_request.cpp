@@ -43,16 +43,17 @@ Result<cluster::SnapshotRecovery> upload_params(const QueryParams& params) {
     if (const auto word = params.find("priority")) {
         auto priority = priority_of(*word);
         if (!priority.ok()) {
-            return Error{ErrorCode::kFormat, "Deserialize error in query parameters: priority: " +
-                                                 priority.error().message};
+            return make_error(
+                ErrorCode::kFormat, ErrorReason::kPreformatted,
+                "Deserialize error in query parameters: priority: " + priority.error().message);
         }
         how.priority = *priority;
     }
     if (const auto sum = params.find("checksum")) {
         if (!is_sha256(*sum)) {
-            return Error{ErrorCode::kValidation,
-                         "Validation error in query parameters: [checksum: invalid SHA-256 "
-                         "checksum]"};
+            return make_error(ErrorCode::kValidation, ErrorReason::kPreformatted,
+                              "Validation error in query parameters: [checksum: invalid SHA-256 "
+                              "checksum]");
         }
         how.checksum = std::string(*sum);
     }

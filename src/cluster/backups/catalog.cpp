@@ -27,8 +27,7 @@ Result<BackupManifest> read_manifest(BackupStore& target, const std::string& nam
     if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? missing : bytes.error();
     auto manifest = decode_manifest(*bytes);
     if (!manifest.ok()) {
-        return Error{manifest.error().code,
-                     fmt::format("backup {}: {}", name, manifest.error().message)};
+        return with_context(fmt::format("backup {}", name), manifest.error());
     }
     return manifest;
 }

@@ -16,8 +16,8 @@ namespace {
 constexpr Duration kApplyLogTime = std::chrono::seconds(10);
 
 Error not_on_peer(const ShardAddress& shard, PeerId peer) {
-    return {ErrorCode::kUnavailable,
-            fmt::format("shard {} {} {}", shard.shard.value, kNotOnPeer, peer.value)};
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer,
+                      fmt::format("shard {} is not on peer {}", shard.shard.value, peer.value));
 }
 
 /// Such entries may be acknowledged writes whose commit the replica has not heard of.

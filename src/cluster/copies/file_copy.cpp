@@ -517,7 +517,7 @@ class Fetch {
             if (!may_pass || ++part.tries >= options_.tries) return arrived.bytes.error();
             again_.push_back(part);
             // A connection that broke refuses at once until it is there again.
-            const bool refused = arrived.bytes.error().message.find(kNotSent) != std::string::npos;
+            const bool refused = arrived.bytes.error().reason == ErrorReason::kNotSent;
             return refused ? pause_for(kBrokenPause) : Status();
         }
         const auto& bytes = *arrived.bytes;

@@ -128,8 +128,8 @@ bool may_settle(const Error& error) { return error.code == ErrorCode::kPrecondit
 
 bool is_elsewhere(const Error& error) {
     return error.code == ErrorCode::kUnavailable &&
-           (error.message.find(kNotOnPeer) != std::string::npos ||
-            error.message.find(collection::kBeingClosed) != std::string::npos);
+           (error.reason == ErrorReason::kShardNotOnPeer ||
+            error.reason == ErrorReason::kCollectionClosing);
 }
 
 void note_silent(const ReplicaRouter::Parts& parts, FailedRead& read) {

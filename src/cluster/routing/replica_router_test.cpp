@@ -509,7 +509,7 @@ TEST_F(ReplicaRouterTest, AReadFollowsTheSetToANewMember) {
 
 TEST_F(ReplicaRouterTest, AReadFollowsAShardThatLeftItsOnlyPeer) {
     copy(kTwo).read_error =
-        Error{ErrorCode::kUnavailable, "shard 3 of collection 1 is not on peer 2"};
+        make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer, "moved");
     place({kTwo}, kTwo);
     auto router = make();
     auto counted = counting(router);

@@ -28,8 +28,7 @@ bool may_be_done(const Error& error) {
     if (const auto failure = shard::WriteFailure::of(error))
         return failure->kind == Kind::kUnknown || failure->kind == Kind::kNoMajority;
     if (error.code == ErrorCode::kTimeout) return true;
-    return error.code == ErrorCode::kUnavailable &&
-           error.message.find(kNotSent) == std::string::npos;
+    return error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kNotSent;
 }
 
 }  // namespace
@@ -78,8 +77,9 @@ void RoutedWrite::try_primary() {
     if (is_silent(parts, set->primary)) {
         // It would find the write when it goes on, whatever the client was told.
         answered(number,
-                 Error{ErrorCode::kUnavailable, fmt::format("peer {} {}: it gives no sign of life",
-                                                            set->primary.value, kNotSent)});
+                 make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent,
+                            fmt::format("peer {} cannot be reached: it gives no sign of life",
+                                        set->primary.value)));
         return;
     }
     {
@@ -179,9 +179,10 @@ std::optional<Error> RoutedWrite::nobody_confirms(const Error& error, Duration w
     const auto why = parts.why_no_stand_in();
     if (waited < parts.no_majority + (why ? Duration(0) : parts.stand_in)) return std::nullopt;
     return given_up(
-        {error.code, fmt::format("shard {}: no majority of the cluster's peers is there "
-                                 "that could name another primary: {}",
-                                 parts.shard.value, error.message)});
+        with_context(fmt::format("shard {}: no majority of the cluster's peers is there "
+                                 "that could name another primary",
+                                 parts.shard.value),
+                     error));
 }
 
 void RoutedWrite::answered(std::uint64_t number, Result<model::UpdateResult> result) {

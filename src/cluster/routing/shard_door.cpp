@@ -84,9 +84,9 @@ Result<ShardDoor::Found> ShardDoor::find(const ShardAddress& address) const {
     found.collection = parts_.registry->find(address.uid, address.incarnation);
     if (found.collection) found.shard = found.collection->here(address.shard);
     if (found.shard) return found;
-    return Error{ErrorCode::kUnavailable,
-                 fmt::format("shard {} of collection {} {} {}", address.shard.value, address.uid,
-                             kNotOnPeer, parts_.self.value)};
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer,
+                      fmt::format("shard {} of collection {} is not on peer {}",
+                                  address.shard.value, address.uid, parts_.self.value));
 }
 
 /// The coordinator may have applied the creation of a collection before this peer does.

@@ -3,9 +3,10 @@
 // replication, reports. p2p carries them, many under way, on one stream per pair of peers. How to
 // use: call() with bytes of model/wire.hpp; the other side's PeerCallHandler answers. Thread
 // safety: all methods; none blocks. Ownership: bodies are handed over. Errors: those of the other
-// side with their code, text and time to wait; kUnavailable where the peer cannot be reached, the
-// stream broke before the answer came or too much waits for it; kTimeout past the deadline. A call
-// that failed may have been carried out: repeat a write only under the same OperationId.
+// side with their code, reason, text and time to wait; kUnavailable where the peer cannot be
+// reached, the stream broke before the answer came or too much waits for it; kTimeout past the
+// deadline. Unless the reason is kNotSent, a failed call may have been executed: repeat a write
+// only under the same OperationId.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +18,6 @@
 #include <qdrantd/common/reply.hpp>
 
 namespace qdrantd::cluster {
-
-/// The errors of calls that were never sent contain it; any other call may have been carried out.
-inline constexpr std::string_view kNotSent = "cannot be reached";
 
 /// What is asked. The numbers are part of the wire format.
 enum class CallKind : std::uint8_t {

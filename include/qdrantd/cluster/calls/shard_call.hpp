@@ -24,9 +24,6 @@ struct ShardAddress {
     bool operator==(const ShardAddress&) const = default;
 };
 
-/// Within the refusal of a peer that has no copy of the shard, or none yet.
-inline constexpr std::string_view kNotOnPeer = "is not on peer";
-
 void append_address(const ShardAddress& address, std::string& out);
 /// Takes it off the front of `bytes`.
 Result<ShardAddress> take_address(std::string_view& bytes);
