@@ -29,10 +29,10 @@ Digest digest_of(std::string_view text) {
     return digest;
 }
 
-CallerPtr key_holder(Reach reach) {
+CallerPtr key_holder(GlobalAccess global_access) {
     Caller caller;
-    caller.proof = Proof::kApiKey;
-    caller.reach = reach;
+    caller.auth_method = AuthMethod::kApiKey;
+    caller.global_access = global_access;
     return std::make_shared<const Caller>(std::move(caller));
 }
 
@@ -61,29 +61,29 @@ bool SecretText::is(std::string_view text) const {
 }
 
 Authenticator::Authenticator(Keys keys)
-    : manager_(key_holder(Reach::kManage)), reader_(key_holder(Reach::kReadAll)) {
+    : manager_(key_holder(GlobalAccess::kManage)), reader_(key_holder(GlobalAccess::kReadAll)) {
     for (const auto* key : {&keys.api_key, &keys.alt_api_key}) {
         if (key->empty()) continue;
-        full_.emplace_back(*key);
-        if (keys.tokens) signers_.push_back(*key);
+        full_access_keys_.emplace_back(*key);
+        if (keys.tokens) signing_keys_.push_back(*key);
     }
-    if (!keys.read_only_api_key.empty()) readers_.emplace_back(keys.read_only_api_key);
+    if (!keys.read_only_api_key.empty()) read_only_keys_.emplace_back(keys.read_only_api_key);
 }
 
 Result<CallerPtr> Authenticator::admit(const Credential& credential) const {
-    if (!guards()) return anyone();
+    if (!is_enabled()) return unrestricted_caller();
     auto word = credential.api_key;
     if (word.empty()) word = bearer_credential(credential.authorization);
     if (word.empty()) {
         return Error{ErrorCode::kUnauthenticated,
                      "Must provide an API key or an Authorization bearer token"};
     }
-    const bool full = any_is(full_, word);
-    const bool reads = any_is(readers_, word);
+    const bool full = any_is(full_access_keys_, word);
+    const bool reads = any_is(read_only_keys_, word);
     if (full) return manager_;
     if (reads) return reader_;
-    if (signers_.empty()) return unknown_credential();
-    return read_token(std::string(word), signers_,
+    if (signing_keys_.empty()) return unknown_credential();
+    return verify_token(std::string(word), signing_keys_,
                       SystemClock::instance().wall_micros() / 1'000'000);
 }
 

@@ -32,7 +32,7 @@ std::string signed_by(std::string_view key, const std::string& claims,
 }
 
 Result<CallerPtr> read(const std::string& token) {
-    return read_token(token, {"another key", std::string(kKey)}, kNow);
+    return verify_token(token, {"another key", std::string(kKey)}, kNow);
 }
 
 void expect_refused(const Result<CallerPtr>& caller, ErrorCode code, const std::string& text) {
@@ -43,15 +43,15 @@ void expect_refused(const Result<CallerPtr>& caller, ErrorCode code, const std::
 
 TEST(Authenticator, WithoutKeysNobodyIsAsked) {
     const Authenticator authenticator({});
-    EXPECT_FALSE(authenticator.guards());
-    EXPECT_EQ((*authenticator.admit({"whatever", ""}))->proof, Proof::kNone);
+    EXPECT_FALSE(authenticator.is_enabled());
+    EXPECT_EQ((*authenticator.admit({"whatever", ""}))->auth_method, AuthMethod::kNone);
 }
 
 TEST(Authenticator, KnowsItsKeysInEitherHeader) {
     const Authenticator authenticator({"full", "other", "reads", false});
-    EXPECT_EQ((*authenticator.admit({"full", ""}))->reach, Reach::kManage);
-    EXPECT_EQ((*authenticator.admit({"", "Bearer other"}))->reach, Reach::kManage);
-    EXPECT_EQ((*authenticator.admit({"reads", ""}))->reach, Reach::kReadAll);
+    EXPECT_EQ((*authenticator.admit({"full", ""}))->global_access, GlobalAccess::kManage);
+    EXPECT_EQ((*authenticator.admit({"", "Bearer other"}))->global_access, GlobalAccess::kManage);
+    EXPECT_EQ((*authenticator.admit({"reads", ""}))->global_access, GlobalAccess::kReadAll);
     const auto unknown = "Invalid API key or JWT";
     const auto none = "Must provide an API key or an Authorization bearer token";
     expect_refused(authenticator.admit({"wrong", "Bearer full"}), ErrorCode::kUnauthenticated,
@@ -70,22 +70,22 @@ TEST(Authenticator, TakesTokensOnlyWhereTheyAreWanted) {
     expect_refused(Authenticator({std::string(kKey), "", "", false}).admit({token, ""}),
                    ErrorCode::kUnauthenticated, "Invalid API key or JWT");
     const Authenticator authenticator({"", std::string(kKey), "", true});
-    EXPECT_EQ((*authenticator.admit({"", "Bearer " + token}))->reach, Reach::kReadAll);
+    EXPECT_EQ((*authenticator.admit({"", "Bearer " + token}))->global_access, GlobalAccess::kReadAll);
 }
 
 TEST(Token, SaysWhatItsBearerMayDo) {
-    EXPECT_EQ((*read(signed_by(kKey, "{}")))->reach, Reach::kManage);
-    EXPECT_EQ((*read(signed_by(kKey, R"({"access":"m","iat":9999999999})")))->reach,
-              Reach::kManage);
+    EXPECT_EQ((*read(signed_by(kKey, "{}")))->global_access, GlobalAccess::kManage);
+    EXPECT_EQ((*read(signed_by(kKey, R"({"access":"m","iat":9999999999})")))->global_access,
+              GlobalAccess::kManage);
     const auto listed = read(signed_by(
         kKey, R"({"access":[{"collection":"a","access":"r"},{"collection":"b","access":"prw"}],
                   "sub":"tenant","subject":"ann","more":1})"));
     ASSERT_TRUE(listed.ok());
     const auto& caller = **listed;
-    EXPECT_EQ(caller.reach, Reach::kListed);
-    EXPECT_EQ(caller.collections.at("a"), Share::kRead);
-    EXPECT_EQ(caller.collections.at("b"), Share::kPoints);
-    EXPECT_EQ(caller.model_user, "tenant");
+    EXPECT_EQ(caller.global_access, GlobalAccess::kListed);
+    EXPECT_EQ(caller.collections.at("a"), CollectionAccess::kRead);
+    EXPECT_EQ(caller.collections.at("b"), CollectionAccess::kPoints);
+    EXPECT_EQ(caller.inference_user, "tenant");
     EXPECT_EQ(caller.subject, "ann");
 }
 
@@ -94,7 +94,7 @@ TEST(Token, IsRefusedWithTheReason) {
     expect_refused(read("no token"), ErrorCode::kUnauthenticated, unknown);
     expect_refused(read(signed_by(kKey, "{}", JWT_ALG_HS512)), ErrorCode::kUnauthenticated,
                    unknown);
-    expect_refused(read(signed_by("nobody's", "{}")), ErrorCode::kTokenRefused, "InvalidSignature");
+    expect_refused(read(signed_by("nobody's", "{}")), ErrorCode::kTokenRejected, "InvalidSignature");
     for (const auto* claims : {R"({"access":"rw"})", R"({"access":[{"collection":"a"}]})",
                                R"({"access":5})", R"({"exp":"soon"})", R"({"nbf":"soon"})",
                                R"({"sub":1})", R"({"value_exists":{"collection":"a"}})"})
@@ -113,7 +113,7 @@ TEST(Token, EndsHalfAMinuteAfterItsTime) {
     };
     EXPECT_TRUE(ends(kNow + 1).ok());
     EXPECT_TRUE(ends(kNow - 30).ok());
-    expect_refused(ends(kNow - 31), ErrorCode::kTokenRefused, "ExpiredSignature");
+    expect_refused(ends(kNow - 31), ErrorCode::kTokenRejected, "ExpiredSignature");
 }
 
 TEST(Token, IsRejectedUntilHalfAMinuteBeforeItsStart) {
@@ -122,7 +122,7 @@ TEST(Token, IsRejectedUntilHalfAMinuteBeforeItsStart) {
     };
     EXPECT_TRUE(starts(kNow - 1).ok());
     EXPECT_TRUE(starts(kNow + 30).ok());
-    expect_refused(starts(kNow + 31), ErrorCode::kTokenRefused, "ImmatureSignature");
+    expect_refused(starts(kNow + 31), ErrorCode::kTokenRejected, "ImmatureSignature");
 }
 
 TEST(Token, NamesThePointThatMustBeThere) {

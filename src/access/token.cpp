@@ -53,15 +53,15 @@ Status read_text(const json& claims, const char* name, std::string& into) {
     return {};
 }
 
-std::optional<Share> share_of(const json& word) {
-    if (word == "r") return Share::kRead;
-    if (word == "rw") return Share::kWrite;
-    if (word == "prw") return Share::kPoints;
+std::optional<CollectionAccess> share_of(const json& word) {
+    if (word == "r") return CollectionAccess::kRead;
+    if (word == "rw") return CollectionAccess::kWrite;
+    if (word == "prw") return CollectionAccess::kPoints;
     return std::nullopt;
 }
 
 Status read_listed(const json& access, Caller& caller) {
-    caller.reach = Reach::kListed;
+    caller.global_access = GlobalAccess::kListed;
     for (const auto& one : access) {
         const auto* name = one.is_object() ? claim(one, "collection") : nullptr;
         const auto* word = one.is_object() ? claim(one, "access") : nullptr;
@@ -82,9 +82,9 @@ Status read_listed(const json& access, Caller& caller) {
 Status read_access(const json& claims, Caller& caller) {
     const auto* access = claim(claims, "access");
     if (access == nullptr || *access == "m") {
-        caller.reach = Reach::kManage;
+        caller.global_access = GlobalAccess::kManage;
     } else if (*access == "r") {
-        caller.reach = Reach::kReadAll;
+        caller.global_access = GlobalAccess::kReadAll;
     } else if (access->is_array()) {
         return read_listed(*access, caller);
     } else {
@@ -135,7 +135,7 @@ Status check_age(const json& claims, std::int64_t now) {
     if (end == nullptr) return {};
     if (!end->is_number()) return unknown_credential();
     if (end->get<double>() >= static_cast<double>(now - kLeeway)) return {};
-    return Error{ErrorCode::kTokenRefused, "ExpiredSignature"};
+    return Error{ErrorCode::kTokenRejected, "ExpiredSignature"};
 }
 
 Status check_not_before(const json& claims, std::int64_t now) {
@@ -143,7 +143,7 @@ Status check_not_before(const json& claims, std::int64_t now) {
     if (start == nullptr) return {};
     if (!start->is_number()) return unknown_credential();
     if (start->get<double>() <= static_cast<double>(now + kLeeway)) return {};
-    return Error{ErrorCode::kTokenRefused, "ImmatureSignature"};
+    return Error{ErrorCode::kTokenRejected, "ImmatureSignature"};
 }
 
 Result<json> claims_of(const std::string& text, const std::vector<std::string>& keys) {
@@ -157,7 +157,7 @@ Result<json> claims_of(const std::string& text, const std::vector<std::string>& 
         if (token && jwt_get_alg(token.get()) == JWT_ALG_HS256) break;
         token.reset();
     }
-    if (!token) return Error{ErrorCode::kTokenRefused, "InvalidSignature"};
+    if (!token) return Error{ErrorCode::kTokenRejected, "InvalidSignature"};
     char* grants = jwt_get_grants_json(token.get(), nullptr);
     if (grants == nullptr) return unknown_credential();
     auto claims = json::parse(grants, nullptr, false);
@@ -170,12 +170,12 @@ Result<json> claims_of(const std::string& text, const std::vector<std::string>& 
 
 Error unknown_credential() { return refused("Invalid API key or JWT"); }
 
-Result<CallerPtr> read_token(const std::string& token, const std::vector<std::string>& keys,
+Result<CallerPtr> verify_token(const std::string& token, const std::vector<std::string>& keys,
                              std::int64_t now) {
     QD_ASSIGN(const auto claims, claims_of(token, keys));
     Caller caller;
-    caller.proof = Proof::kJwt;
-    QD_TRY(read_text(claims, "sub", caller.model_user));
+    caller.auth_method = AuthMethod::kJwt;
+    QD_TRY(read_text(claims, "sub", caller.inference_user));
     QD_TRY(read_text(claims, "subject", caller.subject));
     QD_TRY(read_access(claims, caller));
     QD_TRY(read_required(claims, caller));

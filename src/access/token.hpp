@@ -13,7 +13,7 @@
 namespace qdrantd::access {
 
 Error unknown_credential();
-Result<CallerPtr> read_token(const std::string& token, const std::vector<std::string>& keys,
+Result<CallerPtr> verify_token(const std::string& token, const std::vector<std::string>& keys,
                              std::int64_t now);
 
 }  // namespace qdrantd::access

@@ -32,12 +32,12 @@ std::string token_of(const std::string& claims) {
 
 QD_FUZZ_TARGET(token_fuzz) {
     const std::vector<std::string> keys{"the key that signs what is tried here"};
-    QD_HOLDS(!read_token(std::string(input), keys, kFuzzedAt).ok());
+    QD_HOLDS(!verify_token(std::string(input), keys, kFuzzedAt).ok());
     const auto token = token_of(std::string(input));
     if (token.empty()) return;
-    const auto caller = read_token(token, keys, kFuzzedAt);
-    QD_HOLDS(!caller.ok() || (*caller)->proof == Proof::kJwt);
-    QD_HOLDS(!read_token(token, {"another key of the same length as that"}, kFuzzedAt).ok());
+    const auto caller = verify_token(token, keys, kFuzzedAt);
+    QD_HOLDS(!caller.ok() || (*caller)->auth_method == AuthMethod::kJwt);
+    QD_HOLDS(!verify_token(token, {"another key of the same length as that"}, kFuzzedAt).ok());
 }
 
 }  // namespace qdrantd::access

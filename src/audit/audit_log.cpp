@@ -20,7 +20,7 @@ namespace {
 constexpr auto kGatherTime = std::chrono::milliseconds(20);
 constexpr auto kTellEvery = std::chrono::seconds(10);
 constexpr std::size_t kProofs = 3;
-static_assert(static_cast<std::size_t>(access::Proof::kJwt) == kProofs - 1);
+static_assert(static_cast<std::size_t>(access::AuthMethod::kJwt) == kProofs - 1);
 
 Counter& lost_records() {
     static auto& lost = counter("qdrantd_audit_lost_total",
@@ -31,7 +31,7 @@ Counter& lost_records() {
 
 }  // namespace
 
-AuditLog::AuditLog(Options options) : options_(std::move(options)), refusals_(kProofs) {
+AuditLog::AuditLog(Options options) : options_(std::move(options)), rejection_limiters_(kProofs) {
     if (options_.to_files) files_ = std::make_unique<Files>(options_);
 }
 
@@ -48,8 +48,8 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(Options options) {
 
 AuditLog::~AuditLog() { stop(); }
 
-void AuditLog::note(Event event) {
-    cut_texts(event);
+void AuditLog::record(Event event) {
+    truncate_fields(event);
     std::unique_lock lock(mutex_);
     if (stopped_ || waiting_.size() >= options_.queue_max) {
         ++lost_;
@@ -57,42 +57,42 @@ void AuditLog::note(Event event) {
         return lost_records().add();
     }
     bool wakes = false;
-    auto& refusals = refusals_[static_cast<std::size_t>(event.proof)];
-    if (event.denied && !refusals.lists(event.remote, SystemClock::instance().now())) {
-        wakes = refusals.counted() == 1;  // for then it is due at some time
+    auto& rejections = rejection_limiters_[static_cast<std::size_t>(event.auth_method)];
+    if (event.denied && !rejections.should_log(event.remote, SystemClock::instance().now())) {
+        wakes = rejections.suppressed() == 1;  // for then it is due at some time
     } else {
         take(std::move(event));
         wakes = waiting_.size() == 1 || waiting_.size() == options_.queue_max / 2;
     }
     lock.unlock();
-    if (wakes) wanted_.notify_one();
+    if (wakes) work_ready_.notify_one();
 }
 
 void AuditLog::take(Event event) {
     // Under the lock, so that lines are in the order of their times.
     event.time = SystemClock::instance().wall_micros();
     waiting_.push_back(std::move(event));
-    ++noted_;
+    ++accepted_;
 }
 
-void AuditLog::add_refusals() {
+void AuditLog::add_rejection_summaries() {
     const auto now = SystemClock::instance().now();
-    for (std::size_t proof = 0; proof < refusals_.size(); ++proof) {
-        auto& refusals = refusals_[proof];
-        if (refusals.counted() == 0 || (now < refusals.due() && !stopped_)) continue;
+    for (std::size_t auth_method = 0; auth_method < rejection_limiters_.size(); ++auth_method) {
+        auto& rejections = rejection_limiters_[auth_method];
+        if (rejections.suppressed() == 0 || (now < rejections.due() && !stopped_)) continue;
         Event event;
-        event.proof = static_cast<access::Proof>(proof);
+        event.auth_method = static_cast<access::AuthMethod>(auth_method);
         event.denied = true;
-        event.error = refusals.take();
+        event.error = rejections.take();
         take(std::move(event));
     }
 }
 
-void AuditLog::catch_up(Deadline deadline) {
+void AuditLog::wait_until_written(Deadline deadline) {
     std::unique_lock lock(mutex_);
-    const auto until = noted_;
-    hurried_ = true;
-    wanted_.notify_one();
+    const auto until = accepted_;
+    flush_requested_ = true;
+    work_ready_.notify_one();
     written_.wait_for(lock, deadline.left(), [&] { return done_ >= until; });
 }
 
@@ -106,20 +106,20 @@ void AuditLog::stop() {
         const std::lock_guard lock(mutex_);
         stopped_ = true;
     }
-    wanted_.notify_one();
+    work_ready_.notify_one();
     if (thread_.joinable()) thread_.join();
 }
 
 void AuditLog::wait_for_events(std::unique_lock<std::mutex>& lock) {
     while (!stopped_ && waiting_.empty()) {
         auto due = TimePoint::max();
-        for (const auto& refusals : refusals_)
-            due = std::min(due, refusals.due());
+        for (const auto& rejections : rejection_limiters_)
+            due = std::min(due, rejections.due());
         if (due <= SystemClock::instance().now()) return;
         if (due == TimePoint::max()) {
-            wanted_.wait(lock);
+            work_ready_.wait(lock);
         } else {
-            wanted_.wait_until(lock, due);
+            work_ready_.wait_until(lock, due);
         }
     }
 }
@@ -134,16 +134,16 @@ void AuditLog::run() {
             written_.notify_all();
             wait_for_events(lock);
             // Many lines are written at once.
-            wanted_.wait_for(lock, kGatherTime, [this] {
-                return stopped_ || hurried_ || waiting_.size() >= options_.queue_max / 2;
+            work_ready_.wait_for(lock, kGatherTime, [this] {
+                return stopped_ || flush_requested_ || waiting_.size() >= options_.queue_max / 2;
             });
-            hurried_ = false;
-            add_refusals();
+            flush_requested_ = false;
+            add_rejection_summaries();
             events.swap(waiting_);
         }
-        if (events.empty()) return tell_lost(true);
+        if (events.empty()) return log_lost_events(true);
         write(events);
-        tell_lost(false);
+        log_lost_events(false);
     }
 }
 
@@ -163,7 +163,7 @@ void AuditLog::write(const std::vector<Event>& events) {
         held = 0;
     };
     for (const auto& event : events) {
-        const auto line = line_of(event) + "\n";
+        const auto line = format_line(event) + "\n";
         if (options_.stream != nullptr) stream += line;
         if (!files_) continue;
         if (!failed.ok()) {
@@ -196,14 +196,14 @@ void AuditLog::write(const std::vector<Event>& events) {
     lost_ += missed;
 }
 
-void AuditLog::tell_lost(bool at_end) {
+void AuditLog::log_lost_events(bool at_end) {
     const auto lost = this->lost();
     const auto now = SystemClock::instance().now();
-    if (lost == told_lost_ || (!at_end && told_at_ != TimePoint() && now - told_at_ < kTellEvery))
+    if (lost == lost_logged_ || (!at_end && lost_logged_at_ != TimePoint() && now - lost_logged_at_ < kTellEvery))
         return;
-    log_warn("audit", "records_lost", "count={} of_all={}", lost - told_lost_, lost);
-    told_lost_ = lost;
-    told_at_ = now;
+    log_warn("audit", "records_lost", "count={} of_all={}", lost - lost_logged_, lost);
+    lost_logged_ = lost;
+    lost_logged_at_ = now;
 }
 
 }  // namespace qdrantd::audit

@@ -14,8 +14,8 @@ namespace {
 
 class AuditLogTest : public ::testing::Test {
   protected:
-    AuditLogTest() { std::filesystem::remove_all(options_.folder); }
-    ~AuditLogTest() override { std::filesystem::remove_all(options_.folder); }
+    AuditLogTest() { std::filesystem::remove_all(options_.directory); }
+    ~AuditLogTest() override { std::filesystem::remove_all(options_.directory); }
 
     static Event event(std::string collection) {
         Event event;
@@ -25,14 +25,14 @@ class AuditLogTest : public ::testing::Test {
     }
     std::string path() const {
         const auto now = SystemClock::instance().wall_micros() / kSecond;
-        return options_.folder + "/" + file_at(options_.rotation, now).name;
+        return options_.directory + "/" + file_at(options_.rotation, now).name;
     }
     std::string written() const {
         std::ostringstream text;
-        const auto files = find_files(options_.folder);
+        const auto files = find_files(options_.directory);
         if (!files.ok()) return "";
         for (const auto& file : *files)
-            text << std::ifstream(options_.folder + "/" + file.name).rdbuf();
+            text << std::ifstream(options_.directory + "/" + file.name).rdbuf();
         return text.str();
     }
 
@@ -43,47 +43,47 @@ TEST_F(AuditLogTest, WritesWhatWasNotedBeforeItStops) {
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok()) << describe(log.error());
     for (int i = 0; i < 1000; ++i)
-        (*log)->note(event("c" + std::to_string(i)));
+        (*log)->record(event("c" + std::to_string(i)));
     (*log)->stop();
     const auto text = written();
     EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 1000);
     EXPECT_NE(text.find(R"("collection":"c999")"), std::string::npos);
     EXPECT_EQ((*log)->lost(), 0U);
-    (*log)->note(event("late"));
+    (*log)->record(event("late"));
     EXPECT_EQ((*log)->lost(), 1U);
 }
 
 TEST_F(AuditLogTest, WhatWasNotedCanBeWaitedFor) {
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
-    (*log)->note(event("soon"));
-    (*log)->catch_up(Deadline::after(std::chrono::seconds(30)));
+    (*log)->record(event("soon"));
+    (*log)->wait_until_written(Deadline::after(std::chrono::seconds(30)));
     EXPECT_NE(written().find("soon"), std::string::npos);
 }
 
 TEST_F(AuditLogTest, GoesOnAfterHalfALine) {
-    std::filesystem::create_directories(options_.folder);
+    std::filesystem::create_directories(options_.directory);
     std::ofstream(path()) << R"({"kind":"audit","timest)";
     {
         auto log = AuditLog::open(options_);
         ASSERT_TRUE(log.ok());
-        (*log)->note(event("next"));
+        (*log)->record(event("next"));
     }
     EXPECT_NE(written().find("timest\n{\"kind\":\"audit\""), std::string::npos) << written();
 }
 
 TEST_F(AuditLogTest, KeepsSoManyFilesAndThoseOfOthers) {
-    std::filesystem::create_directories(options_.folder);
+    std::filesystem::create_directories(options_.directory);
     for (const auto* name :
          {"audit.2001-01-01.log", "audit.2001-01-02.log", "audit.2001-01-03-07.log", "notes.txt"})
-        std::ofstream(options_.folder + "/" + name) << "x\n";
+        std::ofstream(options_.directory + "/" + name) << "x\n";
     options_.files_max = 2;
     ASSERT_TRUE(AuditLog::open(options_).ok());
-    const auto files = find_files(options_.folder);
+    const auto files = find_files(options_.directory);
     ASSERT_TRUE(files.ok());
     ASSERT_EQ(files->size(), 2U);
     EXPECT_EQ((*files)[1].name, "audit.2001-01-03-07.log");
-    EXPECT_TRUE(std::filesystem::exists(options_.folder + "/notes.txt"));
+    EXPECT_TRUE(std::filesystem::exists(options_.directory + "/notes.txt"));
 }
 
 TEST_F(AuditLogTest, LosesAndCountsWhatFindsNoRoom) {
@@ -91,7 +91,7 @@ TEST_F(AuditLogTest, LosesAndCountsWhatFindsNoRoom) {
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
     for (int i = 0; i < 20'000; ++i)
-        (*log)->note(event("c"));
+        (*log)->record(event("c"));
     (*log)->stop();
     const auto text = written();
     EXPECT_GT((*log)->lost(), 0U);
@@ -104,21 +104,21 @@ TEST_F(AuditLogTest, RefusedRequestsThatAreTooManyShareALine) {
     refused.denied = true;
     refused.remote = "10.0.0.1";
     auto known = refused;
-    known.proof = access::Proof::kApiKey;
+    known.auth_method = access::AuthMethod::kApiKey;
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
     for (int i = 0; i < 5000; ++i) {
-        (*log)->note(refused);
-        (*log)->note(event("let_in"));
+        (*log)->record(refused);
+        (*log)->record(event("let_in"));
     }
-    (*log)->note(known);
+    (*log)->record(known);
     (*log)->stop();
     EXPECT_EQ((*log)->lost(), 0U);
     std::istringstream lines(written());
     int all = 0, denied = 0, known_ones = 0, told = 0;
     for (std::string line; std::getline(lines, line); ++all) {
-        if (line.find(field_text("result", "denied")) != std::string::npos) ++denied;
-        if (line.find(field_text("auth_type", "ApiKey")) != std::string::npos) ++known_ones;
+        if (line.find(format_field("result", "denied")) != std::string::npos) ++denied;
+        if (line.find(format_field("auth_type", "ApiKey")) != std::string::npos) ++known_ones;
         if (line.find(" more requests were refused") != std::string::npos) ++told;
     }
     // Should a minute end meanwhile, a few more.
@@ -137,9 +137,9 @@ TEST_F(AuditLogTest, AStreamGetsTheSameLines) {
     {
         auto log = AuditLog::open(options_);
         ASSERT_TRUE(log.ok());
-        (*log)->note(event("here"));
+        (*log)->record(event("here"));
     }
-    EXPECT_FALSE(std::filesystem::exists(options_.folder));
+    EXPECT_FALSE(std::filesystem::exists(options_.directory));
     ASSERT_EQ(std::fseek(stream, 0, SEEK_SET), 0);
     std::string text(1000, '\0');
     text.resize(std::fread(text.data(), 1, text.size(), stream));
@@ -148,13 +148,13 @@ TEST_F(AuditLogTest, AStreamGetsTheSameLines) {
 }
 
 TEST_F(AuditLogTest, AFolderThatIsNoneStopsTheStart) {
-    const auto parent = std::filesystem::path(options_.folder).parent_path();
+    const auto parent = std::filesystem::path(options_.directory).parent_path();
     std::filesystem::create_directories(parent);
-    std::ofstream(options_.folder) << "a file";
+    std::ofstream(options_.directory) << "a file";
     const auto log = AuditLog::open(options_);
     ASSERT_FALSE(log.ok());
     EXPECT_EQ(log.error().code, ErrorCode::kIo);
-    EXPECT_NE(log.error().message.find(options_.folder), std::string::npos);
+    EXPECT_NE(log.error().message.find(options_.directory), std::string::npos);
 }
 
 }  // namespace

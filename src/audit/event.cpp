@@ -41,16 +41,16 @@ void append_quoted(std::string& out, std::string_view text) {
 void append_field(std::string& line, std::string_view name, std::string_view value) {
     if (value.empty()) return;
     line.push_back(',');
-    line += field_text(name, value);
+    line += format_field(name, value);
 }
 
-std::string_view word_of(access::Proof proof) {
-    switch (proof) {
-        case access::Proof::kJwt:
+std::string_view word_of(access::AuthMethod auth_method) {
+    switch (auth_method) {
+        case access::AuthMethod::kJwt:
             return "Jwt";
-        case access::Proof::kApiKey:
+        case access::AuthMethod::kApiKey:
             return "ApiKey";
-        case access::Proof::kNone:
+        case access::AuthMethod::kNone:
             break;
     }
     return "None";
@@ -58,20 +58,20 @@ std::string_view word_of(access::Proof proof) {
 
 }  // namespace
 
-void cut_texts(Event& event) {
+void truncate_fields(Event& event) {
     for (auto* text : {&event.subject, &event.remote, &event.collection, &event.tracing_id})
         cut(*text, kShortText);
     for (auto* text : {&event.api, &event.error})
         cut(*text, kLongText);
 }
 
-std::string line_of(const Event& event) {
+std::string format_line(const Event& event) {
     std::string line(kStart);
-    line += time_text(event.time);
+    line += format_time(event.time);
     line.push_back('"');
     append_field(line, "method", event.method);
     append_field(line, "api", event.api);
-    append_field(line, "auth_type", word_of(event.proof));
+    append_field(line, "auth_type", word_of(event.auth_method));
     append_field(line, "subject", event.subject);
     append_field(line, "remote", event.remote);
     append_field(line, "collection", event.collection);
@@ -82,7 +82,7 @@ std::string line_of(const Event& event) {
     return line;
 }
 
-std::string field_text(std::string_view name, std::string_view value) {
+std::string format_field(std::string_view name, std::string_view value) {
     std::string text;
     append_quoted(text, name);
     text.push_back(':');
@@ -90,7 +90,7 @@ std::string field_text(std::string_view name, std::string_view value) {
     return text;
 }
 
-std::string time_text(std::int64_t micros) {
+std::string format_time(std::int64_t micros) {
     using std::chrono::floor;
     const std::chrono::sys_time<std::chrono::microseconds> time{std::chrono::microseconds(micros)};
     const auto day = floor<std::chrono::days>(time);
@@ -102,7 +102,7 @@ std::string time_text(std::int64_t micros) {
                        clock.subseconds().count());
 }
 
-std::string_view time_of(std::string_view line) {
+std::string_view line_timestamp(std::string_view line) {
     if (!line.starts_with(kStart) || line.size() < kStart.size() + kTimeBytes) return {};
     const auto time = line.substr(kStart.size(), kTimeBytes);
     return time.back() == 'Z' ? time : std::string_view();

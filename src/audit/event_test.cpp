@@ -15,7 +15,7 @@ constexpr std::int64_t kNewYear = 1'767'225'600;  // 2026-01-01T00:00:00Z
 
 access::Caller of_token() {
     access::Caller caller;
-    caller.proof = access::Proof::kJwt;
+    caller.auth_method = access::AuthMethod::kJwt;
     caller.subject = "ann";
     return caller;
 }
@@ -24,11 +24,11 @@ TEST(Event, IsOneLineOfJsonWithoutEmptyFields) {
     Event event;
     event.time = kNewYear * kSecond + 1;
     event.method = "upsert_points";
-    event.proof = access::Proof::kApiKey;
+    event.auth_method = access::AuthMethod::kApiKey;
     event.collection = "a\"b\n\xFF";
-    const auto line = line_of(event);
+    const auto line = format_line(event);
     EXPECT_EQ(line.find('\n'), std::string::npos);
-    EXPECT_EQ(time_of(line), "2026-01-01T00:00:00.000001Z");
+    EXPECT_EQ(line_timestamp(line), "2026-01-01T00:00:00.000001Z");
     const auto json = nlohmann::json::parse(line);
     const nlohmann::json expected{{"kind", "audit"},
                                   {"timestamp", "2026-01-01T00:00:00.000001Z"},
@@ -42,26 +42,26 @@ TEST(Event, IsOneLineOfJsonWithoutEmptyFields) {
 TEST(Event, NoFieldCanBeForgedByTheValueOfAnother) {
     Event event;
     event.tracing_id = R"(x","result":"denied)";
-    const auto line = line_of(event);
-    EXPECT_EQ(line.find(field_text("result", "denied")), std::string::npos);
-    EXPECT_NE(line.find(field_text("tracing_id", event.tracing_id)), std::string::npos);
+    const auto line = format_line(event);
+    EXPECT_EQ(line.find(format_field("result", "denied")), std::string::npos);
+    EXPECT_NE(line.find(format_field("tracing_id", event.tracing_id)), std::string::npos);
 }
 
 TEST(Event, LongTextsAreCutBetweenCharacters) {
     Event event;
     event.tracing_id = std::string(255, 'x') + "\xC3\xA9";
     event.api = std::string(30'000, '\x01');
-    cut_texts(event);
+    truncate_fields(event);
     EXPECT_EQ(event.tracing_id, std::string(255, 'x'));
-    EXPECT_LT(line_of(event).size(), kLineBytesMax);
+    EXPECT_LT(format_line(event).size(), kLineBytesMax);
 }
 
 TEST(Event, OperationsAreRecordedAndProbesAreNot) {
     const auto caller = of_token();
     Options options;
-    const Answered search{
+    const CompletedRequest search{
         "query_batch", "/collections/c/points/query", caller, "c", "10.0.0.1", "for=1.2.3.4", "id"};
-    auto event = event_of(search, options);
+    auto event = make_event(search, options);
     ASSERT_TRUE(event);
     EXPECT_EQ(event->method, "query_batch");
     EXPECT_EQ(event->api, "/collections/c/points/query");
@@ -70,18 +70,18 @@ TEST(Event, OperationsAreRecordedAndProbesAreNot) {
     EXPECT_FALSE(event->denied);
     options.trust_forwarded = true;
     options.log_api = false;
-    event = event_of(search, options);
+    event = make_event(search, options);
     EXPECT_EQ(event->remote, "for=1.2.3.4");
     EXPECT_EQ(event->api, "");
-    EXPECT_FALSE(event_of({"", "/metrics", caller}, options));
+    EXPECT_FALSE(make_event({"", "/metrics", caller}, options));
 }
 
 TEST(Event, RefusalsAreAlwaysRecorded) {
     Options options;
     options.log_api = false;
-    Answered asked{"", "/metrics", *access::anyone()};
-    asked.refusal = "Invalid API key or JWT";
-    auto event = event_of(asked, options);
+    CompletedRequest asked{"", "/metrics", *access::unrestricted_caller()};
+    asked.rejection = "Invalid API key or JWT";
+    auto event = make_event(asked, options);
     ASSERT_TRUE(event);
     EXPECT_TRUE(event->denied);
     EXPECT_EQ(event->method, "");
@@ -89,9 +89,9 @@ TEST(Event, RefusalsAreAlwaysRecorded) {
     EXPECT_EQ(event->error, "Invalid API key or JWT");
     // Who is known and may not is told of with what he asked for.
     const auto caller = of_token();
-    Answered denied{"delete_collection", "/collections/c", caller, "c"};
-    denied.refusal = "Global manage access is required";
-    event = event_of(denied, options);
+    CompletedRequest denied{"delete_collection", "/collections/c", caller, "c"};
+    denied.rejection = "Global manage access is required";
+    event = make_event(denied, options);
     EXPECT_EQ(event->method, "delete_collection");
     EXPECT_EQ(event->api, "");
 }
@@ -117,9 +117,9 @@ TEST(FileNames, TheOldestAreTooMany) {
         files.push_back(file_at(Rotation::kDaily, kNewYear + day * 86'400));
     sort_files(files);
     EXPECT_EQ(files.front().name, "audit.2026-01-03.log");
-    EXPECT_TRUE(surplus_of(files, 3).empty());
-    ASSERT_EQ(surplus_of(files, 2).size(), 1U);
-    EXPECT_EQ(surplus_of(files, 2)[0].name, "audit.2026-01-01.log");
+    EXPECT_TRUE(expired_files(files, 3).empty());
+    ASSERT_EQ(expired_files(files, 2).size(), 1U);
+    EXPECT_EQ(expired_files(files, 2)[0].name, "audit.2026-01-01.log");
 }
 
 }  // namespace

@@ -72,15 +72,15 @@ void sort_files(std::vector<LogFile>& files) {
     });
 }
 
-std::vector<LogFile> surplus_of(const std::vector<LogFile>& files, std::size_t most) {
+std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t most) {
     if (files.size() <= most) return {};
     return {files.begin() + static_cast<std::ptrdiff_t>(most), files.end()};
 }
 
-Result<std::vector<LogFile>> find_files(const std::string& folder) {
+Result<std::vector<LogFile>> find_files(const std::string& directory) {
     std::vector<LogFile> files;
     std::error_code error;
-    std::filesystem::directory_iterator at(folder, error);
+    std::filesystem::directory_iterator at(directory, error);
     while (!error && at != std::filesystem::directory_iterator()) {
         if (auto file = read_file_name(at->path().filename().string()))
             files.push_back(*std::move(file));
@@ -88,7 +88,7 @@ Result<std::vector<LogFile>> find_files(const std::string& folder) {
     }
     if (error) {
         return Error{ErrorCode::kIo,
-                     fmt::format("cannot read the folder {}: {}", folder, error.message())};
+                     fmt::format("cannot read the folder {}: {}", directory, error.message())};
     }
     sort_files(files);
     return files;

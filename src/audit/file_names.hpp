@@ -30,9 +30,9 @@ std::optional<LogFile> read_file_name(std::string_view name);
 /// Newest first.
 void sort_files(std::vector<LogFile>& files);
 /// Those that are too many, the oldest ones. REQUIRES: sorted.
-std::vector<LogFile> surplus_of(const std::vector<LogFile>& files, std::size_t most);
+std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t most);
 
 /// What a folder has, newest first.
-Result<std::vector<LogFile>> find_files(const std::string& folder);
+Result<std::vector<LogFile>> find_files(const std::string& directory);
 
 }  // namespace qdrantd::audit

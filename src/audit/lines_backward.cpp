@@ -26,7 +26,7 @@ Error cannot_read(const std::string& path, int reason) {
 
 }  // namespace
 
-Result<LinesBackward> LinesBackward::open(const std::string& path) {
+Result<ReverseLineReader> ReverseLineReader::open(const std::string& path) {
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) return cannot_read(path, errno);
     struct stat facts {};
@@ -35,22 +35,22 @@ Result<LinesBackward> LinesBackward::open(const std::string& path) {
         ::close(file);
         return cannot_read(path, reason);
     }
-    return LinesBackward(file, path, static_cast<std::uint64_t>(facts.st_size));
+    return ReverseLineReader(file, path, static_cast<std::uint64_t>(facts.st_size));
 }
 
-LinesBackward::LinesBackward(LinesBackward&& other) noexcept
+ReverseLineReader::ReverseLineReader(ReverseLineReader&& other) noexcept
     : file_(std::exchange(other.file_, -1)),
       path_(std::move(other.path_)),
-      before_(other.before_),
+      buffer_offset_(other.buffer_offset_),
       buffer_(std::move(other.buffer_)),
       left_(other.left_),
       ended_(other.ended_) {}
 
-LinesBackward::~LinesBackward() {
+ReverseLineReader::~ReverseLineReader() {
     if (file_ >= 0) ::close(file_);
 }
 
-Result<std::optional<std::string_view>> LinesBackward::next() {
+Result<std::optional<std::string_view>> ReverseLineReader::next() {
     while (!ended_) {
         const auto rest = std::string_view(buffer_).substr(0, left_);
         const auto end = rest.rfind('\n');
@@ -58,7 +58,7 @@ Result<std::optional<std::string_view>> LinesBackward::next() {
             left_ = end;
             return std::optional(rest.substr(end + 1));
         }
-        if (before_ == 0) {
+        if (buffer_offset_ == 0) {
             ended_ = true;
             return std::optional(rest);
         }
@@ -67,17 +67,17 @@ Result<std::optional<std::string_view>> LinesBackward::next() {
     return std::optional<std::string_view>();
 }
 
-Status LinesBackward::read_more() {
-    const auto bytes = std::min(before_, kBlockBytes);
+Status ReverseLineReader::read_more() {
+    const auto bytes = std::min(buffer_offset_, kBlockBytes);
     std::string block(bytes, '\0');
     for (std::size_t got = 0; got < bytes;) {
         const auto done = ::pread(file_, block.data() + got, bytes - got,
-                                  static_cast<off_t>(before_ - bytes + got));
+                                  static_cast<off_t>(buffer_offset_ - bytes + got));
         if (done < 0 && errno == EINTR) continue;
         if (done <= 0) return cannot_read(path_, done < 0 ? errno : EIO);
         got += static_cast<std::size_t>(done);
     }
-    before_ -= bytes;
+    buffer_offset_ -= bytes;
     block.append(buffer_, 0, std::min(left_, kLineBytesMax));
     buffer_ = std::move(block);
     left_ = buffer_.size();

@@ -13,24 +13,24 @@
 
 namespace qdrantd::audit {
 
-class LinesBackward {
+class ReverseLineReader {
   public:
-    static Result<LinesBackward> open(const std::string& path);
-    ~LinesBackward();
-    LinesBackward(LinesBackward&& other) noexcept;
-    LinesBackward& operator=(LinesBackward&&) = delete;
+    static Result<ReverseLineReader> open(const std::string& path);
+    ~ReverseLineReader();
+    ReverseLineReader(ReverseLineReader&& other) noexcept;
+    ReverseLineReader& operator=(ReverseLineReader&&) = delete;
 
     /// Without its end; valid until the next call. Nothing after the first line of the file.
     Result<std::optional<std::string_view>> next();
 
   private:
-    LinesBackward(int file, std::string path, std::uint64_t bytes)
-        : file_(file), path_(std::move(path)), before_(bytes) {}
+    ReverseLineReader(int file, std::string path, std::uint64_t bytes)
+        : file_(file), path_(std::move(path)), buffer_offset_(bytes) {}
     Status read_more();
 
     int file_;
     std::string path_;
-    std::uint64_t before_;  // bytes in front of the buffer
+    std::uint64_t buffer_offset_;  // bytes in front of the buffer
     std::string buffer_;
     std::size_t left_ = 0;  // bytes of the buffer that were not given out
     bool ended_ = false;

@@ -23,7 +23,7 @@ Error failure(std::string_view what, const std::string& path, int reason) {
     return {ErrorCode::kIo, fmt::format("cannot {} {}: {}", what, path, std::strerror(reason))};
 }
 
-Gauge& folder_bytes() {
+Gauge& directory_bytes() {
     static auto& bytes =
         gauge("audit_log_dir_size_bytes", "Size of the files of the audit log, in bytes.");
     return bytes;
@@ -34,17 +34,17 @@ Gauge& folder_bytes() {
 Status AuditLog::Files::open(std::int64_t seconds) {
     close();
     std::error_code error;
-    std::filesystem::create_directories(options_.folder, error);
-    if (error) return failure("make the folder", options_.folder, error.value());
+    std::filesystem::create_directories(options_.directory, error);
+    if (error) return failure("make the folder", options_.directory, error.value());
     current_ = file_at(options_.rotation, seconds);
     QD_TRY(open_current());
-    remove_surplus();
-    folder_bytes().set(static_cast<std::int64_t>(older_bytes_ + bytes_));
+    remove_expired_files();
+    directory_bytes().set(static_cast<std::int64_t>(older_bytes_ + bytes_));
     return {};
 }
 
 Status AuditLog::Files::open_current() {
-    const auto path = options_.folder + "/" + current_.name;
+    const auto path = options_.directory + "/" + current_.name;
     file_ = ::open(path.c_str(), O_CREAT | O_RDWR | O_APPEND | O_CLOEXEC, 0640);
     if (file_ < 0) return failure("open", path, errno);
     struct stat facts {};
@@ -57,20 +57,20 @@ Status AuditLog::Files::open_current() {
     return last == '\n' ? Status() : write("\n");
 }
 
-void AuditLog::Files::remove_surplus() {
+void AuditLog::Files::remove_expired_files() {
     older_bytes_ = 0;
-    const auto found = find_files(options_.folder);
+    const auto found = find_files(options_.directory);
     if (!found.ok()) return log_warn("audit", "files_not_tidied", "{}", describe(found.error()));
-    for (const auto& file : surplus_of(*found, options_.files_max)) {
+    for (const auto& file : expired_files(*found, options_.files_max)) {
         if (file.name == current_.name) continue;
         std::error_code error;
-        std::filesystem::remove(options_.folder + "/" + file.name, error);
+        std::filesystem::remove(options_.directory + "/" + file.name, error);
         if (error)
             log_warn("audit", "file_not_removed", "file={} error={}", file.name, error.message());
     }
     for (const auto& file : *found) {
         std::error_code error;
-        const auto bytes = std::filesystem::file_size(options_.folder + "/" + file.name, error);
+        const auto bytes = std::filesystem::file_size(options_.directory + "/" + file.name, error);
         if (!error && file.name != current_.name) older_bytes_ += bytes;
     }
 }
@@ -83,12 +83,12 @@ Status AuditLog::Files::write(std::string_view lines) {
             const int reason = done < 0 ? errno : ENOSPC;
             // Opened again, it tells whether half a line is at its end.
             close();
-            return failure("write to", options_.folder + "/" + current_.name, reason);
+            return failure("write to", options_.directory + "/" + current_.name, reason);
         }
         bytes_ += static_cast<std::uint64_t>(done);
         lines.remove_prefix(static_cast<std::size_t>(done));
     }
-    folder_bytes().set(static_cast<std::int64_t>(older_bytes_ + bytes_));
+    directory_bytes().set(static_cast<std::int64_t>(older_bytes_ + bytes_));
     return {};
 }
 

@@ -33,7 +33,7 @@ class AuditLog::Files {
 
   private:
     Status open_current();
-    void remove_surplus();
+    void remove_expired_files();
 
     const Options& options_;
     LogFile current_;

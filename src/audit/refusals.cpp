@@ -9,24 +9,24 @@
 
 namespace qdrantd::audit {
 
-bool Refusals::lists(std::string_view remote, TimePoint now) {
-    if (listed_ == 0 || now - begin_ >= kWindow) {
+bool RejectionLimiter::should_log(std::string_view remote, TimePoint now) {
+    if (logged_ == 0 || now - begin_ >= kWindow) {
         begin_ = now;
-        listed_ = 0;
+        logged_ = 0;
     }
-    if (listed_ < kListedMax) {
-        ++listed_;
+    if (logged_ < kLoggedMax) {
+        ++logged_;
         return true;
     }
-    if (counted_++ == 0) due_ = begin_ + kWindow;
+    if (suppressed_++ == 0) due_ = begin_ + kWindow;
     if (addresses_.size() < kAddressesMax) addresses_.emplace(remote);
     return false;
 }
 
-std::string Refusals::take() {
-    QD_ASSERT(counted_ > 0);
+std::string RejectionLimiter::take() {
+    QD_ASSERT(suppressed_ > 0);
     due_ = TimePoint::max();
-    const auto count = std::exchange(counted_, 0);
+    const auto count = std::exchange(suppressed_, 0);
     const auto addresses = std::exchange(addresses_, {}).size();
     return fmt::format("{} more requests were refused within a minute, from {}{} address{}", count,
                        addresses == kAddressesMax ? "at least " : "", addresses,

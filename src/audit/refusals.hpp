@@ -15,25 +15,25 @@
 
 namespace qdrantd::audit {
 
-class Refusals {
+class RejectionLimiter {
   public:
-    static constexpr std::uint64_t kListedMax = 60;  // within kWindow
+    static constexpr std::uint64_t kLoggedMax = 60;  // within kWindow
     static constexpr Duration kWindow = std::chrono::minutes(1);
     static constexpr std::size_t kAddressesMax = 1000;
 
     /// Whether the request gets a line. If not, it is counted.
-    bool lists(std::string_view remote, TimePoint now);
+    bool should_log(std::string_view remote, TimePoint now);
     /// When take() has something to tell; TimePoint::max() while nothing is counted.
     [[nodiscard]] TimePoint due() const { return due_; }
-    [[nodiscard]] std::uint64_t counted() const { return counted_; }
+    [[nodiscard]] std::uint64_t suppressed() const { return suppressed_; }
     /// What the line says of those counted, which are forgotten with that. REQUIRES: there are any.
     std::string take();
 
   private:
     TimePoint begin_{};  // of the window
-    std::uint64_t listed_ = 0;
+    std::uint64_t logged_ = 0;
     TimePoint due_ = TimePoint::max();
-    std::uint64_t counted_ = 0;
+    std::uint64_t suppressed_ = 0;
     std::unordered_set<std::string> addresses_;  // of those counted
 };
 

@@ -24,15 +24,15 @@ constexpr std::size_t kLookEvery = 1024;
 class Condition {
   public:
     explicit Condition(const Query& query) {
-        if (query.from) from_ = time_text(*query.from);
-        if (query.to) to_ = time_text(*query.to);
-        if (query.from) oldest_ = time_text(std::max<std::int64_t>(0, *query.from - kDisorder));
+        if (query.from) from_ = format_time(*query.from);
+        if (query.to) to_ = format_time(*query.to);
+        if (query.from) oldest_ = format_time(std::max<std::int64_t>(0, *query.from - kDisorder));
         for (const auto& [name, value] : query.filters)
-            fields_.push_back(field_text(name, value));
+            fields_.push_back(format_field(name, value));
     }
 
     [[nodiscard]] bool holds(std::string_view line) const {
-        const auto time = time_of(line);
+        const auto time = line_timestamp(line);
         if (time.empty() || time < from_ || (!to_.empty() && time >= to_)) return false;
         const bool has_all = std::all_of(fields_.begin(), fields_.end(), [&](const auto& field) {
             return line.find(field) != std::string_view::npos;
@@ -42,7 +42,7 @@ class Condition {
     }
     /// Whether no line in front of this one can be late enough.
     [[nodiscard]] bool ends_at(std::string_view line) const {
-        const auto time = time_of(line);
+        const auto time = line_timestamp(line);
         return !time.empty() && time < oldest_;
     }
 
@@ -64,7 +64,7 @@ struct Found {
 
 Status search_file(const std::string& path, const Query& query, const Condition& condition,
                    Deadline deadline, Found& found) {
-    QD_ASSIGN(auto lines, LinesBackward::open(path));
+    QD_ASSIGN(auto lines, ReverseLineReader::open(path));
     for (std::size_t seen = 0; found.lines.size() < query.limit; ++seen) {
         if (seen % kLookEvery == 0 && deadline.passed())
             return Error{ErrorCode::kTimeout, "the audit log could not be searched in time"};
@@ -72,11 +72,11 @@ Status search_file(const std::string& path, const Query& query, const Condition&
         if (!line || condition.ends_at(*line)) break;
         if (!condition.holds(*line)) continue;
         found.bytes += line->size() + 1;
-        if (found.bytes > kFoundBytesMax) {
+        if (found.bytes > kResultBytesMax) {
             return Error{ErrorCode::kBadRequest,
                          fmt::format("the entries found take more than {} bytes: ask for fewer "
                                      "by `limit`",
-                                     kFoundBytesMax)};
+                                     kResultBytesMax)};
         }
         found.lines.emplace_back(*line);
     }
@@ -85,15 +85,15 @@ Status search_file(const std::string& path, const Query& query, const Condition&
 
 }  // namespace
 
-Result<std::vector<std::string>> search(const std::string& folder, const Query& query,
+Result<std::vector<std::string>> search(const std::string& directory, const Query& query,
                                         Deadline deadline) {
-    QD_ASSIGN(const auto files, find_files(folder));
+    QD_ASSIGN(const auto files, find_files(directory));
     const Condition condition(query);
     Found found;
     for (const auto& file : files) {
         if (found.lines.size() >= query.limit) break;
         if (!may_have(file, query)) continue;
-        auto searched = search_file(folder + "/" + file.name, query, condition, deadline, found);
+        auto searched = search_file(directory + "/" + file.name, query, condition, deadline, found);
         // Removed since the folder was read: it was too old to be kept.
         if (!searched.ok() && searched.error().code != ErrorCode::kNotFound)
             return std::move(searched).error();
@@ -106,7 +106,7 @@ std::vector<std::string> merge(std::vector<std::vector<std::string>> found, std:
     for (auto& lines : found)
         std::move(lines.begin(), lines.end(), std::back_inserter(all));
     std::stable_sort(all.begin(), all.end(), [](const std::string& a, const std::string& b) {
-        return time_of(a) > time_of(b);
+        return line_timestamp(a) > line_timestamp(b);
     });
     if (all.size() > limit) all.resize(limit);
     return all;
@@ -141,7 +141,7 @@ std::vector<std::string> decode_lines(std::string_view bytes) {
     std::vector<std::string> lines;
     while (!bytes.empty()) {
         const auto end = std::min(bytes.find('\n'), bytes.size());
-        if (!time_of(bytes.substr(0, end)).empty()) lines.emplace_back(bytes.substr(0, end));
+        if (!line_timestamp(bytes.substr(0, end)).empty()) lines.emplace_back(bytes.substr(0, end));
         bytes.remove_prefix(std::min(end + 1, bytes.size()));
     }
     return lines;

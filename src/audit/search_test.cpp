@@ -20,10 +20,10 @@ constexpr std::int64_t kMinute = 60 * kSecond;
 class AuditSearchTest : public ::testing::Test {
   protected:
     AuditSearchTest() {
-        std::filesystem::remove_all(folder_);
-        std::filesystem::create_directories(folder_);
+        std::filesystem::remove_all(directory_);
+        std::filesystem::create_directories(directory_);
     }
-    ~AuditSearchTest() override { std::filesystem::remove_all(folder_); }
+    ~AuditSearchTest() override { std::filesystem::remove_all(directory_); }
 
     /// A line for each minute of three days, whose collection is the number of the minute.
     void fill() {
@@ -33,20 +33,20 @@ class AuditSearchTest : public ::testing::Test {
             event.method = minute % 2 == 0 ? "count" : "scroll";
             event.collection = std::to_string(minute);
             const auto file = file_at(Rotation::kDaily, event.time / kSecond);
-            std::ofstream(folder_ + "/" + file.name, std::ios::app) << line_of(event) << "\n";
+            std::ofstream(directory_ + "/" + file.name, std::ios::app) << format_line(event) << "\n";
         }
     }
     std::vector<std::string> found(const Query& query) {
-        const auto lines = search(folder_, query, Deadline::never());
+        const auto lines = search(directory_, query, Deadline::never());
         EXPECT_TRUE(lines.ok()) << describe(lines.error());
         return lines.ok() ? *lines : std::vector<std::string>();
     }
     static bool is_of(const std::string& line, std::int64_t minute) {
-        return line.find(field_text("collection", std::to_string(minute))) != std::string::npos;
+        return line.find(format_field("collection", std::to_string(minute))) != std::string::npos;
     }
 
     static constexpr std::int64_t kMinutes = 3 * 24 * 60;
-    const std::string folder_ = ::testing::TempDir() + "qdrantd_audit_search_test";
+    const std::string directory_ = ::testing::TempDir() + "qdrantd_audit_search_test";
 };
 
 TEST_F(AuditSearchTest, FindsTheNewestFirst) {
@@ -80,8 +80,8 @@ TEST_F(AuditSearchTest, KeepsToItsTimeAndFields) {
 TEST_F(AuditSearchTest, PassesOverWhatIsNoWholeLine) {
     Event event;
     event.time = kFirstDay;
-    const auto line = line_of(event);
-    std::ofstream(folder_ + "/audit.2026-01-01.log") << "\n"
+    const auto line = format_line(event);
+    std::ofstream(directory_ + "/audit.2026-01-01.log") << "\n"
                                                      << line.substr(0, line.size() / 2) << "\n"
                                                      << line << "\nnonsense\n"
                                                      << std::string(1 << 20, 'x') << "\n"
@@ -93,13 +93,13 @@ TEST_F(AuditSearchTest, PassesOverWhatIsNoWholeLine) {
 
 TEST_F(AuditSearchTest, EndsAtItsDeadline) {
     fill();
-    const auto late = search(folder_, {}, Deadline::at(TimePoint()));
+    const auto late = search(directory_, {}, Deadline::at(TimePoint()));
     ASSERT_FALSE(late.ok());
     EXPECT_EQ(late.error().code, ErrorCode::kTimeout);
 }
 
 TEST_F(AuditSearchTest, LinesReachOverBlocks) {
-    const auto path = folder_ + "/lines";
+    const auto path = directory_ + "/lines";
     std::vector<std::string> expected;
     {
         std::ofstream file(path);
@@ -112,7 +112,7 @@ TEST_F(AuditSearchTest, LinesReachOverBlocks) {
             file << expected.back() << "\n";
         }
     }
-    auto lines = LinesBackward::open(path);
+    auto lines = ReverseLineReader::open(path);
     ASSERT_TRUE(lines.ok());
     EXPECT_EQ(**lines->next(), "");  // after the last line end
     while (!expected.empty()) {
@@ -129,12 +129,12 @@ TEST(AuditMerge, OrdersByTimeAndKeepsTheNewest) {
     for (const int second : {5, 4, 3, 2, 1}) {
         Event event;
         event.time = kFirstDay + second * kSecond;
-        found[static_cast<std::size_t>(second % 2)].push_back(line_of(event));
+        found[static_cast<std::size_t>(second % 2)].push_back(format_line(event));
     }
     const auto merged = merge(found, 3);
     ASSERT_EQ(merged.size(), 3U);
-    EXPECT_EQ(time_of(merged[0]), "2026-01-01T00:00:05.000000Z");
-    EXPECT_EQ(time_of(merged[2]), "2026-01-01T00:00:03.000000Z");
+    EXPECT_EQ(line_timestamp(merged[0]), "2026-01-01T00:00:05.000000Z");
+    EXPECT_EQ(line_timestamp(merged[2]), "2026-01-01T00:00:03.000000Z");
 }
 
 TEST(AuditWire, KeepsQueriesAndLines) {
@@ -144,7 +144,7 @@ TEST(AuditWire, KeepsQueriesAndLines) {
     EXPECT_EQ(*read, query);
     EXPECT_FALSE(decode_query("{}").ok());
     EXPECT_FALSE(decode_query("nonsense").ok());
-    const std::vector<std::string> lines{line_of({}), line_of({})};
+    const std::vector<std::string> lines{format_line({}), format_line({})};
     EXPECT_EQ(decode_lines(encode(lines)), lines);
     EXPECT_TRUE(decode_lines("").empty());
 }

@@ -126,7 +126,7 @@ void Commands::add_doctor() {
     auto* command = add(
         &app, "doctor",
         "What commonly goes wrong, and what to do; status 1 where a person is needed", "doctor");
-    command->add_option("--backup-hours", options->backup_hours, "Tell of backups that are older")
+    command->add_option("--backup-hours", options->backup_age_hours_max, "Tell of backups that are older")
         ->capture_default_str();
     runs(command, options, run_doctor);
 }
@@ -201,7 +201,7 @@ void Commands::add_copy(CLI::App* collections) {
     runs(copy, options, copy_collections);
 }
 
-void add_reading_hints(CLI::App* command, ReadingHints& hints) {
+void add_reading_hints(CLI::App* command, InputHints& hints) {
     const auto option = [&](const char* name, auto& value, const char* what) {
         return command->add_option(name, value, what)->group("Reading");
     };
@@ -232,7 +232,7 @@ void add_reading_hints(CLI::App* command, ReadingHints& hints) {
         ->add_option_function<std::string>(
             "--decimal",
             [&hints](const std::string& mark) {
-                hints.decimal = mark == "comma" ? DecimalMark::kComma : DecimalMark::kPoint;
+                hints.decimal = mark == "comma" ? DecimalSeparator::kComma : DecimalSeparator::kPoint;
             },
             "What parts decimals, where 1,234 may be either")
         ->check(CLI::IsMember({"comma", "point"}))
@@ -315,7 +315,7 @@ void Commands::add_backup() {
     backup->callback([this, collections] {
         if (parsed_.run) return;
         parsed_.run = [collections](const Context& context) {
-            return make_backup(context, *collections);
+            return create_backup(context, *collections);
         };
     });
     auto* list = add(backup, "list", "All backups, the newest first", "backup list");
@@ -397,7 +397,7 @@ void Commands::add_completion() {
     command->footer("Example:\n  source <(qdrantd completion bash)");
     command->add_option("SHELL", *shell)->check(CLI::IsMember({"bash", "zsh", "fish"}))->required();
     runs<std::string>(command, shell, [](const Context&, const std::string& name) -> Result<int> {
-        QD_ASSIGN(const auto script, completion_script(name, command_words()));
+        QD_ASSIGN(const auto script, completion_script(name, command_specs()));
         print(script);
         return kDone;
     });
@@ -418,9 +418,9 @@ Commands::Commands(ParsedArguments& parsed) : parsed_(parsed) {
     add_completion();
 }
 
-void append_words(CLI::App* parent, const std::string& prefix, std::vector<CommandWords>& words) {
+void append_words(CLI::App* parent, const std::string& prefix, std::vector<CommandSpec>& words) {
     for (auto* command : parent->get_subcommands([](CLI::App*) { return true; })) {
-        CommandWords one{prefix + command->get_name(), command->get_description(), {}};
+        CommandSpec one{prefix + command->get_name(), command->get_description(), {}};
         for (const auto* option : command->get_options()) {
             if (option->get_lnames().empty()) continue;
             one.flags.push_back({"--" + option->get_lnames().front(), option->get_description(),
@@ -452,10 +452,10 @@ ParsedArguments parse_arguments(const std::vector<std::string>& arguments) {
     return parsed;
 }
 
-std::vector<CommandWords> command_words() {
+std::vector<CommandSpec> command_specs() {
     ParsedArguments parsed;
     Commands commands(parsed);
-    std::vector<CommandWords> words;
+    std::vector<CommandSpec> words;
     append_words(&commands.app, "", words);
     return words;
 }

@@ -28,6 +28,6 @@ struct ParsedArguments {
 /// `arguments` without the name of the program; the first names a command.
 ParsedArguments parse_arguments(const std::vector<std::string>& arguments);
 /// All commands, for the completion of shells.
-std::vector<CommandWords> command_words();
+std::vector<CommandSpec> command_specs();
 
 }  // namespace qdrantd::cli

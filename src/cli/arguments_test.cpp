@@ -16,7 +16,7 @@ namespace {
 
 TEST(Arguments, EveryCommandHasHelpWithAnExample) {
     std::size_t commands = 0;
-    for (const auto& command : command_words()) {
+    for (const auto& command : command_specs()) {
         std::vector<std::string> arguments;
         std::istringstream words(command.name);
         for (std::string word; words >> word;)
@@ -66,7 +66,7 @@ class EveryCommand : public ::testing::Test {
                                                           {"query", "c"},
                                                           {"backup delete", "b"},
                                                           {"drain", "p"}};
-        for (const auto& command : command_words()) {
+        for (const auto& command : command_specs()) {
             if (command.name == "completion") continue;
             const auto found = operands.find(command.name);
             std::istringstream line(command.name + " " +
@@ -113,7 +113,7 @@ TEST_F(EveryCommand, OnlyThoseThatDeleteOrOverwriteAreDestructive) {
 }
 
 TEST(Completion, ScriptsNameCommandsAndFlags) {
-    const std::vector<CommandWords> commands{
+    const std::vector<CommandSpec> commands{
         {"collections", "Look after them", {{"--url", "it's", true}}},
         {"collections copy", "Copy", {{"--from", "", true}}}};
     for (const auto* shell : {"bash", "zsh", "fish"}) {

@@ -16,7 +16,7 @@ namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::size_t kVersionAt = kArrayMagic.size();
+constexpr std::size_t kVersionAt = kNpyMagic.size();
 constexpr std::size_t kHeaderBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kColumnsMax = 1 << 20;
 constexpr std::size_t kNumberChars = 32;
@@ -33,10 +33,10 @@ std::string_view value_of(std::string_view header, std::string_view key) {
     return header.substr(at, end == std::string_view::npos ? end : end - at);
 }
 
-std::optional<ArrayShape> shape_of_type(std::string_view type) {
+std::optional<NpyHeader> shape_of_type(std::string_view type) {
     // '<f4' with its quotes
     if (type.size() != 5) return std::nullopt;
-    ArrayShape shape;
+    NpyHeader shape;
     shape.big_endian = type[1] == '>';
     shape.kind = type[2];
     shape.bytes = static_cast<std::size_t>(type[3] - '0');
@@ -48,7 +48,7 @@ std::optional<ArrayShape> shape_of_type(std::string_view type) {
     return shape;
 }
 
-Result<ArrayShape> read_header(std::string_view header) {
+Result<NpyHeader> read_header(std::string_view header) {
     const auto type = value_of(header, "descr");
     auto shape = shape_of_type(type);
     if (!shape) {
@@ -101,12 +101,12 @@ bool append(std::string& out, T value) {
 }
 
 /// False where it is no number that JSON has.
-bool append_element(std::string& out, const char* bytes, const ArrayShape& shape) {
+bool append_element(std::string& out, const char* bytes, const NpyHeader& shape) {
     const bool big = shape.big_endian;
     if (shape.kind == 'f') {
         if (shape.bytes == 2) {
             const auto half = load<std::uint16_t>(bytes, big);
-            return (half & 0x7C00U) != 0x7C00U && append(out, vec::float_of(half));
+            return (half & 0x7C00U) != 0x7C00U && append(out, vec::half_to_float(half));
         }
         if (shape.bytes == 4) return append(out, load<float>(bytes, big));
         return append(out, load<double>(bytes, big));
@@ -130,7 +130,7 @@ bool append_element(std::string& out, const char* bytes, const ArrayShape& shape
 
 }  // namespace
 
-Result<ArrayShape> take_array_header(std::string& text) {
+Result<NpyHeader> take_npy_header(std::string& text) {
     const Error more{ErrorCode::kFormat, "the header of the array is cut off"};
     if (text.size() < kVersionAt + 6) return more;
     const bool wide = text[kVersionAt] != 1;  // of the length
@@ -146,10 +146,10 @@ Result<ArrayShape> take_array_header(std::string& text) {
     return shape;
 }
 
-std::string array_header(std::uint64_t rows, std::size_t columns) {
+std::string npy_header(std::uint64_t rows, std::size_t columns) {
     // Always of one length, so that the number of rows can be set when it is known.
     constexpr std::size_t kHeaderBytes = 128;
-    std::string text(kArrayMagic);
+    std::string text(kNpyMagic);
     text += std::string_view("\x01\x00\x76\x00", 4);
     text += fmt::format("{{'descr': '<f4', 'fortran_order': False, 'shape': ({}, {}), }}", rows,
                         columns);
@@ -157,17 +157,17 @@ std::string array_header(std::uint64_t rows, std::size_t columns) {
     return text + '\n';
 }
 
-Result<ArrayReader> ArrayReader::open(ByteSource bytes) {
+Result<NpyReader> NpyReader::open(ByteSource bytes) {
     std::string buffer;
     for (;;) {
         QD_ASSIGN(const bool more, bytes(buffer));
-        auto shape = take_array_header(buffer);
-        if (shape.ok()) return ArrayReader(std::move(bytes), *shape, std::move(buffer));
+        auto shape = take_npy_header(buffer);
+        if (shape.ok()) return NpyReader(std::move(bytes), *shape, std::move(buffer));
         if (shape.error().code != ErrorCode::kFormat || !more) return std::move(shape).error();
     }
 }
 
-Result<bool> ArrayReader::next(std::string& json) {
+Result<bool> NpyReader::next(std::string& json) {
     json.clear();
     if (row_ == shape_.rows) return false;
     const auto row_bytes = shape_.columns * shape_.bytes;

@@ -15,36 +15,36 @@
 namespace qdrantd::cli {
 
 /// What the first lines of such a file say.
-struct ArrayShape {
+struct NpyHeader {
     char kind = 'f';  // f: floating, i: integer, u: without a sign
     std::size_t bytes = 4;
     bool big_endian = false;
     std::uint64_t rows = 0;
     std::size_t columns = 0;
 };
-inline constexpr std::string_view kArrayMagic = "\x93NUMPY";
+inline constexpr std::string_view kNpyMagic = "\x93NUMPY";
 
 /// Takes the header off the front of `text`. kFormat: more of the file is needed.
-Result<ArrayShape> take_array_header(std::string& text);
+Result<NpyHeader> take_npy_header(std::string& text);
 /// What `export` writes in front of vectors of float32.
-std::string array_header(std::uint64_t rows, std::size_t columns);
+std::string npy_header(std::uint64_t rows, std::size_t columns);
 
-class ArrayReader {
+class NpyReader {
   public:
     using ByteSource = std::function<Result<bool>(std::string& out)>;
-    static Result<ArrayReader> open(ByteSource bytes);
+    static Result<NpyReader> open(ByteSource bytes);
 
     /// Gives the next row as a JSON array; false at the end.
     Result<bool> next(std::string& json);
-    [[nodiscard]] const ArrayShape& shape() const { return shape_; }
+    [[nodiscard]] const NpyHeader& shape() const { return shape_; }
     [[nodiscard]] std::uint64_t row() const { return row_; }  // how many were given
 
   private:
-    ArrayReader(ByteSource bytes, ArrayShape shape, std::string rest)
+    NpyReader(ByteSource bytes, NpyHeader shape, std::string rest)
         : bytes_(std::move(bytes)), shape_(shape), buffer_(std::move(rest)) {}
 
     ByteSource bytes_;
-    ArrayShape shape_;
+    NpyHeader shape_;
     std::string buffer_;
     std::size_t at_ = 0;
     std::uint64_t row_ = 0;

@@ -8,7 +8,7 @@ namespace {
 
 class ArrayRecords : public RecordSource {
   public:
-    ArrayRecords(ArrayFile file, ReadingHints hints)
+    ArrayRecords(NpyFile file, InputHints hints)
         : file_(std::move(file)), hints_(std::move(hints)) {}
 
     Result<bool> next(Record& record) override {
@@ -16,24 +16,24 @@ class ArrayRecords : public RecordSource {
         record.line = file_.reader->row();
         QD_ASSIGN(const bool more, file_.reader->next(vector_));
         if (!more) return false;
-        PointText point(record.json, name_of_record({}, record.line, hints_).json);
+        PointJsonBuilder point(record.json, record_id({}, record.line, hints_).json);
         point.vector(vector_, hints_.vector_name);
         point.done();
         return true;
     }
-    [[nodiscard]] double share() const override { return file_.input->share(); }
+    [[nodiscard]] double fraction() const override { return file_.input->fraction(); }
     [[nodiscard]] std::string_view place() const override { return "row"; }
-    [[nodiscard]] bool counts_ids() const override { return true; }
+    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return true; }
 
   private:
-    ArrayFile file_;
-    ReadingHints hints_;
+    NpyFile file_;
+    InputHints hints_;
     std::string vector_;
 };
 
 }  // namespace
 
-std::unique_ptr<RecordSource> array_records(ArrayFile file, const ReadingHints& hints) {
+std::unique_ptr<RecordSource> npy_records(NpyFile file, const InputHints& hints) {
     auto counted = hints;
     if (!counted.first_id) counted.first_id = 0;
     return std::make_unique<ArrayRecords>(std::move(file), std::move(counted));

@@ -16,12 +16,12 @@ namespace {
 
 constexpr std::chrono::milliseconds kBetweenLooks{200};
 
-std::string backup_path(std::string_view name) { return "/backups/" + path_part(name); }
+std::string backup_path(std::string_view name) { return "/backups/" + url_encode(name); }
 
 std::uint64_t figure(const Json& value) { return static_cast<std::uint64_t>(value.integer()); }
 
 /// Resolves `latest` to the newest complete backup.
-Result<std::string> name_of(Server& server, const std::string& asked) {
+Result<std::string> name_of(RestClient& server, const std::string& asked) {
     if (asked != "latest") return asked;
     QD_ASSIGN(const auto answer, server.get("/backups"));
     for (const auto& backup : answer["result"]["backups"].items()) {
@@ -32,7 +32,7 @@ Result<std::string> name_of(Server& server, const std::string& asked) {
 
 /// Resolves `latest` to the newest complete backup that has what the restore asks for. The newest
 /// backup of all may be that of an empty replacement server, or hold other collections.
-Result<std::string> name_to_restore(Server& server, const RestoreOptions& options) {
+Result<std::string> name_to_restore(RestClient& server, const RestoreOptions& options) {
     if (options.name != "latest") return options.name;
     QD_ASSIGN(const auto answer, server.get("/backups"));
     for (const auto& backup : answer["result"]["backups"].items()) {
@@ -55,17 +55,17 @@ Result<std::string> name_to_restore(Server& server, const RestoreOptions& option
                  "that `qdrantd backup list` shows"};
 }
 
-void add_collection_names(ObjectText& body, const std::vector<std::string>& collections) {
+void add_collection_names(JsonObjectBuilder& body, const std::vector<std::string>& collections) {
     if (collections.empty()) return;
     std::vector<std::string> names;
     for (const auto& collection : collections)
         names.push_back(json_string(collection));
-    body.add_json("collections", array_of(names));
+    body.add_json("collections", json_array(names));
 }
 
 std::string contents_text(const Json& backup) {
     if (backup["state"].text() != "complete" || !backup["collection_count"].given()) return "";
-    return fmt::format("{}{}{}{}", counted(figure(backup["collection_count"]), "collection"),
+    return fmt::format("{}{}{}{}", pluralize(figure(backup["collection_count"]), "collection"),
                        backup["partial"].boolean() ? ", partial" : "",
                        backup["without_quorum"].boolean() ? ", without quorum" : "",
                        backup["this_cluster"].boolean() ? "" : ", other cluster");
@@ -73,7 +73,7 @@ std::string contents_text(const Json& backup) {
 
 /// Shows how far the work on a backup is until it has ended; gives the backup then. `kind`: of the
 /// work, as the API names it.
-Result<Json> follow(Server& server, const std::string& name, std::string_view kind) {
+Result<Json> follow(RestClient& server, const std::string& name, std::string_view kind) {
     Progress progress("MiB");
     for (;;) {
         QD_ASSIGN(const auto answer, server.get(backup_path(name)));
@@ -105,27 +105,27 @@ std::string verified_text(const Json& verified) {
 }
 
 Result<int> tell(const Context& context, const Json& backup, const std::string& text) {
-    print(context.json ? backup.dump() + "\n" : shown(text) + "\n");
+    print(context.json ? backup.dump() + "\n" : sanitize(text) + "\n");
     return kDone;
 }
 
 }  // namespace
 
-Result<int> make_backup(const Context& context, const std::vector<std::string>& collections) {
-    Server server(context.server);
-    ObjectText body;
+Result<int> create_backup(const Context& context, const std::vector<std::string>& collections) {
+    RestClient server(context.server);
+    JsonObjectBuilder body;
     add_collection_names(body, collections);
     QD_ASSIGN(const auto begun, server.post("/backups", body.done()));
     QD_ASSIGN(const auto backup, follow(server, begun["result"]["name"].text(), "make"));
     return tell(context, backup,
                 fmt::format("{}: {} in {}, {} of them new", backup["name"].text(),
-                            bytes_text(figure(backup["size"])),
-                            counted(backup["collections"].items().size(), "collection"),
-                            bytes_text(figure(backup["new_bytes"]))));
+                            format_bytes(figure(backup["size"])),
+                            pluralize(backup["collections"].items().size(), "collection"),
+                            format_bytes(figure(backup["new_bytes"]))));
 }
 
 Result<int> list_backups(const Context& context) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto answer, server.get("/backups"));
     const auto backups = answer["result"]["backups"].items();
     if (context.json) {
@@ -134,8 +134,8 @@ Result<int> list_backups(const Context& context) {
     }
     Table table({"backup", "time (UTC)", ">size", ">new", "state", "verified", "contents"});
     for (const auto& backup : backups) {
-        table.add({backup["name"].text(), age_of(backup), bytes_text(figure(backup["size"])),
-                   bytes_text(figure(backup["new_bytes"])), backup["state"].text(),
+        table.add({backup["name"].text(), age_of(backup), format_bytes(figure(backup["size"])),
+                   format_bytes(figure(backup["new_bytes"])), backup["state"].text(),
                    verified_text(backup["verified"]), contents_text(backup)});
     }
     print(table.empty() ? "no backups\n" : table.text(terminal_columns()));
@@ -143,32 +143,32 @@ Result<int> list_backups(const Context& context) {
 }
 
 Result<int> verify_backup(const Context& context, const std::string& name) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto found, name_of(server, name));
     QD_TRY(server.post(backup_path(found) + "/verify"));
     QD_ASSIGN(const auto backup, follow(server, found, "verify"));
-    const auto damaged = figure(backup["verified"]["damaged_parts"]);
+    const auto corrupt = figure(backup["verified"]["damaged_parts"]);
     QD_TRY(tell(context, backup,
-                damaged == 0 ? fmt::format("{} is intact", found)
+                corrupt == 0 ? fmt::format("{} is intact", found)
                              : fmt::format("{} has {}: the next backup stores them anew", found,
-                                           counted(damaged, "damaged part"))));
-    return damaged == 0 ? kDone : kFailed;
+                                           pluralize(corrupt, "damaged part"))));
+    return corrupt == 0 ? kDone : kFailed;
 }
 
 Result<int> delete_backup(const Context& context, const std::string& name, bool yes) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_TRY(confirm(fmt::format("This deletes the backup {}", name), name, yes));
     QD_ASSIGN(const auto answer, server.remove(backup_path(name)));
     return tell(context, answer, fmt::format("deleted {}", name));
 }
 
 Result<int> restore_backup(const Context& context, const RestoreOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto name, name_to_restore(server, options));
-    ObjectText how;
+    JsonObjectBuilder how;
     how.add("overwrite", options.overwrite);
     add_collection_names(how, options.collections);
-    ObjectText renamed;
+    JsonObjectBuilder renamed;
     for (const auto& pair : options.rename) {
         const auto sign = pair.find('=');
         if (sign == std::string::npos)

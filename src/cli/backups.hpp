@@ -18,7 +18,7 @@ struct RestoreOptions {
 };
 
 /// No `collections` means all of them.
-Result<int> make_backup(const Context& context, const std::vector<std::string>& collections);
+Result<int> create_backup(const Context& context, const std::vector<std::string>& collections);
 Result<int> list_backups(const Context& context);
 Result<int> verify_backup(const Context& context, const std::string& name);
 Result<int> delete_backup(const Context& context, const std::string& name, bool yes);

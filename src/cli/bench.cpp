@@ -35,15 +35,15 @@ constexpr float kSpread = 1.2F;
 
 /// Requests to one path, by several clients at once. `body` gives that of each request by its
 /// number; an empty one ends the work, as does `until`.
-Result<Measured> run_load(const ServerAddress& address, const std::string& method,
+Result<Measurement> run_load(const ServerAddress& address, const std::string& method,
                           const std::string& path, std::size_t clients, Clock::time_point until,
                           const std::function<std::string(std::uint64_t)>& body) {
     std::atomic<std::uint64_t> next{0};
     std::mutex mutex;
     std::optional<Error> error;
-    Measured measured;
+    Measurement measured;
     const auto work = [&] {
-        Server server(address);
+        RestClient server(address);
         std::vector<double> latencies;
         while (Clock::now() < until) {
             const auto request = body(next++);
@@ -51,10 +51,10 @@ Result<Measured> run_load(const ServerAddress& address, const std::string& metho
             const auto begun = Clock::now();
             const auto answer = server.send(method, path, request);
             const std::chrono::duration<double> took = Clock::now() - begun;
-            const auto refusal = answer.ok() ? refusal_of(*answer) : Status(answer.error());
-            if (!refusal.ok()) {
+            const auto rejection = answer.ok() ? check_response(*answer) : Status(answer.error());
+            if (!rejection.ok()) {
                 const std::lock_guard lock(mutex);
-                error = refusal.error();
+                error = rejection.error();
                 break;
             }
             latencies.push_back(took.count());
@@ -108,7 +108,7 @@ std::string generated_points(std::uint64_t batch, const BenchOptions& options) {
 Result<std::vector<std::string>> queries_of_file(const std::string& path) {
     QD_ASSIGN(auto file, InputFile::open(path));
     QD_ASSIGN(auto reader,
-              ArrayReader::open([&](std::string& out) { return file.read(out, kQueryFileBytes); }));
+              NpyReader::open([&](std::string& out) { return file.read(out, kQueryFileBytes); }));
     std::vector<std::string> queries;
     for (std::string vector; queries.size() < kQueries; queries.push_back(vector)) {
         QD_ASSIGN(const bool more, reader.next(vector));
@@ -118,13 +118,13 @@ Result<std::vector<std::string>> queries_of_file(const std::string& path) {
 }
 
 /// Random points of the collection: each is its own nearest neighbour, and the others are real.
-Result<std::vector<std::string>> queries_of_points(Server& server, const std::string& collection,
+Result<std::vector<std::string>> queries_of_points(RestClient& server, const std::string& collection,
                                                    const std::string& name) {
     const auto body =
-        ObjectText()
+        JsonObjectBuilder()
             .add_json("query", R"({"sample":"random"})")
             .add("limit", std::uint64_t{kQueries})
-            .add_json("with_vector", name.empty() ? "true" : array_of({json_string(name)}))
+            .add_json("with_vector", name.empty() ? "true" : json_array({json_string(name)}))
             .done();
     QD_ASSIGN(const auto answer, server.post(collection_path(collection) + "/points/query", body));
     std::vector<std::string> queries;
@@ -139,7 +139,7 @@ Result<std::vector<std::string>> queries_of_points(Server& server, const std::st
 }
 
 /// Whether smaller scores are nearer.
-Result<bool> has_distances(Server& server, const std::string& collection, const std::string& name) {
+Result<bool> has_distances(RestClient& server, const std::string& collection, const std::string& name) {
     QD_ASSIGN(const auto info, server.get(collection_path(collection)));
     const auto vectors = info["result"]["config"]["params"]["vectors"];
     const auto distance = (name.empty() ? vectors : vectors[name])["distance"].text();
@@ -156,7 +156,7 @@ struct Search {
     }
 };
 
-Result<std::vector<double>> scores_of(Server& server, const Search& search,
+Result<std::vector<double>> scores_of(RestClient& server, const Search& search,
                                       const std::string& body) {
     QD_ASSIGN(const auto answer, server.post(search.path, body));
     std::vector<double> scores;
@@ -165,19 +165,19 @@ Result<std::vector<double>> scores_of(Server& server, const Search& search,
     return scores;
 }
 
-std::string measured_text(std::string_view what, const Measured& measured, std::string_view unit) {
+std::string measured_text(std::string_view what, const Measurement& measured, std::string_view unit) {
     const auto requests = static_cast<double>(measured.latencies.size());
-    const auto ms = [&](double share) { return percentile(measured.latencies, share) * 1000; };
+    const auto ms = [&](double fraction) { return percentile(measured.latencies, fraction) * 1000; };
     return fmt::format(
         "{:<9} {} {}/s   p50 {:.1f} ms   p95 {:.1f} ms   p99 {:.1f} ms\n", what,
-        count_text(static_cast<std::uint64_t>(
-            requests * static_cast<double>(measured.units_a_request) / measured.seconds)),
+        format_count(static_cast<std::uint64_t>(
+            requests * static_cast<double>(measured.units_per_request) / measured.seconds)),
         unit, ms(0.5), ms(0.95), ms(0.99));
 }
 
-std::string measured_json(const Measured& measured) {
+std::string measured_json(const Measurement& measured) {
     const auto requests = static_cast<double>(measured.latencies.size());
-    return ObjectText()
+    return JsonObjectBuilder()
         .add("requests", std::uint64_t{measured.latencies.size()})
         .add("requests_per_second", requests / measured.seconds)
         .add("p50_ms", percentile(measured.latencies, 0.5) * 1000)
@@ -197,22 +197,22 @@ class Bench {
     Status upload(const std::string& collection);
     Status search(const std::string& collection);
 
-    Server server_;
+    RestClient server_;
     bool json_;
     BenchOptions options_;
-    ObjectText report_;
+    JsonObjectBuilder report_;
 };
 
 Status Bench::upload(const std::string& collection) {
-    const auto vectors = ObjectText().add("size", options_.size).add("distance", "Cosine").done();
+    const auto vectors = JsonObjectBuilder().add("size", options_.size).add("distance", "Cosine").done();
     QD_TRY(
-        server_.put(collection_path(collection), ObjectText().add_json("vectors", vectors).done()));
+        server_.put(collection_path(collection), JsonObjectBuilder().add_json("vectors", vectors).done()));
     QD_ASSIGN(auto measured,
               run_load(server_.address(), "PUT", collection_path(collection) + "/points?wait=true",
                        options_.clients, Clock::time_point::max(), [this](std::uint64_t number) {
                            return generated_points(number, options_);
                        }));
-    measured.units_a_request = kBatchPoints;
+    measured.units_per_request = kBatchPoints;
     report_.add_json("upload", measured_json(measured));
     if (!json_) print(measured_text("upload", measured, "points"));
     // Searches are judged on the finished index.

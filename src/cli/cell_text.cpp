@@ -164,7 +164,7 @@ std::string_view cell_type_name(CellType type) {
     return kNames[static_cast<std::size_t>(type)];
 }
 
-void ColumnLook::look(std::string_view cell, std::uint64_t line) {
+void ColumnProfile::look(std::string_view cell, std::uint64_t line) {
     const auto text = trimmed(cell);
     if (text.empty()) return;
     ++cells_;
@@ -173,20 +173,20 @@ void ColumnLook::look(std::string_view cell, std::uint64_t line) {
         if (is_boolean(text)) {
             ++booleans_;
         } else if (has_both_marks(text)) {
-            ++both_marks_;
+            ++mixed_separators_;
         } else if (jsons_ + 1 == cells_ && is_json(text)) {
             ++jsons_;
         }
-        if (other_line_ == 0) {
-            other_line_ = line;
-            other_ = cut_to(text, 40);
+        if (non_numeric_line_ == 0) {
+            non_numeric_line_ = line;
+            non_numeric_text_ = truncate_to_width(text, 40);
         }
         return;
     }
     if (!fits_number(text, *shape)) {
         if (inexact_++ == 0) {
             inexact_line_ = line;
-            inexact_text_ = cut_to(text, 40);
+            inexact_text_ = truncate_to_width(text, 40);
         }
         return;
     }
@@ -195,61 +195,61 @@ void ColumnLook::look(std::string_view cell, std::uint64_t line) {
         return;
     }
     ++(shape->mark == ',' ? commas_ : points_);
-    like_thousands_ += shape->thousands ? 1U : 0U;
-    fewest_decimals_ = std::min(fewest_decimals_, shape->decimals);
-    most_decimals_ = std::max(most_decimals_, shape->decimals);
-    zero_at_end_ = zero_at_end_ || shape->zero_at_end;
-    groups_ = groups_ || shape->groups;
+    ambiguous_thousands_ += shape->thousands ? 1U : 0U;
+    decimals_min_ = std::min(decimals_min_, shape->decimals);
+    decimals_max_ = std::max(decimals_max_, shape->decimals);
+    trailing_zero_ = trailing_zero_ || shape->zero_at_end;
+    thousands_groups_ = thousands_groups_ || shape->groups;
 }
 
-void ColumnLook::add(const ColumnLook& other) {
+void ColumnProfile::add(const ColumnProfile& other) {
     cells_ += other.cells_;
     integers_ += other.integers_;
     points_ += other.points_;
     commas_ += other.commas_;
     booleans_ += other.booleans_;
     jsons_ += other.jsons_;
-    like_thousands_ += other.like_thousands_;
-    both_marks_ += other.both_marks_;
-    fewest_decimals_ = std::min(fewest_decimals_, other.fewest_decimals_);
-    most_decimals_ = std::max(most_decimals_, other.most_decimals_);
-    zero_at_end_ = zero_at_end_ || other.zero_at_end_;
-    groups_ = groups_ || other.groups_;
+    ambiguous_thousands_ += other.ambiguous_thousands_;
+    mixed_separators_ += other.mixed_separators_;
+    decimals_min_ = std::min(decimals_min_, other.decimals_min_);
+    decimals_max_ = std::max(decimals_max_, other.decimals_max_);
+    trailing_zero_ = trailing_zero_ || other.trailing_zero_;
+    thousands_groups_ = thousands_groups_ || other.thousands_groups_;
     if (other.inexact_ > 0 && (inexact_ == 0 || other.inexact_line_ < inexact_line_)) {
         inexact_line_ = other.inexact_line_;
         inexact_text_ = other.inexact_text_;
     }
     inexact_ += other.inexact_;
-    if (other.other_line_ != 0 && (other_line_ == 0 || other.other_line_ < other_line_)) {
-        other_line_ = other.other_line_;
-        other_ = other.other_;
+    if (other.non_numeric_line_ != 0 && (non_numeric_line_ == 0 || other.non_numeric_line_ < non_numeric_line_)) {
+        non_numeric_line_ = other.non_numeric_line_;
+        non_numeric_text_ = other.non_numeric_text_;
     }
 }
 
-bool ColumnLook::proves_comma() const {
-    return commas_ > like_thousands_ && all(integers_ + commas_);
+bool ColumnProfile::has_decimal_comma() const {
+    return commas_ > ambiguous_thousands_ && all(integers_ + commas_);
 }
 
 /// 1.9 and 1.10 are different versions, and hardly numbers; 1.50 and 2.10 are prices.
-bool ColumnLook::versions() const { return zero_at_end_ && fewest_decimals_ != most_decimals_; }
+bool ColumnProfile::versions() const { return trailing_zero_ && decimals_min_ != decimals_max_; }
 
-CellType ColumnLook::type(DecimalMark mark) const {
+CellType ColumnProfile::type(DecimalSeparator mark) const {
     if (cells_ == 0) return CellType::kText;
     if (all(integers_)) return CellType::kInteger;
     if (all(booleans_)) return CellType::kBoolean;
     if (all(jsons_)) return CellType::kJson;
     if (!all(integers_ + points_) && !all(integers_ + commas_)) return CellType::kText;
     const bool comma = commas_ > 0;
-    const bool like_thousands = like_thousands_ == points_ + commas_;
-    if (like_thousands && (groups_ || mark == (comma ? DecimalMark::kPoint : DecimalMark::kComma)))
-        return CellType::kThousands;
-    if (groups_ || versions()) return CellType::kText;
-    const bool told = comma ? mark == DecimalMark::kComma || mark == DecimalMark::kCommaSeen
-                            : mark == DecimalMark::kPoint || mark == DecimalMark::kUnknown;
+    const bool like_thousands = ambiguous_thousands_ == points_ + commas_;
+    if (like_thousands && (thousands_groups_ || mark == (comma ? DecimalSeparator::kPoint : DecimalSeparator::kComma)))
+        return CellType::kGroupedInteger;
+    if (thousands_groups_ || versions()) return CellType::kText;
+    const bool told = comma ? mark == DecimalSeparator::kComma || mark == DecimalSeparator::kCommaDetected
+                            : mark == DecimalSeparator::kPoint || mark == DecimalSeparator::kUnknown;
     return told || !like_thousands ? CellType::kNumber : CellType::kText;
 }
 
-std::string ColumnLook::doubt(DecimalMark mark) const {
+std::string ColumnProfile::ambiguity(DecimalSeparator mark) const {
     if (type(mark) != CellType::kText || cells_ == 0) return {};
     const auto numbers = integers_ + points_ + commas_;
     if (all(numbers)) {
@@ -261,13 +261,13 @@ std::string ColumnLook::doubt(DecimalMark mark) const {
         return fmt::format("'{}' in line {} cannot be stored exactly as a 64-bit number",
                            inexact_text_, inexact_line_);
     }
-    if (both_marks_ > 0 && all(numbers + both_marks_))
+    if (mixed_separators_ > 0 && all(numbers + mixed_separators_))
         return fmt::format(
             "'{}' in line {} has parted thousands and decimals; numbers have one of "
             "them",
-            other_, other_line_);
-    if (numbers * 10 < cells_ * 9 || other_line_ == 0) return {};
-    return fmt::format("'{}' in line {} is no number", other_, other_line_);
+            non_numeric_text_, non_numeric_line_);
+    if (numbers * 10 < cells_ * 9 || non_numeric_line_ == 0) return {};
+    return fmt::format("'{}' in line {} is no number", non_numeric_text_, non_numeric_line_);
 }
 
 void append_cell(std::string& out, std::string_view cell, CellType type) {
@@ -287,7 +287,7 @@ void append_cell(std::string& out, std::string_view cell, CellType type) {
             for (const char c : text)
                 out.push_back(c == ',' ? '.' : c);
             return;
-        case CellType::kThousands:
+        case CellType::kGroupedInteger:
             std::copy_if(text.begin(), text.end(), std::back_inserter(out),
                          [](char c) { return c != ',' && c != '.'; });
             return;
@@ -344,7 +344,7 @@ Result<std::size_t> append_vector(std::string& out, std::string_view text) {
                     return Error{ErrorCode::kFormat,
                                  "the vector was cut short ('...') by the program that saved it"};
                 return Error{ErrorCode::kFormat, fmt::format("number {} of the vector is '{}'",
-                                                             count, cut_to(word, 40))};
+                                                             count, truncate_to_width(word, 40))};
             }
             fmt::format_to(std::back_inserter(out), "{}", number);
         }

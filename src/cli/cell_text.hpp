@@ -18,26 +18,26 @@ enum class CellType : std::uint8_t {
     kText,
     kInteger,
     kNumber,
-    kThousands,  // whole numbers with parted thousands, 1,234,567
+    kGroupedInteger,  // whole numbers with parted thousands, 1,234,567
     kBoolean,
     kJson,
 };
 std::string_view cell_type_name(CellType type);
 
-/// What parts decimals in a file: kCommaSeen was found in some column, the others were told.
-enum class DecimalMark : std::uint8_t { kUnknown, kPoint, kComma, kCommaSeen };
+/// What parts decimals in a file: kCommaDetected was found in some column, the others were told.
+enum class DecimalSeparator : std::uint8_t { kUnknown, kPoint, kComma, kCommaDetected };
 
-class ColumnLook {
+class ColumnProfile {
   public:
     void look(std::string_view cell, std::uint64_t line);
     /// As if all that the other one saw had been seen here, too.
-    void add(const ColumnLook& other);
+    void add(const ColumnProfile& other);
 
     /// Has numbers with a comma that cannot part thousands.
-    [[nodiscard]] bool proves_comma() const;
-    [[nodiscard]] CellType type(DecimalMark mark) const;
+    [[nodiscard]] bool has_decimal_comma() const;
+    [[nodiscard]] CellType type(DecimalSeparator mark) const;
     /// Why a column that looks like one of numbers stays text; empty: it does not.
-    [[nodiscard]] std::string doubt(DecimalMark mark) const;
+    [[nodiscard]] std::string ambiguity(DecimalSeparator mark) const;
     [[nodiscard]] bool empty() const { return cells_ == 0; }
 
   private:
@@ -46,13 +46,13 @@ class ColumnLook {
 
     std::uint64_t cells_ = 0;  // that are not empty
     std::uint64_t integers_ = 0, points_ = 0, commas_ = 0, booleans_ = 0, jsons_ = 0;
-    std::uint64_t like_thousands_ = 0;  // of points_ and commas_: `1.234`
-    std::uint64_t both_marks_ = 0;      // 1.234,50, which no column type has
-    std::size_t fewest_decimals_ = SIZE_MAX, most_decimals_ = 0;
-    bool zero_at_end_ = false;
-    bool groups_ = false;           // 1,234,567: nothing but thousands
-    std::uint64_t other_line_ = 0;  // the first that is no number
-    std::string other_;
+    std::uint64_t ambiguous_thousands_ = 0;  // of points_ and commas_: `1.234`
+    std::uint64_t mixed_separators_ = 0;      // 1.234,50, which no column type has
+    std::size_t decimals_min_ = SIZE_MAX, decimals_max_ = 0;
+    bool trailing_zero_ = false;
+    bool thousands_groups_ = false;           // 1,234,567: nothing but thousands
+    std::uint64_t non_numeric_line_ = 0;  // the first that is no number
+    std::string non_numeric_text_;
     // Numbers that would lose digits, and the first of them.
     std::uint64_t inexact_ = 0, inexact_line_ = 0;
     std::string inexact_text_;

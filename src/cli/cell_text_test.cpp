@@ -6,8 +6,8 @@
 namespace qdrantd::cli {
 namespace {
 
-ColumnLook look_at(std::initializer_list<const char*> cells) {
-    ColumnLook look;
+ColumnProfile look_at(std::initializer_list<const char*> cells) {
+    ColumnProfile look;
     std::uint64_t line = 2;
     for (const auto* cell : cells)
         look.look(cell, line++);
@@ -15,11 +15,11 @@ ColumnLook look_at(std::initializer_list<const char*> cells) {
 }
 
 CellType type_of(std::initializer_list<const char*> cells,
-                 DecimalMark mark = DecimalMark::kUnknown) {
+                 DecimalSeparator mark = DecimalSeparator::kUnknown) {
     return look_at(cells).type(mark);
 }
 
-TEST(ColumnLook, NumbersAreNumbersWhereNothingIsLost) {
+TEST(ColumnProfile, NumbersAreNumbersWhereNothingIsLost) {
     EXPECT_EQ(type_of({"1", "", "-20"}), CellType::kInteger);
     EXPECT_EQ(type_of({"1", "2.5", "1e-05"}), CellType::kNumber);
     EXPECT_EQ(type_of({"1.50", "20.10"}), CellType::kNumber);
@@ -28,7 +28,7 @@ TEST(ColumnLook, NumbersAreNumbersWhereNothingIsLost) {
     EXPECT_EQ(type_of({"[\"a\",\"b\"]", "{\"x\":1}"}), CellType::kJson);
 }
 
-TEST(ColumnLook, WhatANumberWouldDamageStaysText) {
+TEST(ColumnProfile, WhatANumberWouldDamageStaysText) {
     for (const auto* cell : {"007", "+4912345", "12E4", "2024-05-01", "01/02/2024", "1 234",
                              "18446744073709551616", "0.12345678901234567890", "1.2.3", "-0", "5%"})
         EXPECT_EQ(type_of({"1", cell}), CellType::kText) << cell;
@@ -36,7 +36,7 @@ TEST(ColumnLook, WhatANumberWouldDamageStaysText) {
     EXPECT_EQ(type_of({}), CellType::kText);
 }
 
-TEST(ColumnLook, CountsOnlySignificantDigits) {
+TEST(ColumnProfile, CountsOnlySignificantDigits) {
     for (const auto* cell :
          {"0.30000000000000004", "0.027559113243068367", "-0.00012345678901234567",
           "0,30000000000000004", "2.500000000000000000000", "1.000000000000000056e-01",
@@ -44,60 +44,60 @@ TEST(ColumnLook, CountsOnlySignificantDigits) {
         EXPECT_EQ(type_of({"1", cell}), CellType::kNumber) << cell;
 }
 
-TEST(ColumnLook, NamesTheNumberThatWouldLoseDigits) {
+TEST(ColumnProfile, NamesTheNumberThatWouldLoseDigits) {
     for (const auto* cell :
          {"0.12345678901234567890", "18446744073709551616", "1e+999", "1e-999"}) {
         auto look = look_at({"1"});
         look.add(look_at({"2", cell}));
-        EXPECT_EQ(look.type(DecimalMark::kUnknown), CellType::kText) << cell;
+        EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText) << cell;
         EXPECT_EQ(
-            look.doubt(DecimalMark::kUnknown),
+            look.ambiguity(DecimalSeparator::kUnknown),
             std::string("'") + cell + "' in line 3 cannot be stored exactly as a 64-bit number");
     }
 }
 
-TEST(ColumnLook, CommasAreDecimalsOnlyWhereThatIsClear) {
+TEST(ColumnProfile, CommasAreDecimalsOnlyWhereThatIsClear) {
     EXPECT_EQ(type_of({"3,14", "2,5"}), CellType::kNumber);
-    EXPECT_TRUE(look_at({"3,14", "2"}).proves_comma());
+    EXPECT_TRUE(look_at({"3,14", "2"}).has_decimal_comma());
     const auto unclear = look_at({"1,234", "2,500"});
-    EXPECT_FALSE(unclear.proves_comma());
-    EXPECT_EQ(unclear.type(DecimalMark::kUnknown), CellType::kText);
-    EXPECT_NE(unclear.doubt(DecimalMark::kUnknown).find("--decimal"), std::string::npos);
-    EXPECT_EQ(unclear.type(DecimalMark::kComma), CellType::kNumber);
+    EXPECT_FALSE(unclear.has_decimal_comma());
+    EXPECT_EQ(unclear.type(DecimalSeparator::kUnknown), CellType::kText);
+    EXPECT_NE(unclear.ambiguity(DecimalSeparator::kUnknown).find("--decimal"), std::string::npos);
+    EXPECT_EQ(unclear.type(DecimalSeparator::kComma), CellType::kNumber);
     // Beside decimal commas a point may part thousands.
     EXPECT_EQ(type_of({"1.234"}), CellType::kNumber);
-    EXPECT_EQ(type_of({"1.234"}, DecimalMark::kCommaSeen), CellType::kText);
-    EXPECT_EQ(type_of({"1.234"}, DecimalMark::kComma), CellType::kThousands);
-    EXPECT_EQ(type_of({"1,234", "5"}, DecimalMark::kPoint), CellType::kThousands);
-    EXPECT_EQ(type_of({"1,234,567", "1,500"}), CellType::kThousands);
+    EXPECT_EQ(type_of({"1.234"}, DecimalSeparator::kCommaDetected), CellType::kText);
+    EXPECT_EQ(type_of({"1.234"}, DecimalSeparator::kComma), CellType::kGroupedInteger);
+    EXPECT_EQ(type_of({"1,234", "5"}, DecimalSeparator::kPoint), CellType::kGroupedInteger);
+    EXPECT_EQ(type_of({"1,234,567", "1,500"}), CellType::kGroupedInteger);
     EXPECT_EQ(type_of({"1,234,567", "1,5"}), CellType::kText);
 }
 
-TEST(ColumnLook, NumbersWithBothMarksAreToldOf) {
+TEST(ColumnProfile, NumbersWithBothMarksAreToldOf) {
     for (const auto* cell : {"1.234,50", "1,234,567.5", "-12.345,0"}) {
         const auto look = look_at({"5", cell, "7"});
-        EXPECT_EQ(look.type(DecimalMark::kUnknown), CellType::kText);
-        EXPECT_NE(look.doubt(DecimalMark::kUnknown).find(std::string("'") + cell + "' in line 3"),
+        EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText);
+        EXPECT_NE(look.ambiguity(DecimalSeparator::kUnknown).find(std::string("'") + cell + "' in line 3"),
                   std::string::npos)
-            << look.doubt(DecimalMark::kUnknown);
+            << look.ambiguity(DecimalSeparator::kUnknown);
     }
-    EXPECT_EQ(look_at({"12.34,5"}).doubt(DecimalMark::kUnknown), "");
+    EXPECT_EQ(look_at({"12.34,5"}).ambiguity(DecimalSeparator::kUnknown), "");
 }
 
-TEST(ColumnLook, PartsOfAColumnMakeTheWhole) {
+TEST(ColumnProfile, PartsOfAColumnMakeTheWhole) {
     auto look = look_at({"1", "2.5"});
     look.add(look_at({"3"}));
-    EXPECT_EQ(look.type(DecimalMark::kUnknown), CellType::kNumber);
+    EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kNumber);
     look.add(look_at({"x"}));
-    EXPECT_EQ(look.type(DecimalMark::kUnknown), CellType::kText);
+    EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText);
 }
 
-TEST(ColumnLook, TellsWhichCellKeepsNumbersFromBeingOnes) {
-    ColumnLook look;
+TEST(ColumnProfile, TellsWhichCellKeepsNumbersFromBeingOnes) {
+    ColumnProfile look;
     for (std::uint64_t line = 2; line < 40; ++line)
         look.look(line == 17 ? "n/a" : "5", line);
-    EXPECT_EQ(look.doubt(DecimalMark::kUnknown), "'n/a' in line 17 is no number");
-    EXPECT_EQ(look_at({"red", "blue"}).doubt(DecimalMark::kUnknown), "");
+    EXPECT_EQ(look.ambiguity(DecimalSeparator::kUnknown), "'n/a' in line 17 is no number");
+    EXPECT_EQ(look_at({"red", "blue"}).ambiguity(DecimalSeparator::kUnknown), "");
 }
 
 TEST(CellText, IsWrittenAsJson) {
@@ -109,7 +109,7 @@ TEST(CellText, IsWrittenAsJson) {
     EXPECT_EQ(json("a \"b\"", CellType::kText), R"("a \"b\"")");
     EXPECT_EQ(json(" 3,14 ", CellType::kNumber), "3.14");
     EXPECT_EQ(json("TRUE", CellType::kBoolean), "true");
-    EXPECT_EQ(json("-1,234,567", CellType::kThousands), "-1234567");
+    EXPECT_EQ(json("-1,234,567", CellType::kGroupedInteger), "-1234567");
     EXPECT_EQ(json("1.50", CellType::kNumber), "1.50");
 }
 

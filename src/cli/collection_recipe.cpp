@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, 2> kLaterParameters = {"read_fan_out_fact
                                                               "read_fan_out_delay_ms"};
 
 /// True where `from` has any of them.
-bool add_fields(ObjectText& out, const Json& from, Names names) {
+bool add_fields(JsonObjectBuilder& out, const Json& from, Names names) {
     bool some = false;
     for (const auto name : names) {
         const auto value = from[name];
@@ -41,12 +41,12 @@ bool add_fields(ObjectText& out, const Json& from, Names names) {
 }
 
 struct VectorKinds {
-    ObjectText dense, sparse;
+    JsonObjectBuilder dense, sparse;
     bool has_dense = false, has_sparse = false;
 };
 
 std::string dense_kind(std::size_t size, std::string_view distance, bool several) {
-    ObjectText kind;
+    JsonObjectBuilder kind;
     kind.add("size", std::uint64_t{size}).add("distance", distance);
     if (several) kind.add_json("multivector_config", R"({"comparator":"max_sim"})");
     return kind.done();
@@ -83,36 +83,36 @@ Status add_kind(VectorKinds& kinds, const std::string& name, const Json& vector,
 
 }  // namespace
 
-Result<std::string> recipe_of(Server& server, const std::string& name) {
+Result<std::string> fetch_collection_spec(RestClient& server, const std::string& name) {
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto config = info["result"]["config"];
-    ObjectText create;
+    JsonObjectBuilder create;
     add_fields(create, config["params"], kParameters);
     add_fields(create, config, kConfigurations);
     // It is asked for by another name than it is told by.
     const auto optimizers = config["optimizer_config"];
     if (optimizers.given()) create.add_json("optimizers_config", optimizers.dump());
-    ObjectText indexes;
+    JsonObjectBuilder indexes;
     for (const auto& [field, schema] : info["result"]["payload_schema"].members()) {
         const auto parameters = schema["params"];
         indexes.add_json(field, (parameters.given() ? parameters : schema["data_type"]).dump());
     }
-    ObjectText recipe;
+    JsonObjectBuilder recipe;
     recipe.add_json("create", create.done()).add_json("indexes", indexes.done());
-    ObjectText later;
+    JsonObjectBuilder later;
     if (add_fields(later, config["params"], kLaterParameters))
-        recipe.add_json("change", ObjectText().add_json("params", later.done()).done());
+        recipe.add_json("change", JsonObjectBuilder().add_json("params", later.done()).done());
     if (config["params"]["sharding_method"].text() == "custom") {
         QD_ASSIGN(const auto shards, server.get(collection_path(name) + "/shards"));
         std::vector<std::string> keys;
         for (const auto& one : shards["result"]["shard_keys"].items())
             keys.push_back(one["key"].dump());
-        recipe.add_json("shard_keys", array_of(keys));
+        recipe.add_json("shard_keys", json_array(keys));
     }
     return recipe.done();
 }
 
-Result<std::string> recipe_for(const Json& point, std::string_view distance) {
+Result<std::string> infer_collection_spec(const Json& point, std::string_view distance) {
     VectorKinds kinds;
     std::string unnamed;
     const auto vector = point["vector"];
@@ -128,36 +128,36 @@ Result<std::string> recipe_for(const Json& point, std::string_view distance) {
                      "the collection is not there, and the first point has no vector to make it "
                      "for; make it first with `qdrantd collections create`"};
     }
-    ObjectText create;
+    JsonObjectBuilder create;
     create.add_json("vectors", unnamed.empty() ? kinds.dense.done() : unnamed);
     if (kinds.has_sparse) create.add_json("sparse_vectors", kinds.sparse.done());
-    return ObjectText().add_json("create", create.done()).done();
+    return JsonObjectBuilder().add_json("create", create.done()).done();
 }
 
-Status make_collection(Server& server, const std::string& name, const Json& recipe) {
+Status create_collection_from_spec(RestClient& server, const std::string& name, const Json& recipe) {
     QD_TRY(server.put(collection_path(name), recipe["create"].dump()));
     if (recipe["change"].given())
-        QD_TRY(server.ask("PATCH", collection_path(name), recipe["change"].dump()));
+        QD_TRY(server.call("PATCH", collection_path(name), recipe["change"].dump()));
     for (const auto& key : recipe["shard_keys"].items()) {
         QD_TRY(server.put(collection_path(name) + "/shards",
-                          ObjectText().add_json("shard_key", key.dump()).done()));
+                          JsonObjectBuilder().add_json("shard_key", key.dump()).done()));
     }
     for (const auto& [field, schema] : recipe["indexes"].members()) {
         const auto body =
-            ObjectText().add("field_name", field).add_json("field_schema", schema.dump()).done();
+            JsonObjectBuilder().add("field_name", field).add_json("field_schema", schema.dump()).done();
         QD_TRY(server.put(collection_path(name) + "/index?wait=true", body));
     }
     return {};
 }
 
-Result<bool> is_there(Server& server, const std::string& name) {
+Result<bool> collection_exists(RestClient& server, const std::string& name) {
     QD_ASSIGN(const auto answer, server.get(collection_path(name) + "/exists"));
     return answer["result"]["exists"].boolean();
 }
 
-Result<std::uint64_t> count_points(Server& server, const std::string& name,
+Result<std::uint64_t> count_points(RestClient& server, const std::string& name,
                                    std::string_view filter) {
-    ObjectText body;
+    JsonObjectBuilder body;
     body.add("exact", true);
     if (!filter.empty()) body.add_json("filter", filter);
     QD_ASSIGN(const auto answer, server.post(collection_path(name) + "/points/count", body.done()));

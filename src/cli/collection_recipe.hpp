@@ -13,20 +13,20 @@
 namespace qdrantd::cli {
 
 inline std::string collection_path(std::string_view name) {
-    return "/collections/" + path_part(name);
+    return "/collections/" + url_encode(name);
 }
 
 /// `{"create":{…},"indexes":{"city":"keyword",…},"shard_keys":["a",…]}`.
-Result<std::string> recipe_of(Server& server, const std::string& name);
+Result<std::string> fetch_collection_spec(RestClient& server, const std::string& name);
 /// For points like this one: `distance` is that of its dense vectors. kBadInput where the server
 /// alone knows how long they get.
-Result<std::string> recipe_for(const Json& point, std::string_view distance);
+Result<std::string> infer_collection_spec(const Json& point, std::string_view distance);
 
 /// Makes the collection, its shard keys and its payload indexes.
-Status make_collection(Server& server, const std::string& name, const Json& recipe);
-Result<bool> is_there(Server& server, const std::string& name);
+Status create_collection_from_spec(RestClient& server, const std::string& name, const Json& recipe);
+Result<bool> collection_exists(RestClient& server, const std::string& name);
 /// All points, counted.
-Result<std::uint64_t> count_points(Server& server, const std::string& name,
+Result<std::uint64_t> count_points(RestClient& server, const std::string& name,
                                    std::string_view filter = {});
 
 }  // namespace qdrantd::cli

@@ -22,7 +22,7 @@ constexpr std::size_t kConfigBytesMax = std::size_t{1} << 20;
 
 std::string vector_text(const Json& vector) {
     auto text = fmt::format("{} numbers, {}",
-                            count_text(static_cast<std::uint64_t>(vector["size"].integer())),
+                            format_count(static_cast<std::uint64_t>(vector["size"].integer())),
                             vector["distance"].text());
     if (vector["multivector_config"].given()) text += ", several for each point";
     if (vector["datatype"].given()) text += ", " + vector["datatype"].text();
@@ -47,7 +47,7 @@ std::string indexes_text(const Json& schema) {
     Table table({"payload index", "type", ">points"});
     for (const auto& [field, index] : schema.members()) {
         table.add({field, index["data_type"].text(),
-                   count_text(static_cast<std::uint64_t>(index["points"].integer()))});
+                   format_count(static_cast<std::uint64_t>(index["points"].integer()))});
     }
     return table.empty() ? "\nno payload indexes\n" : "\n" + table.text();
 }
@@ -64,26 +64,26 @@ Result<std::string> config_text(const std::string& config) {
 }  // namespace
 
 Result<int> list_collections(const Context& context) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto names, collection_names(server));
     Table table({"collection", ">points", ">shards", ">copies", "status"});
     std::vector<std::string> rows;
     for (const auto& name : names) {
-        const auto look = look_at_collection(server, name);
+        const auto look = fetch_collection_summary(server, name);
         if (!look.ok() && look.error().code == ErrorCode::kNotFound) continue;
         if (!look.ok()) return look.error();
-        table.add({name, count_text(look->points), count_text(look->shards),
-                   count_text(look->copies), look->state});
-        rows.push_back(ObjectText()
+        table.add({name, format_count(look->points), format_count(look->shards),
+                   format_count(look->replicas), look->state});
+        rows.push_back(JsonObjectBuilder()
                            .add("name", name)
                            .add("points", look->points)
                            .add("shards", look->shards)
-                           .add("copies", look->copies)
+                           .add("copies", look->replicas)
                            .add("status", look->state)
                            .done());
     }
     if (context.json) {
-        print(ObjectText().add_json("collections", array_of(rows)).done() + "\n");
+        print(JsonObjectBuilder().add_json("collections", json_array(rows)).done() + "\n");
     } else {
         print(table.empty() ? "no collections\n" : table.text(terminal_columns()));
     }
@@ -91,28 +91,28 @@ Result<int> list_collections(const Context& context) {
 }
 
 Result<int> show_collection(const Context& context, const std::string& name) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto result = info["result"];
     if (context.json) {
         print(result.dump() + "\n");
         return kDone;
     }
-    QD_ASSIGN(const auto look, look_at_collection(server, name));
+    QD_ASSIGN(const auto look, fetch_collection_summary(server, name));
     auto text = fmt::format("{}: {}, {}, {} in {}\n", name, look.state,
-                            counted(look.points, "point"), counted(look.shards, "shard"),
-                            look.copies == 1 ? "1 copy" : fmt::format("{} copies", look.copies));
+                            pluralize(look.points, "point"), pluralize(look.shards, "shard"),
+                            look.replicas == 1 ? "1 copy" : fmt::format("{} copies", look.replicas));
     if (!look.why.empty()) text += fmt::format("  {}\n", look.why);
     for (const auto& warning : result["warnings"].items())
         text += fmt::format("  {}\n", warning["message"].text());
     text += vectors_text(result["config"]["params"]);
     text += indexes_text(result["payload_schema"]);
-    print(shown(text, true));
+    print(sanitize(text, true));
     return kDone;
 }
 
 Result<int> create_collection(const Context& context, const CreateOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     std::string body;
     if (!options.config.empty()) {
         QD_ASSIGN(body, config_text(options.config));
@@ -120,16 +120,16 @@ Result<int> create_collection(const Context& context, const CreateOptions& optio
         return Error{ErrorCode::kBadInput,
                      "how long are the vectors? --size 384, or the whole request with --config"};
     } else {
-        ObjectText request;
+        JsonObjectBuilder request;
         request.add_json(
             "vectors",
-            ObjectText().add("size", options.size).add("distance", options.distance).done());
+            JsonObjectBuilder().add("size", options.size).add("distance", options.distance).done());
         if (options.shards > 0) request.add("shard_number", options.shards);
         if (options.replicas > 0) request.add("replication_factor", options.replicas);
         body = request.done();
     }
     QD_ASSIGN(const auto answer, server.put(collection_path(options.name), body));
-    print(context.json ? answer.dump() + "\n" : fmt::format("made {}\n", shown(options.name)));
+    print(context.json ? answer.dump() + "\n" : fmt::format("made {}\n", sanitize(options.name)));
     return kDone;
 }
 
@@ -138,7 +138,7 @@ Status confirm(const std::string& what, const std::string& name, bool yes) {
     if (isatty(STDIN_FILENO) == 0)
         return Error{ErrorCode::kBadInput,
                      fmt::format("{}: nobody is here to confirm it; add --yes", what)};
-    std::cerr << shown(what) << ". Type its name to go on: " << std::flush;
+    std::cerr << sanitize(what) << ". Type its name to go on: " << std::flush;
     std::string typed;
     std::getline(std::cin, typed);
     if (typed == name) return {};
@@ -146,12 +146,12 @@ Status confirm(const std::string& what, const std::string& name, bool yes) {
 }
 
 Result<int> delete_collection(const Context& context, const DeleteOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto points, count_points(server, options.name));
-    QD_TRY(confirm(fmt::format("This deletes {} with {}", options.name, counted(points, "point")),
+    QD_TRY(confirm(fmt::format("This deletes {} with {}", options.name, pluralize(points, "point")),
                    options.name, options.yes));
     QD_ASSIGN(const auto answer, server.remove(collection_path(options.name)));
-    print(context.json ? answer.dump() + "\n" : fmt::format("deleted {}\n", shown(options.name)));
+    print(context.json ? answer.dump() + "\n" : fmt::format("deleted {}\n", sanitize(options.name)));
     return kDone;
 }
 

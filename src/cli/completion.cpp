@@ -20,7 +20,7 @@ std::string in_quotes(std::string_view text) {
     return out + "'";
 }
 
-std::string flags_of(const CommandWords& command) {
+std::string flags_of(const CommandSpec& command) {
     std::string flags;
     for (const auto& flag : command.flags)
         flags += (flags.empty() ? "" : " ") + flag.name;
@@ -28,7 +28,7 @@ std::string flags_of(const CommandWords& command) {
 }
 
 /// What may follow `parent`; empty: the commands themselves.
-std::string words_below(const std::vector<CommandWords>& commands, std::string_view parent) {
+std::string words_below(const std::vector<CommandSpec>& commands, std::string_view parent) {
     std::string words;
     for (const auto& command : commands) {
         std::string_view name = command.name;
@@ -46,7 +46,7 @@ std::string words_below(const std::vector<CommandWords>& commands, std::string_v
 }
 
 /// bash and zsh: words by what stands before them; without any, names of files.
-std::string cases(const std::vector<CommandWords>& commands) {
+std::string cases(const std::vector<CommandSpec>& commands) {
     std::string text;
     for (const auto& command : commands) {
         text += fmt::format("    {}) flags={}; words={} ;;\n", in_quotes(command.name),
@@ -56,7 +56,7 @@ std::string cases(const std::vector<CommandWords>& commands) {
     return text;
 }
 
-std::string bash_script(const std::vector<CommandWords>& commands) {
+std::string bash_script(const std::vector<CommandSpec>& commands) {
     return fmt::format(R"(# Completion of qdrantd for bash: source <(qdrantd completion bash)
 _qdrantd() {{
   local current=${{COMP_WORDS[COMP_CWORD]}} words={} flags='' command='' word
@@ -74,7 +74,7 @@ complete -o default -F _qdrantd qdrantd
                        in_quotes(words_below(commands, "")), cases(commands));
 }
 
-std::string zsh_script(const std::vector<CommandWords>& commands) {
+std::string zsh_script(const std::vector<CommandSpec>& commands) {
     return fmt::format(R"(#compdef qdrantd
 # Completion of qdrantd for zsh: source <(qdrantd completion zsh)
 _qdrantd() {{
@@ -104,7 +104,7 @@ compdef _qdrantd qdrantd
                        }());
 }
 
-std::string fish_script(const std::vector<CommandWords>& commands) {
+std::string fish_script(const std::vector<CommandSpec>& commands) {
     std::string text = "# Completion of qdrantd for fish: qdrantd completion fish | source\n";
     for (const auto& command : commands) {
         const auto blank = command.name.rfind(' ');
@@ -129,7 +129,7 @@ std::string fish_script(const std::vector<CommandWords>& commands) {
 }  // namespace
 
 Result<std::string> completion_script(std::string_view shell,
-                                      const std::vector<CommandWords>& commands) {
+                                      const std::vector<CommandSpec>& commands) {
     if (shell == "bash") return bash_script(commands);
     if (shell == "zsh") return zsh_script(commands);
     if (shell == "fish") return fish_script(commands);

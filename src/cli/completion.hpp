@@ -10,19 +10,19 @@
 
 namespace qdrantd::cli {
 
-struct FlagWords {
+struct FlagSpec {
     std::string name;  // `--url`
     std::string what;
     bool takes_value = false;
 };
-struct CommandWords {
+struct CommandSpec {
     std::string name;  // `collections copy`
     std::string what;
-    std::vector<FlagWords> flags;
+    std::vector<FlagSpec> flags;
 };
 
 /// `shell`: bash, zsh or fish.
 Result<std::string> completion_script(std::string_view shell,
-                                      const std::vector<CommandWords>& commands);
+                                      const std::vector<CommandSpec>& commands);
 
 }  // namespace qdrantd::cli

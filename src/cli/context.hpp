@@ -20,8 +20,8 @@ enum ExitStatus {
     kDone = 0,
     kFailed = 1,  // or something was found that needs a person
     kBadCommandLine = 2,
-    kNotReached = 3,
-    kDoneInPart = 4,  // some records were left out
+    kUnreachable = 3,
+    kPartialSuccess = 4,  // some records were left out
 };
 
 }  // namespace qdrantd::cli

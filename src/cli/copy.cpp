@@ -23,7 +23,7 @@ constexpr std::string_view kWhole = "whole";
 
 /// A name may have signs that files may not.
 std::string mark_path(const std::string& collection) {
-    return path_part(collection) + ".qdrantd-copy";
+    return url_encode(collection) + ".qdrantd-copy";
 }
 
 class CollectionCopy {
@@ -34,8 +34,8 @@ class CollectionCopy {
           options_(options),
           name_(std::move(name)),
           copy_(options.as.empty() ? name_ : options.as),
-          mark_(mark_path(copy_), fmt::format("{} of {} to {} of {}", name_, source_.shown_url(),
-                                              copy_, target_.shown_url())) {}
+          mark_(mark_path(copy_), fmt::format("{} of {} to {} of {}", name_, source_.display_url(),
+                                              copy_, target_.display_url())) {}
 
     Result<std::uint64_t> run();
     void forget() { mark_.remove(); }
@@ -46,10 +46,10 @@ class CollectionCopy {
     std::string settled_offset(const Uploader& uploader);
     Status copy_aliases();
 
-    Server source_, target_;
+    RestClient source_, target_;
     const CopyOptions& options_;
     std::string name_, copy_;
-    WorkMark mark_;
+    ResumeFile mark_;
     struct PageEnd {
         std::uint64_t records;
         std::string offset;  // of the next one
@@ -62,7 +62,7 @@ class CollectionCopy {
 /// The create request with what the caller wants otherwise.
 Result<Json> adapted(const std::string& recipe, const CopyOptions& options) {
     QD_ASSIGN(const auto parsed, Json::parse(recipe));
-    ObjectText create;
+    JsonObjectBuilder create;
     for (const auto& [key, value] : parsed["create"].members()) {
         const bool replaced = (key == "shard_number" && options.shards > 0) ||
                               (key == "replication_factor" && options.replicas > 0);
@@ -70,7 +70,7 @@ Result<Json> adapted(const std::string& recipe, const CopyOptions& options) {
     }
     if (options.shards > 0) create.add("shard_number", options.shards);
     if (options.replicas > 0) create.add("replication_factor", options.replicas);
-    return Json::parse(ObjectText()
+    return Json::parse(JsonObjectBuilder()
                            .add_json("create", create.done())
                            .add_json("indexes", parsed["indexes"].dump())
                            .add_json("shard_keys", parsed["shard_keys"].dump())
@@ -79,10 +79,10 @@ Result<Json> adapted(const std::string& recipe, const CopyOptions& options) {
 }
 
 Status CollectionCopy::prepare() {
-    QD_ASSIGN(const bool there, is_there(target_, copy_));
-    if (there && mark_.where() == kWhole) return {};
-    if (there && !mark_.where().empty()) {
-        offset_ = mark_.where();
+    QD_ASSIGN(const bool there, collection_exists(target_, copy_));
+    if (there && mark_.position() == kWhole) return {};
+    if (there && !mark_.position().empty()) {
+        offset_ = mark_.position();
         note(fmt::format("{}: going on where an earlier copy ended", name_));
         return {};
     }
@@ -92,17 +92,17 @@ Status CollectionCopy::prepare() {
                                  "with --as",
                                  copy_)};
     }
-    QD_ASSIGN(const auto recipe, recipe_of(source_, name_));
+    QD_ASSIGN(const auto recipe, fetch_collection_spec(source_, name_));
     QD_ASSIGN(const auto wanted, adapted(recipe, options_));
     mark_.remove();  // of a copy that is gone
-    QD_TRY(make_collection(target_, copy_, wanted));
+    QD_TRY(create_collection_from_spec(target_, copy_, wanted));
     mark_.keep(offset_);
     return {};
 }
 
 /// Where a later copy may go on.
 std::string CollectionCopy::settled_offset(const Uploader& uploader) {
-    for (; !ends_.empty() && ends_.front().records <= uploader.settled(); ends_.pop_front()) {
+    for (; !ends_.empty() && ends_.front().records <= uploader.completed_records(); ends_.pop_front()) {
         if (!ends_.front().offset.empty()) offset_ = ends_.front().offset;
     }
     return offset_;
@@ -110,8 +110,8 @@ std::string CollectionCopy::settled_offset(const Uploader& uploader) {
 
 Status CollectionCopy::transfer(Uploader& uploader, std::uint64_t expected) {
     std::uint64_t records = 0;
-    PageOptions from{name_, {}, true, true, 500, offset_};
-    PointPages pages(source_, std::move(from));
+    ScrollOptions from{name_, {}, true, true, 500, offset_};
+    PointScroller pages(source_, std::move(from));
     for (;;) {
         QD_ASSIGN(const bool more, pages.next());
         if (!more) return {};
@@ -139,21 +139,21 @@ Status CollectionCopy::copy_aliases() {
     QD_ASSIGN(const auto answer, source_.get(collection_path(name_) + "/aliases"));
     std::vector<std::string> actions;
     for (const auto& alias : answer["result"]["aliases"].items()) {
-        const auto made = ObjectText()
+        const auto made = JsonObjectBuilder()
                               .add("collection_name", copy_)
                               .add("alias_name", alias["alias_name"].text())
                               .done();
-        actions.push_back(ObjectText().add_json("create_alias", made).done());
+        actions.push_back(JsonObjectBuilder().add_json("create_alias", made).done());
     }
     if (actions.empty()) return {};
     QD_TRY(target_.post("/collections/aliases",
-                        ObjectText().add_json("actions", array_of(actions)).done()));
+                        JsonObjectBuilder().add_json("actions", json_array(actions)).done()));
     return {};
 }
 
 Result<std::uint64_t> CollectionCopy::run() {
     QD_TRY(prepare());
-    if (mark_.where() == kWhole) return count_points(target_, copy_);
+    if (mark_.position() == kWhole) return count_points(target_, copy_);
     QD_ASSIGN(const auto expected, count_points(source_, name_));
     Uploader uploader(target_.address(), copy_, options_.connections,
                       [&](std::uint64_t, const Error& why) {
@@ -178,7 +178,7 @@ Result<std::uint64_t> CollectionCopy::run() {
     return Error{ErrorCode::kInternal,
                  fmt::format("{} has {}, and its copy {}: was it written to meanwhile? Delete the "
                              "copy and copy again while nobody writes",
-                             name_, counted(there, "point"), count_text(here))};
+                             name_, pluralize(there, "point"), format_count(here))};
 }
 
 }  // namespace
@@ -190,7 +190,7 @@ Result<int> copy_collections(const Context& context, const CopyOptions& asked) {
     QD_ASSIGN(options.from.api_key,
               read_api_key(options.from_key_file, {"QDRANTD_SOURCE_API_KEY"}));
     if (options.all) {
-        Server source(options.from);
+        RestClient source(options.from);
         QD_ASSIGN(names, collection_names(source));
     }
     if (names.empty())
@@ -202,15 +202,15 @@ Result<int> copy_collections(const Context& context, const CopyOptions& asked) {
         const auto begun = std::chrono::steady_clock::now();
         QD_ASSIGN(const auto points, CollectionCopy(context, options, name).run());
         const std::chrono::duration<double> time = std::chrono::steady_clock::now() - begun;
-        copied.push_back(ObjectText().add("name", name).add("points", points).done());
+        copied.push_back(JsonObjectBuilder().add("name", name).add("points", points).done());
         if (context.json) continue;
-        print(fmt::format("{}: {} in {}, as many as there\n", shown(name), counted(points, "point"),
-                          duration_text(time)));
+        print(fmt::format("{}: {} in {}, as many as there\n", sanitize(name), pluralize(points, "point"),
+                          format_duration(time)));
     }
     // Until then the same command would have gone on with the next one.
     for (const auto& name : names)
         CollectionCopy(context, options, name).forget();
-    if (context.json) print(ObjectText().add_json("copied", array_of(copied)).done() + "\n");
+    if (context.json) print(JsonObjectBuilder().add_json("copied", json_array(copied)).done() + "\n");
     return kDone;
 }
 

@@ -53,16 +53,16 @@ QD_FUZZ_TARGET(csv_fuzz) {
     const auto rows = rows_of(input, input.size() + 1);
     QD_HOLDS(rows == rows_of(input, 1));
     QD_HOLDS(rows == rows_of(written(rows), 7));
-    ColumnLook look;
+    ColumnProfile look;
     for (const auto& row : rows)
         look.look(row.front(), 1);
     for (const auto& row : rows) {
         if (look.empty() || row.front().find_first_not_of(" \t\r\n") == std::string::npos) continue;
         std::string json;
-        append_cell(json, row.front(), look.type(DecimalMark::kUnknown));
+        append_cell(json, row.front(), look.type(DecimalSeparator::kUnknown));
         QD_HOLDS(!json.empty());
     }
-    static_cast<void>(find_layout(input, {}).ok());
+    static_cast<void>(detect_layout(input, {}).ok());
 }
 
 }  // namespace qdrantd::cli

@@ -32,7 +32,7 @@ struct SampleRow {
 
 /// The rows of a text's beginning that are not blank. Its last one may be cut: it is left out where
 /// others are there.
-std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool blanks = false) {
+std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool space_after_separator = false) {
     bool given = false;
     CsvReader reader(
         [&](std::string& out) -> Result<bool> {
@@ -40,7 +40,7 @@ std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool b
             out = text;
             return true;
         },
-        separator, blanks);
+        separator, space_after_separator);
     std::vector<SampleRow> rows;
     CsvRow row;
     for (std::size_t errors = 0; rows.size() < kRowsToLookAt && errors < kRowsToLookAt;) {
@@ -53,7 +53,7 @@ std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool b
         if (!*more) break;
         if (!row.blank()) rows.push_back({{row.cells().begin(), row.cells().end()}, row.line()});
     }
-    if (text.size() >= kLayoutBytes && rows.size() > 2 && rows.size() < kRowsToLookAt)
+    if (text.size() >= kLayoutSampleBytes && rows.size() > 2 && rows.size() < kRowsToLookAt)
         rows.pop_back();
     return rows;
 }
@@ -61,7 +61,7 @@ std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool b
 /// How many cells most rows have.
 struct Width {
     std::size_t cells = 0;
-    double share = 0;  // of the rows
+    double fraction = 0;  // of the rows
 };
 
 Width width_of_rows(const std::vector<SampleRow>& rows) {
@@ -70,8 +70,8 @@ Width width_of_rows(const std::vector<SampleRow>& rows) {
         ++widths[row.cells.size()];
     Width best;
     for (const auto& [cells, count] : widths) {
-        const auto share = static_cast<double>(count) / static_cast<double>(rows.size());
-        if (share >= best.share) best = {cells, share};
+        const auto fraction = static_cast<double>(count) / static_cast<double>(rows.size());
+        if (fraction >= best.fraction) best = {cells, fraction};
     }
     return best;
 }
@@ -88,7 +88,7 @@ char find_separator(std::string_view text) {
         if (width.cells < 2) continue;
         // A few more cells say little: commas in texts make them, too.
         const auto score =
-            width.share + 0.01 * static_cast<double>(std::min<std::size_t>(width.cells, 10));
+            width.fraction + 0.01 * static_cast<double>(std::min<std::size_t>(width.cells, 10));
         if (score > best_score) {
             best_score = score;
             best = separator;
@@ -123,7 +123,7 @@ bool counts_up(const std::vector<std::string>& cells) {
 
 bool looks_like_data(const std::vector<std::string>& cells) {
     const bool named = std::any_of(cells.begin(), cells.end(), [](const std::string& cell) {
-        return names_id(cell) || names_vector(cell);
+        return is_id_column(cell) || is_vector_column(cell);
     });
     if (named || counts_up(cells)) return false;
     return std::any_of(cells.begin(), cells.end(), [](const std::string& cell) {
@@ -157,14 +157,14 @@ std::optional<char> take_separator_line(std::string_view& text) {
 
 }  // namespace
 
-Result<CsvLayout> find_layout(std::string_view beginning, const CsvHints& hints) {
+Result<CsvLayout> detect_layout(std::string_view beginning, const CsvHints& hints) {
     CsvLayout layout;
     const auto told = take_separator_line(beginning);
     layout.separator = hints.separator    ? *hints.separator
                        : told.has_value() ? *told
                                           : find_separator(beginning);
-    layout.blanks = blanks_follow(beginning, layout.separator);
-    const auto rows = sample_rows(beginning, layout.separator, layout.blanks);
+    layout.space_after_separator = blanks_follow(beginning, layout.separator);
+    const auto rows = sample_rows(beginning, layout.separator, layout.space_after_separator);
     if (!hints.columns.empty()) {
         layout.columns = names_of(hints.columns);
         return layout;
@@ -176,7 +176,7 @@ Result<CsvLayout> find_layout(std::string_view beginning, const CsvHints& hints)
         // A title fills one or two cells, also where the program wrote all separators.
         if (excel || row.cells.size() != width.cells || row.filled() * 2 < width.cells) {
             if (!excel)
-                layout.left_out.push_back(cut_to(fmt::format("{}", fmt::join(row.cells, " ")), 60));
+                layout.skipped.push_back(truncate_to_width(fmt::format("{}", fmt::join(row.cells, " ")), 60));
             continue;
         }
         if (looks_like_data(row.cells)) {

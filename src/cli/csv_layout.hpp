@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a table was saved: what parts its cells, and where its header stands. How to use:
-// find_layout() of the first part of the text. Thread safety: pure functions. Errors: kBadInput
+// detect_layout() of the first part of the text. Thread safety: pure functions. Errors: kBadInput
 // where there is no table, or no header; they say what to do.
 #pragma once
 
@@ -16,10 +16,10 @@ namespace qdrantd::cli {
 
 struct CsvLayout {
     char separator = ',';
-    bool blanks = false;                // behind each separator, as in `a, b, c`
+    bool space_after_separator = false;                // behind each separator, as in `a, b, c`
     std::vector<std::string> columns;   // each with a name of its own
     std::uint64_t header_line = 0;      // 0: the names were given, and rows begin at the top
-    std::vector<std::string> left_out;  // lines above the header, such as a title
+    std::vector<std::string> skipped;  // lines above the header, such as a title
 };
 
 struct CsvHints {
@@ -28,8 +28,8 @@ struct CsvHints {
 };
 
 /// How much of a text is looked at.
-inline constexpr std::size_t kLayoutBytes = std::size_t{1} << 20;
+inline constexpr std::size_t kLayoutSampleBytes = std::size_t{1} << 20;
 
-Result<CsvLayout> find_layout(std::string_view beginning, const CsvHints& hints);
+Result<CsvLayout> detect_layout(std::string_view beginning, const CsvHints& hints);
 
 }  // namespace qdrantd::cli

@@ -95,11 +95,11 @@ Status CsvReader::read_quoted(std::string& cell) {
 }
 
 Result<CsvReader::End> CsvReader::read_cell(std::string& cell, Quotes& quotes) {
-    while (blanks_ && has_more() && buffer_[at_] == ' ')
+    while (space_after_separator_ && has_more() && buffer_[at_] == ' ')
         ++at_;
     if (has_more() && buffer_[at_] == kQuote) {
         QD_TRY(read_quoted(cell));
-        quotes = needs_quotes(cell) ? Quotes::kNeeded : Quotes::kMeant;
+        quotes = needs_quotes(cell) ? Quotes::kNeeded : Quotes::kExplicit;
         while (has_more() && buffer_[at_] == ' ' && separator_ != ' ')
             ++at_;
         if (has_more() && buffer_[at_] != separator_ && !ends_line(buffer_[at_])) {

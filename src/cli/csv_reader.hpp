@@ -20,7 +20,7 @@
 namespace qdrantd::cli {
 
 /// Whether a cell stood in quotes: kNeeded where it could not do without, as with a comma in it.
-enum class Quotes : std::uint8_t { kNone, kNeeded, kMeant };
+enum class Quotes : std::uint8_t { kNone, kNeeded, kExplicit };
 
 class CsvRow {
   public:
@@ -45,9 +45,9 @@ bool needs_quotes(std::string_view text);
 
 class CsvReader {
   public:
-    /// `blanks`: one stands behind each separator, and belongs to no cell.
-    CsvReader(TextSource text, char separator, bool blanks = false)
-        : text_(std::move(text)), separator_(separator), blanks_(blanks) {}
+    /// `space_after_separator`: one stands behind each separator, and belongs to no cell.
+    CsvReader(TextSource text, char separator, bool space_after_separator = false)
+        : text_(std::move(text)), separator_(separator), space_after_separator_(space_after_separator) {}
 
     Result<bool> next(CsvRow& row);
 
@@ -63,7 +63,7 @@ class CsvReader {
 
     TextSource text_;
     char separator_;
-    bool blanks_;
+    bool space_after_separator_;
     std::string buffer_;
     std::size_t at_ = 0;
     std::uint64_t line_ = 1;

@@ -32,19 +32,19 @@ struct Columns {
     std::vector<std::size_t> numbers;  // of a vector, one in each
     std::size_t text = kNotThere;
     std::vector<CellType> types;
-    std::vector<bool> left_out;      // of the payload
+    std::vector<bool> skipped;      // of the payload
     std::vector<bool> quoted;        // whose cells in quotes are text
     std::vector<bool> like_numbers;  // of `quoted`: all cells are, and would be numbers without
 };
 
 /// What a column holds, by the quotes around it.
 struct QuotedLook {
-    ColumnLook none, needed, meant;
+    ColumnProfile none, needed, meant;
     bool any_meant = false;  // also an empty one
 
     void look(const std::string& cell, Quotes quotes, std::uint64_t line) {
-        any_meant = any_meant || quotes == Quotes::kMeant;
-        auto& part = quotes == Quotes::kNone ? none : quotes == Quotes::kMeant ? meant : needed;
+        any_meant = any_meant || quotes == Quotes::kExplicit;
+        auto& part = quotes == Quotes::kNone ? none : quotes == Quotes::kExplicit ? meant : needed;
         part.look(cell, line);
     }
 };
@@ -98,7 +98,7 @@ std::vector<std::size_t> find_numbered(const std::vector<std::string>& names) {
 
 class CsvRecords : public RecordSource {
   public:
-    CsvRecords(std::string path, std::string name, ReadingHints hints, ArrayFile vectors)
+    CsvRecords(std::string path, std::string name, InputHints hints, NpyFile vectors)
         : path_(std::move(path)),
           name_(std::move(name)),
           hints_(std::move(hints)),
@@ -106,22 +106,22 @@ class CsvRecords : public RecordSource {
 
     Status start();
     Result<bool> next(Record& record) override;
-    [[nodiscard]] double share() const override { return input_->share(); }
-    [[nodiscard]] bool counts_ids() const override { return counts_ids_; }
+    [[nodiscard]] double fraction() const override { return input_->fraction(); }
+    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return counts_ids_; }
 
   private:
     Status open();
     Status look_at_columns();
-    Status choose(const std::vector<ColumnLook>& looks, const std::string& first_vector);
-    void describe(const std::vector<ColumnLook>& looks, DecimalMark mark) const;
+    Status choose(const std::vector<ColumnProfile>& looks, const std::string& first_vector);
+    void describe(const std::vector<ColumnProfile>& looks, DecimalSeparator mark) const;
     Result<bool> next_row();
     Status make_point(Record& record);
     Result<std::string> vector_of_row() const;
 
     std::string path_;
     std::string name_;  // for messages
-    ReadingHints hints_;
-    ArrayFile vectors_;  // without a reader: they are in the table
+    InputHints hints_;
+    NpyFile vectors_;  // without a reader: they are in the table
     std::string vector_of_row_;
     bool counts_ids_ = false;
     std::shared_ptr<InputFile> input_;
@@ -140,10 +140,10 @@ Status CsvRecords::open() {
     text_ = std::make_shared<TextInput>(std::move(text.text));
     auto beginning = std::make_shared<std::string>();
     if (layout_.columns.empty()) {
-        for (bool more = true; more && beginning->size() < kLayoutBytes;) {
+        for (bool more = true; more && beginning->size() < kLayoutSampleBytes;) {
             QD_ASSIGN(more, text_->read(*beginning));
         }
-        QD_ASSIGN(layout_, find_layout(*beginning, {hints_.separator, hints_.columns}));
+        QD_ASSIGN(layout_, detect_layout(*beginning, {hints_.separator, hints_.columns}));
     }
     reader_.emplace(
         [source = text_, beginning](std::string& out) -> Result<bool> {
@@ -151,7 +151,7 @@ Status CsvRecords::open() {
             out = std::exchange(*beginning, {});
             return true;
         },
-        layout_.separator, layout_.blanks);
+        layout_.separator, layout_.space_after_separator);
     return {};
 }
 
@@ -170,7 +170,7 @@ Status CsvRecords::look_at_columns() {
     bool some_without = false;
     Progress progress("rows looked at");
     for (std::uint64_t rows = 0;; ++rows) {
-        if (rows % kRowsBetweenLooks == 0) progress.show(rows, 0, input_->share());
+        if (rows % kRowsBetweenLooks == 0) progress.show(rows, 0, input_->fraction());
         const auto more = next_row();
         if (!more.ok() && more.error().code == ErrorCode::kFormat) continue;
         QD_TRY(more);
@@ -186,7 +186,7 @@ Status CsvRecords::look_at_columns() {
                                             !is_null_word(cells[i]));
         }
     }
-    std::vector<ColumnLook> looks;
+    std::vector<ColumnProfile> looks;
     for (auto& column : columns) {
         // Where all cells are in quotes these say nothing; where some are that need none, they are
         // those of text.
@@ -203,21 +203,21 @@ Status CsvRecords::look_at_columns() {
     return choose(looks, first_vector);
 }
 
-Status CsvRecords::choose(const std::vector<ColumnLook>& looks, const std::string& first_vector) {
+Status CsvRecords::choose(const std::vector<ColumnProfile>& looks, const std::string& first_vector) {
     const auto& names = layout_.columns;
     auto mark = hints_.decimal;
-    if (mark == DecimalMark::kUnknown &&
+    if (mark == DecimalSeparator::kUnknown &&
         std::any_of(looks.begin(), looks.end(),
-                    [](const auto& look) { return look.proves_comma(); }))
-        mark = DecimalMark::kCommaSeen;
+                    [](const auto& look) { return look.has_decimal_comma(); }))
+        mark = DecimalSeparator::kCommaDetected;
     for (const auto& look : looks)
         columns_.types.push_back(look.type(mark));
-    columns_.left_out.assign(names.size(), false);
+    columns_.skipped.assign(names.size(), false);
 
     if (!hints_.id.empty()) {
         QD_ASSIGN(columns_.id, asked_column(layout_, hints_.id));
     } else {
-        const auto found = std::find_if(names.begin(), names.end(), names_id);
+        const auto found = std::find_if(names.begin(), names.end(), is_id_column);
         if (found != names.end()) columns_.id = static_cast<std::size_t>(found - names.begin());
     }
     if (vectors_.reader) {
@@ -231,7 +231,7 @@ Status CsvRecords::choose(const std::vector<ColumnLook>& looks, const std::strin
     } else if (!hints_.vector.empty()) {
         QD_ASSIGN(columns_.vector, asked_column(layout_, hints_.vector));
     } else {
-        const auto found = std::find_if(names.begin(), names.end(), names_vector);
+        const auto found = std::find_if(names.begin(), names.end(), is_vector_column);
         if (found != names.end()) {
             columns_.vector = static_cast<std::size_t>(found - names.begin());
         } else if (!first_vector.empty()) {
@@ -247,15 +247,15 @@ Status CsvRecords::choose(const std::vector<ColumnLook>& looks, const std::strin
                                  "'dim_*'), or with --text for a model to read. There are: {}",
                                  fmt::join(names, ", "))};
     }
-    if (columns_.vector != kNotThere) columns_.left_out[columns_.vector] = true;
+    if (columns_.vector != kNotThere) columns_.skipped[columns_.vector] = true;
     for (const auto place : columns_.numbers)
-        columns_.left_out[place] = true;
+        columns_.skipped[place] = true;
     describe(looks, mark);
     return {};
 }
 
-void CsvRecords::describe(const std::vector<ColumnLook>& looks, DecimalMark mark) const {
-    for (const auto& line : layout_.left_out)
+void CsvRecords::describe(const std::vector<ColumnProfile>& looks, DecimalSeparator mark) const {
+    for (const auto& line : layout_.skipped)
         note(fmt::format("{}: left out above the header: {}", name_, line));
     std::vector<std::string> columns;
     for (std::size_t i = 0; i < looks.size(); ++i) {
@@ -264,7 +264,7 @@ void CsvRecords::describe(const std::vector<ColumnLook>& looks, DecimalMark mark
             columns.push_back(fmt::format("{} (id)", name));
         } else if (i == columns_.vector) {
             columns.push_back(fmt::format("{} (vector)", name));
-        } else if (!columns_.left_out[i] && (columns_.quoted[i] || !looks[i].empty())) {
+        } else if (!columns_.skipped[i] && (columns_.quoted[i] || !looks[i].empty())) {
             const bool mixed = columns_.quoted[i] && columns_.types[i] != CellType::kText;
             columns.push_back(fmt::format("{} ({}{})", name, cell_type_name(columns_.types[i]),
                                           mixed ? ", text where in quotes" : ""));
@@ -277,11 +277,11 @@ void CsvRecords::describe(const std::vector<ColumnLook>& looks, DecimalMark mark
     }
     note(fmt::format("{}: {}", name_, fmt::join(columns, ", ")));
     for (std::size_t i = 0; i < looks.size(); ++i) {
-        if (columns_.left_out[i] || i == columns_.id) continue;
-        const auto doubt = columns_.like_numbers[i] ? "it stands in quotes, which others do not"
-                                                    : looks[i].doubt(mark);
-        if (!doubt.empty())
-            note(fmt::format("{}: {} stays text: {}", name_, layout_.columns[i], doubt));
+        if (columns_.skipped[i] || i == columns_.id) continue;
+        const auto ambiguity = columns_.like_numbers[i] ? "it stands in quotes, which others do not"
+                                                    : looks[i].ambiguity(mark);
+        if (!ambiguity.empty())
+            note(fmt::format("{}: {} stays text: {}", name_, layout_.columns[i], ambiguity));
     }
 }
 
@@ -299,7 +299,7 @@ Result<std::string> CsvRecords::vector_of_row() const {
     std::string json;
     if (vectors_.reader) return vector_of_row_;
     if (columns_.text != kNotThere)
-        return document_text(unescape_formula(cells[columns_.text]), hints_.model);
+        return document_json(unescape_formula(cells[columns_.text]), hints_.model);
     if (columns_.vector != kNotThere) {
         const auto& cell = cells[columns_.vector];
         const auto begin = cell.find_first_not_of(" \t\r\n");
@@ -320,7 +320,7 @@ Result<std::string> CsvRecords::vector_of_row() const {
         if (!count.ok() || *count != 1) {
             return Error{ErrorCode::kFormat,
                          fmt::format("{}: '{}' is no number", layout_.columns[place],
-                                     cut_to(cells[place], 40))};
+                                     truncate_to_width(cells[place], 40))};
         }
         json += json.empty() ? "[" : ",";
         json += std::string_view(one).substr(1, one.size() - 2);
@@ -342,31 +342,31 @@ Status CsvRecords::make_point(Record& record) {
     }
     if (cells.size() < names.size()) {
         return Error{ErrorCode::kFormat, fmt::format("the row has only {}, and the header {}",
-                                                     counted(cells.size(), "cell"), names.size())};
+                                                     pluralize(cells.size(), "cell"), names.size())};
     }
     QD_ASSIGN(const auto vector, vector_of_row());
-    PointName name;
+    ImportedId name;
     if (columns_.id == kNotThere) {
         std::string content;
         for (const auto& cell : cells)
             content += json_string(cell);
-        name = name_of_record(content, record_, hints_);
+        name = record_id(content, record_, hints_);
     } else {
         const auto& cell = cells[columns_.id];
         if (blank(cell))
             return Error{ErrorCode::kFormat,
                          fmt::format("{}: the id is missing", names[columns_.id])};
         const auto begin = cell.find_first_not_of(" \t\r\n");
-        name = point_name(
+        name = imported_id(
             std::string_view(cell).substr(begin, cell.find_last_not_of(" \t\r\n") - begin + 1));
     }
-    PointText point(record.json, name.json);
+    PointJsonBuilder point(record.json, name.json);
     point.vector(vector,
                  vector.starts_with('{') && columns_.text == kNotThere ? "" : hints_.vector_name);
     std::string json;
     for (std::size_t i = 0; i < names.size(); ++i) {
         const bool text = columns_.quoted[i] && row_.quotes(i) != Quotes::kNone;
-        if (columns_.left_out[i] || (blank(cells[i]) && !text) || (i == columns_.id && !name.made))
+        if (columns_.skipped[i] || (blank(cells[i]) && !text) || (i == columns_.id && !name.made))
             continue;
         json.clear();
         append_cell(json, unescape_formula(cells[i]),
@@ -403,7 +403,7 @@ Result<bool> CsvRecords::next(Record& record) {
 }  // namespace
 
 Result<std::unique_ptr<RecordSource>> csv_records(const std::string& path, const std::string& name,
-                                                  const ReadingHints& hints, ArrayFile vectors) {
+                                                  const InputHints& hints, NpyFile vectors) {
     auto records = std::make_unique<CsvRecords>(path, name, hints, std::move(vectors));
     QD_TRY(records->start());
     return std::unique_ptr<RecordSource>(std::move(records));

@@ -43,9 +43,9 @@ TEST(CsvReader, TellsQuotesThatSayTextFromThoseThatHadToBe) {
     CsvRow row;
     ASSERT_TRUE(reader.next(row).ok());
     const std::vector<Quotes> first{row.quotes(0), row.quotes(1), row.quotes(2), row.quotes(3)};
-    EXPECT_EQ(first, (std::vector{Quotes::kNone, Quotes::kMeant, Quotes::kNeeded, Quotes::kMeant}));
+    EXPECT_EQ(first, (std::vector{Quotes::kNone, Quotes::kExplicit, Quotes::kNeeded, Quotes::kExplicit}));
     ASSERT_TRUE(reader.next(row).ok());
-    EXPECT_EQ(row.quotes(0), Quotes::kMeant);
+    EXPECT_EQ(row.quotes(0), Quotes::kExplicit);
     EXPECT_EQ(row.quotes(1), Quotes::kNone);
 }
 
@@ -81,7 +81,7 @@ TEST(CsvLayout, FindsSeparatorAndHeader) {
           Case{"id\tname\n1\ta, b\n2\tc\n", '\t', 1}, Case{"sep=;\nid;name\n1;a\n", ';', 2},
           Case{"Sales of May\n\nid,name\n1,a\n2,b\n", ',', 3},
           Case{"Sales of May,,,\nid,name,x,y\n1,a,2,3\n2,b,3,4\n", ',', 2}}) {
-        const auto layout = find_layout(one.text, {});
+        const auto layout = detect_layout(one.text, {});
         ASSERT_TRUE(layout.ok()) << one.text << describe(layout.error());
         EXPECT_EQ(layout->separator, one.separator) << one.text;
         EXPECT_EQ(layout->header_line, one.line) << one.text;
@@ -91,28 +91,28 @@ TEST(CsvLayout, FindsSeparatorAndHeader) {
 
 TEST(CsvLayout, BlanksBehindSeparatorsBelongToNoCell) {
     const std::string text = "id, name, n\n1, \"Red, blue\", 5\n";
-    const auto layout = find_layout(text, {});
+    const auto layout = detect_layout(text, {});
     ASSERT_TRUE(layout.ok());
-    EXPECT_TRUE(layout->blanks);
+    EXPECT_TRUE(layout->space_after_separator);
     EXPECT_EQ(layout->columns.back(), "n");
-    EXPECT_FALSE(find_layout("id,name\n1, a\n", {})->blanks);
-    EXPECT_TRUE(find_layout("id, name\n1,\"a\"\n", {})->blanks);
+    EXPECT_FALSE(detect_layout("id,name\n1, a\n", {})->space_after_separator);
+    EXPECT_TRUE(detect_layout("id, name\n1,\"a\"\n", {})->space_after_separator);
 }
 
 TEST(CsvLayout, EachColumnHasANameOfItsOwn) {
-    const auto layout = find_layout(",name,name\n0,a,b\n", {});
+    const auto layout = detect_layout(",name,name\n0,a,b\n", {});
     ASSERT_TRUE(layout.ok());
     EXPECT_EQ(layout->columns, (std::vector<std::string>{"column_1", "name", "name_2"}));
 }
 
 TEST(CsvLayout, DataInPlaceOfAHeaderIsToldOf) {
-    const auto layout = find_layout("1,a,0.5\n2,b,0.7\n", {});
+    const auto layout = detect_layout("1,a,0.5\n2,b,0.7\n", {});
     ASSERT_FALSE(layout.ok());
     EXPECT_NE(layout.error().message.find("--columns"), std::string::npos);
-    const auto named = find_layout("1,a,0.5\n2,b,0.7\n", {std::nullopt, {"id", "name", "x"}});
+    const auto named = detect_layout("1,a,0.5\n2,b,0.7\n", {std::nullopt, {"id", "name", "x"}});
     ASSERT_TRUE(named.ok());
     EXPECT_EQ(named->header_line, 0U);
-    EXPECT_FALSE(find_layout("", {}).ok());
+    EXPECT_FALSE(detect_layout("", {}).ok());
 }
 
 }  // namespace

@@ -53,25 +53,25 @@ bool is_local(std::string_view url) {
     return host == "localhost" || host.starts_with("127.");
 }
 
-Diagnoses judge_access(const std::string& url, bool open, bool has_key, std::size_t members) {
+Diagnoses diagnose_access(const std::string& url, bool open, bool has_key, std::size_t members) {
     const std::string set_key =
         "Set service.api_key on every peer, as in docs/security.md, or keep others off its ports.";
     if (open && (!is_local(url) || members > 1)) {
-        return {{Weight::kProblem, "whoever reaches the server may read and delete everything",
+        return {{Severity::kProblem, "whoever reaches the server may read and delete everything",
                  set_key}};
     }
     if (open) {
-        return {{Weight::kNote, "the server asks for no key",
+        return {{Severity::kNote, "the server asks for no key",
                  "That is fine while only this machine reaches it. " + set_key}};
     }
     if (has_key && !is_local(url) && url.starts_with("http://")) {
-        return {{Weight::kProblem, "the key crosses the network unencrypted",
+        return {{Severity::kProblem, "the key crosses the network unencrypted",
                  "Set service.enable_tls and the certificate in tls, and use https."}};
     }
-    return {{Weight::kGood, "the server asks for a key", ""}};
+    return {{Severity::kGood, "the server asks for a key", ""}};
 }
 
-Diagnoses judge_health(const Json& health, WallTime now) {
+Diagnoses diagnose_health(const Json& health, WallTime now) {
     Diagnoses all;
     for (const auto& finding : health["findings"].items()) {
         const bool harmless = finding["severity"].text() == "info";
@@ -79,56 +79,56 @@ Diagnoses judge_health(const Json& health, WallTime now) {
         if (next.empty()) next = finding["next"].text();
         // Where it mends itself nobody is needed.
         const bool mends = !finding["action"].given() && finding["next"].given();
-        all.push_back({harmless || mends ? Weight::kNote : Weight::kProblem,
+        all.push_back({harmless || mends ? Severity::kNote : Severity::kProblem,
                        finding["message"].text(), next});
     }
-    if (all.empty()) all.push_back({Weight::kGood, health["summary"].text(), ""});
+    if (all.empty()) all.push_back({Severity::kGood, health["summary"].text(), ""});
     const auto there = time_of(health["checked_at"].text());
     if (there && std::chrono::abs(*there - now) > kClockDifference) {
-        all.push_back({Weight::kProblem,
+        all.push_back({Severity::kProblem,
                        fmt::format("the server's clock is {} {} this one's",
-                                   duration_text(std::chrono::abs(*there - now)),
+                                   format_duration(std::chrono::abs(*there - now)),
                                    *there > now ? "before" : "behind"),
                        "Set both by NTP: tokens, backups and time filters go by them."});
     }
     return all;
 }
 
-Diagnoses judge_limits(std::string_view metrics) {
+Diagnoses diagnose_limits(std::string_view metrics) {
     const auto open = metric(metrics, "process_open_fds");
     const auto most = metric(metrics, "process_max_fds");
     if (!open || !most) return {};
     const auto text = fmt::format("{} of {} files and connections are open",
-                                  count_text(static_cast<std::uint64_t>(*open)),
-                                  count_text(static_cast<std::uint64_t>(*most)));
+                                  format_count(static_cast<std::uint64_t>(*open)),
+                                  format_count(static_cast<std::uint64_t>(*most)));
     const std::string raise =
         "Raise the limit: LimitNOFILE=65535 in its systemd unit, or `ulimit -n 65535` before "
         "start.";
-    if (*open > *most * kFilesFull) return {{Weight::kProblem, text, raise}};
+    if (*open > *most * kFilesFull) return {{Severity::kProblem, text, raise}};
     if (*most < kFilesWanted) {
-        return {{Weight::kNote,
+        return {{Severity::kNote,
                  fmt::format("the server may open no more than {} files and connections",
-                             count_text(static_cast<std::uint64_t>(*most))),
+                             format_count(static_cast<std::uint64_t>(*most))),
                  raise}};
     }
-    return {{Weight::kGood, text, ""}};
+    return {{Severity::kGood, text, ""}};
 }
 
-Diagnoses judge_issues(const Json& issues) {
+Diagnoses diagnose_issues(const Json& issues) {
     Diagnoses all;
     for (const auto& issue : issues["issues"].items()) {
         const auto solution = issue["solution"];
         auto action = solution["immediate"]["action"];
         const auto choices = solution["immediate_choice"].items();
         if (!action.given() && !choices.empty()) action = choices.front()["action"];
-        all.push_back({Weight::kProblem, issue["description"].text(),
+        all.push_back({Severity::kProblem, issue["description"].text(),
                        action.given() ? call_text(action) : ""});
     }
-    if (all.empty()) all.push_back({Weight::kGood, "no filter was slow for want of an index", ""});
+    if (all.empty()) all.push_back({Severity::kGood, "no filter was slow for want of an index", ""});
     return all;
 }
 
-Diagnoses judge_backups(const Json& backups, std::chrono::hours oldest, WallTime now) {
+Diagnoses diagnose_backups(const Json& backups, std::chrono::hours oldest, WallTime now) {
     const std::string make_one =
         "Make one with `qdrantd backup`, and set backups.schedule, as in docs/backups.md.";
     Diagnoses all;
@@ -137,39 +137,39 @@ Diagnoses judge_backups(const Json& backups, std::chrono::hours oldest, WallTime
         const auto time = time_of(backup["time"].text());
         if (!time) continue;
         if (*time - now > kClockDifference) {
-            all.push_back({Weight::kProblem,
+            all.push_back({Severity::kProblem,
                            fmt::format("backup {} is dated {} in the future, so its age is unknown",
-                                       backup["name"].text(), duration_text(*time - now)),
+                                       backup["name"].text(), format_duration(*time - now)),
                            "Check the clocks of all peers, then make a new backup."});
             continue;
         }
-        const auto text = fmt::format("the newest backup is of {} ago", duration_text(now - *time));
+        const auto text = fmt::format("the newest backup is of {} ago", format_duration(now - *time));
         if (backup["verified"].given() && !backup["verified"]["intact"].boolean()) {
-            all.push_back({Weight::kProblem, text + ", and parts of it are damaged",
+            all.push_back({Severity::kProblem, text + ", and parts of it are damaged",
                            "Make another one: qdrantd backup"});
         } else if (now - *time <= oldest) {
-            all.push_back({Weight::kGood, text, ""});
+            all.push_back({Severity::kGood, text, ""});
         } else {
-            all.push_back({Weight::kProblem, text, make_one});
+            all.push_back({Severity::kProblem, text, make_one});
         }
         return all;
     }
-    if (all.empty()) all.push_back({Weight::kProblem, "there is no backup yet", make_one});
+    if (all.empty()) all.push_back({Severity::kProblem, "there is no backup yet", make_one});
     return all;
 }
 
-Diagnoses judge_collection(const std::string& name, const std::string& state,
+Diagnoses diagnose_collection(const std::string& name, const std::string& state,
                            const std::string& why) {
     const auto reason = why.empty() ? "" : ": " + why;
     if (state == "red")
-        return {{Weight::kProblem, fmt::format("the collection {} is red{}", name, reason),
+        return {{Severity::kProblem, fmt::format("the collection {} is red{}", name, reason),
                  "The findings of the cluster and the server's log say more."}};
     if (state == "grey")
-        return {{Weight::kNote, fmt::format("the index of {} waits for a change", name),
+        return {{Severity::kNote, fmt::format("the index of {} waits for a change", name),
                  "Any update of the collection's optimizers begins it: PATCH /collections/" + name +
                      " {\"optimizers_config\": {}}"}};
     if (state == "yellow")
-        return {{Weight::kNote, fmt::format("the collection {} is being indexed{}", name, reason),
+        return {{Severity::kNote, fmt::format("the collection {} is being indexed{}", name, reason),
                  "Searches are complete and slower until then."}};
     return {};
 }

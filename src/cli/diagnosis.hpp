@@ -12,13 +12,13 @@
 
 namespace qdrantd::cli {
 
-enum class Weight : std::uint8_t {
+enum class Severity : std::uint8_t {
     kGood,     // was looked at, and is right
     kNote,     // worth knowing
     kProblem,  // needs a person
 };
 struct Diagnosis {
-    Weight weight = Weight::kGood;
+    Severity severity = Severity::kGood;
     std::string what;
     std::string next;  // what to do; empty: nothing
 };
@@ -29,16 +29,16 @@ using WallTime = std::chrono::sys_seconds;
 bool is_local(std::string_view url);
 
 /// `open`: it answers without a key. `members`: peers of its cluster.
-Diagnoses judge_access(const std::string& url, bool open, bool has_key, std::size_t members);
+Diagnoses diagnose_access(const std::string& url, bool open, bool has_key, std::size_t members);
 /// The findings of GET /cluster/health, and its clock.
-Diagnoses judge_health(const Json& health, WallTime now);
+Diagnoses diagnose_health(const Json& health, WallTime now);
 /// The text of GET /metrics: files that may be open.
-Diagnoses judge_limits(std::string_view metrics);
+Diagnoses diagnose_limits(std::string_view metrics);
 /// Filters without an index, of GET /issues.
-Diagnoses judge_issues(const Json& issues);
+Diagnoses diagnose_issues(const Json& issues);
 /// GET /backups.
-Diagnoses judge_backups(const Json& backups, std::chrono::hours oldest, WallTime now);
-Diagnoses judge_collection(const std::string& name, const std::string& state,
+Diagnoses diagnose_backups(const Json& backups, std::chrono::hours oldest, WallTime now);
+Diagnoses diagnose_collection(const std::string& name, const std::string& state,
                            const std::string& why);
 
 }  // namespace qdrantd::cli

@@ -10,7 +10,7 @@
 namespace qdrantd::cli {
 
 struct DoctorOptions {
-    std::uint64_t backup_hours = 48;  // an older backup is told of
+    std::uint64_t backup_age_hours_max = 48;  // an older backup is told of
 };
 
 /// kFailed where something needs a person.

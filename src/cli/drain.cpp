@@ -17,8 +17,8 @@ constexpr std::chrono::milliseconds kBetweenDrainLooks{500};
 /// An obstacle may go by itself, such as a peer that restarts.
 constexpr std::chrono::seconds kObstaclePatience{30};
 
-Result<std::string> find_peer(Server& server, const std::string& asked) {
-    QD_ASSIGN(const auto peers, look_at_peers(server, {}));
+Result<std::string> find_peer(RestClient& server, const std::string& asked) {
+    QD_ASSIGN(const auto peers, fetch_peer_summaries(server, {}));
     std::vector<std::string> found;
     for (const auto& peer : peers) {
         if (peer.id == asked) return asked;
@@ -40,7 +40,7 @@ Status stuck(const Json& progress) {
                  text + "\nAdd a peer, or lower their replication_factor; the drain goes on then."};
 }
 
-Status follow_drain(Server& server, const std::string& path) {
+Status follow_drain(RestClient& server, const std::string& path) {
     Progress bar("copies moved");
     auto moved = std::chrono::steady_clock::now();
     for (std::int64_t before = -1;;) {
@@ -65,7 +65,7 @@ Status follow_drain(Server& server, const std::string& path) {
 }  // namespace
 
 Result<int> drain_peer(const Context& context, const DrainOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto peer, find_peer(server, options.peer));
     const auto path = fmt::format("/cluster/peer/{}", peer);
     std::string text;
@@ -85,7 +85,7 @@ Result<int> drain_peer(const Context& context, const DrainOptions& options) {
             text += " and no member any more; stop its process";
         }
     }
-    print(context.json ? ObjectText().add_json("peer_id", peer).add("done", text).done() + "\n"
+    print(context.json ? JsonObjectBuilder().add_json("peer_id", peer).add("done", text).done() + "\n"
                        : text + "\n");
     return kDone;
 }

@@ -30,7 +30,7 @@ constexpr std::size_t kColumnsMax = 10'000;
 class PointWriter {
   public:
     virtual ~PointWriter() = default;
-    virtual Status write(const PagePoint& point) = 0;
+    virtual Status write(const ScrolledPoint& point) = 0;
     virtual Status finish(std::uint64_t points) = 0;
 };
 
@@ -42,15 +42,15 @@ class LineWriter : public PointWriter {
     Status begin(const std::string& collection, const std::string& recipe) {
         if (plain_) return {};
         const auto about =
-            ObjectText().add("collection", collection).add_json("recipe", recipe).done();
-        return file_.write(ObjectText().add_json("export_begin", about).done() + "\n");
+            JsonObjectBuilder().add("collection", collection).add_json("recipe", recipe).done();
+        return file_.write(JsonObjectBuilder().add_json("export_begin", about).done() + "\n");
     }
-    Status write(const PagePoint& point) override {
+    Status write(const ScrolledPoint& point) override {
         return file_.write(point.text(vectors_) + "\n");
     }
     Status finish(std::uint64_t points) override {
-        const auto end = ObjectText().add("points", points).done();
-        if (!plain_) QD_TRY(file_.write(ObjectText().add_json("export_end", end).done() + "\n"));
+        const auto end = JsonObjectBuilder().add("points", points).done();
+        if (!plain_) QD_TRY(file_.write(JsonObjectBuilder().add_json("export_end", end).done() + "\n"));
         return file_.finish();
     }
 
@@ -90,7 +90,7 @@ class CsvWriter : public PointWriter {
             line += "," + csv_cell(escape_formula(field));
         return file_.write(line + "\n");
     }
-    Status write(const PagePoint& point) override {
+    Status write(const ScrolledPoint& point) override {
         QD_ASSIGN(const auto id, Json::parse(point.id));
         auto line = id.is_string() ? id.text() : id.dump();
         if (vectors_) line += "," + csv_cell(std::string(point.vector));
@@ -113,7 +113,7 @@ class ArrayWriter : public PointWriter {
     ArrayWriter(OutputFile vectors, OutputFile payloads, std::string name)
         : vectors_(std::move(vectors)), payloads_(std::move(payloads)), name_(std::move(name)) {}
 
-    Status write(const PagePoint& point) override {
+    Status write(const ScrolledPoint& point) override {
         QD_ASSIGN(const auto parsed, Json::parse(point.vector.empty() ? "null" : point.vector));
         const auto vector = name_.empty() ? parsed : parsed[name_];
         std::vector<float> numbers;
@@ -121,7 +121,7 @@ class ArrayWriter : public PointWriter {
             numbers.push_back(static_cast<float>(number.number()));
         if (rows_ == 0) {
             columns_ = numbers.size();
-            QD_TRY(vectors_.write(array_header(0, columns_)));
+            QD_TRY(vectors_.write(npy_header(0, columns_)));
         }
         if (numbers.empty() || numbers.size() != columns_ || vector.items().front().is_array()) {
             return Error{ErrorCode::kBadInput,
@@ -137,7 +137,7 @@ class ArrayWriter : public PointWriter {
                                            point.payload.empty() ? "null" : point.payload));
     }
     Status finish(std::uint64_t points) override {
-        QD_TRY(vectors_.write_at_start(array_header(points, columns_)));
+        QD_TRY(vectors_.write_at_start(npy_header(points, columns_)));
         QD_TRY(payloads_.finish());
         return vectors_.finish();
     }
@@ -150,11 +150,11 @@ class ArrayWriter : public PointWriter {
 };
 
 /// The fields of all payloads, which a table names before its first row.
-Result<std::vector<std::string>> payload_fields(Server& server, const std::string& collection,
+Result<std::vector<std::string>> payload_fields(RestClient& server, const std::string& collection,
                                                 const std::string& filter) {
     std::vector<std::string> fields;
     std::set<std::string> known;
-    PointPages pages(server, {collection, filter, false, true, 2000, {}});
+    PointScroller pages(server, {collection, filter, false, true, 2000, {}});
     for (;;) {
         QD_ASSIGN(const bool more, pages.next());
         if (!more) return fields;
@@ -177,7 +177,7 @@ std::string format_of(const ExportOptions& options) {
     return ending == ".csv" || ending == ".npy" ? ending.substr(1) : "jsonl";
 }
 
-Result<std::unique_ptr<PointWriter>> make_writer(Server& server, const ExportOptions& options,
+Result<std::unique_ptr<PointWriter>> make_writer(RestClient& server, const ExportOptions& options,
                                                  const std::string& filter,
                                                  const std::string& recipe) {
     const auto format = format_of(options);
@@ -213,17 +213,17 @@ Result<std::unique_ptr<PointWriter>> make_writer(Server& server, const ExportOpt
 }  // namespace
 
 Result<int> export_points(const Context& context, const ExportOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     std::string filter;
     if (!options.filter.empty()) {
         QD_ASSIGN(filter, filter_json(fmt::format("{}", fmt::join(options.filter, " "))));
     }
-    QD_ASSIGN(const auto recipe, recipe_of(server, options.collection));
+    QD_ASSIGN(const auto recipe, fetch_collection_spec(server, options.collection));
     QD_ASSIGN(const auto expected, count_points(server, options.collection, filter));
     QD_ASSIGN(auto writer, make_writer(server, options, filter, recipe));
     Progress progress("points");
     std::uint64_t points = 0;
-    PointPages pages(server, {options.collection, filter, !options.without_vectors, true, 500, {}});
+    PointScroller pages(server, {options.collection, filter, !options.without_vectors, true, 500, {}});
     for (;;) {
         QD_ASSIGN(const bool more, pages.next());
         if (!more) break;
@@ -236,15 +236,15 @@ Result<int> export_points(const Context& context, const ExportOptions& options) 
     const auto time = progress.time();
     const auto rate = static_cast<std::uint64_t>(static_cast<double>(points) / time.count());
     if (context.json && options.file != "-") {
-        print(ObjectText()
+        print(JsonObjectBuilder()
                   .add("points", points)
                   .add("seconds", time.count())
                   .add("points_per_second", rate)
                   .done() +
               "\n");
     } else {
-        note(fmt::format("{} in {} ({}/s)", counted(points, "point"), duration_text(time),
-                         count_text(rate)));
+        note(fmt::format("{} in {} ({}/s)", pluralize(points, "point"), format_duration(time),
+                         format_count(rate)));
     }
     return kDone;
 }

@@ -19,22 +19,22 @@ struct TextFile {
 };
 Result<TextFile> open_text(const std::string& path, const std::string& encoding);
 
-struct ArrayFile {
+struct NpyFile {
     std::shared_ptr<InputFile> input;
-    std::shared_ptr<ArrayReader> reader;
+    std::shared_ptr<NpyReader> reader;
 };
 
 /// The id of a record whose file gives none: its number where the hints say so, else made from what
 /// it holds, so that a record that comes again is the same point.
-PointName name_of_record(std::string_view content, std::uint64_t record, const ReadingHints& hints);
+ImportedId record_id(std::string_view content, std::uint64_t record, const InputHints& hints);
 
 /// `vectors`: where they are in a file of their own, in the same order.
-Result<std::unique_ptr<RecordSource>> json_records(TextFile file, const ReadingHints& hints,
-                                                   ArrayFile vectors = {});
+Result<std::unique_ptr<RecordSource>> json_records(TextFile file, const InputHints& hints,
+                                                   NpyFile vectors = {});
 /// Reads the file twice: what its columns hold is known only at its end. `name`: for messages.
 Result<std::unique_ptr<RecordSource>> csv_records(const std::string& path, const std::string& name,
-                                                  const ReadingHints& hints,
-                                                  ArrayFile vectors = {});
-std::unique_ptr<RecordSource> array_records(ArrayFile file, const ReadingHints& hints);
+                                                  const InputHints& hints,
+                                                  NpyFile vectors = {});
+std::unique_ptr<RecordSource> npy_records(NpyFile file, const InputHints& hints);
 
 }  // namespace qdrantd::cli

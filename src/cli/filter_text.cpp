@@ -100,7 +100,7 @@ std::string match_of(const Value& value) {
 }
 
 std::string with_key(const Condition& condition, std::string_view kind, const std::string& body) {
-    return ObjectText().add("key", condition.key).add_json(kind, body).done();
+    return JsonObjectBuilder().add("key", condition.key).add_json(kind, body).done();
 }
 
 /// `=` and `!=` of one value or several.
@@ -110,15 +110,15 @@ std::string equal_json(const Condition& condition) {
         std::vector<std::string> all;
         for (const auto& value : condition.values)
             all.push_back(match_of(value));
-        return with_key(condition, "match", ObjectText().add_json("any", array_of(all)).done());
+        return with_key(condition, "match", JsonObjectBuilder().add_json("any", json_array(all)).done());
     }
     // The API matches no decimals: they are a range of one number.
     if (!first.quoted && is_json_number(first.text) && !is_integer(first.text)) {
         return with_key(
             condition, "range",
-            ObjectText().add_json("gte", first.text).add_json("lte", first.text).done());
+            JsonObjectBuilder().add_json("gte", first.text).add_json("lte", first.text).done());
     }
-    return with_key(condition, "match", ObjectText().add_json("value", match_of(first)).done());
+    return with_key(condition, "match", JsonObjectBuilder().add_json("value", match_of(first)).done());
 }
 
 Result<std::string> range_json(const Condition& condition) {
@@ -131,7 +131,7 @@ Result<std::string> range_json(const Condition& condition) {
     const auto text =
         !value.quoted && is_json_number(value.text) ? value.text : json_string(value.text);
     return with_key(condition, "range",
-                    ObjectText().add_json(range_word(condition.sign), text).done());
+                    JsonObjectBuilder().add_json(range_word(condition.sign), text).done());
 }
 
 }  // namespace
@@ -159,9 +159,9 @@ Result<std::string> filter_json(std::string_view text) {
             return Error{ErrorCode::kBadInput, fmt::format("a blank is missing before '{}'", rest)};
         rest.remove_prefix(std::min(next, rest.size()));
     }
-    ObjectText filter;
-    if (!must.empty()) filter.add_json("must", array_of(must));
-    if (!must_not.empty()) filter.add_json("must_not", array_of(must_not));
+    JsonObjectBuilder filter;
+    if (!must.empty()) filter.add_json("must", json_array(must));
+    if (!must_not.empty()) filter.add_json("must_not", json_array(must_not));
     return filter.done();
 }
 

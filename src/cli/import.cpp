@@ -21,7 +21,7 @@ constexpr std::size_t kBatchBytesMax = std::size_t{4} << 20;
 constexpr std::uint64_t kErrorsShown = 20;
 
 struct Totals {
-    std::uint64_t points = 0, left_out = 0;
+    std::uint64_t points = 0, skipped = 0;
 };
 
 Error stopped() {
@@ -37,7 +37,7 @@ class FileImport {
           path_(path),
           mark_(path == "-" ? "" : path + ".qdrantd-import",
                 fmt::format("{} into {} of {}", file_signature(path), options.collection,
-                            server_.shown_url())) {}
+                            server_.display_url())) {}
 
     Result<Totals> run();
 
@@ -48,10 +48,10 @@ class FileImport {
     Status skip_done(Record& record, bool& more);
     Status upload(Uploader& uploader, Record& record, bool more);
 
-    Server server_;
+    RestClient server_;
     const ImportOptions& options_;
     std::string path_;
-    WorkMark mark_;
+    ResumeFile mark_;
     bool goes_on_ = false;  // where an earlier run ended
     std::unique_ptr<RecordSource> source_;
     std::uint64_t records_ = 0;  // read so far
@@ -84,8 +84,8 @@ Result<bool> FileImport::next(Record& record) {
 }
 
 Status FileImport::prepare(const Record& first) {
-    QD_ASSIGN(const bool there, is_there(server_, options_.collection));
-    goes_on_ = there && !mark_.where().empty() && !options_.from_start;
+    QD_ASSIGN(const bool there, collection_exists(server_, options_.collection));
+    goes_on_ = there && !mark_.position().empty() && !options_.from_start;
     // One of a collection that is gone would leave out records of the new one.
     if (!goes_on_) mark_.remove();
     if (!there) {
@@ -96,32 +96,32 @@ Status FileImport::prepare(const Record& first) {
                 return Error{ErrorCode::kBadInput,
                              fmt::format("{}: {} {}: {}", path_, source_->place(), first.line,
                                          point.error().message)};
-            QD_ASSIGN(recipe, recipe_for(*point, options_.distance));
+            QD_ASSIGN(recipe, infer_collection_spec(*point, options_.distance));
         }
         QD_ASSIGN(const auto parsed, Json::parse(recipe));
-        QD_TRY(make_collection(server_, options_.collection, parsed));
+        QD_TRY(create_collection_from_spec(server_, options_.collection, parsed));
         note(fmt::format("made the collection {}: {}", options_.collection,
                          parsed["create"]["vectors"].dump()));
         return {};
     }
-    if (!source_->counts_ids() || goes_on_) return {};
+    if (!source_->uses_row_numbers_as_ids() || goes_on_) return {};
     QD_ASSIGN(const auto points, count_points(server_, options_.collection));
     if (points == 0) return {};
     return Error{
         ErrorCode::kBadInput,
         fmt::format("{} has no ids, and its rows, counted from 0, would replace some of the "
                     "{} of the collection. --first-id N counts them from N on",
-                    path_, counted(points, "point"))};
+                    path_, pluralize(points, "point"))};
 }
 
 /// What an earlier run has settled is read again, and not sent.
 Status FileImport::skip_done(Record& record, bool& more) {
     if (!goes_on_) return {};
     std::uint64_t done = 0;
-    const auto& text = mark_.where();
+    const auto& text = mark_.position();
     std::from_chars(text.data(), text.data() + text.size(), done);
     note(fmt::format("{}: going on after {}; --from-start begins anew", path_,
-                     counted(done, "record")));
+                     pluralize(done, "record")));
     while (more && records_ <= done) {
         QD_ASSIGN(more, next(record));
     }
@@ -142,8 +142,8 @@ Status FileImport::upload(Uploader& uploader, Record& record, bool more) {
         if (full && batch.points() > 0) {
             QD_TRY(send());
             // Before, the mark of an earlier run is the better one.
-            if (uploader.settled() > 0) mark_.move(fmt::format("{}", uploader.settled()));
-            progress_.show(uploader.points(), 0, source_->share());
+            if (uploader.completed_records() > 0) mark_.move(fmt::format("{}", uploader.completed_records()));
+            progress_.show(uploader.points(), 0, source_->fraction());
         }
         batch.shard_key = record.shard_key;
         batch.add(record.json, record.line);
@@ -171,7 +171,7 @@ Result<Totals> FileImport::run() {
     const auto sent = upload(uploader, record, more);
     const auto written = uploader.finish();
     if (!sent.ok() || !written.ok()) {
-        if (uploader.settled() > 0) mark_.keep(fmt::format("{}", uploader.settled()));
+        if (uploader.completed_records() > 0) mark_.keep(fmt::format("{}", uploader.completed_records()));
         if (refused_ > 0 && !options_.skip_errors) return stopped();
         return written.ok() ? sent.error() : written.error();
     }
@@ -187,26 +187,26 @@ Result<int> import_files(const Context& context, const ImportOptions& options) {
     for (const auto& path : options.files) {
         QD_ASSIGN(const auto one, FileImport(context, options, path).run());
         all.points += one.points;
-        all.left_out += one.left_out;
+        all.skipped += one.skipped;
     }
     const std::chrono::duration<double> time = std::chrono::steady_clock::now() - begun;
     const auto rate = static_cast<std::uint64_t>(static_cast<double>(all.points) / time.count());
     if (context.json) {
-        print(ObjectText()
+        print(JsonObjectBuilder()
                   .add("points", all.points)
-                  .add("left_out", all.left_out)
+                  .add("left_out", all.skipped)
                   .add("seconds", time.count())
                   .add("points_per_second", rate)
                   .done() +
               "\n");
     } else {
-        print(fmt::format("{} in {} ({}/s) into {}{}\n", counted(all.points, "point"),
-                          duration_text(time), count_text(rate), shown(options.collection),
-                          all.left_out == 0
+        print(fmt::format("{} in {} ({}/s) into {}{}\n", pluralize(all.points, "point"),
+                          format_duration(time), format_count(rate), sanitize(options.collection),
+                          all.skipped == 0
                               ? ""
-                              : fmt::format("; {} left out", counted(all.left_out, "record"))));
+                              : fmt::format("; {} left out", pluralize(all.skipped, "record"))));
     }
-    return all.left_out == 0 ? kDone : kDoneInPart;
+    return all.skipped == 0 ? kDone : kPartialSuccess;
 }
 
 }  // namespace qdrantd::cli

@@ -14,7 +14,7 @@ namespace qdrantd::cli {
 struct ImportOptions {
     std::string collection;
     std::vector<std::string> files;
-    ReadingHints hints;
+    InputHints hints;
     std::string distance = "Cosine";  // of a collection that is made
     bool skip_errors = false;
     bool from_start = false;  // whatever an earlier run has left

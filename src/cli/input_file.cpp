@@ -72,7 +72,7 @@ Result<bool> InputFile::read(std::string& out, std::size_t most) {
                                              code == Z_ERRNO ? std::strerror(errno) : reason)};
 }
 
-double InputFile::share() const {
+double InputFile::fraction() const {
     if (impl_->bytes == 0) return -1;
     return static_cast<double>(gzoffset(impl_->file)) / static_cast<double>(impl_->bytes);
 }

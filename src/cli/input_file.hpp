@@ -28,7 +28,7 @@ class InputFile {
     /// Appends up to `most` bytes; false at the end.
     Result<bool> read(std::string& out, std::size_t most);
     /// How much of the file was read, 0 to 1; below 0 where its size is not known.
-    [[nodiscard]] double share() const;
+    [[nodiscard]] double fraction() const;
 
   private:
     struct Impl;

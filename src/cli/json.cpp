@@ -72,44 +72,44 @@ std::string Json::dump() const {
     return owner_ == nullptr ? "null" : std::string(simdjson::minify(element_));
 }
 
-void ObjectText::name(std::string_view key) {
+void JsonObjectBuilder::name(std::string_view key) {
     if (!std::exchange(first_, false)) out_.character(',');
     out_.string(key);
     out_.character(':');
 }
 
-ObjectText& ObjectText::add(std::string_view key, std::string_view value) {
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::string_view value) {
     name(key);
     out_.string(value);
     return *this;
 }
 
-ObjectText& ObjectText::add(std::string_view key, std::uint64_t value) {
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::uint64_t value) {
     name(key);
     out_.integer(value);
     return *this;
 }
 
-ObjectText& ObjectText::add(std::string_view key, std::int64_t value) {
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::int64_t value) {
     name(key);
     out_.integer(value);
     return *this;
 }
 
-ObjectText& ObjectText::add(std::string_view key, double value) {
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, double value) {
     if (!std::isfinite(value)) return add_json(key, "null");
     name(key);
     out_.real(value);
     return *this;
 }
 
-ObjectText& ObjectText::add_json(std::string_view key, std::string_view json) {
+JsonObjectBuilder& JsonObjectBuilder::add_json(std::string_view key, std::string_view json) {
     name(key);
     out_.text(json);
     return *this;
 }
 
-std::string ObjectText::done() {
+std::string JsonObjectBuilder::done() {
     out_.character('}');
     return std::string(out_.text());
 }
@@ -120,7 +120,7 @@ std::string json_string(std::string_view text) {
     return std::string(out.text());
 }
 
-std::string array_of(const std::vector<std::string>& values) {
+std::string json_array(const std::vector<std::string>& values) {
     return fmt::format("[{}]", fmt::join(values, ","));
 }
 

@@ -50,23 +50,23 @@ class Json {
     Element element_;
 };
 
-/// Writes one object, member by member: `ObjectText().add("a", 1).done()`.
-class ObjectText {
+/// Writes one object, member by member: `JsonObjectBuilder().add("a", 1).done()`.
+class JsonObjectBuilder {
   public:
-    ObjectText() { out_.character('{'); }
-    ObjectText& add(std::string_view key, std::string_view value);
-    ObjectText& add(std::string_view key, const char* value) {
+    JsonObjectBuilder() { out_.character('{'); }
+    JsonObjectBuilder& add(std::string_view key, std::string_view value);
+    JsonObjectBuilder& add(std::string_view key, const char* value) {
         return add(key, std::string_view(value));
     }
-    ObjectText& add(std::string_view key, std::uint64_t value);
-    ObjectText& add(std::string_view key, std::int64_t value);
-    ObjectText& add(std::string_view key, int value) { return add(key, std::int64_t{value}); }
-    ObjectText& add(std::string_view key, double value);
-    ObjectText& add(std::string_view key, bool value) {
+    JsonObjectBuilder& add(std::string_view key, std::uint64_t value);
+    JsonObjectBuilder& add(std::string_view key, std::int64_t value);
+    JsonObjectBuilder& add(std::string_view key, int value) { return add(key, std::int64_t{value}); }
+    JsonObjectBuilder& add(std::string_view key, double value);
+    JsonObjectBuilder& add(std::string_view key, bool value) {
         return add_json(key, value ? "true" : "false");
     }
     /// `json` as it is.
-    ObjectText& add_json(std::string_view key, std::string_view json);
+    JsonObjectBuilder& add_json(std::string_view key, std::string_view json);
     std::string done();
 
   private:
@@ -79,6 +79,6 @@ class ObjectText {
 /// A JSON string, with its quotes.
 std::string json_string(std::string_view text);
 /// `[a,b]` of JSON texts.
-std::string array_of(const std::vector<std::string>& values);
+std::string json_array(const std::vector<std::string>& values);
 
 }  // namespace qdrantd::cli

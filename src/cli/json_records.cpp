@@ -55,14 +55,14 @@ std::string plain(std::string_view json) {
 
 class JsonRecords : public RecordSource {
   public:
-    JsonRecords(TextFile file, ReadingHints hints, ArrayFile vectors)
+    JsonRecords(TextFile file, InputHints hints, NpyFile vectors)
         : file_(std::move(file)), hints_(std::move(hints)), vectors_(std::move(vectors)) {}
 
     Status start();
     Result<bool> next(Record& record) override;
-    [[nodiscard]] double share() const override { return file_.input->share(); }
+    [[nodiscard]] double fraction() const override { return file_.input->fraction(); }
     [[nodiscard]] std::string collection() const override { return collection_; }
-    [[nodiscard]] bool counts_ids() const override { return counts_ids_; }
+    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return counts_ids_; }
 
   private:
     Result<bool> fill();
@@ -74,14 +74,14 @@ class JsonRecords : public RecordSource {
     Status make_point(Record& record);
     Status make_point_of_point(Record& record, const RawMember* id, const RawMember* vector);
     Status check_fields_of_point(const RawMember* vector);
-    Status put_vector(PointText& point, const RawMember& vector) const;
+    Status put_vector(PointJsonBuilder& point, const RawMember& vector) const;
     [[nodiscard]] const RawMember* find(std::string_view name) const;
     Result<bool> take_mark();
     Result<bool> ended() const;
 
     TextFile file_;
-    ReadingHints hints_;
-    ArrayFile vectors_;  // without a reader: they are in the records
+    InputHints hints_;
+    NpyFile vectors_;  // without a reader: they are in the records
     std::string vector_of_row_;
     bool counts_ids_ = false;
     std::string text_;
@@ -222,16 +222,16 @@ Result<bool> JsonRecords::ended() const {
     const auto rows = vectors_.reader ? vectors_.reader->shape().rows : record_;
     if (rows != record_) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("there are {} here, and {} of vectors", counted(record_, "record"),
-                                 counted(rows, "row"))};
+                     fmt::format("there are {} here, and {} of vectors", pluralize(record_, "record"),
+                                 pluralize(rows, "row"))};
     }
     if (exported_ && !end_)
         return Error{ErrorCode::kBadInput,
                      "the export was cut off: the line that ends it is missing"};
     if (exported_ && *end_ != record_) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("the export had {}, and {} are here", counted(*end_, "point"),
-                                 count_text(record_))};
+                     fmt::format("the export had {}, and {} are here", pluralize(*end_, "point"),
+                                 format_count(record_))};
     }
     return false;
 }
@@ -242,7 +242,7 @@ Status JsonRecords::take_vector() {
     if (!more.ok()) return more.error();
     if (*more) return {};
     return Error{ErrorCode::kBadInput, fmt::format("there are more records than the {} of vectors",
-                                                   counted(record_, "row"))};
+                                                   pluralize(record_, "row"))};
 }
 
 /// What stands beside a payload belongs to no point, and is not dropped in silence.
@@ -265,7 +265,7 @@ Status JsonRecords::check_fields_of_point(const RawMember* vector) {
     return {};
 }
 
-Status JsonRecords::put_vector(PointText& point, const RawMember& vector) const {
+Status JsonRecords::put_vector(PointJsonBuilder& point, const RawMember& vector) const {
     if (!vector.json.starts_with('"')) {
         point.vector(vector.json, vector.is_object() ? "" : hints_.vector_name);
         return {};
@@ -280,12 +280,12 @@ Status JsonRecords::put_vector(PointText& point, const RawMember& vector) const 
 Status JsonRecords::make_point_of_point(Record& record, const RawMember* id,
                                         const RawMember* vector) {
     QD_TRY(check_fields_of_point(vector));
-    const auto name = point_name(plain(id->json));
+    const auto name = imported_id(plain(id->json));
     const auto* payload = find("payload");
     if (vector == nullptr && !vectors_.reader)
         return Error{ErrorCode::kFormat,
                      "no vector; a point that is there already would lose the one that it has"};
-    PointText point(record.json, name.json);
+    PointJsonBuilder point(record.json, name.json);
     if (vectors_.reader) {
         point.vector(vector_of_row_, hints_.vector_name);
     } else if (!vector->is_null()) {
@@ -298,10 +298,10 @@ Status JsonRecords::make_point_of_point(Record& record, const RawMember* id,
     } else if (name.made) {
         auto object = payload->json;
         object.remove_prefix(object.find_first_not_of(kWhite, 1));
-        point.whole_payload(fmt::format("{{{}:{}{}{}", json_string(id->key), id->json,
+        point.raw_payload(fmt::format("{{{}:{}{}{}", json_string(id->key), id->json,
                                         object.starts_with('}') ? "" : ",", object));
     } else if (payload != nullptr && !payload->is_null()) {
-        point.whole_payload(payload->json);
+        point.raw_payload(payload->json);
     }
     point.done();
     const auto* shard_key = find("shard_key");
@@ -313,12 +313,12 @@ Status JsonRecords::make_point(Record& record) {
     const RawMember* id = nullptr;
     const RawMember* vector = nullptr;
     for (const auto& field : fields_) {
-        if (hints_.id.empty() ? id == nullptr && names_id(field.key) : field.key == hints_.id)
+        if (hints_.id.empty() ? id == nullptr && is_id_column(field.key) : field.key == hints_.id)
             id = &field;
         if (vectors_.reader) continue;
         if (!hints_.text.empty()) {
             if (field.key == hints_.text) vector = &field;
-        } else if (hints_.vector.empty() ? vector == nullptr && names_vector(field.key)
+        } else if (hints_.vector.empty() ? vector == nullptr && is_vector_column(field.key)
                                          : field.key == hints_.vector) {
             vector = &field;
         }
@@ -340,12 +340,12 @@ Status JsonRecords::make_point(Record& record) {
     }
     counts_ids_ = counts_ids_ && id == nullptr;
     const auto name =
-        id != nullptr ? point_name(plain(id->json)) : name_of_record(object_, record_, hints_);
-    PointText point(record.json, name.json);
+        id != nullptr ? imported_id(plain(id->json)) : record_id(object_, record_, hints_);
+    PointJsonBuilder point(record.json, name.json);
     if (vectors_.reader) {
         point.vector(vector_of_row_, hints_.vector_name);
     } else if (!hints_.text.empty()) {
-        point.vector(document_text(plain(vector->json), hints_.model), hints_.vector_name);
+        point.vector(document_json(plain(vector->json), hints_.model), hints_.vector_name);
     } else {
         QD_TRY(put_vector(point, *vector));
     }
@@ -381,8 +381,8 @@ Result<bool> JsonRecords::next(Record& record) {
 
 }  // namespace
 
-Result<std::unique_ptr<RecordSource>> json_records(TextFile file, const ReadingHints& hints,
-                                                   ArrayFile vectors) {
+Result<std::unique_ptr<RecordSource>> json_records(TextFile file, const InputHints& hints,
+                                                   NpyFile vectors) {
     auto records = std::make_unique<JsonRecords>(std::move(file), hints, std::move(vectors));
     QD_TRY(records->start());
     return std::unique_ptr<RecordSource>(std::move(records));

@@ -13,10 +13,10 @@ constexpr double kScoreNoise = 1e-5;
 
 }  // namespace
 
-double percentile(std::vector<double> latencies, double share) {
+double percentile(std::vector<double> latencies, double fraction) {
     if (latencies.empty()) return 0;
     const auto last = static_cast<double>(latencies.size() - 1);
-    const auto at = latencies.begin() + static_cast<std::ptrdiff_t>(std::ceil(share * last));
+    const auto at = latencies.begin() + static_cast<std::ptrdiff_t>(std::ceil(fraction * last));
     std::nth_element(latencies.begin(), at, latencies.end());
     return *at;
 }

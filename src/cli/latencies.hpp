@@ -8,14 +8,14 @@
 
 namespace qdrantd::cli {
 
-struct Measured {
+struct Measurement {
     double seconds = 0;               // of all of it
     std::vector<double> latencies;    // seconds, of each request
-    std::size_t units_a_request = 1;  // such as points
+    std::size_t units_per_request = 1;  // such as points
 };
 
-/// The smallest latency that `share` (0 to 1) of the requests did not exceed; 0 without any.
-double percentile(std::vector<double> latencies, double share);
+/// The smallest latency that `fraction` (0 to 1) of the requests did not exceed; 0 without any.
+double percentile(std::vector<double> latencies, double fraction);
 /// The share of right neighbours among `found`: those that are as near as the last of `exact` is,
 /// the nearest first. `distances`: smaller scores are nearer.
 double recall(const std::vector<double>& exact, const std::vector<double>& found, bool distances);

@@ -20,18 +20,18 @@ Result<OutputFile> OutputFile::open(const std::string& path) {
     if (path == "-") {
         file.file_.reset(::fdopen(::dup(STDOUT_FILENO), "w"));
     } else {
-        file.unfinished_ = path + ".unfinished";
-        file.file_.reset(std::fopen(file.unfinished_.c_str(), "wbe"));
+        file.temp_path_ = path + ".unfinished";
+        file.file_.reset(std::fopen(file.temp_path_.c_str(), "wbe"));
     }
     if (!file.file_) {
-        file.unfinished_.clear();
+        file.temp_path_.clear();
         return file.failure();
     }
     return file;
 }
 
 OutputFile::~OutputFile() {
-    if (!unfinished_.empty()) ::unlink(unfinished_.c_str());
+    if (!temp_path_.empty()) ::unlink(temp_path_.c_str());
 }
 
 Status OutputFile::write(std::string_view text) {
@@ -46,10 +46,10 @@ Status OutputFile::write_at_start(std::string_view text) {
 
 Status OutputFile::finish() {
     if (std::fflush(file_.get()) != 0) return failure();
-    if (unfinished_.empty()) return {};
+    if (temp_path_.empty()) return {};
     if (::fsync(::fileno(file_.get())) != 0) return failure();
-    if (std::rename(unfinished_.c_str(), path_.c_str()) != 0) return failure();
-    unfinished_.clear();
+    if (std::rename(temp_path_.c_str(), path_.c_str()) != 0) return failure();
+    temp_path_.clear();
     return {};
 }
 

@@ -21,7 +21,7 @@ class OutputFile {
     ~OutputFile();
     OutputFile(OutputFile&& other) noexcept
         : path_(std::move(other.path_)),
-          unfinished_(std::exchange(other.unfinished_, {})),
+          temp_path_(std::exchange(other.temp_path_, {})),
           file_(std::move(other.file_)) {}
     OutputFile& operator=(OutputFile&&) = delete;
 
@@ -35,7 +35,7 @@ class OutputFile {
     [[nodiscard]] Error failure() const;
 
     std::string path_;
-    std::string unfinished_;  // its name until then; empty: there is none
+    std::string temp_path_;  // its name until then; empty: there is none
     std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, std::fclose};
 };
 

@@ -10,7 +10,7 @@
 
 namespace qdrantd::cli {
 
-Result<std::vector<std::string>> collection_names(Server& server) {
+Result<std::vector<std::string>> collection_names(RestClient& server) {
     QD_ASSIGN(const auto answer, server.get("/collections"));
     std::vector<std::string> names;
     for (const auto& one : answer["result"]["collections"].items())
@@ -19,8 +19,8 @@ Result<std::vector<std::string>> collection_names(Server& server) {
     return names;
 }
 
-Result<CollectionLook> look_at_collection(Server& server, const std::string& name) {
-    CollectionLook look;
+Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std::string& name) {
+    CollectionSummary look;
     look.name = name;
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto result = info["result"];
@@ -31,39 +31,39 @@ Result<CollectionLook> look_at_collection(Server& server, const std::string& nam
     look.shards = static_cast<std::uint64_t>(spread["result"]["shard_count"].integer());
     for (const auto* side : {"local_shards", "remote_shards"}) {
         for (const auto& copy : spread["result"][side].items()) {
-            ++look.copies;
+            ++look.replicas;
             const auto state = copy["state"].text();
-            look.active_copies += state == "Active" || state == "Listener" ? 1U : 0U;
+            look.active_replicas += state == "Active" || state == "Listener" ? 1U : 0U;
         }
     }
     // Those that were never made are missing, too.
     const auto wanted = result["config"]["params"]["replication_factor"].integer();
-    look.copies = std::max(look.copies, look.shards * static_cast<std::uint64_t>(wanted));
+    look.replicas = std::max(look.replicas, look.shards * static_cast<std::uint64_t>(wanted));
     return look;
 }
 
-Result<std::vector<PeerLook>> look_at_peers(Server& server, const Json& silent_peers) {
+Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server, const Json& silent_peers) {
     QD_ASSIGN(const auto answer, server.get("/cluster"));
     const auto cluster = answer["result"];
-    std::set<std::string> silent;
+    std::set<std::string> unresponsive;
     for (const auto& peer : silent_peers.items())
-        silent.insert(peer.dump());
-    std::vector<PeerLook> peers;
+        unresponsive.insert(peer.dump());
+    std::vector<PeerSummary> peers;
     for (const auto& [id, peer] : cluster["peers"].members()) {
         peers.push_back({id, peer["uri"].text(), cluster["raft_info"]["leader"].dump() == id,
-                         cluster["peer_id"].dump() == id, silent.contains(id)});
+                         cluster["peer_id"].dump() == id, unresponsive.contains(id)});
     }
     return peers;
 }
 
-Result<Json> ask_health(Server& server) {
+Result<Json> fetch_health(RestClient& server) {
     auto answer = server.get("/cluster/health");
     if (answer.ok()) return (*answer)["result"];
     if (answer.error().code == ErrorCode::kNotFound) return Json();
     return answer;
 }
 
-Health health_of(const Json& answer) {
+Health parse_health(const Json& answer) {
     return {answer["verdict"].text(), answer["summary"].text(), answer["findings"].items()};
 }
 

@@ -15,18 +15,18 @@
 
 namespace qdrantd::cli {
 
-struct CollectionLook {
+struct CollectionSummary {
     std::string name;
     std::string state;  // green, yellow, grey, red
     std::string why;    // of a state other than green; may be empty
     std::uint64_t points = 0;
     std::uint64_t shards = 0;
-    std::uint64_t copies = 0, active_copies = 0;
+    std::uint64_t replicas = 0, active_replicas = 0;
 };
 
-struct PeerLook {
+struct PeerSummary {
     std::string id, uri;
-    bool leads = false, asked = false, silent = false;
+    bool is_leader = false, is_queried_peer = false, unresponsive = false;
 };
 
 struct Health {
@@ -35,11 +35,11 @@ struct Health {
     std::vector<Json> findings;
 };
 
-Result<std::vector<std::string>> collection_names(Server& server);
-Result<CollectionLook> look_at_collection(Server& server, const std::string& name);
+Result<std::vector<std::string>> collection_names(RestClient& server);
+Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std::string& name);
 /// None of a process that stands alone.
-Result<std::vector<PeerLook>> look_at_peers(Server& server, const Json& silent_peers);
-Result<Json> ask_health(Server& server);
-Health health_of(const Json& answer);
+Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server, const Json& silent_peers);
+Result<Json> fetch_health(RestClient& server);
+Health parse_health(const Json& answer);
 
 }  // namespace qdrantd::cli

@@ -30,18 +30,18 @@ bool is_wide(std::string_view character) {
 
 }  // namespace
 
-std::string count_text(std::uint64_t count) {
+std::string format_count(std::uint64_t count) {
     auto digits = fmt::format("{}", count);
     for (auto at = digits.size(); at > 3; at -= 3)
         digits.insert(at - 3, ",");
     return digits;
 }
 
-std::string counted(std::uint64_t count, std::string_view one) {
-    return fmt::format("{} {}{}", count_text(count), one, count == 1 ? "" : "s");
+std::string pluralize(std::uint64_t count, std::string_view one) {
+    return fmt::format("{} {}{}", format_count(count), one, count == 1 ? "" : "s");
 }
 
-std::string bytes_text(std::uint64_t bytes) {
+std::string format_bytes(std::uint64_t bytes) {
     constexpr std::array kUnits = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
     auto amount = static_cast<double>(bytes);
     std::size_t unit = 0;
@@ -51,7 +51,7 @@ std::string bytes_text(std::uint64_t bytes) {
                                       : fmt::format("{:.1f} {}", amount, kUnits[unit]);
 }
 
-std::string duration_text(std::chrono::duration<double> time) {
+std::string format_duration(std::chrono::duration<double> time) {
     const auto seconds = std::max(0.0, time.count());
     const auto whole = static_cast<std::uint64_t>(seconds);
     constexpr std::uint64_t kHour = 3600;
@@ -63,7 +63,7 @@ std::string duration_text(std::chrono::duration<double> time) {
     return fmt::format("{} days", whole / kDay);
 }
 
-std::string shown(std::string_view text, bool keep_lines) {
+std::string sanitize(std::string_view text, bool keep_lines) {
     std::string out;
     while (!text.empty()) {
         const auto character = text.substr(0, bytes_of_character(text));
@@ -85,7 +85,7 @@ std::string shown(std::string_view text, bool keep_lines) {
     return out;
 }
 
-std::size_t width_of(std::string_view text) {
+std::size_t display_width(std::string_view text) {
     std::size_t columns = 0;
     while (!text.empty()) {
         const auto character = text.substr(0, bytes_of_character(text));
@@ -95,12 +95,12 @@ std::size_t width_of(std::string_view text) {
     return columns;
 }
 
-std::string cut_to(std::string_view text, std::size_t columns) {
-    if (width_of(text) <= columns) return std::string(text);
+std::string truncate_to_width(std::string_view text, std::size_t columns) {
+    if (display_width(text) <= columns) return std::string(text);
     std::string out;
     for (std::size_t used = 1; !text.empty();) {
         const auto character = text.substr(0, bytes_of_character(text));
-        used += width_of(character);
+        used += display_width(character);
         if (used > columns) break;
         out += character;
         text.remove_prefix(character.size());
@@ -110,35 +110,35 @@ std::string cut_to(std::string_view text, std::size_t columns) {
 
 Table::Table(std::vector<std::string> titles) {
     for (auto& title : titles) {
-        figures_.push_back(title.starts_with('>'));
-        if (figures_.back()) title.erase(0, 1);
+        numeric_columns_.push_back(title.starts_with('>'));
+        if (numeric_columns_.back()) title.erase(0, 1);
     }
     rows_.push_back(std::move(titles));
 }
 
 void Table::add(std::vector<std::string> row) {
-    row.resize(figures_.size());
+    row.resize(numeric_columns_.size());
     for (auto& cell : row)
-        cell = shown(cell);
+        cell = sanitize(cell);
     rows_.push_back(std::move(row));
 }
 
 std::string Table::text(std::size_t columns) const {
-    std::vector<std::size_t> widths(figures_.size());
+    std::vector<std::size_t> widths(numeric_columns_.size());
     for (const auto& row : rows_) {
         for (std::size_t i = 0; i < row.size(); ++i)
-            widths[i] = std::max(widths[i], width_of(row[i]));
+            widths[i] = std::max(widths[i], display_width(row[i]));
     }
     std::string out;
     for (const auto& row : rows_) {
         std::string line;
         for (std::size_t i = 0; i < row.size(); ++i) {
-            const std::string blanks(widths[i] - width_of(row[i]), ' ');
+            const std::string blanks(widths[i] - display_width(row[i]), ' ');
             line += kGap;
-            line += figures_[i] ? blanks + row[i] : row[i] + blanks;
+            line += numeric_columns_[i] ? blanks + row[i] : row[i] + blanks;
         }
         line.erase(line.find_last_not_of(' ') + 1);
-        out += columns == 0 ? line : cut_to(line, columns);
+        out += columns == 0 ? line : truncate_to_width(line, columns);
         out.push_back('\n');
     }
     return out;

@@ -13,19 +13,19 @@
 namespace qdrantd::cli {
 
 /// 63,666
-std::string count_text(std::uint64_t count);
+std::string format_count(std::uint64_t count);
 /// `1 point`, `63,666 points`
-std::string counted(std::uint64_t count, std::string_view one);
+std::string pluralize(std::uint64_t count, std::string_view one);
 /// 1.5 GiB
-std::string bytes_text(std::uint64_t bytes);
+std::string format_bytes(std::uint64_t bytes);
 /// 850 ms, 7.1 s, 3 min 20 s, 2 h 5 min, 3 days
-std::string duration_text(std::chrono::duration<double> time);
+std::string format_duration(std::chrono::duration<double> time);
 /// Without what a terminal would obey; `keep_lines` leaves line breaks.
-std::string shown(std::string_view text, bool keep_lines = false);
+std::string sanitize(std::string_view text, bool keep_lines = false);
 /// At most so many columns of a terminal, `…` where it was cut.
-std::string cut_to(std::string_view text, std::size_t columns);
+std::string truncate_to_width(std::string_view text, std::size_t columns);
 /// Columns that it takes in a terminal, about: wide letters take two.
-std::size_t width_of(std::string_view text);
+std::size_t display_width(std::string_view text);
 
 /// Columns under their titles; those of figures end at the same place.
 class Table {
@@ -38,7 +38,7 @@ class Table {
     [[nodiscard]] std::string text(std::size_t columns = 0) const;
 
   private:
-    std::vector<bool> figures_;
+    std::vector<bool> numeric_columns_;
     std::vector<std::vector<std::string>> rows_;
 };
 

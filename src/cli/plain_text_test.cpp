@@ -12,21 +12,21 @@ namespace {
 using std::chrono::duration;
 
 TEST(PlainText, Figures) {
-    EXPECT_EQ(count_text(63'666), "63,666");
-    EXPECT_EQ(count_text(1'000'000), "1,000,000");
-    EXPECT_EQ(counted(1, "point"), "1 point");
-    EXPECT_EQ(bytes_text(512), "512 B");
-    EXPECT_EQ(bytes_text(48'895'616), "46.6 MiB");
-    EXPECT_EQ(duration_text(duration<double>(0.85)), "850 ms");
-    EXPECT_EQ(duration_text(duration<double>(200)), "3 min 20 s");
-    EXPECT_EQ(duration_text(duration<double>(3 * 86'400 + 5)), "3 days");
+    EXPECT_EQ(format_count(63'666), "63,666");
+    EXPECT_EQ(format_count(1'000'000), "1,000,000");
+    EXPECT_EQ(pluralize(1, "point"), "1 point");
+    EXPECT_EQ(format_bytes(512), "512 B");
+    EXPECT_EQ(format_bytes(48'895'616), "46.6 MiB");
+    EXPECT_EQ(format_duration(duration<double>(0.85)), "850 ms");
+    EXPECT_EQ(format_duration(duration<double>(200)), "3 min 20 s");
+    EXPECT_EQ(format_duration(duration<double>(3 * 86'400 + 5)), "3 days");
 }
 
 TEST(PlainText, TerminalsObeyNothingOfIt) {
-    EXPECT_EQ(shown("a\x1b[31mb\nc"), "a\xEF\xBF\xBD[31mb c");
-    EXPECT_EQ(shown("a\nb", true), "a\nb");
-    EXPECT_EQ(shown("é 日本"), "é 日本");
-    EXPECT_EQ(shown("x\xE2\x80\xAEy"), "x\xEF\xBF\xBDy");
+    EXPECT_EQ(sanitize("a\x1b[31mb\nc"), "a\xEF\xBF\xBD[31mb c");
+    EXPECT_EQ(sanitize("a\nb", true), "a\nb");
+    EXPECT_EQ(sanitize("é 日本"), "é 日本");
+    EXPECT_EQ(sanitize("x\xE2\x80\xAEy"), "x\xEF\xBF\xBDy");
 }
 
 TEST(PlainText, TablesAreAlignedByWhatIsSeen) {
@@ -37,14 +37,14 @@ TEST(PlainText, TablesAreAlignedByWhatIsSeen) {
               "  name  points\n"
               "  é          5\n"
               "  日本   1,000\n");
-    EXPECT_EQ(cut_to("abcdef", 4), "abc…");
-    EXPECT_EQ(cut_to("日本語", 4), "日…");
+    EXPECT_EQ(truncate_to_width("abcdef", 4), "abc…");
+    EXPECT_EQ(truncate_to_width("日本語", 4), "日…");
 }
 
 TEST(ProgressText, TellsShareRateAndWhatIsLeft) {
-    EXPECT_EQ(progress_text({"points", 500, 1000, -1, duration<double>(10)}),
+    EXPECT_EQ(format_progress({"points", 500, 1000, -1, duration<double>(10)}),
               "[############------------]  50%  500 points  50/s  10.0 s left");
-    EXPECT_EQ(progress_text({"points", 5, 0, -1, duration<double>(0.5)}), "5 points");
+    EXPECT_EQ(format_progress({"points", 5, 0, -1, duration<double>(0.5)}), "5 points");
 }
 
 TEST(Latencies, PercentilesAndRecall) {

@@ -13,8 +13,8 @@ namespace qdrantd::cli {
 
 namespace {
 
-PagePoint point_of(const std::vector<RawMember>& members) {
-    PagePoint point;
+ScrolledPoint point_of(const std::vector<RawMember>& members) {
+    ScrolledPoint point;
     for (const auto& member : members) {
         if (member.is_null()) continue;
         if (member.key == "id") point.id = member.json;
@@ -26,7 +26,7 @@ PagePoint point_of(const std::vector<RawMember>& members) {
 }
 
 /// Of the text of an answer, which has room for the parser behind it.
-simdjson::error_code read_page(const std::string& body, std::vector<PagePoint>& points,
+simdjson::error_code read_page(const std::string& body, std::vector<ScrolledPoint>& points,
                                std::string& offset) {
     thread_local simdjson::ondemand::parser parser;
     const simdjson::padded_string_view padded(body.data(), body.size(), body.capacity());
@@ -54,7 +54,7 @@ simdjson::error_code read_page(const std::string& body, std::vector<PagePoint>& 
 
 }  // namespace
 
-std::string PagePoint::text(bool with_vector) const {
+std::string ScrolledPoint::text(bool with_vector) const {
     auto text = fmt::format(R"({{"id":{})", id);
     if (with_vector) text += fmt::format(R"(,"vector":{})", vector.empty() ? "{}" : vector);
     text += fmt::format(R"(,"payload":{})", payload.empty() ? "null" : payload);
@@ -62,21 +62,21 @@ std::string PagePoint::text(bool with_vector) const {
     return text + "}";
 }
 
-Result<bool> PointPages::next() {
+Result<bool> PointScroller::next() {
     if (ended_) return false;
     const auto path = collection_path(options_.collection) + "/points/scroll";
-    net::HttpAnswer answer;
+    net::HttpResponse answer;
     for (;; options_.points /= 2) {
-        ObjectText request;
+        JsonObjectBuilder request;
         request.add("limit", options_.points);
         request.add("with_payload", options_.payload).add("with_vector", options_.vectors);
         if (!options_.filter.empty()) request.add_json("filter", options_.filter);
         if (!options_.offset.empty()) request.add_json("offset", options_.offset);
-        QD_ASSIGN(answer, server_.send_patiently("POST", path, request.done()));
+        QD_ASSIGN(answer, server_.send_with_retries("POST", path, request.done()));
         // So many may be more than the collection allows, or than an answer holds.
         if (answer.status != 400 || options_.points <= 1) break;
     }
-    QD_TRY(refusal_of(answer));
+    QD_TRY(check_response(answer));
     points_.clear();
     options_.offset.clear();
     body_ = std::move(answer.body);

@@ -14,7 +14,7 @@
 
 namespace qdrantd::cli {
 
-struct PageOptions {
+struct ScrollOptions {
     std::string collection;
     std::string filter;  // JSON; empty: all points
     bool vectors = true;
@@ -24,30 +24,30 @@ struct PageOptions {
 };
 
 /// JSON of each part; empty: there is none.
-struct PagePoint {
+struct ScrolledPoint {
     std::string_view id, vector, payload, shard_key;
     /// As it is written to a collection. Without its vector it cannot be: it would lose the old
     /// one.
     [[nodiscard]] std::string text(bool with_vector = true) const;
 };
 
-class PointPages {
+class PointScroller {
   public:
-    PointPages(Server& server, PageOptions options)
+    PointScroller(RestClient& server, ScrollOptions options)
         : server_(server), options_(std::move(options)) {}
 
     Result<bool> next();
     /// Until next() is called again.
-    [[nodiscard]] const std::vector<PagePoint>& points() const { return points_; }
+    [[nodiscard]] const std::vector<ScrolledPoint>& points() const { return points_; }
     /// Where the following page begins, as JSON; empty: this one is the last.
     [[nodiscard]] const std::string& offset() const { return options_.offset; }
 
   private:
-    Server& server_;
-    PageOptions options_;
+    RestClient& server_;
+    ScrollOptions options_;
     bool ended_ = false;
     std::string body_;
-    std::vector<PagePoint> points_;
+    std::vector<ScrolledPoint> points_;
 };
 
 }  // namespace qdrantd::cli

@@ -29,7 +29,7 @@ bool is_one_of(std::string_view column, std::initializer_list<std::string_view> 
 
 }  // namespace
 
-std::string uuid_of(std::string_view text) {
+std::string uuid_v5(std::string_view text) {
     std::string bytes(kNamespace.begin(), kNamespace.end());
     bytes += text;
     std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
@@ -41,53 +41,53 @@ std::string uuid_of(std::string_view text) {
     return model::PointId::uuid(uuid).to_string();
 }
 
-PointName point_name(std::string_view text) {
+ImportedId imported_id(std::string_view text) {
     // Tables that pandas wrote have 17.0 where some rows lack a number.
     const auto whole = text.substr(0, text.size() - (text.ends_with(".0") ? 2U : 0U));
     const bool number = !whole.empty() && (whole == "0" || whole.front() != '0') &&
                         whole.find_first_not_of("0123456789") == std::string_view::npos;
     const auto id = model::PointId::parse(number ? whole : text);
-    if (!id.ok() || (!number && !id->is_uuid())) return {json_string(uuid_of(text)), true};
-    PointName name;
+    if (!id.ok() || (!number && !id->is_uuid())) return {json_string(uuid_v5(text)), true};
+    ImportedId name;
     id->append_json(name.json);
     return name;
 }
 
-PointText::PointText(std::string& out, std::string_view id) : out_(out) {
+PointJsonBuilder::PointJsonBuilder(std::string& out, std::string_view id) : out_(out) {
     out_ += R"({"id":)";
     out_ += id;
 }
 
-void PointText::vector(std::string_view json, std::string_view name) {
+void PointJsonBuilder::vector(std::string_view json, std::string_view name) {
     out_ += R"(,"vector":)";
     if (!name.empty()) out_ += fmt::format("{{{}:", json_string(name));
     out_ += json;
     if (!name.empty()) out_.push_back('}');
 }
 
-void PointText::payload(std::string_view key, std::string_view json) {
+void PointJsonBuilder::payload(std::string_view key, std::string_view json) {
     out_ += std::exchange(payload_open_, true) ? "," : R"(,"payload":{)";
     out_ += json_string(key);
     out_.push_back(':');
     out_ += json;
 }
 
-void PointText::whole_payload(std::string_view json) {
+void PointJsonBuilder::raw_payload(std::string_view json) {
     out_ += R"(,"payload":)";
     out_ += json;
 }
 
-void PointText::done() { out_ += payload_open_ ? "}}" : "}"; }
+void PointJsonBuilder::done() { out_ += payload_open_ ? "}}" : "}"; }
 
-std::string document_text(std::string_view text, std::string_view model) {
-    return ObjectText().add("text", text).add("model", model).done();
+std::string document_json(std::string_view text, std::string_view model) {
+    return JsonObjectBuilder().add("text", text).add("model", model).done();
 }
 
-bool names_id(std::string_view column) {
+bool is_id_column(std::string_view column) {
     return is_one_of(column, {"id", "_id", "point_id", "uuid", "_point_id"});
 }
 
-bool names_vector(std::string_view column) {
+bool is_vector_column(std::string_view column) {
     return is_one_of(column, {"vector", "vectors", "embedding", "embeddings"});
 }
 

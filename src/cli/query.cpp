@@ -25,7 +25,7 @@ constexpr std::size_t kVectorFileBytes = std::size_t{16} << 20;
 
 /// The vector that a point or numbers are compared with, where the request does not name it: the
 /// one without a name, else the only one of its kind.
-Result<std::string> vector_for_numbers(Server& server, const QueryOptions& options) {
+Result<std::string> vector_for_numbers(RestClient& server, const QueryOptions& options) {
     if (!options.using_vector.empty()) return options.using_vector;
     QD_ASSIGN(const auto info, server.get(collection_path(options.collection)));
     const auto params = info["result"]["config"]["params"];
@@ -45,7 +45,7 @@ Result<std::string> vector_for_numbers(Server& server, const QueryOptions& optio
 }
 
 /// The same for `--text`.
-Result<std::string> vector_for_text(Server& server, const QueryOptions& options) {
+Result<std::string> vector_for_text(RestClient& server, const QueryOptions& options) {
     if (!options.using_vector.empty() || options.model != "qdrant/bm25")
         return options.using_vector;
     QD_ASSIGN(const auto info, server.get(collection_path(options.collection)));
@@ -58,14 +58,14 @@ Result<std::string> vector_for_text(Server& server, const QueryOptions& options)
                      : "the collection has several sparse vectors; name one with --using"};
 }
 
-Result<std::string> request_of(Server& server, const QueryOptions& options) {
+Result<std::string> request_of(RestClient& server, const QueryOptions& options) {
     const int asked = !options.id.empty() + !options.vector.empty() + !options.text.empty();
     if (asked > 1) return Error{ErrorCode::kBadInput, "give one of --id, --vector and --text"};
-    ObjectText body;
+    JsonObjectBuilder body;
     auto name = options.using_vector;
     if (!options.id.empty()) {
         QD_ASSIGN(name, vector_for_numbers(server, options));
-        const auto id = point_name(options.id);
+        const auto id = imported_id(options.id);
         body.add_json("query", id.json);
     } else if (!options.vector.empty()) {
         QD_ASSIGN(name, vector_for_numbers(server, options));
@@ -73,7 +73,7 @@ Result<std::string> request_of(Server& server, const QueryOptions& options) {
         body.add_json("query", vector);
     } else if (!options.text.empty()) {
         QD_ASSIGN(name, vector_for_text(server, options));
-        body.add_json("query", document_text(options.text, options.model));
+        body.add_json("query", document_json(options.text, options.model));
     }
     if (!name.empty()) body.add("using", name);
     if (!options.filter.empty()) {
@@ -88,7 +88,7 @@ Result<std::string> request_of(Server& server, const QueryOptions& options) {
 }
 
 std::string cell_of(const Json& value) {
-    return cut_to(shown(value.is_string() ? value.text() : value.dump()), kCellColumns);
+    return truncate_to_width(sanitize(value.is_string() ? value.text() : value.dump()), kCellColumns);
 }
 
 std::string hits_text(const std::vector<Json>& hits, bool scored, std::size_t columns) {
@@ -108,7 +108,7 @@ std::string hits_text(const std::vector<Json>& hits, bool scored, std::size_t co
     std::vector<std::string> titles{"id"};
     if (scored) titles.insert(titles.begin(), ">score");
     for (const auto& key : keys)
-        titles.push_back(cut_to(shown(key), kCellColumns));
+        titles.push_back(truncate_to_width(sanitize(key), kCellColumns));
     Table table(std::move(titles));
     for (const auto& hit : hits) {
         std::vector<std::string> row;
@@ -118,7 +118,7 @@ std::string hits_text(const std::vector<Json>& hits, bool scored, std::size_t co
             const auto value = hit["payload"][key];
             row.push_back(value.given() ? cell_of(value) : "");
         }
-        if (hit["vector"].given()) row.back() += "  " + cut_to(hit["vector"].dump(), kCellColumns);
+        if (hit["vector"].given()) row.back() += "  " + truncate_to_width(hit["vector"].dump(), kCellColumns);
         table.add(std::move(row));
     }
     auto text = table.text(columns);
@@ -135,11 +135,11 @@ std::string explain_text(const Json& explain) {
     for (const auto& stage : explain["stages"].items()) {
         for (const auto& shard : stage["shards"].items()) {
             const auto figure = [&](const char* name) {
-                return count_text(static_cast<std::uint64_t>(shard[name].integer()));
+                return format_count(static_cast<std::uint64_t>(shard[name].integer()));
             };
             const auto found = shard["matches"]["found"];
             table.add({stage["name"].text(), figure("shard_id"), shard["strategy"].text("not told"),
-                       found.given() ? count_text(static_cast<std::uint64_t>(found.integer())) : "",
+                       found.given() ? format_count(static_cast<std::uint64_t>(found.integer())) : "",
                        figure("points_scored"), figure("payloads_read"),
                        fmt::format("{:.1f} ms", shard["time"].number() * 1000)});
         }
@@ -167,9 +167,9 @@ Result<std::string> vector_json(const std::string& text) {
     for (bool more = true; more && content.size() < kVectorFileBytes;) {
         QD_ASSIGN(more, input.read(content, kVectorFileBytes));
     }
-    if (content.starts_with(kArrayMagic)) {
+    if (content.starts_with(kNpyMagic)) {
         bool given = false;
-        QD_ASSIGN(auto reader, ArrayReader::open([&](std::string& out) -> Result<bool> {
+        QD_ASSIGN(auto reader, NpyReader::open([&](std::string& out) -> Result<bool> {
                       if (std::exchange(given, true)) return false;
                       out = std::move(content);
                       return true;
@@ -183,12 +183,12 @@ Result<std::string> vector_json(const std::string& text) {
 }
 
 Result<int> run_query(const Context& context, const QueryOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto body, request_of(server, options));
     QD_ASSIGN(const auto answer,
               server.post(collection_path(options.collection) + "/points/query", body));
     if (context.json) {
-        print(ObjectText()
+        print(JsonObjectBuilder()
                   .add_json("points", answer["result"]["points"].dump())
                   .add_json("explain", answer["explain"].dump())
                   .done() +
@@ -197,7 +197,7 @@ Result<int> run_query(const Context& context, const QueryOptions& options) {
     }
     const bool scored = !options.id.empty() || !options.vector.empty() || !options.text.empty();
     print(hits_text(answer["result"]["points"].items(), scored, terminal_columns()));
-    if (options.explain) print(shown(explain_text(answer["explain"]), true));
+    if (options.explain) print(sanitize(explain_text(answer["explain"]), true));
     return kDone;
 }
 

@@ -71,10 +71,10 @@ bool begins_as_json(std::string_view beginning) {
 
 /// A file without a name that has all that comes: a table is read twice.
 Result<std::string> keep(const Begun& begun) {
-    const auto folder = std::filesystem::temp_directory_path().string();
-    const int file = ::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    const auto directory = std::filesystem::temp_directory_path().string();
+    const int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     const auto fail = [&] {
-        return Error{ErrorCode::kIo, fmt::format("{}: {}", folder, std::strerror(errno))};
+        return Error{ErrorCode::kIo, fmt::format("{}: {}", directory, std::strerror(errno))};
     };
     if (file < 0) return fail();
     const auto bytes = begun.bytes();
@@ -103,11 +103,11 @@ std::string payload_beside(const std::string& path) {
 }
 
 Result<std::unique_ptr<RecordSource>> open_array(const std::string& path, const Begun& begun,
-                                                 const ReadingHints& hints) {
-    QD_ASSIGN(auto reader, ArrayReader::open(begun.bytes()));
-    ArrayFile vectors{begun.input, std::make_shared<ArrayReader>(std::move(reader))};
+                                                 const InputHints& hints) {
+    QD_ASSIGN(auto reader, NpyReader::open(begun.bytes()));
+    NpyFile vectors{begun.input, std::make_shared<NpyReader>(std::move(reader))};
     const auto payload = hints.payload.empty() ? payload_beside(path) : hints.payload;
-    if (payload.empty()) return array_records(std::move(vectors), hints);
+    if (payload.empty()) return npy_records(std::move(vectors), hints);
     QD_ASSIGN(const auto beside, open_begun(payload));
     if (!begins_as_json(beside.beginning))
         return csv_records(payload, payload, hints, std::move(vectors));
@@ -124,18 +124,18 @@ Result<TextFile> open_text(const std::string& path, const std::string& encoding)
     return TextFile{std::move(shared), std::move(text)};
 }
 
-PointName name_of_record(std::string_view content, std::uint64_t record,
-                         const ReadingHints& hints) {
+ImportedId record_id(std::string_view content, std::uint64_t record,
+                         const InputHints& hints) {
     if (hints.first_id) return {fmt::format("{}", *hints.first_id + record), false};
-    return {fmt::format("\"{}\"", uuid_of(content)), false};
+    return {fmt::format("\"{}\"", uuid_v5(content)), false};
 }
 
 Result<std::unique_ptr<RecordSource>> open_records(const std::string& path,
-                                                   const ReadingHints& hints) {
+                                                   const InputHints& hints) {
     QD_ASSIGN(const auto begun, open_begun(path));
     const std::string_view beginning = begun.beginning;
     QD_TRY(refuse_others(beginning, path));
-    if (beginning.starts_with(kArrayMagic)) return open_array(path, begun, hints);
+    if (beginning.starts_with(kNpyMagic)) return open_array(path, begun, hints);
     if (begins_as_json(beginning)) {
         return json_records(TextFile{begun.input, TextInput(begun.bytes(), hints.encoding)}, hints);
     }

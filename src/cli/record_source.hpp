@@ -23,7 +23,7 @@ struct Record {
 };
 
 /// What a file cannot say of itself. Empty: it is found.
-struct ReadingHints {
+struct InputHints {
     std::string encoding;
     std::string id;                         // column or field
     std::optional<std::uint64_t> first_id;  // of records without ids: they are counted from it on
@@ -34,7 +34,7 @@ struct ReadingHints {
     std::string payload;                    // file with the payloads of an array of vectors
     std::optional<char> separator;
     std::vector<std::string> columns;
-    DecimalMark decimal = DecimalMark::kUnknown;
+    DecimalSeparator decimal = DecimalSeparator::kUnknown;
 };
 
 class RecordSource {
@@ -42,11 +42,11 @@ class RecordSource {
     virtual ~RecordSource() = default;
     virtual Result<bool> next(Record& record) = 0;
     /// How much was read, 0 to 1; below 0 where that is not known.
-    [[nodiscard]] virtual double share() const = 0;
+    [[nodiscard]] virtual double fraction() const = 0;
     /// `line` or `row`, for messages.
     [[nodiscard]] virtual std::string_view place() const { return "line"; }
     /// Whether ids are numbers of rows that nobody asked for: they may be those of other points.
-    [[nodiscard]] virtual bool counts_ids() const { return false; }
+    [[nodiscard]] virtual bool uses_row_numbers_as_ids() const { return false; }
     /// The request that makes a collection like the one the file was written from; empty: not
     /// known.
     [[nodiscard]] virtual std::string collection() const { return {}; }
@@ -54,6 +54,6 @@ class RecordSource {
 
 /// `path`: `-` is standard input.
 Result<std::unique_ptr<RecordSource>> open_records(const std::string& path,
-                                                   const ReadingHints& hints);
+                                                   const InputHints& hints);
 
 }  // namespace qdrantd::cli

@@ -19,23 +19,23 @@ namespace {
 
 class RecordSourceTest : public ::testing::Test {
   protected:
-    void TearDown() override { std::filesystem::remove_all(folder_); }
+    void TearDown() override { std::filesystem::remove_all(directory_); }
 
     std::string file(const std::string& name, const std::string& bytes) {
-        std::filesystem::create_directories(folder_);
-        const auto path = folder_ / name;
+        std::filesystem::create_directories(directory_);
+        const auto path = directory_ / name;
         std::ofstream(path, std::ios::binary) << bytes;
         return path.string();
     }
 
-    const std::filesystem::path folder_ =
+    const std::filesystem::path directory_ =
         std::filesystem::temp_directory_path() /
         fmt::format("records_{}_{}", ::getpid(),
                     ::testing::UnitTest::GetInstance()->current_test_info()->name());
 };
 
 /// Points, and `! line: message` of records that are wrong. The last may end the file.
-std::vector<std::string> read_all(const std::string& path, const ReadingHints& hints = {}) {
+std::vector<std::string> read_all(const std::string& path, const InputHints& hints = {}) {
     auto source = open_records(path, hints);
     if (!source.ok()) return {"!! " + source.error().message};
     std::vector<std::string> all;
@@ -111,7 +111,7 @@ TEST_F(RecordSourceTest, TablesWithVectorsInOneColumnOrMany) {
     EXPECT_EQ(
         read_all(file("semicolons", "id;vector;zip;year\r\n;;;\r\n1;\"0,1;2\";01067;2020\r\n")),
         wanted);
-    ReadingHints hints;
+    InputHints hints;
     hints.vector = "d*";
     EXPECT_EQ(read_all(file("many", "id,d0,d1,zip,year\n1,0.1,2,01067,2020\n"), hints), wanted);
 }
@@ -138,7 +138,7 @@ TEST_F(RecordSourceTest, RowsNameTheirFaults) {
 }
 
 TEST_F(RecordSourceTest, ArraysWithAndWithoutPayloads) {
-    auto bytes = array_header(2, 2);
+    auto bytes = npy_header(2, 2);
     for (const float number : {0.5F, 2.0F, 0.25F, 4.0F})
         bytes.append(reinterpret_cast<const char*>(&number), sizeof number);
     EXPECT_EQ(read_all(file("alone.npy", bytes)),
@@ -152,7 +152,7 @@ TEST_F(RecordSourceTest, ArraysWithAndWithoutPayloads) {
 }
 
 TEST_F(RecordSourceTest, ARowThatIsLeftOutKeepsItsNumber) {
-    auto bytes = array_header(3, 2);
+    auto bytes = npy_header(3, 2);
     for (const float number :
          {0.5F, 2.0F, std::numeric_limits<float>::quiet_NaN(), 1.0F, 3.0F, 4.0F})
         bytes.append(reinterpret_cast<const char*>(&number), sizeof number);
@@ -174,17 +174,17 @@ TEST_F(RecordSourceTest, OtherFormatsSayWhatToDo) {
     EXPECT_EQ(read_all(file("empty", "")), Points{"!! the file is empty"});
 }
 
-TEST(PointName, IdsAreNumbersUuidsOrMadeOfText) {
-    EXPECT_EQ(point_name("17").json, "17");
-    EXPECT_FALSE(point_name("17").made);
-    EXPECT_EQ(point_name("17.0").json, "17");
-    EXPECT_TRUE(point_name("1.0.0").made);
-    EXPECT_EQ(point_name("936DA01F-9ABD-4D9D-80C7-02AF85C822A8").json,
+TEST(ImportedId, IdsAreNumbersUuidsOrMadeOfText) {
+    EXPECT_EQ(imported_id("17").json, "17");
+    EXPECT_FALSE(imported_id("17").made);
+    EXPECT_EQ(imported_id("17.0").json, "17");
+    EXPECT_TRUE(imported_id("1.0.0").made);
+    EXPECT_EQ(imported_id("936DA01F-9ABD-4D9D-80C7-02AF85C822A8").json,
               "\"936da01f-9abd-4d9d-80c7-02af85c822a8\"");
     // uuid.uuid5(uuid.NAMESPACE_OID, "SKU-1")
-    EXPECT_TRUE(point_name("SKU-1").made);
-    EXPECT_TRUE(point_name("007").made);
-    EXPECT_EQ(uuid_of("SKU-1"), "37be095f-ea2f-500b-a479-fc1bca022e71");
+    EXPECT_TRUE(imported_id("SKU-1").made);
+    EXPECT_TRUE(imported_id("007").made);
+    EXPECT_EQ(uuid_v5("SKU-1"), "37be095f-ea2f-500b-a479-fc1bca022e71");
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ int status_of(const Error& error) {
     switch (error.code) {
         case ErrorCode::kUnavailable:
         case ErrorCode::kPreconditionFailed:
-            return kNotReached;
+            return kUnreachable;
         default:
             return kFailed;
     }
@@ -64,7 +64,7 @@ int run_command(const std::vector<std::string>& arguments) {
         read_api_key(parsed.api_key_file, {"QDRANTD_API_KEY", "QDRANT__SERVICE__API_KEY"});
     if (key.ok()) parsed.context.server.api_key = *key;
     if (parsed.destructive)
-        note(fmt::format("Server: {}", Server(parsed.context.server).shown_url()));
+        note(fmt::format("Server: {}", RestClient(parsed.context.server).display_url()));
     const auto done = key.ok() ? parsed.run(parsed.context) : Result<int>(key.error());
     if (done.ok()) return *done;
     note(fmt::format("Error: {}", done.error().message));

@@ -51,7 +51,7 @@ bool is_passing(long status) { return status == 429 || (status >= 502 && status 
 
 }  // namespace
 
-std::string path_part(std::string_view text) {
+std::string url_encode(std::string_view text) {
     std::string out;
     for (const char c : text) {
         if (is_plain(c)) {
@@ -63,14 +63,14 @@ std::string path_part(std::string_view text) {
     return out;
 }
 
-std::string tidy_url(std::string_view url) {
+std::string normalize_url(std::string_view url) {
     while (url.ends_with('/'))
         url.remove_suffix(1);
     if (url.find("://") != std::string_view::npos) return std::string(url);
     return fmt::format("http://{}", url);
 }
 
-Status refusal_of(const net::HttpAnswer& answer) {
+Status check_response(const net::HttpResponse& answer) {
     if (answer.status >= 200 && answer.status <= 299) return {};
     const auto json = Json::parse(answer.body);
     auto text = json.ok() ? (*json)["status"]["error"].text() : std::string();
@@ -83,18 +83,18 @@ Status refusal_of(const net::HttpAnswer& answer) {
         code, text.empty() ? fmt::format("the server answers {}", answer.status) : std::move(text)};
 }
 
-Server::Server(ServerAddress address) : address_(std::move(address)) {
-    address_.url = tidy_url(address_.url);
+RestClient::RestClient(ServerAddress address) : address_(std::move(address)) {
+    address_.url = normalize_url(address_.url);
 }
 
-std::string Server::shown_url() const { return without_passwords(address_.url); }
+std::string RestClient::display_url() const { return redact_credentials(address_.url); }
 
-Result<net::HttpAnswer> Server::send(const std::string& method, const std::string& path,
+Result<net::HttpResponse> RestClient::send(const std::string& method, const std::string& path,
                                      std::string_view body) {
-    net::PostOptions options;
-    options.trust.authorities = address_.ca_file;
+    net::HttpRequestOptions options;
+    options.trust.ca_certificates = address_.ca_file;
     options.timeout = address_.timeout;
-    options.answer_bytes_max = kAnswerBytesMax;
+    options.response_bytes_max = kAnswerBytesMax;
     if (!address_.api_key.empty()) options.headers.emplace_back("api-key", address_.api_key);
     auto answer = session_.send({method, address_.url + path, body}, options);
     if (answer.ok() || answer.error().code == ErrorCode::kBadInput) return answer;
@@ -110,7 +110,7 @@ Result<net::HttpAnswer> Server::send(const std::string& method, const std::strin
                              answer.error().message)};
 }
 
-Result<net::HttpAnswer> Server::send_patiently(const std::string& method, const std::string& path,
+Result<net::HttpResponse> RestClient::send_with_retries(const std::string& method, const std::string& path,
                                                std::string_view body) {
     const auto begun = std::chrono::steady_clock::now();
     auto pause = kFirstPause;
@@ -126,14 +126,14 @@ Result<net::HttpAnswer> Server::send_patiently(const std::string& method, const 
     }
 }
 
-Result<Json> Server::ask(const std::string& method, const std::string& path,
+Result<Json> RestClient::call(const std::string& method, const std::string& path,
                          std::string_view body) {
     QD_ASSIGN(const auto answer, send(method, path, body));
-    QD_TRY(refusal_of(answer));
+    QD_TRY(check_response(answer));
     auto json = Json::parse(answer.body);
     if (json.ok()) return json;
     return Error{ErrorCode::kInternal, fmt::format("{}{} does not answer as this API does: {}",
-                                                   shown_url(), path, json.error().message)};
+                                                   display_url(), path, json.error().message)};
 }
 
 }  // namespace qdrantd::cli

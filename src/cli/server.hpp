@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A running server, asked over REST. How to use: one Server for each thread; paths begin with `/`,
-// names in them go through path_part(). Thread safety: none. Errors: kUnavailable where it cannot
+// names in them go through url_encode(). Thread safety: none. Errors: kUnavailable where it cannot
 // be reached, with what to try; kPreconditionFailed where its certificate is not accepted; else
 // what the server says, with a code after its status.
 #pragma once
@@ -25,34 +25,34 @@ struct ServerAddress {
 };
 
 /// `text` with all that has a meaning in a path or a query encoded.
-std::string path_part(std::string_view text);
+std::string url_encode(std::string_view text);
 /// A URL as people type it: without a scheme it is http, a slash at the end goes.
-std::string tidy_url(std::string_view url);
+std::string normalize_url(std::string_view url);
 
-class Server {
+class RestClient {
   public:
-    explicit Server(ServerAddress address);
+    explicit RestClient(ServerAddress address);
 
     /// The answer, parsed. Anything but 2xx is an error.
-    Result<Json> get(const std::string& path) { return ask("GET", path, {}); }
+    Result<Json> get(const std::string& path) { return call("GET", path, {}); }
     Result<Json> post(const std::string& path, std::string_view body = {}) {
-        return ask("POST", path, body);
+        return call("POST", path, body);
     }
     Result<Json> put(const std::string& path, std::string_view body = {}) {
-        return ask("PUT", path, body);
+        return call("PUT", path, body);
     }
-    Result<Json> remove(const std::string& path) { return ask("DELETE", path, {}); }
-    Result<Json> ask(const std::string& method, const std::string& path, std::string_view body);
+    Result<Json> remove(const std::string& path) { return call("DELETE", path, {}); }
+    Result<Json> call(const std::string& method, const std::string& path, std::string_view body);
     /// The answer as it came, whatever its status.
-    Result<net::HttpAnswer> send(const std::string& method, const std::string& path,
+    Result<net::HttpResponse> send(const std::string& method, const std::string& path,
                                  std::string_view body);
     /// Sent again, later and later, while the server is too busy, restarts, or hangs up.
-    Result<net::HttpAnswer> send_patiently(const std::string& method, const std::string& path,
+    Result<net::HttpResponse> send_with_retries(const std::string& method, const std::string& path,
                                            std::string_view body);
 
     [[nodiscard]] const ServerAddress& address() const { return address_; }
     /// For people and files: without a password.
-    [[nodiscard]] std::string shown_url() const;
+    [[nodiscard]] std::string display_url() const;
 
   private:
     ServerAddress address_;
@@ -60,6 +60,6 @@ class Server {
 };
 
 /// What is wrong with an answer; no error where its status is 2xx.
-Status refusal_of(const net::HttpAnswer& answer);
+Status check_response(const net::HttpResponse& answer);
 
 }  // namespace qdrantd::cli

@@ -10,7 +10,7 @@
 namespace qdrantd::cli {
 namespace {
 
-TEST(Server, NoPatienceMendsCertificates) {
+TEST(RestClient, NoPatienceMendsCertificates) {
     using boost::asio::ip::tcp;
     boost::asio::io_context context;
     const tcp::acceptor door(context, {boost::asio::ip::address_v4::loopback(), 0});
@@ -18,17 +18,17 @@ TEST(Server, NoPatienceMendsCertificates) {
     address.url = fmt::format("https://127.0.0.1:{}", door.local_endpoint().port());
     address.ca_file = "/no/such/file.pem";
     // A server that restarts would be waited for, for minutes.
-    const auto answer = Server(address).send_patiently("GET", "/", {});
+    const auto answer = RestClient(address).send_with_retries("GET", "/", {});
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.error().code, ErrorCode::kPreconditionFailed);
     EXPECT_NE(answer.error().message.find("--ca-file"), std::string::npos);
 }
 
-TEST(Server, IsNamedWithoutItsPassword) {
+TEST(RestClient, IsNamedWithoutItsPassword) {
     ServerAddress address;
     address.url = "ann:secret@host:6333/";
-    EXPECT_EQ(Server(address).shown_url(), "http://host:6333");
-    EXPECT_EQ(Server(address).address().url, "http://ann:secret@host:6333");
+    EXPECT_EQ(RestClient(address).display_url(), "http://host:6333");
+    EXPECT_EQ(RestClient(address).address().url, "http://ann:secret@host:6333");
 }
 
 }  // namespace

@@ -19,23 +19,23 @@ constexpr std::size_t kFindingsShown = 5;
 constexpr std::size_t kCollectionsShown = 20;
 
 struct SizedCollection {
-    CollectionLook look;
+    CollectionSummary look;
     std::optional<std::uint64_t> disk;  // of the copies on the peer that was asked
 };
 
 struct Overview {
     Json health;
-    std::vector<PeerLook> peers;
+    std::vector<PeerSummary> peers;
     std::vector<SizedCollection> collections;  // those with most points first
 };
 
-Result<Overview> look(Server& server, const StatusOptions& options, bool json) {
+Result<Overview> look(RestClient& server, const StatusOptions& options, bool json) {
     Overview all;
-    QD_ASSIGN(all.health, ask_health(server));
-    QD_ASSIGN(all.peers, look_at_peers(server, all.health["silent_peers"]));
+    QD_ASSIGN(all.health, fetch_health(server));
+    QD_ASSIGN(all.peers, fetch_peer_summaries(server, all.health["silent_peers"]));
     QD_ASSIGN(const auto names, collection_names(server));
     for (const auto& name : names) {
-        auto one = look_at_collection(server, name);
+        auto one = fetch_collection_summary(server, name);
         if (one.ok()) {
             all.collections.push_back({*std::move(one), {}});
         } else if (one.error().code != ErrorCode::kNotFound) {  // deleted meanwhile
@@ -58,26 +58,26 @@ Result<Overview> look(Server& server, const StatusOptions& options, bool json) {
 std::string json_of(const Overview& all) {
     std::vector<std::string> peers;
     for (const auto& peer : all.peers) {
-        peers.push_back(ObjectText()
+        peers.push_back(JsonObjectBuilder()
                             .add_json("id", peer.id)
                             .add("uri", peer.uri)
-                            .add("leader", peer.leads)
-                            .add("silent", peer.silent)
+                            .add("leader", peer.is_leader)
+                            .add("silent", peer.unresponsive)
                             .done());
     }
     std::vector<std::string> collections;
     for (const auto& [look, disk] : all.collections) {
-        ObjectText one;
+        JsonObjectBuilder one;
         one.add("name", look.name).add("status", look.state).add("points", look.points);
-        one.add("shards", look.shards).add("copies", look.copies);
-        one.add("active_copies", look.active_copies);
+        one.add("shards", look.shards).add("copies", look.replicas);
+        one.add("active_copies", look.active_replicas);
         if (disk) one.add("disk_bytes_here", *disk);
         collections.push_back(one.done());
     }
-    return ObjectText()
+    return JsonObjectBuilder()
         .add_json("health", all.health.dump())
-        .add_json("peers", array_of(peers))
-        .add_json("collections", array_of(collections))
+        .add_json("peers", json_array(peers))
+        .add_json("collections", json_array(collections))
         .done();
 }
 
@@ -96,11 +96,11 @@ std::string findings_text(const Health& health) {
     return text;
 }
 
-std::string peers_text(const std::vector<PeerLook>& peers) {
+std::string peers_text(const std::vector<PeerSummary>& peers) {
     Table table({"peer", "address", ""});
     for (const auto& peer : peers) {
-        std::string note = peer.silent ? "does not answer" : peer.leads ? "leads" : "";
-        if (peer.asked) note += note.empty() ? "asked" : ", asked";
+        std::string note = peer.unresponsive ? "does not answer" : peer.is_leader ? "leads" : "";
+        if (peer.is_queried_peer) note += note.empty() ? "asked" : ", asked";
         table.add({peer.id, peer.uri, note});
     }
     return table.text(terminal_columns());
@@ -112,11 +112,11 @@ std::string collections_text(const Overview& all, bool whole) {
         whole ? all.collections.size() : std::min(all.collections.size(), kCollectionsShown);
     for (std::size_t i = 0; i < shown_rows; ++i) {
         const auto& [look, disk] = all.collections[i];
-        const auto copies = look.copies == look.active_copies
-                                ? fmt::format("{}", look.copies)
-                                : fmt::format("{} of {}", look.active_copies, look.copies);
-        table.add({look.name, count_text(look.points), count_text(look.shards), copies,
-                   disk ? bytes_text(*disk) : "", look.state});
+        const auto replicas = look.replicas == look.active_replicas
+                                ? fmt::format("{}", look.replicas)
+                                : fmt::format("{} of {}", look.active_replicas, look.replicas);
+        table.add({look.name, format_count(look.points), format_count(look.shards), replicas,
+                   disk ? format_bytes(*disk) : "", look.state});
     }
     auto text = table.text(terminal_columns());
     if (shown_rows < all.collections.size())
@@ -125,7 +125,7 @@ std::string collections_text(const Overview& all, bool whole) {
 }
 
 std::string text_of(const Overview& all, const std::string& url, bool whole) {
-    const auto health = health_of(all.health);
+    const auto health = parse_health(all.health);
     std::string text = health.verdict.empty()
                            ? fmt::format("{} answers; it tells nothing of its health\n", url)
                            : fmt::format("{}: {}\n", health.verdict, health.summary);
@@ -134,19 +134,19 @@ std::string text_of(const Overview& all, const std::string& url, bool whole) {
     for (const auto& one : all.collections)
         points += one.look.points;
     text += fmt::format("\n{}, {}, {}\n",
-                        all.peers.empty() ? "1 server" : counted(all.peers.size(), "peer"),
-                        counted(all.collections.size(), "collection"), counted(points, "point"));
+                        all.peers.empty() ? "1 server" : pluralize(all.peers.size(), "peer"),
+                        pluralize(all.collections.size(), "collection"), pluralize(points, "point"));
     if (!all.peers.empty()) text += "\n" + peers_text(all.peers);
     if (!all.collections.empty()) text += "\n" + collections_text(all, whole);
-    return shown(text, true);
+    return sanitize(text, true);
 }
 
 }  // namespace
 
 Result<int> show_status(const Context& context, const StatusOptions& options) {
-    Server server(context.server);
+    RestClient server(context.server);
     QD_ASSIGN(const auto all, look(server, options, context.json));
-    print(context.json ? json_of(all) + "\n" : text_of(all, server.shown_url(), options.all));
+    print(context.json ? json_of(all) + "\n" : text_of(all, server.display_url(), options.all));
     return all.health["verdict"].text() == "unavailable" ? kFailed : kDone;
 }
 

@@ -41,7 +41,7 @@ void print(std::string_view text) {
 void note(std::string_view line) {
     const std::lock_guard lock(screen_mutex());
     wipe_bar();
-    const auto text = shown(line, true);
+    const auto text = sanitize(line, true);
     std::fprintf(stderr, "%s\n", text.c_str());
 }
 
@@ -51,26 +51,26 @@ std::size_t terminal_columns() {
     return size.ws_col;
 }
 
-std::string progress_text(const ProgressState& state) {
-    auto share = state.share;
-    if (share < 0 && state.total > 0)
-        share = static_cast<double>(state.done) / static_cast<double>(state.total);
+std::string format_progress(const ProgressState& state) {
+    auto fraction = state.fraction;
+    if (fraction < 0 && state.total > 0)
+        fraction = static_cast<double>(state.done) / static_cast<double>(state.total);
     const auto seconds = state.time.count();
     std::string text;
-    if (share >= 0) {
-        share = std::min(share, 1.0);
-        const auto full = static_cast<std::size_t>(share * kBarCells);
+    if (fraction >= 0) {
+        fraction = std::min(fraction, 1.0);
+        const auto full = static_cast<std::size_t>(fraction * kBarCells);
         text = fmt::format("[{}{}] {:3.0f}%  ", std::string(full, '#'),
-                           std::string(kBarCells - full, '-'), std::floor(share * 100));
+                           std::string(kBarCells - full, '-'), std::floor(fraction * 100));
     }
-    text += fmt::format("{} {}", count_text(state.done), state.what);
+    text += fmt::format("{} {}", format_count(state.done), state.what);
     if (seconds >= 1 && state.done > 0) {
         const auto rate = static_cast<double>(state.done) / seconds;
-        text += fmt::format("  {}/s", count_text(static_cast<std::uint64_t>(rate)));
-        if (share > 0.01 && share < 1) {
+        text += fmt::format("  {}/s", format_count(static_cast<std::uint64_t>(rate)));
+        if (fraction > 0.01 && fraction < 1) {
             text += fmt::format(
                 "  {} left",
-                duration_text(std::chrono::duration<double>(seconds / share * (1 - share))));
+                format_duration(std::chrono::duration<double>(seconds / fraction * (1 - fraction))));
         }
     }
     return text;
@@ -84,13 +84,13 @@ Progress::~Progress() {
     std::fflush(stderr);
 }
 
-void Progress::show(std::uint64_t done, std::uint64_t total, double share) {
+void Progress::show(std::uint64_t done, std::uint64_t total, double fraction) {
     static const bool terminal = isatty(STDERR_FILENO) != 0;
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
     if (!terminal || now - drawn_ < kBetweenDrawings) return;
     drawn_ = now;
-    const auto text = progress_text({what_, done, total, share, now - begun_});
+    const auto text = format_progress({what_, done, total, fraction, now - begun_});
     const std::lock_guard screen(screen_mutex());
     std::fprintf(stderr, "%s%s", kToLineStart, text.c_str());
     std::fflush(stderr);

@@ -23,11 +23,11 @@ struct ProgressState {
     std::string_view what;  // `points`
     std::uint64_t done = 0;
     std::uint64_t total = 0;  // 0: not known
-    double share = -1;        // 0 to 1 where it is known otherwise; below 0: done / total
+    double fraction = -1;        // 0 to 1 where it is known otherwise; below 0: done / total
     std::chrono::duration<double> time{0};
 };
 /// `[#####-----]  50%  31,000 points  8,900/s  3.5 s left`
-std::string progress_text(const ProgressState& state);
+std::string format_progress(const ProgressState& state);
 
 /// A bar that moves, where standard error is a terminal; nothing elsewhere.
 class Progress {
@@ -37,7 +37,7 @@ class Progress {
     Progress(const Progress&) = delete;
     Progress& operator=(const Progress&) = delete;
 
-    void show(std::uint64_t done, std::uint64_t total, double share = -1);
+    void show(std::uint64_t done, std::uint64_t total, double fraction = -1);
     [[nodiscard]] std::chrono::duration<double> time() const { return Clock::now() - begun_; }
 
   private:

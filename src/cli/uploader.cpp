@@ -14,7 +14,7 @@ namespace {
 /// The fault is in what was sent, perhaps in a single point of it.
 bool blames_points(long status) { return status == 400 || status == 413 || status == 422; }
 
-/// Of a point as PointText and PagePoint write it: the id comes first.
+/// Of a point as PointJsonBuilder and ScrolledPoint write it: the id comes first.
 std::string_view id_of(std::string_view point) {
     const auto begin = std::min(point.find(':'), point.size());
     return point.substr(begin, point.find_first_of(",}", begin) - begin);
@@ -36,11 +36,11 @@ std::string_view Batch::text(std::size_t first, std::size_t last) const {
 }
 
 Uploader::Uploader(const ServerAddress& server, const std::string& collection,
-                   std::size_t connections, OnRefused on_refused)
+                   std::size_t connections, RejectionHandler on_refused)
     : server_(server),
       path_(collection_path(collection) + "/points?wait=true"),
-      on_refused_(std::move(on_refused)),
-      most_waiting_(connections) {
+      on_rejected_(std::move(on_refused)),
+      waiting_max_(connections) {
     for (std::size_t i = 0; i < connections; ++i)
         threads_.emplace_back([this] { work(); });
 }
@@ -55,12 +55,12 @@ Status Uploader::outcome() const {
 Status Uploader::add(Batch batch) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] {
-        return error_ || (waiting_.size() < most_waiting_ &&
+        return error_ || (waiting_.size() < waiting_max_ &&
                           std::none_of(batch.ids().begin(), batch.ids().end(),
-                                       [this](auto id) { return ids_on_their_way_.contains(id); }));
+                                       [this](auto id) { return ids_in_flight_.contains(id); }));
     });
     if (error_) return *error_;
-    ids_on_their_way_.insert(batch.ids().begin(), batch.ids().end());
+    ids_in_flight_.insert(batch.ids().begin(), batch.ids().end());
     waiting_.push_back({next_number_++, std::move(batch)});
     lock.unlock();
     changed_.notify_all();
@@ -79,22 +79,22 @@ Status Uploader::finish() {
     return outcome();
 }
 
-std::uint64_t Uploader::settled() const {
+std::uint64_t Uploader::completed_records() const {
     const std::lock_guard lock(mutex_);
-    return settled_records_;
+    return completed_records_;
 }
 
-void Uploader::settle(std::uint64_t number, std::uint64_t records) {
-    settled_early_.emplace(number, records);
-    for (auto at = settled_early_.begin(); at != settled_early_.end() && at->first == next_settled_;
-         ++next_settled_) {
-        settled_records_ = at->second;
-        at = settled_early_.erase(at);
+void Uploader::mark_completed(std::uint64_t number, std::uint64_t records) {
+    completed_out_of_order_.emplace(number, records);
+    for (auto at = completed_out_of_order_.begin(); at != completed_out_of_order_.end() && at->first == next_completed_;
+         ++next_completed_) {
+        completed_records_ = at->second;
+        at = completed_out_of_order_.erase(at);
     }
 }
 
 void Uploader::work() {
-    Server server(server_);
+    RestClient server(server_);
     for (std::unique_lock lock(mutex_);;) {
         changed_.wait(lock, [this] { return error_ || closed_ || !waiting_.empty(); });
         if (error_ || waiting_.empty()) return;
@@ -106,9 +106,9 @@ void Uploader::work() {
             job.batch.points() == 0 ? Status() : write(server, job.batch, 0, job.batch.points());
         lock.lock();
         if (written.ok()) {
-            settle(job.number, job.batch.records);
+            mark_completed(job.number, job.batch.records);
             for (const auto id : job.batch.ids())
-                ids_on_their_way_.erase(id);
+                ids_in_flight_.erase(id);
         } else if (!error_) {
             error_ = written.error();
         }
@@ -116,27 +116,27 @@ void Uploader::work() {
     }
 }
 
-Status Uploader::write(Server& server, const Batch& batch, std::size_t first, std::size_t last) {
+Status Uploader::write(RestClient& server, const Batch& batch, std::size_t first, std::size_t last) {
     std::string body = R"({"points":[)";
     body += batch.text(first, last);
     body += "]";
     if (!batch.shard_key.empty()) body += fmt::format(R"(,"shard_key":{})", batch.shard_key);
     body += "}";
-    QD_ASSIGN(const auto answer, server.send_patiently("PUT", path_, body));
-    auto refusal = refusal_of(answer);
-    if (refusal.ok()) {
+    QD_ASSIGN(const auto answer, server.send_with_retries("PUT", path_, body));
+    auto rejection = check_response(answer);
+    if (rejection.ok()) {
         points_ += last - first;
         return {};
     }
-    if (!blames_points(answer.status)) return refusal;
+    if (!blames_points(answer.status)) return rejection;
     if (last - first > 1) {
         // One of them is wrong: by halves it is found, and the others are written.
         const auto middle = first + (last - first) / 2;
         QD_TRY(write(server, batch, first, middle));
         return write(server, batch, middle, last);
     }
-    const std::lock_guard lock(refusing_);
-    return on_refused_(batch.line(first), refusal.error()) ? Status() : refusal;
+    const std::lock_guard lock(rejection_mutex_);
+    return on_rejected_(batch.line(first), rejection.error()) ? Status() : rejection;
 }
 
 }  // namespace qdrantd::cli

@@ -52,10 +52,10 @@ class Batch {
 class Uploader {
   public:
     /// True: go on without this point. Called by one thread at a time.
-    using OnRefused = std::function<bool(std::uint64_t line, const Error& why)>;
+    using RejectionHandler = std::function<bool(std::uint64_t line, const Error& why)>;
 
     Uploader(const ServerAddress& server, const std::string& collection, std::size_t connections,
-             OnRefused on_refused);
+             RejectionHandler on_refused);
     ~Uploader();
     Uploader(const Uploader&) = delete;
     Uploader& operator=(const Uploader&) = delete;
@@ -66,7 +66,7 @@ class Uploader {
     /// Points that the server has acknowledged.
     [[nodiscard]] std::uint64_t points() const { return points_; }
     /// All records up to this one are settled: a later run may begin behind it.
-    [[nodiscard]] std::uint64_t settled() const;
+    [[nodiscard]] std::uint64_t completed_records() const;
 
   private:
     struct Job {
@@ -75,27 +75,27 @@ class Uploader {
     };
 
     void work();
-    Status write(Server& server, const Batch& batch, std::size_t first, std::size_t last);
-    void settle(std::uint64_t number, std::uint64_t records);
+    Status write(RestClient& server, const Batch& batch, std::size_t first, std::size_t last);
+    void mark_completed(std::uint64_t number, std::uint64_t records);
     [[nodiscard]] Status outcome() const;
 
     ServerAddress server_;
     std::string path_;
-    OnRefused on_refused_;
+    RejectionHandler on_rejected_;
     std::atomic<std::uint64_t> points_{0};
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::deque<Job> waiting_;  // at most one for each connection
     /// Of batches that are not written yet: a later record of a point waits for the earlier one.
-    std::unordered_set<std::size_t> ids_on_their_way_;
-    std::size_t most_waiting_;
+    std::unordered_set<std::size_t> ids_in_flight_;
+    std::size_t waiting_max_;
     std::uint64_t next_number_ = 0;
-    std::uint64_t next_settled_ = 0;
-    std::uint64_t settled_records_ = 0;
-    std::map<std::uint64_t, std::uint64_t> settled_early_;  // records, by number of the batch
+    std::uint64_t next_completed_ = 0;
+    std::uint64_t completed_records_ = 0;
+    std::map<std::uint64_t, std::uint64_t> completed_out_of_order_;  // records, by number of the batch
     std::optional<Error> error_;
     bool closed_ = false;
-    std::mutex refusing_;
+    std::mutex rejection_mutex_;
     std::vector<std::thread> threads_;
 };
 

@@ -21,7 +21,7 @@ constexpr std::size_t kMarkBytesMax = 64 << 10;
 
 }  // namespace
 
-WorkMark::WorkMark(std::string path, std::string work)
+ResumeFile::ResumeFile(std::string path, std::string work)
     : path_(std::move(path)), work_(std::move(work)) {
     std::ifstream file(path_);
     std::string text(kMarkBytesMax, '\0');
@@ -29,28 +29,28 @@ WorkMark::WorkMark(std::string path, std::string work)
     text.resize(static_cast<std::size_t>(file.gcount()));
     const auto mark = Json::parse(text);
     // Earlier versions kept passwords in them.
-    if (mark.ok() && without_passwords((*mark)["work"].text()) == work_)
-        where_ = (*mark)["where"].text();
+    if (mark.ok() && redact_credentials((*mark)["work"].text()) == work_)
+        position_ = (*mark)["where"].text();
 }
 
-void WorkMark::move(const std::string& where) {
-    if (std::chrono::steady_clock::now() - written_ >= kBetweenMarks) keep(where);
+void ResumeFile::move(const std::string& position) {
+    if (std::chrono::steady_clock::now() - written_ >= kBetweenMarks) keep(position);
 }
 
-void WorkMark::keep(const std::string& where) {
+void ResumeFile::keep(const std::string& position) {
     written_ = std::chrono::steady_clock::now();
     if (path_.empty()) return;
     // Whole or not at all: under another name first.
     const auto next = path_ + ".new";
     std::ofstream file(next, std::ios::trunc);
-    file << ObjectText().add("work", work_).add("where", where).done() << '\n';
+    file << JsonObjectBuilder().add("work", work_).add("where", position).done() << '\n';
     file.close();
     std::error_code code;
     if (file) std::filesystem::rename(next, path_, code);
 }
 
-void WorkMark::remove() {
-    where_.clear();
+void ResumeFile::remove() {
+    position_.clear();
     std::error_code code;
     if (!path_.empty()) std::filesystem::remove(path_, code);
 }

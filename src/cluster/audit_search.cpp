@@ -22,18 +22,18 @@ Error without_peer(PeerId peer, const Error& why) {
 
 }  // namespace
 
-AuditSearch::AuditSearch(Parts parts) : parts_(std::move(parts)) {
-    if (!parts_.log || !parts_.log->options().to_files) return;
+AuditSearch::AuditSearch(Dependencies parts) : deps_(std::move(parts)) {
+    if (!deps_.log || !deps_.log->options().to_files) return;
     pool_ = std::make_unique<ThreadPool>(ThreadPool::Options{
         .name = "audit-search", .threads = 1, .queue_capacity = kSearchesMax, .nice = 5});
 }
 
-void AuditSearch::serve_in(CallTable& table) {
+void AuditSearch::register_handlers(CallTable& table) {
     table.serve(CallKind::kAuditLog, [this](PeerId, const std::string& body, Deadline deadline,
                                             Reply<std::string> reply) {
         auto query = audit::decode_query(body);
         if (!query.ok()) return reply(std::move(query).error());
-        search_here(*std::move(query), deadline,
+        search_locally(*std::move(query), deadline,
                     [reply = std::move(reply)](Result<Lines> found) mutable {
                         if (!found.ok()) return reply(std::move(found).error());
                         reply(audit::encode(*found));
@@ -45,20 +45,20 @@ void AuditSearch::stop() {
     if (pool_) pool_->stop();
 }
 
-void AuditSearch::search_here(audit::Query query, Deadline deadline, Reply<Lines> reply) {
+void AuditSearch::search_locally(audit::Query query, Deadline deadline, Reply<Lines> reply) {
     if (!pool_) return reply(Lines());
     auto answer = std::make_shared<Reply<Lines>>(std::move(reply));
     const auto posted = pool_->post([this, query = std::move(query), deadline, answer] {
         const auto soon = Deadline::after(kCatchUpTime);
-        parts_.log->catch_up(soon.when() < deadline.when() ? soon : deadline);
-        (*answer)(audit::search(parts_.log->options().folder, query, deadline));
+        deps_.log->wait_until_written(soon.when() < deadline.when() ? soon : deadline);
+        (*answer)(audit::search(deps_.log->options().directory, query, deadline));
     });
     if (!posted.ok())
         (*answer)(Error{ErrorCode::kUnavailable, "too many searches of the audit log wait", 1});
 }
 
 void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> reply) {
-    const auto others = parts_.calls != nullptr ? parts_.others() : std::vector<PeerId>();
+    const auto others = deps_.calls != nullptr ? deps_.others() : std::vector<PeerId>();
     const auto limit = query.limit;
     const auto gather = Gather<Lines>::make(
         others.size() + 1,
@@ -68,7 +68,7 @@ void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> rep
         });
     const auto asked = audit::encode(query);
     for (std::size_t i = 0; i < others.size(); ++i) {
-        parts_.calls->call(
+        deps_.calls->call(
             others[i], CallKind::kAuditLog, asked, deadline,
             [peer = others[i], part = gather->part(i + 1)](Result<std::string> answer) mutable {
                 if (answer.ok()) return part(audit::decode_lines(*answer));
@@ -77,7 +77,7 @@ void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> rep
                 part(without_peer(peer, answer.error()));
             });
     }
-    search_here(std::move(query), deadline, gather->part(0));
+    search_locally(std::move(query), deadline, gather->part(0));
 }
 
 }  // namespace qdrantd::cluster

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // AuditService of a peer, or of a process alone: searches its own files on a thread of its own, and
-// asks all other members for theirs. How to use: serve_in() the table of calls, stop() before what
+// asks all other members for theirs. How to use: register_handlers() the table of calls, stop() before what
 // Parts borrows goes. Thread safety: all methods. Ownership: answers on their way hold nothing of
 // it. Limits: few searches wait for their turn; further ones are refused.
 #pragma once
@@ -19,14 +19,14 @@ namespace qdrantd::cluster {
 
 class AuditSearch final : public AuditService {
   public:
-    struct Parts {
+    struct Dependencies {
         std::shared_ptr<audit::AuditLog> log;  // null: this peer keeps none
         PeerCalls* calls = nullptr;            // null: the process stands alone
         std::function<std::vector<PeerId>()> others;
     };
-    explicit AuditSearch(Parts parts);
+    explicit AuditSearch(Dependencies parts);
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
     void stop();
 
     void search(audit::Query query, Deadline deadline,
@@ -34,9 +34,9 @@ class AuditSearch final : public AuditService {
 
   private:
     using Lines = std::vector<std::string>;
-    void search_here(audit::Query query, Deadline deadline, Reply<Lines> reply);
+    void search_locally(audit::Query query, Deadline deadline, Reply<Lines> reply);
 
-    const Parts parts_;
+    const Dependencies deps_;
     std::unique_ptr<ThreadPool> pool_;  // null where there are no files
 };
 

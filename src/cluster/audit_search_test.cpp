@@ -15,7 +15,7 @@ using Lines = std::vector<std::string>;
 std::string line_at(std::int64_t seconds) {
     audit::Event event;
     event.time = seconds * 1'000'000;
-    return audit::line_of(event);
+    return audit::format_line(event);
 }
 
 /// Answers as it was told to.
@@ -28,24 +28,24 @@ class ToldPeers final : public PeerCalls {
         EXPECT_EQ(kind, CallKind::kAuditLog);
         reply(answers.at(to));
     }
-    void tell(PeerId /*to*/, std::string /*message*/) override {}
-    [[nodiscard]] bool refuses(PeerId /*peer*/) const override { return false; }
+    void send_message(PeerId /*to*/, std::string /*message*/) override {}
+    [[nodiscard]] bool connection_refused(PeerId /*peer*/) const override { return false; }
 };
 
 class AuditOfPeers : public ::testing::Test {
   protected:
     AuditOfPeers() {
-        std::filesystem::remove_all(folder_);
-        auto log = audit::AuditLog::open({.folder = folder_});
+        std::filesystem::remove_all(directory_);
+        auto log = audit::AuditLog::open({.directory = directory_});
         EXPECT_TRUE(log.ok());
         log_ = *std::move(log);
         audit::Event event;
         event.method = "here";
-        log_->note(event);
+        log_->record(event);
     }
     ~AuditOfPeers() override {
         log_.reset();
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
     Result<Lines> ask(audit::Query query) {
@@ -60,7 +60,7 @@ class AuditOfPeers : public ::testing::Test {
         return lines;
     }
 
-    const std::string folder_ = ::testing::TempDir() + "qdrantd_audit_of_peers";
+    const std::string directory_ = ::testing::TempDir() + "qdrantd_audit_of_peers";
     std::shared_ptr<audit::AuditLog> log_;
     ToldPeers peers_;
 };

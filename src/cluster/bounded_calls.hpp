@@ -18,7 +18,7 @@
 namespace qdrantd::cluster {
 
 /// What one request has under way at once.
-inline constexpr std::size_t kCallsAtOnce = 8;
+inline constexpr std::size_t kConcurrentCallsMax = 8;
 
 template <typename T>
 class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
@@ -30,7 +30,7 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
         if (count == 0) return reply(std::vector<T>{});
         auto calls = std::shared_ptr<BoundedCalls>(
             new BoundedCalls(count, std::move(call), std::move(reply)));
-        calls->begin_more();
+        calls->start_more();
     }
 
   private:
@@ -39,28 +39,28 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
 
     /// By one thread at a time: a call may answer before it returns, and must not begin the next
     /// one on top of itself.
-    void begin_more() {
+    void start_more() {
         std::unique_lock lock(mutex_);
-        if (beginning_) return;
-        beginning_ = true;
-        while (!error_ && begun_ < results_.size() && running_ < kCallsAtOnce) {
-            const auto index = begun_++;
+        if (starting_) return;
+        starting_ = true;
+        while (!error_ && started_ < results_.size() && running_ < kConcurrentCallsMax) {
+            const auto index = started_++;
             ++running_;
             lock.unlock();
             call_(index, [self = this->shared_from_this(), index](Result<T> result) {
-                self->answer(index, std::move(result));
+                self->on_result(index, std::move(result));
             });
             lock.lock();
         }
-        beginning_ = false;
-        const bool ended = running_ == 0 && (error_ || begun_ == results_.size());
+        starting_ = false;
+        const bool ended = running_ == 0 && (error_ || started_ == results_.size());
         if (!ended || !reply_) return;
         auto reply = std::exchange(reply_, {});
         lock.unlock();
         finish(std::move(reply));
     }
 
-    void answer(std::size_t index, Result<T> result) {
+    void on_result(std::size_t index, Result<T> result) {
         {
             const std::lock_guard lock(mutex_);
             --running_;
@@ -70,7 +70,7 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
                 error_ = std::move(result).error();
             }
         }
-        begin_more();
+        start_more();
     }
 
     /// Nobody else touches the state any more.
@@ -86,9 +86,9 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
     const Call call_;
     std::mutex mutex_;
     Reply<std::vector<T>> reply_;  // empty once given
-    std::size_t begun_ = 0;
+    std::size_t started_ = 0;
     std::size_t running_ = 0;
-    bool beginning_ = false;
+    bool starting_ = false;
     std::optional<Error> error_;
     std::vector<std::optional<T>> results_;
 };

@@ -18,17 +18,17 @@ constexpr PeerId kPrimary{2};
 class HeldMerges final : public PeerCallHandler {
   public:
     struct Held {
-        MergeCall call;
+        MergeRequest call;
         Reply<std::string> reply;
     };
     void handle(PeerId, CallKind kind, std::string body, Deadline,
                 Reply<std::string> reply) override {
-        auto call = decode_merge_call(body);
+        auto call = decode_merge_request(body);
         if (kind != CallKind::kMerge || !call.ok())
             return reply(Error{ErrorCode::kUnsupported, "not in this test"});
         held.lock()->push_back({std::move(*call), std::move(reply)});
     }
-    void take(PeerId, std::string) override {}
+    void on_message(PeerId, std::string) override {}
 
     Guarded<std::vector<Held>> held;
 };
@@ -38,20 +38,20 @@ class BranchMergesTest : public ::testing::Test {
     BranchMergesTest() {
         for (const auto peer : {kMerging, kPrimary})
             agree(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
-        peer_ = std::make_unique<CopyPeer>(folder_.sub("1"), kMerging, log_);
+        peer_ = std::make_unique<ReplicaPeer>(directory_.sub("1"), kMerging, log_);
         peer_->calls.handlers = {{kPrimary, &primary_}};
-        BranchMerges::Parts parts;
+        DivergentLogMerger::Dependencies parts;
         parts.self = kMerging;
         parts.calls = &peer_->calls;
         parts.directory = &peer_->directory;
         parts.readers = &readers_;
         parts.next_id = [this] { return OperationId{7, ++calls_}; };
         tracker_ = UnmergedTracker::make(
-            {kMerging, folder_.sub("1"), &peer_->calls, &peer_->registry, &log_, true});
+            {kMerging, directory_.sub("1"), &peer_->calls, &peer_->registry, &log_, true});
         parts.tracker = tracker_.get();
         parts.log = &log_;
         parts.metadata_is_current = [] { return true; };
-        merges_ = BranchMerges::make(std::move(parts));
+        merges_ = DivergentLogMerger::make(std::move(parts));
     }
     ~BranchMergesTest() override {
         merges_->stop();
@@ -61,7 +61,7 @@ class BranchMergesTest : public ::testing::Test {
     }
 
     void agree(meta::Change change) {
-        const auto agreed = answer_of<bool>([&](auto reply) {
+        const auto agreed = await_reply<bool>([&](auto reply) {
             log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         EXPECT_TRUE(agreed.ok());
@@ -71,13 +71,13 @@ class BranchMergesTest : public ::testing::Test {
         const auto shard = make_shared_shard(log_, "c", {kPrimary, kMerging});
         auto& directory = peer_->directory;
         EXPECT_TRUE(eventually([&] {
-            const auto copy = directory.copy_here(shard);
+            const auto copy = directory.local_replica(shard);
             return copy && copy->report();
         }));
-        auto copy = directory.copy_here(shard);
-        copy->stand_in(Epoch(1000), [](const Status& begun) { EXPECT_TRUE(begun.ok()); });
-        EXPECT_TRUE(eventually([&] { return copy->stands_in().has_value(); }));
-        const auto written = answer_of<model::UpdateResult>([&](auto reply) {
+        auto copy = directory.local_replica(shard);
+        copy->become_degraded_primary(Epoch(1000), [](const Status& begun) { EXPECT_TRUE(begun.ok()); });
+        EXPECT_TRUE(eventually([&] { return copy->degraded_mode().has_value(); }));
+        const auto written = await_reply<model::UpdateResult>([&](auto reply) {
             peer_->registry.find(shard.uid, shard.incarnation)
                 ->here(shard.shard)
                 ->update(model::DeletePoints{std::vector{model::PointId(1)}}, {}, std::move(reply));
@@ -92,13 +92,13 @@ class BranchMergesTest : public ::testing::Test {
         meta::ChangeReplicas entry;
         entry.changes = {{"c", shard.incarnation, shard.shard, removal}};
         agree(entry);
-        EXPECT_TRUE(eventually([&] { return copy->branch().has_value(); }));
+        EXPECT_TRUE(eventually([&] { return copy->divergence().has_value(); }));
         return copy;
     }
     /// Until the primary was asked once more.
     HeldMerges::Held next_call() {
         EXPECT_TRUE(eventually([&] {
-            merges_->turn();
+            merges_->tick();
             return !primary_.held.read()->empty();
         }));
         auto held = primary_.held.lock();
@@ -108,17 +108,17 @@ class BranchMergesTest : public ::testing::Test {
     }
     static bool is_marked(collection::ShardReplica& copy) {
         const auto report = copy.report();
-        return report && report->branch;
+        return report && report->divergence;
     }
 
-    TestFolder folder_;
-    FakeLog log_{std::make_shared<AgreedEntries>()};
+    TestDirectory directory_;
+    FakeLog log_{std::make_shared<CommittedEntries>()};
     ThreadPool readers_{{.name = "read"}};
     std::atomic<std::uint64_t> calls_ = 0;
     HeldMerges primary_;
-    std::unique_ptr<CopyPeer> peer_;
+    std::unique_ptr<ReplicaPeer> peer_;
     std::shared_ptr<UnmergedTracker> tracker_;
-    std::shared_ptr<BranchMerges> merges_;
+    std::shared_ptr<DivergentLogMerger> merges_;
 };
 
 /// Or a copy that lost its mark is filled anew, and what it took is nowhere.
@@ -126,8 +126,8 @@ TEST_F(BranchMergesTest, TheMarkStaysUntilThePrimaryAnsweredForAllOfIt) {
     const auto copy = stood_in();
     auto first = next_call();
     ASSERT_FALSE(first.call.entries.empty());
-    EXPECT_EQ(first.call.entries.back().position.seq, copy->branch()->last);
-    merges_->turn();
+    EXPECT_EQ(first.call.entries.back().position.seq, copy->divergence()->last);
+    merges_->tick();
     EXPECT_TRUE(is_marked(*copy)) << "all was sent, and nothing answered";
     first.reply(Error{ErrorCode::kTimeout, "it may have been done"});
 

@@ -35,7 +35,7 @@ inline std::string replay_command(std::uint64_t seed) {
 }
 
 /// The agreed entries, which every FakeLog applies in their order.
-struct AgreedEntries {
+struct CommittedEntries {
     std::mutex mutex;
     std::vector<meta::Change> entries;
 };
@@ -44,14 +44,14 @@ struct AgreedEntries {
 /// others' changes come with catch_up(). Outlives its observers, as a disk does.
 class FakeLog final : public consensus::MetaLog {
   public:
-    explicit FakeLog(std::shared_ptr<AgreedEntries> agreed)
-        : agreed_(std::move(agreed)), published_(std::make_shared<const consensus::Published>()) {}
+    explicit FakeLog(std::shared_ptr<CommittedEntries> agreed)
+        : agreed_(std::move(agreed)), published_(std::make_shared<const consensus::MetaSnapshot>()) {}
 
     void observe(consensus::MetaObserver* observer) {
         const std::lock_guard one(applying_);
         observer_ = observer;
     }
-    [[nodiscard]] std::shared_ptr<const consensus::Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
         const std::lock_guard lock(mutex_);
         return published_;
     }
@@ -87,7 +87,7 @@ class FakeLog final : public consensus::MetaLog {
                     change = agreed_->entries[before->index];
             }
             if (!change) break;
-            auto now = std::make_shared<consensus::Published>(*before);
+            auto now = std::make_shared<consensus::MetaSnapshot>(*before);
             ++now->index;
             auto outcome = now->state.apply({{}, std::move(*change)});
             if (now->index == index) answer = outcome.answer;
@@ -98,7 +98,7 @@ class FakeLog final : public consensus::MetaLog {
     /// As if a snapshot of all agreed entries was installed.
     void install_snapshot() {
         const std::lock_guard one(applying_);
-        auto now = std::make_shared<consensus::Published>(*published());
+        auto now = std::make_shared<consensus::MetaSnapshot>(*published());
         {
             const std::lock_guard lock(agreed_->mutex);
             for (; now->index < agreed_->entries.size(); ++now->index)
@@ -110,21 +110,21 @@ class FakeLog final : public consensus::MetaLog {
     }
 
   private:
-    void set(std::shared_ptr<const consensus::Published> now) {
+    void set(std::shared_ptr<const consensus::MetaSnapshot> now) {
         const std::lock_guard lock(mutex_);
         published_ = std::move(now);
     }
-    void publish(const std::shared_ptr<consensus::Published>& now,
+    void publish(const std::shared_ptr<consensus::MetaSnapshot>& now,
                  std::vector<meta::Delta> deltas) {
         set(now);
         if (observer_ != nullptr) observer_->on_applied(now, std::move(deltas));
     }
 
-    const std::shared_ptr<AgreedEntries> agreed_;
+    const std::shared_ptr<CommittedEntries> agreed_;
     std::mutex applying_;
     consensus::MetaObserver* observer_ = nullptr;
     mutable std::mutex mutex_;
-    std::shared_ptr<const consensus::Published> published_;
+    std::shared_ptr<const consensus::MetaSnapshot> published_;
 };
 
 /// Reaches the logs of other peers directly.
@@ -132,7 +132,7 @@ class FakeTransport final : public consensus::Transport {
   public:
     void set_peers(const std::map<PeerId, std::string>&) override {}
     void send(raft::Message) override {}
-    void report_of(PeerId peer, Deadline, Reply<consensus::PeerReport> reply) override {
+    void request_report(PeerId peer, Deadline, Reply<consensus::PeerReport> reply) override {
         const auto found = logs.find(peer);
         if (found == logs.end()) {
             reply(Error{ErrorCode::kUnavailable, "no such peer"});
@@ -176,11 +176,11 @@ class FakeCalls final : public PeerCalls {
             found->second->handle(self_, kind, std::move(body), deadline, std::move(reply));
         }
     }
-    void tell(PeerId to, std::string message) override {
+    void send_message(PeerId to, std::string message) override {
         const auto found = handlers.find(to);
-        if (found != handlers.end()) found->second->take(self_, std::move(message));
+        if (found != handlers.end()) found->second->on_message(self_, std::move(message));
     }
-    [[nodiscard]] bool refuses(PeerId peer) const override { return gone.contains(peer); }
+    [[nodiscard]] bool connection_refused(PeerId peer) const override { return gone.contains(peer); }
 
     /// Not to be changed while something is under way.
     std::map<PeerId, PeerCallHandler*> handlers;
@@ -193,8 +193,8 @@ class FakeCalls final : public PeerCalls {
 /// The floor of one peer, on a log that outlives it.
 class TestPeer {
   public:
-    TestPeer(std::string folder, PeerId self, FakeLog& log, consensus::Transport* transport,
-             CopyReports* reports = nullptr)
+    TestPeer(std::string directory, PeerId self, FakeLog& log, consensus::Transport* transport,
+             ReplicaReportCollector* reports = nullptr)
         : log_(log),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
           control_({.name = "control"}),
@@ -203,9 +203,9 @@ class TestPeer {
           writers_({.name = "write", .threads = 2}),
           background_({.name = "background", .threads = 2}),
           calls(self),
-          reconciler({std::move(folder), self, &registry, &lane_, &searchers_, shard(),
+          reconciler({std::move(directory), self, &registry, &lane_, &searchers_, shard(),
                       [this](const auto& name, const auto& record, const auto& placement) {
-                          return serve_elsewhere(
+                          return make_remote_shard_client(
                               &calls, [this] { return log_.published()->index; }, name, record,
                               placement);
                       }}),
@@ -225,10 +225,10 @@ class TestPeer {
           door({self, &registry,
                 [this](std::uint64_t uid, std::uint64_t index, Deadline deadline,
                        Reply<bool> reply) {
-                    reconciler.when_settled(uid, std::max(index, log_.published()->index), deadline,
+                    reconciler.when_reconciled(uid, std::max(index, log_.published()->index), deadline,
                                             std::move(reply));
                 }}) {
-        door.serve_in(table);
+        door.register_handlers(table);
     }
     ~TestPeer() { stop(); }
 
@@ -239,7 +239,7 @@ class TestPeer {
         return {};
     }
     void stop() {
-        reconciler.refuse();
+        reconciler.begin_shutdown();
         log_.observe(nullptr);
         control_.stop();
         lane_.stop();
@@ -250,21 +250,21 @@ class TestPeer {
     }
 
     Result<bool> create(const std::string& name, std::optional<std::uint32_t> shards = {},
-                        std::uint32_t copies = 1) {
+                        std::uint32_t replicas = 1) {
         model::CreateCollection request;
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.shard_number = shards;
-        request.replication_factor = copies;
-        return answer_of<bool>(
+        request.replication_factor = replicas;
+        return await_reply<bool>(
             [&](auto reply) { collections.create(name, request, patience(), std::move(reply)); });
     }
     Result<bool> remove(const std::string& name) {
-        return answer_of<bool>(
+        return await_reply<bool>(
             [&](auto reply) { collections.remove(name, patience(), std::move(reply)); });
     }
     Result<CollectionInfo> info(const std::string& name) {
-        return answer_of<CollectionInfo>(
+        return await_reply<CollectionInfo>(
             [&](auto reply) { collections.get(name, std::move(reply)); });
     }
     Result<std::vector<model::UpdateResult>> put(const std::string& name, std::uint64_t first,
@@ -275,12 +275,12 @@ class TestPeer {
                                      {{"", model::DenseVector{1, 2}}},
                                      model::Payload::trusted(R"({"k":1})")});
         }
-        return answer_of<std::vector<model::UpdateResult>>([&](auto reply) {
+        return await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
             points.update(name, {std::move(upsert)}, {true, patience()}, std::move(reply));
         });
     }
     Result<std::uint64_t> count(const std::string& name) {
-        return answer_of<std::uint64_t>(
+        return await_reply<std::uint64_t>(
             [&](auto reply) { points.count(name, {}, {}, std::move(reply)); });
     }
     static Deadline patience() { return Deadline::after(std::chrono::seconds(60)); }
@@ -305,27 +305,27 @@ class TestPeer {
 
   public:
     FakeCalls calls;
-    Registry registry;
+    CollectionRegistry registry;
     Reconciler reconciler;
-    Inference inference;
+    InferenceClient inference;
     LocalPointService points;
     LocalQueryService queries;
     ReplicatedCollections collections;
-    ShardDoor door;
+    ShardRpcHandler door;
     CallTable table;
 };
 
 /// An empty folder for one test.
-class TestFolder {
+class TestDirectory {
   public:
-    explicit TestFolder(const std::string& parent = ::testing::TempDir())
+    explicit TestDirectory(const std::string& parent = ::testing::TempDir())
         : path_(std::filesystem::path(parent) /
                 fmt::format("qdrantd_cluster_{:016x}", Random::entropy())) {
         std::filesystem::create_directories(path_);
     }
-    ~TestFolder() { std::filesystem::remove_all(path_); }
-    TestFolder(const TestFolder&) = delete;
-    TestFolder& operator=(const TestFolder&) = delete;
+    ~TestDirectory() { std::filesystem::remove_all(path_); }
+    TestDirectory(const TestDirectory&) = delete;
+    TestDirectory& operator=(const TestDirectory&) = delete;
     [[nodiscard]] std::string sub(const std::string& name) const { return (path_ / name).string(); }
 
   private:

@@ -23,14 +23,14 @@ std::string with_slash(std::string uri) {
 
 }  // namespace
 
-ClusterMember::ClusterMember(const Parts& parts)
+ClusterMember::ClusterMember(const Dependencies& parts)
     : self_(parts.self),
       version_(parts.version),
       consensus_(*parts.consensus),
       transport_(*parts.transport),
       readiness_(
-          std::make_shared<Readiness>(Readiness::Parts{parts.self, parts.consensus, parts.transport,
-                                                       parts.opened, parts.joining, parts.copies})),
+          std::make_shared<Readiness>(Readiness::Dependencies{parts.self, parts.consensus, parts.transport,
+                                                       parts.opened, parts.joining, parts.replicas})),
       others_(std::make_shared<PeerCatchUp>(parts.transport, parts.self)),
       placement_(parts.placement),
       quotas_(parts.quotas),
@@ -38,9 +38,9 @@ ClusterMember::ClusterMember(const Parts& parts)
 
 consensus::ConsensusStatus ClusterMember::status() const {
     auto status = consensus_.hashed_status();
-    using Lane = consensus::ConsensusStatus::Lane;
-    if (status.lane != Lane::kWorking || !readiness_->removed()) return status;
-    status.lane = Lane::kStoppedWithError;
+    using ThreadState = consensus::ConsensusStatus::ThreadState;
+    if (status.lane != ThreadState::kWorking || !readiness_->removed()) return status;
+    status.lane = ThreadState::kStoppedWithError;
     status.lane_error = fmt::format("{}, as its members say; {}", kRemoved, kRemedy);
     status.leader = {};
     status.role.reset();
@@ -85,7 +85,7 @@ void ClusterMember::peers_health(Deadline deadline, Reply<std::map<PeerId, PeerH
             gather->part(i)(std::move(known));
             continue;
         }
-        transport_.report_of(peers[i], deadline,
+        transport_.request_report(peers[i], deadline,
                              [known = std::move(known), part = gather->part(i)](
                                  Result<consensus::PeerReport> report) mutable {
                                  known.responsive = report.ok();
@@ -114,7 +114,7 @@ void ClusterMember::remove_peer(PeerId peer, bool force, Deadline deadline, Repl
 }
 
 void ClusterMember::recover(Reply<bool> reply) {
-    consensus_.ask_snapshot();
+    consensus_.request_snapshot();
     reply(true);
 }
 
@@ -122,42 +122,42 @@ void ClusterMember::list_keys(Reply<std::vector<std::string>> reply) {
     std::vector<std::string> keys;
     const auto now = consensus_.published();
     for (const auto& [key, value] : now->state.cluster_keys())
-        if (!is_own_key(key)) keys.push_back(key);
+        if (!is_reserved_key(key)) keys.push_back(key);
     reply(std::move(keys));
 }
 
 void ClusterMember::get_key(std::string key, Reply<std::optional<std::string>> reply) {
     const auto now = consensus_.published();
     const auto found = now->state.cluster_keys().find(key);
-    if (found == now->state.cluster_keys().end() || is_own_key(key)) {
+    if (found == now->state.cluster_keys().end() || is_reserved_key(key)) {
         reply(std::optional<std::string>());
     } else {
         reply(std::optional<std::string>(found->second));
     }
 }
 
-std::optional<Error> ClusterMember::why_no_change() const {
+std::optional<Error> ClusterMember::change_rejection() const {
     if (readiness_->removed()) return Error{ErrorCode::kInternal, std::string(kRemoved)};
     const auto status = consensus_.status();
-    if (status.lane == consensus::ConsensusStatus::Lane::kWorking) return std::nullopt;
+    if (status.lane == consensus::ConsensusStatus::ThreadState::kWorking) return std::nullopt;
     return Error{ErrorCode::kInternal,
                  status.lane_error.empty() ? "consensus has stopped" : status.lane_error};
 }
 
 void ClusterMember::set_key(std::string key, std::optional<std::string> value_json, bool wait,
                             Deadline deadline, Reply<bool> reply) {
-    if (is_own_key(key)) {
+    if (is_reserved_key(key)) {
         return reply(
             Error{ErrorCode::kBadRequest,
-                  fmt::format("keys that begin with `{}` are the cluster's own", kOwnKeys)});
+                  fmt::format("keys that begin with `{}` are the cluster's own", kReservedKeyPrefix)});
     }
     if (value_json && *value_json == "null") value_json.reset();
     meta::SetClusterKey change{std::move(key), std::move(value_json)};
     if (!wait) {
         // Nobody hears of a refusal that comes later.
-        const auto refusal = why_no_change();
-        if (refusal) {
-            reply(*refusal);
+        const auto rejection = change_rejection();
+        if (rejection) {
+            reply(*rejection);
             return;
         }
         consensus_.propose(std::move(change), deadline, [](const Result<bool>& set) {
@@ -179,7 +179,7 @@ void ClusterMember::set_key(std::string key, std::optional<std::string> value_js
 }
 
 void ClusterMember::ready(Deadline deadline, Reply<bool> reply) {
-    readiness_->ask(deadline, std::move(reply));
+    readiness_->check_ready(deadline, std::move(reply));
 }
 
 void ClusterMember::barrier(Deadline deadline, Reply<std::uint64_t> reply) {

@@ -17,19 +17,19 @@ namespace qdrantd::cluster {
 
 class ClusterMember final : public ClusterService {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::Consensus* consensus = nullptr;
         consensus::Transport* transport = nullptr;
         std::string version;
         std::function<bool()> opened;                       // local collections are open
         bool joining = false;                               // this start was to join others
-        std::shared_ptr<ReturningCopies> copies = nullptr;  // see Readiness
+        std::shared_ptr<StartupRecoveryMonitor> replicas = nullptr;  // see Readiness
         PlacementService* placement = nullptr;
         QuotaService* quotas = nullptr;
         const UnmergedTracker* unmerged = nullptr;
     };
-    explicit ClusterMember(const Parts& parts);
+    explicit ClusterMember(const Dependencies& parts);
     ~ClusterMember() override { readiness_->stop(); }
     ClusterMember(const ClusterMember&) = delete;
     ClusterMember& operator=(const ClusterMember&) = delete;
@@ -51,7 +51,7 @@ class ClusterMember final : public ClusterService {
     /// That of a peer that was removed while it was away tells so, whatever its own metadata say.
     [[nodiscard]] consensus::ConsensusStatus status() const;
     /// Set when no change can be made from this peer now.
-    [[nodiscard]] std::optional<Error> why_no_change() const;
+    [[nodiscard]] std::optional<Error> change_rejection() const;
 
     const PeerId self_;
     const std::string version_;

@@ -18,7 +18,7 @@ class FakeConsensus final : public consensus::Consensus {
   public:
     explicit FakeConsensus(FakeLog& log) : log_(log) {}
 
-    [[nodiscard]] std::shared_ptr<const consensus::Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
         return log_.published();
     }
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
@@ -44,9 +44,9 @@ class FakeConsensus final : public consensus::Consensus {
     }
     bool receive(raft::Message) override { return true; }
     void report_unreachable(PeerId) override {}
-    void report_reached(PeerId) override {}
-    void report_gone(PeerId) override {}
-    void admit(consensus::JoinRequest, Deadline, Reply<consensus::JoinAnswer> reply) override {
+    void report_reachable(PeerId) override {}
+    void report_peer_down(PeerId) override {}
+    void admit(consensus::JoinRequest, Deadline, Reply<consensus::JoinResult> reply) override {
         reply(Error{ErrorCode::kUnsupported, "not in this test"});
     }
     void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) override {
@@ -57,7 +57,7 @@ class FakeConsensus final : public consensus::Consensus {
         propose(meta::RemovePeer{peer}, deadline, std::move(reply));
     }
     void announce(std::string, Deadline, Reply<bool> reply) override { reply(true); }
-    void ask_snapshot() override { ++snapshots_asked; }
+    void request_snapshot() override { ++snapshots_asked; }
     void wait_applied(std::uint64_t index, Deadline, Reply<std::uint64_t> reply) override {
         if (stuck) {
             reply(Error{ErrorCode::kTimeout, "not applied in time"});
@@ -70,7 +70,7 @@ class FakeConsensus final : public consensus::Consensus {
     int snapshots_asked = 0;
     bool stuck = false;
     PeerId leader;
-    consensus::ConsensusStatus::Lane lane = consensus::ConsensusStatus::Lane::kWorking;
+    consensus::ConsensusStatus::ThreadState lane = consensus::ConsensusStatus::ThreadState::kWorking;
     std::string lane_error;
 
   private:
@@ -84,22 +84,22 @@ class ClusterMemberTest : public ::testing::Test {
         agree(meta::PutPeer{kSelf, "http://self:6335"});
     }
     void agree(meta::Change change) {
-        const auto agreed = answer_of<bool>([&](auto reply) {
+        const auto agreed = await_reply<bool>([&](auto reply) {
             other_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(agreed.ok());
     }
     std::unique_ptr<ClusterMember> make(bool joining = false) {
-        return std::make_unique<ClusterMember>(ClusterMember::Parts{
+        return std::make_unique<ClusterMember>(ClusterMember::Dependencies{
             kSelf, &consensus_, &transport_, "1.19.0", [this] { return opened_; }, joining});
     }
     bool ready(ClusterMember& member) {
         const auto answer =
-            answer_of<bool>([&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
+            await_reply<bool>([&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
         return answer.ok() && *answer;
     }
 
-    std::shared_ptr<AgreedEntries> agreed_ = std::make_shared<AgreedEntries>();
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
     FakeLog log_{agreed_};
     FakeLog other_log_{agreed_};
     FakeConsensus consensus_{log_};
@@ -156,7 +156,7 @@ TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerH
             reply(remaining);
         });
         const auto began = SystemClock::instance().now();
-        const auto done = answer_of<bool>([&](Reply<bool> reply) {
+        const auto done = await_reply<bool>([&](Reply<bool> reply) {
             others.wait(*log_.published(), Deadline::after(Duration::zero()),
                         [reply = std::move(reply)]() mutable { reply(true); });
         });
@@ -167,7 +167,7 @@ TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerH
     EXPECT_GE(time_until_acknowledged(lease), lease);
     transport_.failures["http://third:6335"].count = 1;
     EXPECT_GE(time_until_acknowledged(Error{ErrorCode::kUnsupported, "an older leader"}),
-              replication::kLeaseOutside);
+              replication::kLeaseDurationWithDrift);
 }
 
 TEST_F(ClusterMemberTest, APeerThatReachesNobodyPasses) {
@@ -187,7 +187,7 @@ TEST_F(ClusterMemberTest, TellsOfPeersWithATrailingSlashAndWhoIsSilent) {
     EXPECT_EQ(info.peers, (std::map<PeerId, std::string>{{kSelf, "http://self:6335/"},
                                                          {kOther, "http://other:6335/"},
                                                          {PeerId(3), "http://third:6335/"}}));
-    const auto health = answer_of<std::map<PeerId, PeerHealth>>(
+    const auto health = await_reply<std::map<PeerId, PeerHealth>>(
         [&](auto reply) { member->peers_health(Deadline::never(), std::move(reply)); });
     ASSERT_TRUE(health.ok());
     EXPECT_TRUE(health->at(kSelf).responsive);
@@ -200,18 +200,18 @@ TEST_F(ClusterMemberTest, TellsOfPeersWithATrailingSlashAndWhoIsSilent) {
 TEST_F(ClusterMemberTest, KeysAreSetReadAndRemoved) {
     const auto member = make();
     const auto set = [&](std::optional<std::string> value) {
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             member->set_key("k", value, true, Deadline::never(), std::move(reply));
         });
     };
     const auto get = [&] {
-        return *answer_of<std::optional<std::string>>(
+        return *await_reply<std::optional<std::string>>(
             [&](auto reply) { member->get_key("k", std::move(reply)); });
     };
     EXPECT_EQ(get(), std::nullopt);
     ASSERT_TRUE(set(R"({"a":1})").ok());
     EXPECT_EQ(get(), R"({"a":1})");
-    EXPECT_EQ(*answer_of<std::vector<std::string>>(
+    EXPECT_EQ(*await_reply<std::vector<std::string>>(
                   [&](auto reply) { member->list_keys(std::move(reply)); }),
               std::vector<std::string>{"k"});
     ASSERT_TRUE(set("null").ok());
@@ -226,13 +226,13 @@ TEST_F(ClusterMemberTest, KeysOfTheClusterItselfAreNotTheUsers) {
     agree(own);
     ignore_result(log_.catch_up(), "told to its proposer");
     EXPECT_TRUE(consensus_.published()->state.cluster_keys().contains(own.key));
-    EXPECT_TRUE(answer_of<std::vector<std::string>>([&](auto reply) {
+    EXPECT_TRUE(await_reply<std::vector<std::string>>([&](auto reply) {
                     member->list_keys(std::move(reply));
                 })->empty());
-    EXPECT_FALSE(answer_of<std::optional<std::string>>([&](auto reply) {
+    EXPECT_FALSE(await_reply<std::optional<std::string>>([&](auto reply) {
                      member->get_key(own.key, std::move(reply));
                  })->has_value());
-    const auto refused = answer_of<bool>([&](auto reply) {
+    const auto refused = await_reply<bool>([&](auto reply) {
         member->set_key(own.key, "1", true, Deadline::never(), std::move(reply));
     });
     ASSERT_FALSE(refused.ok());
@@ -242,15 +242,15 @@ TEST_F(ClusterMemberTest, KeysOfTheClusterItselfAreNotTheUsers) {
 TEST_F(ClusterMemberTest, AKeyThatCannotBeSetIsRefusedAlsoWhenNobodyWaits) {
     const auto member = make();
     const auto set = [&] {
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             member->set_key("k", "1", false, Deadline::never(), std::move(reply));
         });
     };
     EXPECT_TRUE(set().ok());
-    consensus_.lane = consensus::ConsensusStatus::Lane::kStoppedWithError;
+    consensus_.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
     consensus_.lane_error = "consensus has stopped: disk full";
     EXPECT_EQ(set().error(), (Error{ErrorCode::kInternal, consensus_.lane_error}));
-    consensus_.lane = consensus::ConsensusStatus::Lane::kWorking;
+    consensus_.lane = consensus::ConsensusStatus::ThreadState::kWorking;
     agree(meta::RemovePeer{kSelf});
     ignore_result(log_.catch_up(), "told to its proposer");
     EXPECT_EQ(set().error(),
@@ -264,20 +264,20 @@ TEST_F(ClusterMemberTest, AJoiningPeerShowsItself) {
 
 TEST_F(ClusterMemberTest, RemovingAnUnknownPeerIsNoFailure) {
     const auto member = make();
-    EXPECT_TRUE(*answer_of<bool>([&](auto reply) {
+    EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
         member->remove_peer(PeerId(99), false, Deadline::never(), std::move(reply));
     }));
-    EXPECT_TRUE(*answer_of<bool>([&](auto reply) { member->recover(std::move(reply)); }));
+    EXPECT_TRUE(*await_reply<bool>([&](auto reply) { member->recover(std::move(reply)); }));
     EXPECT_EQ(consensus_.snapshots_asked, 1);
 }
 
 TEST(StandaloneCluster, RefusesWithTheTextOfTheApi) {
-    const TestFolder folder;
-    FakeLog log(std::make_shared<AgreedEntries>());
-    TestPeer peer(folder.sub("storage"), kSelf, log, nullptr);
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), kSelf, log, nullptr);
     StandaloneCluster alone(peer.collections);
     EXPECT_FALSE(alone.info().enabled);
-    const auto refused = answer_of<bool>([&](auto reply) { alone.recover(std::move(reply)); });
+    const auto refused = await_reply<bool>([&](auto reply) { alone.recover(std::move(reply)); });
     EXPECT_EQ(refused.error(),
               (Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"}));
 }

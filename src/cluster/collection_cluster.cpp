@@ -42,7 +42,7 @@ Status check_placement(const meta::State& state, const std::vector<PeerId>& plac
         if (!state.peers().contains(peer)) {
             return Error{ErrorCode::kBadRequest, fmt::format("Peer {} does not exist", peer.value)};
         }
-        QD_TRY(check_gets_copies(state, peer));
+        QD_TRY(check_may_host_replicas(state, peer));
     }
     return {};
 }
@@ -70,8 +70,8 @@ Status check_transfer(const meta::TransferKey& key, std::optional<meta::Transfer
     return {};
 }
 
-using replication::CopyRecord;
-using replication::CopyState;
+using replication::ReplicaRecord;
+using replication::ReplicaState;
 
 template <typename... Args>
 Error refused(fmt::format_string<Args...> text, Args&&... args) {
@@ -79,15 +79,15 @@ Error refused(fmt::format_string<Args...> text, Args&&... args) {
 }
 
 /// The first life of a copy ends when it leaves the set, so in the first one it was never filled.
-bool was_filled(const CopyRecord& copy) {
+bool was_filled(const ReplicaRecord& copy) {
     return copy.in_sync || copy.incarnation > replication::Incarnation(1);
 }
 
 template <typename Wanted>
 std::string peers_of(const replication::ReplicaSet& set, Wanted wanted) {
     std::string peers;
-    for (const auto& copy : set.copies) {
-        if (copy.state == CopyState::kGone || !wanted(copy)) continue;
+    for (const auto& copy : set.replicas) {
+        if (copy.state == ReplicaState::kDropped || !wanted(copy)) continue;
         peers += fmt::format("{}{}", peers.empty() ? "" : ", ", copy.peer.value);
     }
     return peers;
@@ -101,12 +101,12 @@ const meta::ShardPlacement* find_shard(const meta::CollectionRecord& record, Sha
 
 /// A member that is there, and holds all that it acknowledged, must stay.
 Status check_drop(const meta::CollectionRecord& record, const DropShardReplica& operation,
-                  const CopyReportMap& heard) {
+                  const ReplicaReportMap& heard) {
     const auto* placed = find_shard(record, operation.shard);
     if (placed == nullptr || !placed->set.in_sync(operation.peer)) return {};
-    for (const auto& copy : placed->set.copies) {
+    for (const auto& copy : placed->set.replicas) {
         const auto at = heard.find(copy.peer);
-        if (copy.in_sync && copy.peer != operation.peer && at != heard.end() && !at->second.doubt)
+        if (copy.in_sync && copy.peer != operation.peer && at != heard.end() && !at->second.fenced)
             return {};
     }
     return refused("Shard {} must have at least one active replica after removing {}",
@@ -114,28 +114,28 @@ Status check_drop(const meta::CollectionRecord& record, const DropShardReplica& 
 }
 
 /// Among copies that miss something the one with the longest log misses least.
-Status check_longest(const ForcePromoteReplica& operation, const CopyReportMap& heard) {
+Status check_longest(const ForcePromoteReplica& operation, const ReplicaReportMap& heard) {
     const auto own = heard.find(operation.peer);
     if (own == heard.end()) return refused("Peer {} cannot be reached", operation.peer.value);
     const auto longest = std::max_element(heard.begin(), heard.end(), [](auto& a, auto& b) {
-        return a.second.logged < b.second.logged;
+        return a.second.appended < b.second.appended;
     });
-    if (longest->second.logged <= own->second.logged) return {};
+    if (longest->second.appended <= own->second.appended) return {};
     return refused(
         "The replica of shard {} on peer {} has less than the one on peer {}, whose log ends at "
         "{}.{} and not at {}.{}: promote that one",
         operation.shard.value, operation.peer.value, longest->first.value,
-        longest->second.logged.epoch.value, longest->second.logged.seq.value,
-        own->second.logged.epoch.value, own->second.logged.seq.value);
+        longest->second.appended.epoch.value, longest->second.appended.seq.value,
+        own->second.appended.epoch.value, own->second.appended.seq.value);
 }
 
 /// Lets a copy outside the set reign because its members are lost: the one way to lose an
 /// acknowledged write while a disk survives, so the refusal names the loss until it is accepted.
-/// `silent`: peers that cannot be reached.
+/// `unresponsive`: peers that cannot be reached.
 Result<meta::Change> plan_forced_promotion(const std::string& name,
                                            const meta::CollectionRecord& record,
-                                           const meta::State& state, const std::set<PeerId>& silent,
-                                           const std::optional<CopyReportMap>& heard,
+                                           const meta::State& state, const std::set<PeerId>& unresponsive,
+                                           const std::optional<ReplicaReportMap>& heard,
                                            const ForcePromoteReplica& operation) {
     const auto [shard, peer, accepted] = operation;
     if (!state.peers().contains(peer)) return refused("Peer {} does not exist", peer.value);
@@ -143,16 +143,16 @@ Result<meta::Change> plan_forced_promotion(const std::string& name,
     if (placed == nullptr) return refused("Shard {} of {} does not exist", shard.value, name);
     const auto& set = placed->set;
     const auto* copy = set.find(peer);
-    if (copy == nullptr || copy->state == CopyState::kGone)
+    if (copy == nullptr || copy->state == ReplicaState::kDropped)
         return refused("Peer {} has no replica of shard {}", peer.value, shard.value);
     if (copy->in_sync) {
         return refused(
             "The replica of shard {} on peer {} is in sync and needs no forced promotion",
             shard.value, peer.value);
     }
-    if (silent.contains(peer)) return refused("Peer {} cannot be reached", peer.value);
-    const auto better = peers_of(set, [&](const CopyRecord& one) {
-        return !was_filled(*copy) && was_filled(one) && !silent.contains(one.peer);
+    if (unresponsive.contains(peer)) return refused("Peer {} cannot be reached", peer.value);
+    const auto better = peers_of(set, [&](const ReplicaRecord& one) {
+        return !was_filled(*copy) && was_filled(one) && !unresponsive.contains(one.peer);
     });
     if (!better.empty()) {
         return refused(
@@ -161,7 +161,7 @@ Result<meta::Change> plan_forced_promotion(const std::string& name,
     }
     if (heard) QD_TRY(check_longest(operation, *heard));
     if (!accepted) {
-        const auto members = peers_of(set, [](const CopyRecord& one) { return one.in_sync; });
+        const auto members = peers_of(set, [](const ReplicaRecord& one) { return one.in_sync; });
         return refused(
             "The replica of shard {} on peer {} is not in sync{}: to promote it loses every "
             "acknowledged write that it misses, and what only peers {} have. Repeat the request "
@@ -185,30 +185,30 @@ Result<meta::Change> plan_forced_promotion(const std::string& name,
 
 }  // namespace
 
-std::set<PeerId> silent_peers(const meta::State& state, const consensus::Transport* transport) {
-    std::set<PeerId> silent;
-    if (transport == nullptr) return silent;
+std::set<PeerId> unresponsive_peers(const meta::State& state, const consensus::Transport* transport) {
+    std::set<PeerId> unresponsive;
+    if (transport == nullptr) return unresponsive;
     std::set<std::string> failing;
     for (const auto& [uri, failure] : transport->send_failures())
         failing.insert(without_slash(uri));
     for (const auto& [peer, uri] : state.peers()) {
-        if (failing.contains(without_slash(uri))) silent.insert(peer);
+        if (failing.contains(without_slash(uri))) unresponsive.insert(peer);
     }
-    return silent;
+    return unresponsive;
 }
 
-std::string_view shown_state(const meta::CollectionRecord& record,
+std::string_view replica_state_name(const meta::CollectionRecord& record,
                              const meta::ShardPlacement& placement,
-                             const replication::CopyRecord& copy) {
+                             const replication::ReplicaRecord& copy) {
     using meta::ShardStage;
-    if (copy.in_sync && copy.state == CopyState::kActive) {
+    if (copy.in_sync && copy.state == ReplicaState::kActive) {
         if (const auto state = resharding_state(record, placement); !state.empty()) return state;
         if (placement.stage == ShardStage::kActive) return "Active";
         if (placement.stage == ShardStage::kActiveRead) return "ActiveRead";
         return placement.stage == ShardStage::kAbandoned ? "Dead" : "Partial";
     }
-    if (copy.state == replication::CopyState::kDead) return "Dead";
-    if (copy.state == replication::CopyState::kListener) return "Listener";
+    if (copy.state == replication::ReplicaState::kDead) return "Dead";
+    if (copy.state == replication::ReplicaState::kListener) return "Listener";
     const auto listed = std::find_if(
         record.transfers.begin(), record.transfers.end(), [&](const meta::Transfer& transfer) {
             const auto& key = transfer.key;
@@ -220,15 +220,15 @@ std::string_view shown_state(const meta::CollectionRecord& record,
     return by_records || listed->filled ? "Partial" : "Recovery";
 }
 
-std::string transfer_comment(const CopyStage& stage, bool to_here, std::uint64_t points,
+std::string transfer_comment(const TransferStage& stage, bool to_here, std::uint64_t points,
                              TimePoint now) {
-    using Kind = CopyStage::Kind;
+    using Kind = TransferStage::Kind;
     const auto seconds = std::chrono::duration<double>(now - stage.since).count();
     const auto text = [&](std::string_view name) {
         return fmt::format("{} ({:.2f}s)", name, seconds);
     };
     if (to_here) return text(stage.kind == Kind::kSent ? "restoring" : "downloading");
-    if (stage.kind == Kind::kMaking) return text("creating snapshot");
+    if (stage.kind == Kind::kPreparing) return text("creating snapshot");
     if (stage.kind == Kind::kSent) return text("recovering");
     auto comment = text("transferring");
     if (stage.all == 0) return comment;
@@ -249,7 +249,7 @@ std::string_view transfer_stage(const meta::Transfer& transfer, const replicatio
     return by_snapshot && is_primary ? "creating snapshot" : "transferring";
 }
 
-std::string CollectionCluster::timed_comment(const ShardName& shard, PeerId to,
+std::string CollectionCluster::timed_comment(const GlobalShardId& shard, PeerId to,
                                              std::string_view stage, TimePoint now) const {
     constexpr auto kForgottenAfter = std::chrono::minutes(2);
     const auto seen = seen_stages_.lock();
@@ -264,10 +264,10 @@ std::string CollectionCluster::timed_comment(const ShardName& shard, PeerId to,
 namespace {
 
 /// Of a copy that follows the log: one that needs no files, or has them.
-std::optional<CopyStage> stage_of_fed(const ShardCopyInfo& source, PeerId to) {
-    for (const auto& copy : source.fed) {
+std::optional<TransferStage> stage_of_fed(const ShardReplicaInfo& source, PeerId to) {
+    for (const auto& copy : source.catching_up_replicas) {
         if (copy.peer == to)
-            return CopyStage{CopyStage::Kind::kSending, copy.since, copy.done, copy.all};
+            return TransferStage{TransferStage::Kind::kSending, copy.since, copy.done, copy.all};
     }
     return std::nullopt;
 }
@@ -276,41 +276,41 @@ std::optional<CopyStage> stage_of_fed(const ShardCopyInfo& source, PeerId to) {
 
 void CollectionCluster::comment(const meta::CollectionRecord& record,
                                 CollectionClusterInfo& info) const {
-    if (!parts_.stage_of || !parts_.points_stage_of) return;
+    if (!deps_.stage_of || !deps_.points_stage_of) return;
     const auto now = SystemClock::instance().now();
     for (const auto& transfer : info.transfers) {
         const auto& key = transfer.key;
-        const ShardName shard{record.uid, record.incarnation, key.shard};
-        auto stage = key.to_shard ? parts_.points_stage_of(shard, *key.to_shard)
-                                  : parts_.stage_of(shard, key.to);
+        const GlobalShardId shard{record.uid, record.incarnation, key.shard};
+        auto stage = key.to_shard ? deps_.points_stage_of(shard, *key.to_shard)
+                                  : deps_.stage_of(shard, key.to);
         const auto copy =
             std::find_if(info.local.begin(), info.local.end(),
-                         [&](const ShardCopyInfo& one) { return one.shard == key.shard; });
+                         [&](const ShardReplicaInfo& one) { return one.shard == key.shard; });
         auto points = copy == info.local.end() ? 0 : copy->points;
         // The target is restoring the files until it reports that it has been filled.
-        const bool files_go = stage && (stage->kind != CopyStage::Kind::kSent || !transfer.filled);
+        const bool files_go = stage && (stage->kind != TransferStage::Kind::kSent || !transfer.filled);
         if (!files_go && !key.to_shard && copy != info.local.end()) {
-            if (key.to != parts_.self) stage = stage_of_fed(*copy, key.to);
+            if (key.to != deps_.self) stage = stage_of_fed(*copy, key.to);
             // The log shows no progress while a snapshot transfer waits for its files.
             const bool by_snapshot = transfer.method == meta::TransferMethod::kSnapshot;
-            if (stage && by_snapshot && stage->done == 0 && key.from == parts_.self) stage.reset();
+            if (stage && by_snapshot && stage->done == 0 && key.from == deps_.self) stage.reset();
         }
         const auto* placed = find_shard(record, key.shard);
-        if (!stage && !key.to_shard && key.from == parts_.self && placed != nullptr) {
+        if (!stage && !key.to_shard && key.from == deps_.self && placed != nullptr) {
             const auto& set = placed->set;
-            const auto name = transfer_stage(transfer, set, set.primary == parts_.self);
+            const auto name = transfer_stage(transfer, set, set.primary == deps_.self);
             info.comments.push_back(timed_comment(shard, key.to, name, now));
             continue;
         }
         if (key.to_shard && stage) points = stage->all;
-        const bool to_here = key.to == parts_.self && !key.to_shard;
+        const bool to_here = key.to == deps_.self && !key.to_shard;
         info.comments.push_back(stage ? transfer_comment(*stage, to_here, points, now)
                                       : std::string());
     }
 }
 
-Result<CollectionCluster::Named> CollectionCluster::find(const std::string& name) const {
-    Named found{parts_.registry->resolve(name), nullptr, parts_.log->published()};
+Result<CollectionCluster::ResolvedCollection> CollectionCluster::find(const std::string& name) const {
+    ResolvedCollection found{deps_.registry->resolve(name), nullptr, deps_.log->published()};
     found.record = found.now->state.collection(found.name);
     if (!found.record) return missing(name);
     return found;
@@ -322,7 +322,7 @@ namespace {
 constexpr auto kSettled = std::chrono::seconds(1);
 
 /// A copy as a read would see it, or else as it is there. Nothing of a shard that cannot be loaded.
-void look_here(const std::shared_ptr<collection::ShardClient>& copy, Deadline deadline,
+void collect_local_inventory(const std::shared_ptr<collection::ShardClient>& copy, Deadline deadline,
                Reply<shard::ShardInfo> reply) {
     collection::ReadOptions settled;
     settled.deadline = Deadline::after(std::min<Duration>(kSettled, deadline.left()));
@@ -340,8 +340,8 @@ void look_here(const std::shared_ptr<collection::ShardClient>& copy, Deadline de
 void show_stand_ins(collection::Collection& collection, CollectionClusterInfo& info) {
     for (auto& copy : info.local) {
         const auto here = collection.replica(copy.shard);
-        copy.stand_in = here ? here->stands_in() : std::nullopt;
-        if (!copy.stand_in) continue;
+        copy.degraded_primary = here ? here->degraded_mode() : std::nullopt;
+        if (!copy.degraded_primary) continue;
         for (auto& other : info.remote) {
             if (other.shard == copy.shard) other.state = "Dead";
         }
@@ -353,19 +353,19 @@ void show_stand_ins(collection::Collection& collection, CollectionClusterInfo& i
 void CollectionCluster::info(const std::string& name, Deadline deadline,
                              Reply<CollectionClusterInfo> reply) const {
     const auto found = find(name);
-    const auto target = parts_.registry->find(name);
+    const auto target = deps_.registry->find(name);
     if (!found.ok() || !target.ok()) return reply(missing(name));
     const auto& record = *found->record;
     CollectionClusterInfo info;
-    info.peer = parts_.self;
+    info.peer = deps_.self;
     info.shard_count = record.shards.size();
-    if (parts_.failures_of) info.failed_transfers = parts_.failures_of(record.uid);
+    if (deps_.failed_transfers_of) info.failed_transfers = deps_.failed_transfers_of(record.uid);
     for (const auto& placement : record.shards) {
-        for (const auto& copy : placement.set.copies) {
-            if (copy.state == replication::CopyState::kGone) continue;
-            auto& list = copy.peer == parts_.self ? info.local : info.remote;
+        for (const auto& copy : placement.set.replicas) {
+            if (copy.state == replication::ReplicaState::kDropped) continue;
+            auto& list = copy.peer == deps_.self ? info.local : info.remote;
             list.push_back(
-                {placement.shard, placement.key, copy.peer, shown_state(record, placement, copy)});
+                {placement.shard, placement.key, copy.peer, replica_state_name(record, placement, copy)});
         }
     }
     info.transfers = record.transfers;
@@ -384,8 +384,8 @@ void CollectionCluster::info(const std::string& name, Deadline deadline,
                 info.local[i].points = (*looks)[i].points;
                 info.local[i].waiting = (*looks)[i].queue_length;
                 info.local[i].applied = (*looks)[i].applied;
-                info.local[i].deferred = (*looks)[i].hidden_points;
-                info.local[i].fed = std::move((*looks)[i].fed);
+                info.local[i].deferred = (*looks)[i].deferred_points;
+                info.local[i].catching_up_replicas = std::move((*looks)[i].catching_up_replicas);
                 info.local[i].vectors = std::move((*looks)[i].vectors);
                 info.local[i].disk_bytes = (*looks)[i].disk_bytes;
                 info.local[i].optimizing = (*looks)[i].optimizing;
@@ -400,7 +400,7 @@ void CollectionCluster::info(const std::string& name, Deadline deadline,
             part(shard::ShardInfo());
             continue;
         }
-        look_here(here[i], deadline, std::move(part));
+        collect_local_inventory(here[i], deadline, std::move(part));
     }
 }
 
@@ -419,7 +419,7 @@ void CollectionCluster::keys(const std::string& name,
     reply(std::move(keys));
 }
 
-Result<meta::Change> CollectionCluster::plan_key(const Named& target,
+Result<meta::Change> CollectionCluster::plan_create_shard_key(const ResolvedCollection& target,
                                                  const CreateShardingKey& operation) const {
     const auto& state = target.now->state;
     const auto& params = target.record->config.params;
@@ -431,20 +431,20 @@ Result<meta::Change> CollectionCluster::plan_key(const Named& target,
             ErrorCode::kBadRequest,
             fmt::format("shards_number {} is above the limit of {}", shards, kShardsOfKeyMax)};
     }
-    const auto copies = operation.replication_factor.value_or(
+    const auto replicas = operation.replication_factor.value_or(
         operation.initial_state ? 1 : params.replication_factor);
     meta::CreateShardKey change{target.name, target.record->incarnation, operation.key, {}};
-    change.shards = place_shards(state, parts_.self, shards, copies,
+    change.shards = place_shards(state, deps_.self, shards, replicas,
                                  operation.placement.value_or(std::vector<PeerId>{}));
-    spare_silent(change.shards, silent_peers(state, parts_.transport));
+    exclude_unresponsive_peers(change.shards, unresponsive_peers(state, deps_.transport));
     for (auto& placement : change.shards)
         placement.stage = stage;
     return meta::Change(std::move(change));
 }
 
-Result<meta::Change> CollectionCluster::plan_points(const Named& target,
+Result<meta::Change> CollectionCluster::plan_replicate_points(const ResolvedCollection& target,
                                                     const ReplicatePoints& operation) const {
-    if (!parts_.moves_copies) return not_served("`replicate_points`");
+    if (!deps_.transfers_enabled) return not_served("`replicate_points`");
     const auto shards_of = [&](const model::ShardKey& key) {
         std::vector<const meta::ShardPlacement*> found;
         for (const auto& placement : target.record->shards) {
@@ -474,7 +474,7 @@ Result<meta::Change> CollectionCluster::plan_points(const Named& target,
     meta::Transfer transfer;
     transfer.key = {sources.front()->shard, targets.front()->shard, sources.front()->set.primary,
                     holders.front()};
-    transfer.method = parts_.default_method;
+    transfer.method = deps_.default_method;
     if (operation.filter) {
         transfer.method = meta::TransferMethod::kStreamRecords;
         model::append_wire(model::CountRequest{operation.filter, true}, transfer.filter);
@@ -483,29 +483,29 @@ Result<meta::Change> CollectionCluster::plan_points(const Named& target,
         meta::StartTransfer{target.name, target.record->incarnation, std::move(transfer)});
 }
 
-void CollectionCluster::hear_copies(const std::string& name,
+void CollectionCluster::collect_replica_reports(const std::string& name,
                                     const CollectionClusterOperation& operation, Deadline deadline,
-                                    UniqueFunction<void(Heard)> then) const {
+                                    UniqueFunction<void(CollectedReports)> then) const {
     std::optional<ShardId> shard;
     if (const auto* drop = std::get_if<DropShardReplica>(&operation)) shard = drop->shard;
     if (const auto* force = std::get_if<ForcePromoteReplica>(&operation)) shard = force->shard;
     const auto target = find(name);
     const auto* placed = shard && target.ok() ? find_shard(*target->record, *shard) : nullptr;
-    if (parts_.reports == nullptr || placed == nullptr) return then(std::nullopt);
+    if (deps_.reports == nullptr || placed == nullptr) return then(std::nullopt);
     const auto& record = *target->record;
-    parts_.reports->ask(
+    deps_.reports->ask(
         {record.uid, record.incarnation, *shard}, placed->peers(), deadline,
-        [then = std::move(then)](Result<CopyReportMap> reports) mutable {
-            then(reports.ok() ? Heard(std::move(*reports)) : Heard(CopyReportMap()));
+        [then = std::move(then)](Result<ReplicaReportMap> reports) mutable {
+            then(reports.ok() ? CollectedReports(std::move(*reports)) : CollectedReports(ReplicaReportMap()));
         });
 }
 
-Result<meta::Change> CollectionCluster::plan(const Named& target,
+Result<meta::Change> CollectionCluster::plan(const ResolvedCollection& target,
                                              const CollectionClusterOperation& operation,
-                                             const Heard& heard) const {
+                                             const CollectedReports& heard) const {
     const auto& name = target.name;
     const auto incarnation = target.record->incarnation;
-    if (const auto* key = std::get_if<CreateShardingKey>(&operation)) return plan_key(target, *key);
+    if (const auto* key = std::get_if<CreateShardingKey>(&operation)) return plan_create_shard_key(target, *key);
     if (const auto* key = std::get_if<DropShardingKey>(&operation))
         return meta::Change(meta::RemoveShardKey{name, incarnation, key->key});
     if (const auto* drop = std::get_if<DropShardReplica>(&operation)) {
@@ -526,42 +526,42 @@ Result<meta::Change> CollectionCluster::plan(const Named& target,
     }
     if (const auto* move = std::get_if<TransferShard>(&operation)) {
         QD_TRY(check_transfer(move->key, move->method));
-        if (!parts_.moves_copies)
+        if (!deps_.transfers_enabled)
             return not_served(move->keep_source ? "`replicate_shard`" : "`move_shard`");
-        QD_TRY(check_gets_copies(target.now->state, move->key.to));
+        QD_TRY(check_may_host_replicas(target.now->state, move->key.to));
         meta::Transfer transfer;
         transfer.key = move->key;
         transfer.keep_source = move->keep_source;
-        transfer.method = move->method.value_or(parts_.default_method);
+        transfer.method = move->method.value_or(deps_.default_method);
         return meta::Change(meta::StartTransfer{name, incarnation, std::move(transfer)});
     }
     if (const auto* points = std::get_if<ReplicatePoints>(&operation))
-        return plan_points(target, *points);
+        return plan_replicate_points(target, *points);
     if (const auto* force = std::get_if<ForcePromoteReplica>(&operation)) {
         const auto& state = target.now->state;
         return plan_forced_promotion(name, *target.record, state,
-                                     silent_peers(state, parts_.transport), heard, *force);
+                                     unresponsive_peers(state, deps_.transport), heard, *force);
     }
-    if (!parts_.reshards) return refused("resharding is only supported in Qdrant Cloud");
-    if (!parts_.moves_copies) return not_served("resharding");
+    if (!deps_.resharding_enabled) return refused("resharding is only supported in Qdrant Cloud");
+    if (!deps_.transfers_enabled) return not_served("resharding");
     if (const auto* start = std::get_if<ReshardCollection>(&operation))
-        return plan_resharding(target.now->state, parts_.self, name, *start,
-                               silent_peers(target.now->state, parts_.transport));
+        return plan_resharding(target.now->state, deps_.self, name, *start,
+                               unresponsive_peers(target.now->state, deps_.transport));
     return plan_step(name, *target.record, std::get<ReshardingStep>(operation));
 }
 
 void CollectionCluster::change(const std::string& name, CollectionClusterOperation operation,
                                Deadline deadline, Reply<bool> reply) {
-    if (parts_.transport == nullptr) {
+    if (deps_.transport == nullptr) {
         reply(Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"});
         return;
     }
-    parts_.lane->run_async<bool>(
+    deps_.strand->run_async<bool>(
         deadline, std::move(reply),
         [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
-            hear_copies(name, operation, deadline,
+            collect_replica_reports(name, operation, deadline,
                         [this, name, operation, deadline,
-                         answer = std::move(answer)](const Heard& heard) mutable {
+                         answer = std::move(answer)](const CollectedReports& heard) mutable {
                             propose(name, operation, heard, deadline, std::move(answer));
                         });
         });
@@ -579,15 +579,15 @@ void CollectionCluster::propose_later(const std::string& name,
 }
 
 void CollectionCluster::propose(const std::string& name,
-                                const CollectionClusterOperation& operation, const Heard& heard,
+                                const CollectionClusterOperation& operation, const CollectedReports& heard,
                                 Deadline deadline, Reply<bool> reply) {
     const auto target = find(name);
     if (!target.ok()) return reply(target.error());
-    if (parts_.reshards) {
+    if (deps_.resharding_enabled) {
         const auto progress = progress_of(name, *target->record, operation);
         if (!progress.ok()) return reply(progress.error());
         if (*progress == StepProgress::kDone) return reply(true);
-        if (*progress == StepProgress::kUnderWay) {
+        if (*progress == StepProgress::kInProgress) {
             if (deadline.passed()) {
                 return reply(
                     Error{ErrorCode::kTimeout, "resharding goes on and has not come so far yet"});
@@ -603,7 +603,7 @@ void CollectionCluster::propose(const std::string& name,
             ? Error{ErrorCode::kUnavailable,
                     "the replicas of the shard have changed meanwhile; look again", 1}
             : missing(name);  // another life of the name by now
-    parts_.log->propose(
+    deps_.log->propose(
         std::move(*change), deadline,
         [this, uid, moved, deadline, reply = std::move(reply)](Result<bool> changed) mutable {
             if (changed.ok() && !*changed) {
@@ -611,7 +611,7 @@ void CollectionCluster::propose(const std::string& name,
             } else if (!changed.ok()) {
                 reply(std::move(changed));
             } else {
-                parts_.when_shown(uid, parts_.log->published(), deadline, std::move(reply));
+                deps_.when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
             }
         });
 }

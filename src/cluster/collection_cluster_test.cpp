@@ -13,33 +13,33 @@ constexpr PeerId kOther(2);
 
 class CollectionClusterTest : public ::testing::Test {
   protected:
-    explicit CollectionClusterTest(CopyReports* reports = nullptr)
-        : log_(agreed_), peer_(folder_.sub("a"), kSelf, log_, &transport_, reports) {
+    explicit CollectionClusterTest(ReplicaReportCollector* reports = nullptr)
+        : log_(agreed_), peer_(directory_.sub("a"), kSelf, log_, &transport_, reports) {
         transport_.logs = {{kSelf, &log_}};
         EXPECT_TRUE(peer_.start().ok());
         propose(meta::PutPeer{kSelf, "http://a/"});
     }
     void propose(meta::Change change) {
-        ASSERT_TRUE(answer_of<bool>([&](auto reply) {
+        ASSERT_TRUE(await_reply<bool>([&](auto reply) {
                         log_.propose(std::move(change), Deadline::never(), std::move(reply));
                     }).ok());
     }
     CollectionClusterInfo info(const std::string& name, bool digests = false) {
-        auto told = answer_of<CollectionClusterInfo>([&](auto reply) {
+        auto told = await_reply<CollectionClusterInfo>([&](auto reply) {
             peer_.collections.cluster_info(name, digests, TestPeer::patience(), std::move(reply));
         });
         EXPECT_TRUE(told.ok());
         return told.ok() ? *told : CollectionClusterInfo{};
     }
     std::string change(const std::string& name, CollectionClusterOperation operation) {
-        const auto answer = answer_of<bool>([&](auto reply) {
+        const auto answer = await_reply<bool>([&](auto reply) {
             peer_.collections.change_cluster(name, std::move(operation), TestPeer::patience(),
                                              std::move(reply));
         });
         return answer.ok() ? "" : answer.error().message;
     }
     auto keys(const std::string& name) {
-        return answer_of<std::optional<std::vector<model::ShardKey>>>(
+        return await_reply<std::optional<std::vector<model::ShardKey>>>(
             [&](auto reply) { peer_.collections.shard_keys(name, std::move(reply)); });
     }
     Result<bool> create_custom() {
@@ -47,13 +47,13 @@ class CollectionClusterTest : public ::testing::Test {
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.custom_sharding = true;
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             peer_.collections.create("k", request, TestPeer::patience(), std::move(reply));
         });
     }
 
-    TestFolder folder_;
-    std::shared_ptr<AgreedEntries> agreed_ = std::make_shared<AgreedEntries>();
+    TestDirectory directory_;
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
     FakeLog log_;
     FakeTransport transport_;
     TestPeer peer_;
@@ -87,7 +87,7 @@ TEST_F(CollectionClusterTest, TellsTheCopiesHereWithTheirCountsAndThoseElsewhere
     EXPECT_EQ(told.remote.front().peer, kOther);
     EXPECT_EQ(told.remote.front().state, "Recovery");
     EXPECT_EQ(told.transfers, std::vector{transfer});
-    propose(meta::FillTransfer{"c", record->incarnation, transfer.key});
+    propose(meta::MarkTransferFilled{"c", record->incarnation, transfer.key});
     EXPECT_EQ(info("c").remote.front().state, "Partial");
     EXPECT_EQ(change("c", AbortShardTransfer{transfer.key}), "");
     told = info("c");
@@ -111,7 +111,7 @@ TEST_F(CollectionClusterTest, AForcedPromotionNamesTheLossAndTakesTheShardOver) 
         change.change.epoch = set().epoch;
         change.change.version = set().version;
         change.change.peer = peer;
-        change.change.state = replication::CopyState::kGone;
+        change.change.state = replication::ReplicaState::kDropped;
         propose(meta::ChangeReplicas{{change}});
     };
     const auto force = [&](PeerId peer, bool accept) {
@@ -161,28 +161,28 @@ TEST_F(CollectionClusterTest, ACopyThatWasNeverFilledGivesWayToOneThatWas) {
 struct Asked {
     Asked() {
         for (const auto peer : {kOther, PeerId(3)}) {
-            copies.push_back(on(peer));
-            copies.back()->serve_in(tables[peer]);
+            replicas.push_back(on(peer));
+            replicas.back()->register_handlers(tables[peer]);
         }
     }
-    std::unique_ptr<CopyReports> on(PeerId peer) {
-        return std::make_unique<CopyReports>(CopyReports::Parts{
-            peer, &calls, [this, peer](const ShardName&) { return reports[peer]; }});
+    std::unique_ptr<ReplicaReportCollector> on(PeerId peer) {
+        return std::make_unique<ReplicaReportCollector>(ReplicaReportCollector::Dependencies{
+            peer, &calls, [this, peer](const GlobalShardId&) { return reports[peer]; }});
     }
     /// Copies with logs of these lengths answer, and no others.
     void answer(const std::map<PeerId, std::uint64_t>& logs) {
         reports.clear();
         calls.handlers.clear();
         for (const auto& [peer, seq] : logs) {
-            reports[peer].emplace().logged = {Epoch(1), OpSeq(seq)};
+            reports[peer].emplace().appended = {Epoch(1), OpSeq(seq)};
             if (peer != kSelf) calls.handlers[peer] = &tables[peer];
         }
     }
     FakeCalls calls{kSelf};
     std::map<PeerId, std::optional<replication::ReplicaReport>> reports;
     std::map<PeerId, CallTable> tables;
-    std::vector<std::unique_ptr<CopyReports>> copies;
-    std::unique_ptr<CopyReports> own = on(kSelf);
+    std::vector<std::unique_ptr<ReplicaReportCollector>> replicas;
+    std::unique_ptr<ReplicaReportCollector> own = on(kSelf);
 };
 
 class HeardCopiesTest : private Asked, public CollectionClusterTest {
@@ -251,7 +251,7 @@ TEST_F(CollectionClusterTest, KeysComeAndGoWithTheirShards) {
     EXPECT_EQ(told.local.back().key, model::ShardKey(std::uint64_t{7}));
     const auto record = log_.published()->state.collection("k");
     const auto shard_folder =
-        fmt::format("{}/collections/{}-{}/1", folder_.sub("a"), record->uid, record->incarnation);
+        fmt::format("{}/collections/{}-{}/1", directory_.sub("a"), record->uid, record->incarnation);
     EXPECT_TRUE(std::filesystem::exists(shard_folder));
     EXPECT_EQ(change("k", DropShardingKey{"b"}), "");
     EXPECT_FALSE(std::filesystem::exists(shard_folder));
@@ -313,12 +313,12 @@ TEST(TransferComment, NamesAStageFromTheMetadataAlone) {
 }
 
 TEST(TransferComment, TellsStageAndProgress) {
-    using Kind = CopyStage::Kind;
+    using Kind = TransferStage::Kind;
     const TimePoint began{std::chrono::seconds(10)};
     const auto at = [&](double seconds) {
         return began + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
     };
-    EXPECT_EQ(transfer_comment({Kind::kMaking, began, 0, 0}, false, 12, at(0.25)),
+    EXPECT_EQ(transfer_comment({Kind::kPreparing, began, 0, 0}, false, 12, at(0.25)),
               "creating snapshot (0.25s)");
     EXPECT_EQ(transfer_comment({Kind::kSending, began, 0, 400}, false, 12, at(0.5)),
               "transferring (0.50s) | Transferring records (0/12)");

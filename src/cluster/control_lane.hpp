@@ -12,9 +12,9 @@
 
 namespace qdrantd::cluster {
 
-class ControlLane {
+class ControlStrand {
   public:
-    explicit ControlLane(Executor& executor) : executor_(executor) {}
+    explicit ControlStrand(Executor& executor) : executor_(executor) {}
 
     /// Runs `work(reply)`, which answers when it likes.
     template <typename T, typename Work>

@@ -16,8 +16,8 @@ std::string_view status_of(const shard::ShardInfo& info) {
 }
 
 struct Asked {
-    std::optional<CopyNumbers> numbers;
-    std::vector<shard::FedCopy> fed;
+    std::optional<ReplicaStats> numbers;
+    std::vector<shard::CatchUpProgress> catching_up_replicas;
 };
 
 /// `names`: vectors of a whole point; how many lack some is not counted.
@@ -26,28 +26,28 @@ void ask_numbers(const std::shared_ptr<collection::ShardClient>& copy, std::size
     copy->info({deadline}, [copy, names, deadline,
                             reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
         if (!info.ok()) return reply(Asked());
-        CopyNumbers numbers;
+        ReplicaStats numbers;
         numbers.points = info->points;
         numbers.vectors = info->points * names;
         numbers.optimized = info->indexed_vectors;
         numbers.status = status_of(*info);
-        copy->sizes({deadline}, [numbers, fed = std::move(info->fed), reply = std::move(reply)](
+        copy->sizes({deadline}, [numbers, catching_up_replicas = std::move(info->catching_up_replicas), reply = std::move(reply)](
                                     const Result<model::StoredSizes>& sizes) mutable {
             if (sizes.ok()) {
                 numbers.vector_bytes = sizes->vector_bytes;
                 numbers.payload_bytes = sizes->payload_bytes;
             }
-            reply(Asked{std::move(numbers), std::move(fed)});
+            reply(Asked{std::move(numbers), std::move(catching_up_replicas)});
         });
     });
 }
 
 }  // namespace
 
-void CollectionCluster::tell(const CollectionLife& life, Deadline deadline,
-                             Reply<CopiesTold> reply) const {
-    const auto now = parts_.log->published();
-    const auto target = parts_.registry->find(life.uid, life.incarnation);
+void CollectionCluster::report_local_replicas(const CollectionIncarnation& life, Deadline deadline,
+                             Reply<ReplicaStatsReport> reply) const {
+    const auto now = deps_.log->published();
+    const auto target = deps_.registry->find(life.uid, life.incarnation);
     meta::CollectionPtr found;
     for (const auto& [name, record] : now->state.collections()) {
         if (record->uid == life.uid && record->incarnation == life.incarnation) found = record;
@@ -56,23 +56,23 @@ void CollectionCluster::tell(const CollectionLife& life, Deadline deadline,
     std::size_t names = 0;
     if (target) {
         names = target->config()->params.vectors.by_name.size();
-        const auto here = target->shards_here();
+        const auto here = target->local_shards();
         shards.assign(here.begin(), here.end());
     }
     auto gather = Gather<Asked>::make(
         shards.size(),
         [this, found, shards, reply = std::move(reply)](Result<std::vector<Asked>> asked) mutable {
             if (!asked.ok()) return reply(std::move(asked).error());
-            CopiesTold told;
+            ReplicaStatsReport told;
             CollectionClusterInfo info;
             for (std::size_t i = 0; i < shards.size(); ++i) {
-                auto& [numbers, fed] = (*asked)[i];
+                auto& [numbers, catching_up_replicas] = (*asked)[i];
                 auto& copy = info.local.emplace_back();
                 copy.shard = shards[i];
-                copy.fed = std::move(fed);
+                copy.catching_up_replicas = std::move(catching_up_replicas);
                 if (!numbers) continue;
                 copy.points = numbers->points;
-                told.copies.emplace_back(shards[i], *std::move(numbers));
+                told.replicas.emplace_back(shards[i], *std::move(numbers));
             }
             if (found) {
                 info.transfers = found->transfers;
@@ -91,44 +91,44 @@ void CollectionCluster::tell(const CollectionLife& life, Deadline deadline,
     }
 }
 
-void CollectionCluster::info_everywhere(const std::string& name, Deadline deadline,
+void CollectionCluster::info_from_all_peers(const std::string& name, Deadline deadline,
                                         Reply<CollectionClusterInfo> reply) const {
     const auto found = find(name);
     if (!found.ok()) return reply(found.error());
-    const CollectionLife life{found->record->uid, found->record->incarnation};
+    const CollectionIncarnation life{found->record->uid, found->record->incarnation};
     info(name, deadline,
          [this, life, deadline,
           reply = std::move(reply)](Result<CollectionClusterInfo> own) mutable {
              if (!own.ok()) return reply(std::move(own));
              own->comments.clear();  // told again with the others
-             std::set<PeerId> asked{parts_.self};
+             std::set<PeerId> asked{deps_.self};
              for (const auto& copy : own->remote)
                  asked.insert(copy.peer);
              const std::vector<PeerId> peers(asked.begin(), asked.end());
-             auto gather = Gather<CopiesTold>::make(
+             auto gather = Gather<ReplicaStatsReport>::make(
                  peers.size(), [peers, info = *std::move(own), reply = std::move(reply)](
-                                   Result<std::vector<CopiesTold>> all) mutable {
+                                   Result<std::vector<ReplicaStatsReport>> all) mutable {
                      if (!all.ok()) return reply(std::move(all).error());
                      for (std::size_t i = 0; i < peers.size(); ++i)
-                         add_told(info, peers[i], (*all)[i]);
+                         merge_replica_stats(info, peers[i], (*all)[i]);
                      reply(std::move(info));
                  });
              std::size_t number = 0;
              for (const auto peer : peers) {
                  // One that does not answer is shown without numbers.
-                 auto part = [part = gather->part(number++)](Result<CopiesTold> told) mutable {
-                     part(told.ok() ? *std::move(told) : CopiesTold());
+                 auto part = [part = gather->part(number++)](Result<ReplicaStatsReport> told) mutable {
+                     part(told.ok() ? *std::move(told) : ReplicaStatsReport());
                  };
-                 if (peer == parts_.self) {
-                     tell(life, deadline, std::move(part));
-                 } else if (parts_.calls == nullptr) {
-                     part(CopiesTold());
+                 if (peer == deps_.self) {
+                     report_local_replicas(life, deadline, std::move(part));
+                 } else if (deps_.calls == nullptr) {
+                     part(ReplicaStatsReport());
                  } else {
-                     parts_.calls->call(
-                         peer, CallKind::kCopies, encode(life), deadline,
+                     deps_.calls->call(
+                         peer, CallKind::kReplicaStats, encode(life), deadline,
                          [part = std::move(part)](const Result<std::string>& answer) mutable {
-                             part(answer.ok() ? decode_copies_told(*answer)
-                                              : Result<CopiesTold>(answer.error()));
+                             part(answer.ok() ? decode_replica_stats_report(*answer)
+                                              : Result<ReplicaStatsReport>(answer.error()));
                          });
                  }
              }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 
-Error damaged() { return {ErrorCode::kFormat, "what another peer tells of its copies is damaged"}; }
+Error corrupt() { return {ErrorCode::kFormat, "what another peer tells of its copies is damaged"}; }
 
 ShardId take_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
 
@@ -40,7 +40,7 @@ std::string join_comments(std::string_view known, std::string_view added, bool f
 
 }  // namespace
 
-std::string encode(const CollectionLife& life) {
+std::string encode(const CollectionIncarnation& life) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kVersion);
@@ -49,27 +49,27 @@ std::string encode(const CollectionLife& life) {
     return bytes;
 }
 
-Result<CollectionLife> decode_life(std::string_view bytes) {
+Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes) {
     ByteReader in(bytes);
     const auto version = in.u8();
-    CollectionLife life;
+    CollectionIncarnation life;
     life.uid = in.varint();
     life.incarnation = in.u64();
-    if (version != kVersion || !in.ok() || !in.at_end()) return damaged();
+    if (version != kVersion || !in.ok() || !in.at_end()) return corrupt();
     return life;
 }
 
-std::string encode(const CopiesTold& told) {
+std::string encode(const ReplicaStatsReport& told) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kVersion);
-    out.varint(told.copies.size());
-    for (const auto& [shard, numbers] : told.copies) {
+    out.varint(told.replicas.size());
+    for (const auto& [shard, stats] : told.replicas) {
         out.varint(shard.value);
-        for (const auto number : {numbers.points, numbers.vectors, numbers.optimized,
-                                  numbers.vector_bytes, numbers.payload_bytes})
+        for (const auto number : {stats.points, stats.vectors, stats.optimized,
+                                  stats.vector_bytes, stats.payload_bytes})
             out.varint(number);
-        out.str(numbers.status);
+        out.str(stats.status);
     }
     out.varint(told.comments.size());
     for (const auto& [key, comment] : told.comments) {
@@ -83,17 +83,17 @@ std::string encode(const CopiesTold& told) {
     return bytes;
 }
 
-Result<CopiesTold> decode_copies_told(std::string_view bytes) {
+Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kVersion) return damaged();
-    CopiesTold told;
+    if (in.u8() != kVersion) return corrupt();
+    ReplicaStatsReport told;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        auto& [shard, numbers] = told.copies.emplace_back();
+        auto& [shard, stats] = told.replicas.emplace_back();
         shard = take_shard(in);
-        for (auto* number : {&numbers.points, &numbers.vectors, &numbers.optimized,
-                             &numbers.vector_bytes, &numbers.payload_bytes})
+        for (auto* number : {&stats.points, &stats.vectors, &stats.optimized,
+                             &stats.vector_bytes, &stats.payload_bytes})
             *number = in.varint();
-        numbers.status = in.str();
+        stats.status = in.str();
     }
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         auto& [key, comment] = told.comments.emplace_back();
@@ -103,15 +103,15 @@ Result<CopiesTold> decode_copies_told(std::string_view bytes) {
         key.to = PeerId(in.u64());
         comment = in.str();
     }
-    if (!in.ok() || !in.at_end()) return damaged();
+    if (!in.ok() || !in.at_end()) return corrupt();
     return told;
 }
 
-void add_told(CollectionClusterInfo& info, PeerId peer, const CopiesTold& told) {
-    for (const auto& [shard, numbers] : told.copies) {
-        for (auto* copies : {&info.local, &info.remote}) {
-            for (auto& copy : *copies) {
-                if (copy.shard == shard && copy.peer == peer) copy.numbers = numbers;
+void merge_replica_stats(CollectionClusterInfo& info, PeerId peer, const ReplicaStatsReport& told) {
+    for (const auto& [shard, stats] : told.replicas) {
+        for (auto* replicas : {&info.local, &info.remote}) {
+            for (auto& copy : *replicas) {
+                if (copy.shard == shard && copy.peer == peer) copy.stats = stats;
             }
         }
     }

@@ -13,23 +13,23 @@
 
 namespace qdrantd::cluster {
 
-struct CopiesTold {
-    std::vector<std::pair<ShardId, CopyNumbers>> copies;
+struct ReplicaStatsReport {
+    std::vector<std::pair<ShardId, ReplicaStats>> replicas;
     std::vector<std::pair<meta::TransferKey, std::string>> comments;
 };
 
 /// One life of a collection.
-struct CollectionLife {
+struct CollectionIncarnation {
     std::uint64_t uid = 0;
     std::uint64_t incarnation = 0;
 };
 
-std::string encode(const CollectionLife& life);
-Result<CollectionLife> decode_life(std::string_view bytes);
-std::string encode(const CopiesTold& told);
-Result<CopiesTold> decode_copies_told(std::string_view bytes);
+std::string encode(const CollectionIncarnation& life);
+Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes);
+std::string encode(const ReplicaStatsReport& told);
+Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes);
 
 /// Puts what `peer` told into `info`; what it knows of a transfer follows what others know.
-void add_told(CollectionClusterInfo& info, PeerId peer, const CopiesTold& told);
+void merge_replica_stats(CollectionClusterInfo& info, PeerId peer, const ReplicaStatsReport& told);
 
 }  // namespace qdrantd::cluster

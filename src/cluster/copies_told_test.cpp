@@ -11,39 +11,39 @@ namespace {
 constexpr PeerId kOne(1);
 constexpr PeerId kTwo(2);
 
-TEST(CopiesTold, ComeBackAndAreRefusedWhenDamaged) {
-    CopiesTold told;
-    told.copies = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
+TEST(ReplicaStatsReport, ComeBackAndAreRefusedWhenDamaged) {
+    ReplicaStatsReport told;
+    told.replicas = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
     told.comments = {{{ShardId(3), ShardId(4), kOne, kTwo}, "transferring (1.00s)"}};
     const auto bytes = encode(told);
-    const auto read = decode_copies_told(bytes);
+    const auto read = decode_replica_stats_report(bytes);
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(read->comments, told.comments);
-    ASSERT_EQ(read->copies.size(), 1U);
-    EXPECT_EQ(read->copies.front().second.payload_bytes, 5U);
-    EXPECT_EQ(read->copies.front().second.status, "green");
+    ASSERT_EQ(read->replicas.size(), 1U);
+    EXPECT_EQ(read->replicas.front().second.payload_bytes, 5U);
+    EXPECT_EQ(read->replicas.front().second.status, "green");
     for (std::size_t length = 0; length < bytes.size(); ++length)
-        EXPECT_FALSE(decode_copies_told(std::string_view(bytes).substr(0, length)).ok());
-    EXPECT_EQ(decode_life(encode(CollectionLife{7, 8}))->incarnation, 8U);
-    EXPECT_FALSE(decode_life("").ok());
+        EXPECT_FALSE(decode_replica_stats_report(std::string_view(bytes).substr(0, length)).ok());
+    EXPECT_EQ(decode_collection_incarnation(encode(CollectionIncarnation{7, 8}))->incarnation, 8U);
+    EXPECT_FALSE(decode_collection_incarnation("").ok());
 }
 
-TEST(CopiesTold, SourceAndTargetOfATransferAreJoined) {
+TEST(ReplicaStatsReport, SourceAndTargetOfATransferAreJoined) {
     CollectionClusterInfo info;
     info.local = {{ShardId(0), {}, kOne, "Active", 5}};
     info.remote = {{ShardId(0), {}, kTwo, "Recovery"}};
     const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
     info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
-    add_told(info, kTwo,
+    merge_replica_stats(info, kTwo,
              {{{ShardId(0), {9, 9, 0, 0, 0, "green"}}}, {{key, "downloading (2.00s)"}}});
-    add_told(info, kOne, {{}, {{key, "transferring (2.10s)"}}});
+    merge_replica_stats(info, kOne, {{}, {{key, "transferring (2.10s)"}}});
     EXPECT_EQ(info.comments,
               std::vector<std::string>{"transferring (2.10s) | downloading (2.00s)"});
-    EXPECT_FALSE(info.local.front().numbers);
-    EXPECT_EQ(info.remote.front().numbers->points, 9U);
+    EXPECT_FALSE(info.local.front().stats);
+    EXPECT_EQ(info.remote.front().stats->points, 9U);
 }
 
-TEST(CopiesTold, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
+TEST(ReplicaStatsReport, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
     const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
     const std::string sending = "transferring (2.10s) | Transferring records (3/12)";
     const std::vector<std::pair<PeerId, std::string>> reports{
@@ -53,7 +53,7 @@ TEST(CopiesTold, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
         CollectionClusterInfo info;
         info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
         for (const auto index : order)
-            add_told(info, reports[index].first, {{}, {{key, reports[index].second}}});
+            merge_replica_stats(info, reports[index].first, {{}, {{key, reports[index].second}}});
         EXPECT_EQ(info.comments, std::vector<std::string>{sending + " | downloading (2.00s)"});
     } while (std::next_permutation(order.begin(), order.end()));
 }

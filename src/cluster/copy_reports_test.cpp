@@ -14,35 +14,35 @@ constexpr PeerId kAsker(1);
 constexpr PeerId kHolder(2);
 constexpr PeerId kClosed(3);
 constexpr PeerId kSilent(4);
-constexpr ShardName kShard{7, 77, ShardId(1)};
+constexpr GlobalShardId kShard{7, 77, ShardId(1)};
 
 replication::ReplicaReport report_at(std::uint64_t seq) {
     replication::ReplicaReport report;
     report.start = replication::ProcessStart(5);
     report.epoch = Epoch(2);
-    report.logged = {Epoch(2), OpSeq(seq)};
+    report.appended = {Epoch(2), OpSeq(seq)};
     return report;
 }
 
-TEST(CopyReports, WhoAnswersIsToldAndOthersAreLeftOut) {
+TEST(ReplicaReportCollector, WhoAnswersIsToldAndOthersAreLeftOut) {
     FakeCalls line(kAsker);
     std::map<PeerId, CallTable> tables;
     const auto of = [&line](PeerId peer, std::optional<replication::ReplicaReport> report) {
-        return CopyReports({peer, &line, [report](const ShardName& shard) {
+        return ReplicaReportCollector({peer, &line, [report](const GlobalShardId& shard) {
                                 return shard == kShard ? report : std::nullopt;
                             }});
     };
     const auto asker = of(kAsker, report_at(10));
     auto holder = of(kHolder, report_at(20));
     auto closed = of(kClosed, std::nullopt);
-    holder.serve_in(tables[kHolder]);
-    closed.serve_in(tables[kClosed]);
+    holder.register_handlers(tables[kHolder]);
+    closed.register_handlers(tables[kClosed]);
     for (auto& [peer, table] : tables)
         line.handlers[peer] = &table;
-    const auto ask = [&](const ShardName& shard) {
-        std::promise<CopyReportMap> told;
+    const auto ask = [&](const GlobalShardId& shard) {
+        std::promise<ReplicaReportMap> told;
         asker.ask(shard, {kAsker, kHolder, kClosed, kSilent}, Deadline::never(),
-                  [&](Result<CopyReportMap> reports) { told.set_value(*std::move(reports)); });
+                  [&](Result<ReplicaReportMap> reports) { told.set_value(*std::move(reports)); });
         return told.get_future().get();
     };
     const auto told = ask(kShard);

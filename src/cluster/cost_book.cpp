@@ -25,9 +25,9 @@ bool is_slower(const SlowRequest& a, const SlowRequest& b) { return a.took > b.t
 
 }  // namespace
 
-class CostBook::Watch final : public collection::WorkWatch {
+class UsageTracker::CollectionObserver final : public collection::UsageObserver {
   public:
-    Watch(std::string collection, Duration slow_query, const Clock& clock)
+    CollectionObserver(std::string collection, Duration slow_query, const Clock& clock)
         : collection_(std::move(collection)), slow_query_(slow_query), clock_(clock) {}
 
     [[nodiscard]] const std::string& collection() const { return collection_; }
@@ -38,11 +38,11 @@ class CostBook::Watch final : public collection::WorkWatch {
             if (*numbers[i] > 0) sums_[i].fetch_add(*numbers[i], std::memory_order_relaxed);
         }
     }
-    [[nodiscard]] Duration slow_from() const override { return std::min(kSlowFrom, slow_query_); }
-    void slow(collection::SlowWork work) override {
+    [[nodiscard]] Duration slow_threshold() const override { return std::min(kSlowThreshold, slow_query_); }
+    void slow(collection::SlowOperation work) override {
         const auto now = clock_.wall_micros();
         if (work.took >= slow_query_) note_fields(work.missing, now);
-        if (work.took >= kSlowFrom) note_request(std::move(work), now);
+        if (work.took >= kSlowThreshold) note_request(std::move(work), now);
     }
     void set_indexes(const model::FieldSchemas& fields) override {
         const auto known = fields_.lock();
@@ -72,12 +72,12 @@ class CostBook::Watch final : public collection::WorkWatch {
     void note_fields(const std::vector<model::MissingIndex>& missing, std::int64_t now) {
         const auto known = fields_.lock();
         for (const auto& one : missing) {
-            if (known->size() < kFieldsMost || known->contains(one.field))
+            if (known->size() < kUnindexedFieldsMax || known->contains(one.field))
                 (*known)[one.field] = {collection_, one.field, one.choices, now};
         }
     }
 
-    void note_request(collection::SlowWork work, std::int64_t now) {
+    void note_request(collection::SlowOperation work, std::int64_t now) {
         const auto known = requests_.lock();
         auto& requests = (*known)[std::string(work.name)];
         const auto same =
@@ -93,7 +93,7 @@ class CostBook::Watch final : public collection::WorkWatch {
                 {collection_, std::string(work.name), std::move(work.body), work.took, now});
         }
         std::sort(requests.begin(), requests.end(), is_slower);
-        if (requests.size() > kSlowMost) requests.pop_back();
+        if (requests.size() > kSlowRequestsMax) requests.pop_back();
     }
 
     const std::string collection_;
@@ -104,51 +104,51 @@ class CostBook::Watch final : public collection::WorkWatch {
     Guarded<std::map<model::JsonPath, UnindexedField>> fields_;
 };
 
-std::shared_ptr<collection::WorkWatch> CostBook::watch(const std::string& collection) {
+std::shared_ptr<collection::UsageObserver> UsageTracker::watch(const std::string& collection) {
     auto watch =
-        std::make_shared<Watch>(std::string(meta::published_name(collection)), slow_query_, clock_);
-    const auto known = watches_.lock();
+        std::make_shared<CollectionObserver>(std::string(meta::published_name(collection)), slow_query_, clock_);
+    const auto known = observers_.lock();
     std::erase_if(*known, [](const auto& one) { return one.second.expired(); });
     (*known)[collection] = watch;
     return watch;
 }
 
-std::vector<std::shared_ptr<CostBook::Watch>> CostBook::watches() const {
-    std::vector<std::shared_ptr<Watch>> watches;
-    const auto known = watches_.read();
+std::vector<std::shared_ptr<UsageTracker::CollectionObserver>> UsageTracker::observers() const {
+    std::vector<std::shared_ptr<CollectionObserver>> observers;
+    const auto known = observers_.read();
     for (const auto& [name, weak] : *known) {
-        if (auto watch = weak.lock()) watches.push_back(std::move(watch));
+        if (auto watch = weak.lock()) observers.push_back(std::move(watch));
     }
-    return watches;
+    return observers;
 }
 
-std::map<std::string, model::HardwareUsage> CostBook::usage() const {
+std::map<std::string, model::HardwareUsage> UsageTracker::usage() const {
     std::map<std::string, model::HardwareUsage> usage;
-    for (const auto& watch : watches())
+    for (const auto& watch : observers())
         usage.emplace(watch->collection(), watch->usage());
     return usage;
 }
 
-std::vector<SlowRequest> CostBook::slow_requests() const {
+std::vector<SlowRequest> UsageTracker::slow_requests() const {
     std::vector<SlowRequest> requests;
-    for (const auto& watch : watches())
+    for (const auto& watch : observers())
         watch->add_slow(requests);
     std::sort(requests.begin(), requests.end(), is_slower);
     // As many of each kind as one collection may have.
     std::map<std::string, std::size_t> kept;
-    std::erase_if(requests, [&](const auto& request) { return ++kept[request.name] > kSlowMost; });
+    std::erase_if(requests, [&](const auto& request) { return ++kept[request.name] > kSlowRequestsMax; });
     return requests;
 }
 
-std::vector<UnindexedField> CostBook::unindexed_fields() const {
+std::vector<UnindexedField> UsageTracker::unindexed_fields() const {
     std::vector<UnindexedField> fields;
-    for (const auto& watch : watches())
+    for (const auto& watch : observers())
         watch->add_fields(fields);
     return fields;
 }
 
-void CostBook::forget_unindexed_fields() {
-    for (const auto& watch : watches())
+void UsageTracker::clear_unindexed_fields() {
+    for (const auto& watch : observers())
         watch->forget_fields();
 }
 

@@ -10,16 +10,16 @@ using std::chrono::milliseconds;
 
 model::JsonPath path(const char* text) { return *model::JsonPath::parse(text); }
 
-collection::SlowWork work(std::string body, milliseconds took, const char* missing = nullptr) {
-    collection::SlowWork slow{"query", std::move(body), took, {}};
+collection::SlowOperation work(std::string body, milliseconds took, const char* missing = nullptr) {
+    collection::SlowOperation slow{"query", std::move(body), took, {}};
     if (missing != nullptr) slow.missing.push_back({path(missing), {model::FieldSchema{}}});
     return slow;
 }
 
 class CostBookTest : public ::testing::Test {
   protected:
-    CostBook book_{milliseconds(1200)};
-    std::shared_ptr<collection::WorkWatch> towns_ = book_.watch("towns");
+    UsageTracker book_{milliseconds(1200)};
+    std::shared_ptr<collection::UsageObserver> towns_ = book_.watch("towns");
 };
 
 TEST_F(CostBookTest, SumsTheWorkOfEachCollection) {
@@ -40,7 +40,7 @@ TEST_F(CostBookTest, KeepsTheSlowestRequestsAndMergesEqualOnes) {
         towns_->slow(work(std::to_string(i), milliseconds(100 + i)));
     towns_->slow(work("99", milliseconds(60)));
     const auto requests = book_.slow_requests();
-    ASSERT_EQ(requests.size(), CostBook::kSlowMost);
+    ASSERT_EQ(requests.size(), UsageTracker::kSlowRequestsMax);
     EXPECT_EQ(requests.front().body, "99");
     EXPECT_EQ(requests.front().count, 2U);
     EXPECT_EQ(requests.front().took, milliseconds(199));
@@ -61,7 +61,7 @@ TEST_F(CostBookTest, TellsOfFieldsThatSlowFiltersMissAnIndexOf) {
 
 TEST_F(CostBookTest, ForgetsWhatIsClearedAndWhatIsGone) {
     towns_->slow(work("slow", milliseconds(1300), "city"));
-    book_.forget_unindexed_fields();
+    book_.clear_unindexed_fields();
     EXPECT_TRUE(book_.unindexed_fields().empty());
     towns_->slow(work("slow", milliseconds(1300), "city"));
     towns_.reset();

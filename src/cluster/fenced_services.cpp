@@ -20,7 +20,7 @@ bool has_lookup_from(const model::QueryStage& stage) {
         found = found || one.lookup_from.has_value();
         return Status();
     };
-    ignore_result(query::each_stage(stage, note), "the visitor does not fail");
+    ignore_result(query::for_each_stage(stage, note), "the visitor does not fail");
     return found;
 }
 
@@ -76,7 +76,7 @@ class FencedRead : public std::enable_shared_from_this<FencedRead<Service, Reque
     [[nodiscard]] Deadline fence_deadline() const {
         if (context_.stale_allowed) return context_.deadline;
         return Deadline::at(
-            std::min(context_.deadline.when(), Deadline::after(replication::kLease).when()));
+            std::min(context_.deadline.when(), Deadline::after(replication::kLeaseDuration).when()));
     }
     [[nodiscard]] bool is_rerouted() const {
         return deps_.reconciler->sharding_changed_at() > index_;
@@ -133,7 +133,7 @@ void fenced_read(const FencedServices::Dependencies& deps, Service& service,
                  const std::string& collection, Request request, ReadContext context,
                  Reply<T> reply) {
     // Reads of one local replica and the server's own statistics promise no freshness.
-    if (context.copy_here || context.own) {
+    if (context.local_replica || context.is_internal) {
         return (service.*method)(collection, std::move(request), std::move(context),
                                  std::move(reply));
     }
@@ -163,14 +163,14 @@ void fenced_write(const FencedServices::Dependencies& deps,
         });
 }
 
-std::shared_ptr<MetadataFence> make_fence(const ReplicaLane& lane, const LeaseKeeper& lease,
+std::shared_ptr<MetadataFence> make_fence(const ReplicaControlLoop& lane, const LeaseClient& lease,
                                           const Reconciler& reconciler, consensus::MetaLog& log,
                                           Executor& executor) {
     MetadataFence::Dependencies deps;
     deps.has_lease = [&lease, &reconciler] {
         return lease.may_serve(reconciler.applied(), SystemClock::boot_now());
     };
-    deps.without_quorum = std::bind_front(&ReplicaLane::cut_off, &lane);
+    deps.without_quorum = std::bind_front(&ReplicaControlLoop::cut_off, &lane);
     deps.routes_current = std::bind_front(&Reconciler::routes_current, &reconciler);
     deps.barrier = std::bind_front(&consensus::MetaLog::barrier, &log);
     deps.executor = &executor;
@@ -179,22 +179,22 @@ std::shared_ptr<MetadataFence> make_fence(const ReplicaLane& lane, const LeaseKe
 
 }  // namespace
 
-FencedServices::FencedServices(PointService& points, QueryService& queries, ReplicaLane& lane,
-                               const LeaseKeeper& lease, const Reconciler& reconciler,
+FencedServices::FencedServices(PointService& points, QueryService& queries, ReplicaControlLoop& lane,
+                               const LeaseClient& lease, const Reconciler& reconciler,
                                consensus::MetaLog& log, Executor& executor, Duration read_timeout)
-    : lane_(lane),
+    : control_loop_(lane),
       fence_(make_fence(lane, lease, reconciler, log, executor)),
       deps_{&points, &queries, fence_.get(), &lease, &reconciler, read_timeout} {}
 
-void FencedServices::serve_in(CallTable& table) {
+void FencedServices::register_handlers(CallTable& table) {
     table.serve(CallKind::kLeaseRemaining,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    lane_.answer_lease_remaining(body, std::move(reply));
+                    control_loop_.handle_lease_remaining(body, std::move(reply));
                 });
 }
 
 PeerCatchUp::LeaseRemaining FencedServices::lease_remaining() {
-    return std::bind_front(&ReplicaLane::lease_remaining, &lane_);
+    return std::bind_front(&ReplicaControlLoop::lease_remaining, &control_loop_);
 }
 
 void FencedServices::update(const std::string& collection,

@@ -26,16 +26,16 @@ class FencedServices final : public PointService, public QueryService {
         PointService* points = nullptr;
         QueryService* queries = nullptr;
         MetadataFence* fence = nullptr;
-        const LeaseKeeper* lease = nullptr;
+        const LeaseClient* lease = nullptr;
         const Reconciler* reconciler = nullptr;
         Duration read_timeout{};  // of reads that have no deadline
     };
     /// `executor` resumes the requests that waited at the fence.
-    FencedServices(PointService& points, QueryService& queries, ReplicaLane& lane,
-                   const LeaseKeeper& lease, const Reconciler& reconciler, consensus::MetaLog& log,
+    FencedServices(PointService& points, QueryService& queries, ReplicaControlLoop& lane,
+                   const LeaseClient& lease, const Reconciler& reconciler, consensus::MetaLog& log,
                    Executor& executor, Duration read_timeout);
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
     PointService& points() { return *this; }
     QueryService& queries() { return *this; }
     MetadataFence& fence() { return *fence_; }
@@ -64,7 +64,7 @@ class FencedServices final : public PointService, public QueryService {
                Reply<std::vector<model::FacetHit>> reply) override;
 
   private:
-    ReplicaLane& lane_;
+    ReplicaControlLoop& control_loop_;
     const std::shared_ptr<MetadataFence> fence_;
     const Dependencies deps_;
 };

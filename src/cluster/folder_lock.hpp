@@ -18,27 +18,27 @@
 
 namespace qdrantd::cluster {
 
-class FolderLock {
+class DirectoryLock {
   public:
-    static Result<std::unique_ptr<FolderLock>> take(const std::string& folder) {
-        const auto path = folder + "/.lock";
+    static Result<std::unique_ptr<DirectoryLock>> take(const std::string& directory) {
+        const auto path = directory + "/.lock";
         const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0644);
         if (file < 0)
             return Error{ErrorCode::kIo,
                          fmt::format("cannot open {}: {}", path, std::strerror(errno))};
-        auto lock = std::unique_ptr<FolderLock>(new FolderLock(file));
+        auto lock = std::unique_ptr<DirectoryLock>(new DirectoryLock(file));
         if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
             return Error{ErrorCode::kIo,
-                         fmt::format("the storage folder {} is in use by another process", folder)};
+                         fmt::format("the storage folder {} is in use by another process", directory)};
         }
         return lock;
     }
-    ~FolderLock() { ::close(file_); }
-    FolderLock(const FolderLock&) = delete;
-    FolderLock& operator=(const FolderLock&) = delete;
+    ~DirectoryLock() { ::close(file_); }
+    DirectoryLock(const DirectoryLock&) = delete;
+    DirectoryLock& operator=(const DirectoryLock&) = delete;
 
   private:
-    explicit FolderLock(int file) : file_(file) {}
+    explicit DirectoryLock(int file) : file_(file) {}
     const int file_;
 };
 

@@ -52,26 +52,26 @@ std::string name_of(const Life& life) { return fmt::format("{}-{}", life.uid, li
 /// What `parse` makes of the names of a folder's entries, without the extension of the records
 /// beside folders; nothing when the folder is not there.
 template <typename Parse>
-auto names_in(const std::string& folder, Parse parse)
+auto names_in(const std::string& directory, Parse parse)
     -> Result<std::set<typename decltype(parse(std::string()))::value_type>> {
     std::set<typename decltype(parse(std::string()))::value_type> found;
     std::error_code error;
-    std::filesystem::directory_iterator entries(folder, error);
+    std::filesystem::directory_iterator entries(directory, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto& path = entries->path();
-        const bool record = path.extension() == shard::MadeShards::kExtension;
+        const bool record = path.extension() == shard::ShardRegistry::kExtension;
         if (const auto one = parse((record ? path.stem() : path.filename()).string()))
             found.insert(*one);
     }
     if (error && error != std::errc::no_such_file_or_directory)
-        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", folder, error.message())};
+        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     return found;
 }
 
 /// A collection's folder and the record beside it. Where there is one already, nothing is moved.
 Status move(const std::string& from, const std::string& to) {
-    const auto record = [](const std::string& folder) {
-        return shard::MadeShards::path_of(folder);
+    const auto record = [](const std::string& directory) {
+        return shard::ShardRegistry::path_of(directory);
     };
     for (const auto& [old, now] : {std::pair(from, to), std::pair(record(from), record(to))}) {
         if (!store::file_exists(old)) continue;
@@ -82,38 +82,38 @@ Status move(const std::string& from, const std::string& to) {
     return {};
 }
 
-void remove_tree(const std::string& folder) {
+void remove_tree(const std::string& directory) {
     std::error_code error;
-    std::filesystem::remove_all(folder, error);
+    std::filesystem::remove_all(directory, error);
     if (error)
-        log_warn("cluster", "folder_not_removed", "folder={} error={}", folder, error.message());
+        log_warn("cluster", "folder_not_removed", "folder={} error={}", directory, error.message());
 }
 
 }  // namespace
 
-Folders::Folders(const std::string& storage_path)
+CollectionDirectories::CollectionDirectories(const std::string& storage_path)
     : storage_path_(storage_path),
       root_(storage_path + "/collections"),
-      aside_(storage_path + "/collections.aside") {}
+      quarantine_dir_(storage_path + "/collections.aside") {}
 
-std::string Folders::of(const meta::CollectionRecord& record) const {
+std::string CollectionDirectories::of(const meta::CollectionRecord& record) const {
     return fmt::format("{}/{}", root_, name_of({record.uid, record.incarnation}));
 }
 
-bool Folders::has(const meta::CollectionRecord& record) const {
+bool CollectionDirectories::has(const meta::CollectionRecord& record) const {
     return store::file_exists(of(record)) ||
-           store::file_exists(shard::MadeShards::path_of(of(record)));
+           store::file_exists(shard::ShardRegistry::path_of(of(record)));
 }
 
-void Folders::remove(const meta::CollectionRecord& record) const { remove(of(record)); }
+void CollectionDirectories::remove(const meta::CollectionRecord& record) const { remove(of(record)); }
 
-void Folders::remove(const std::string& folder) {
+void CollectionDirectories::remove(const std::string& directory) {
     // First what says that there must be shards.
-    remove_tree(shard::MadeShards::path_of(folder));
-    remove_tree(folder);
+    remove_tree(shard::ShardRegistry::path_of(directory));
+    remove_tree(directory);
 }
 
-Status Folders::begin(const meta::State& state, bool joining) const {
+Status CollectionDirectories::begin(const meta::State& state, bool joining) const {
     warn_of_foreign_data(storage_path_);
     if (!joining && state.next_uid() == meta::State().next_uid()) {
         QD_ASSIGN(const auto found, names_in(root_, life_of));
@@ -124,28 +124,28 @@ Status Folders::begin(const meta::State& state, bool joining) const {
                                      root_, name_of(*found.begin()), storage_path_, root_)};
         }
     }
-    QD_TRY(store::make_folder(root_));
+    QD_TRY(store::create_directories_durably(root_));
     QD_ASSIGN(const auto found, names_in(root_, life_of));
     for (const auto& life : found)
         QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, name_of(life))));
-    QD_TRY(set_aside(state));
-    return tidy(state);
+    QD_TRY(quarantine_unknown(state));
+    return remove_leftovers(state);
 }
 
-Status Folders::set_aside(const meta::State& state) const {
+Status CollectionDirectories::quarantine_unknown(const meta::State& state) const {
     QD_ASSIGN(const auto found, names_in(root_, life_of));
     for (const auto& life : found) {
         if (life.uid < state.next_uid()) continue;
-        const auto folder = fmt::format("{}/{}", root_, name_of(life));
-        const auto aside = fmt::format("{}/{}", aside_, name_of(life));
-        QD_TRY(store::make_folder(aside_));
-        QD_TRY(move(folder, aside));
-        log_warn("cluster", "folder_set_aside", "from={} to={}", folder, aside);
+        const auto directory = fmt::format("{}/{}", root_, name_of(life));
+        const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of(life));
+        QD_TRY(store::create_directories_durably(quarantine_dir_));
+        QD_TRY(move(directory, aside));
+        log_warn("cluster", "folder_set_aside", "from={} to={}", directory, aside);
     }
     return {};
 }
 
-Status Folders::tidy(const meta::State& state) const {
+Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
     std::set<Life> known;
     for (const auto& [name, record] : state.collections())
         known.insert({record->uid, record->incarnation});
@@ -153,24 +153,24 @@ Status Folders::tidy(const meta::State& state) const {
     for (const auto& life : found) {
         // Not what a newer state than this one has allotted meanwhile.
         if (known.contains(life) || life.uid >= state.next_uid()) continue;
-        const auto folder = fmt::format("{}/{}", root_, name_of(life));
-        log_info("cluster", "folder_removed", "folder={}", folder);
-        remove(folder);
+        const auto directory = fmt::format("{}/{}", root_, name_of(life));
+        log_info("cluster", "folder_removed", "folder={}", directory);
+        remove(directory);
     }
     return {};
 }
 
-Status Folders::bring_back(const meta::CollectionRecord& record) const {
-    if (!store::file_exists(aside_)) return {};
-    const auto aside = fmt::format("{}/{}", aside_, name_of({record.uid, record.incarnation}));
-    if (!store::file_exists(aside) && !store::file_exists(shard::MadeShards::path_of(aside)))
+Status CollectionDirectories::restore_quarantined(const meta::CollectionRecord& record) const {
+    if (!store::file_exists(quarantine_dir_)) return {};
+    const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of({record.uid, record.incarnation}));
+    if (!store::file_exists(aside) && !store::file_exists(shard::ShardRegistry::path_of(aside)))
         return {};
     QD_TRY(move(aside, of(record)));
     log_warn("cluster", "folder_brought_back", "from={} to={}", aside, of(record));
     return {};
 }
 
-void Folders::remove_other_shards(const meta::CollectionRecord& record, PeerId self,
+void CollectionDirectories::remove_other_shards(const meta::CollectionRecord& record, PeerId self,
                                   bool keep_lost) const {
     const auto found = names_in(of(record), number_of);
     if (!found.ok()) {
@@ -186,16 +186,16 @@ void Folders::remove_other_shards(const meta::CollectionRecord& record, PeerId s
         if (keep_lost && placed != record.shards.end() && placed->is_lost()) continue;
         // A number that was not given yet is nobody's that we know; others were of removed keys.
         if (placed == record.shards.end() && number >= record.next_shard) continue;
-        const auto folder = fmt::format("{}/{}", of(record), number);
-        if (shard::has_unmerged_marker(folder)) {
+        const auto directory = fmt::format("{}/{}", of(record), number);
+        if (shard::has_unmerged_marker(directory)) {
             // If the move fails the files stay here, and the next change of placement tries again.
-            if (const auto moved = shard::quarantine_shard(of(record), folder); !moved.ok())
-                log_error("cluster", "replica_not_quarantined", "folder={} error={:?}", folder,
+            if (const auto moved = shard::quarantine_shard(of(record), directory); !moved.ok())
+                log_error("cluster", "replica_not_quarantined", "folder={} error={:?}", directory,
                           describe(moved.error()));
             continue;
         }
-        log_info("cluster", "shard_removed", "folder={}", folder);
-        remove_tree(folder);
+        log_info("cluster", "shard_removed", "folder={}", directory);
+        remove_tree(directory);
     }
 }
 

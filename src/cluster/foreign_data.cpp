@@ -37,9 +37,9 @@ std::vector<ForeignData> find_foreign_data(const std::string& storage_path) {
             std::filesystem::directory_iterator entries(storage_path + std::string(root), error);
             for (; !error && entries != std::filesystem::directory_iterator();
                  entries.increment(error)) {
-                const auto& folder = entries->path();
-                if (store::file_exists((folder / writer.file).string()))
-                    data.collections.push_back(folder.filename().string());
+                const auto& directory = entries->path();
+                if (store::file_exists((directory / writer.file).string()))
+                    data.collections.push_back(directory.filename().string());
             }
         }
         std::sort(data.collections.begin(), data.collections.end());
@@ -61,13 +61,13 @@ void warn_of_foreign_data(const std::string& storage_path) {
     }
 }
 
-Status refuse_old_storage(const std::string& folder) {
+Status reject_legacy_storage(const std::string& directory) {
     std::error_code error;
-    if (!std::filesystem::exists(folder + "/catalog", error)) return {};
+    if (!std::filesystem::exists(directory + "/catalog", error)) return {};
     return Error{ErrorCode::kFormat,
                  fmt::format("{} holds a `catalog` folder: it was written by a version that this "
                              "one cannot read. Start with another storage folder",
-                             folder)};
+                             directory)};
 }
 
 }  // namespace qdrantd::cluster

@@ -21,6 +21,6 @@ std::vector<ForeignData> find_foreign_data(const std::string& storage_path);
 /// A warning for each program whose data is there, with what to do.
 void warn_of_foreign_data(const std::string& storage_path);
 /// Fails for the storage of versions that kept their collections in a `catalog` database.
-Status refuse_old_storage(const std::string& folder);
+Status reject_legacy_storage(const std::string& directory);
 
 }  // namespace qdrantd::cluster

@@ -10,8 +10,8 @@ namespace qdrantd::cluster {
 namespace {
 
 TEST(ForeignData, TellsWhoseCollectionsAreInTheFolder) {
-    const TestFolder folder;
-    const auto storage = folder.sub("storage");
+    const TestDirectory directory;
+    const auto storage = directory.sub("storage");
     EXPECT_TRUE(find_foreign_data(storage).empty());
     for (const std::string path :
          {"collections/books/version.info", "collections/1-77/0/CURRENT",

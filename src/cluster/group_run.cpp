@@ -19,14 +19,14 @@ using Groups = std::vector<model::PointGroup>;
 query::GroupSearch::Order order_of(const model::CollectionParams& params, const query::Plan& plan) {
     using Order = query::GroupSearch::Order;
     using By = collection::HitOrder::By;
-    const auto* last = std::get_if<query::AskShards>(&plan.steps.back().work);
+    const auto* last = std::get_if<query::ShardQueryStep>(&plan.steps.back().work);
     if (last == nullptr) {
-        const bool scored = std::holds_alternative<query::Evaluate>(plan.steps.back().work);
-        return scored ? Order::kScoreDescending : Order::kAsFound;
+        const bool scored = std::holds_alternative<query::FormulaStep>(plan.steps.back().work);
+        return scored ? Order::kScoreDescending : Order::kDiscoveryOrder;
     }
     const auto by = collection::hit_order(params, last->request).by;
     if (by == By::kScoreAscending) return Order::kScoreAscending;
-    return by == By::kScoreDescending ? Order::kScoreDescending : Order::kAsFound;
+    return by == By::kScoreDescending ? Order::kScoreDescending : Order::kDiscoveryOrder;
 }
 
 /// The point that a group is named after, in a collection of such things.
@@ -43,13 +43,13 @@ std::optional<model::PointId> named_point(const model::GroupId& group) {
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
   public:
-    GroupRun(GroupsPlace place, model::GroupsQuery query, std::vector<model::PointKey> left_out,
+    GroupRun(GroupsContext place, model::GroupsQuery query, std::vector<model::PointKey> excluded_points,
              Reply<Groups> reply)
         : place_(std::move(place)),
           with_payload_(query.query.with_payload),
           with_vector_(query.query.with_vector),
           lookup_(query.lookup),
-          left_out_(std::move(left_out)),
+          left_out_(std::move(excluded_points)),
           search_(std::move(query)),
           reply_(std::move(reply)) {}
 
@@ -79,7 +79,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
                 if (known.insert(model::point_key(hit)).second) hits.push_back(hit);
             }
         }
-        show_points(place_.query, with_payload_, with_vector_, std::move(hits),
+        attach_payloads_and_vectors(place_.query, with_payload_, with_vector_, std::move(hits),
                     [self = shared_from_this()](Result<Hits> shown) {
                         if (!shown.ok()) return self->reply_(std::move(shown).error());
                         self->fill(*shown);
@@ -145,23 +145,23 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
         return other_tenant ? nullptr : records.front();
     }
 
-    const GroupsPlace place_;
+    const GroupsContext place_;
     const model::PayloadSelector with_payload_;
     const model::VectorSelector with_vector_;
     const std::optional<model::GroupsQuery::Lookup> lookup_;
     const std::vector<model::PointKey> left_out_;
     const std::uint64_t seed_ = Random::entropy();  // one sample for all rounds
     query::GroupSearch search_;
-    query::GroupSearch::Order order_ = query::GroupSearch::Order::kAsFound;
+    query::GroupSearch::Order order_ = query::GroupSearch::Order::kDiscoveryOrder;
     Groups groups_;
     Reply<Groups> reply_;
 };
 
 }  // namespace
 
-void run_groups(const GroupsPlace& place, model::GroupsQuery query,
-                std::vector<model::PointKey> left_out, Reply<Groups> reply) {
-    std::make_shared<GroupRun>(place, std::move(query), std::move(left_out), std::move(reply))
+void run_groups(const GroupsContext& place, model::GroupsQuery query,
+                std::vector<model::PointKey> excluded_points, Reply<Groups> reply) {
+    std::make_shared<GroupRun>(place, std::move(query), std::move(excluded_points), std::move(reply))
         ->next();
 }
 

@@ -8,14 +8,14 @@
 
 namespace qdrantd::cluster {
 
-struct GroupsPlace {
-    QueryPlace query;
+struct GroupsContext {
+    QueryContext query;
     /// Where records are that belong to the groups; its target is null where none are asked for.
-    QueryPlace lookup;
+    QueryContext lookup;
 };
 
-/// REQUIRES: ids in the query were looked up; no group contains a point of `left_out`.
-void run_groups(const GroupsPlace& place, model::GroupsQuery query,
-                std::vector<model::PointKey> left_out, Reply<std::vector<model::PointGroup>> reply);
+/// REQUIRES: ids in the query were looked up; no group contains a point of `excluded_points`.
+void run_groups(const GroupsContext& place, model::GroupsQuery query,
+                std::vector<model::PointKey> excluded_points, Reply<std::vector<model::PointGroup>> reply);
 
 }  // namespace qdrantd::cluster

@@ -26,7 +26,7 @@ struct SameObject {
     }
 };
 
-Error service_error(const net::HttpAnswer& answer) {
+Error service_error(const net::HttpResponse& answer) {
     auto text = answer.body.substr(0, kErrorTextMax);
     if (text.empty()) text = fmt::format("the inference service answered {}", answer.status);
     if (answer.status == 429) {
@@ -51,7 +51,7 @@ Error late() { return {ErrorCode::kTimeout, "Timeout error: Operation 'Inference
 }  // namespace
 
 /// Each distinct object of one request, and the places that wait for it.
-struct Inference::Work {
+struct InferenceClient::Work {
     struct One {
         model::PendingVector object;
         Places places;
@@ -67,19 +67,19 @@ struct Inference::Work {
     }
 };
 
-Inference::Inference(InferenceOptions options, Executor& workers)
+InferenceClient::InferenceClient(InferenceOptions options, Executor& workers)
     : options_(std::move(options)), workers_(workers) {
     if (options_.address.empty()) return;
     callers_.emplace(ThreadPool::Options{
         .name = "inference", .threads = options_.concurrent_requests_max, .queue_capacity = 1000});
 }
 
-void Inference::stop() {
+void InferenceClient::stop() {
     stopping_ = true;
     if (callers_) callers_->stop();
 }
 
-void Inference::fill(Request request, Reply<void> reply) {
+void InferenceClient::fill(Request request, Reply<void> reply) {
     if (request.places.empty()) return reply({});
     auto work = std::make_shared<Work>();
     std::unordered_map<const model::InferenceObject*, std::pair<bool, std::size_t>, ObjectHash,
@@ -101,25 +101,25 @@ void Inference::fill(Request request, Reply<void> reply) {
     work->request = std::move(request);
     work->reply = std::move(reply);
     // Texts may be long, and the caller must not wait for them.
-    const auto posted = workers_.post([this, work] { embed_here(work); });
+    const auto posted = workers_.post([this, work] { embed_locally(work); });
     if (!posted.ok()) work->reply(posted.error());
 }
 
-void Inference::embed_here(const std::shared_ptr<Work>& work) {
+void InferenceClient::embed_locally(const std::shared_ptr<Work>& work) {
     auto embedded = embed_texts(*work);
     if (!embedded.ok() || work->remote.empty()) return work->reply(std::move(embedded));
-    const auto posted = callers_->post([this, work] { work->reply(ask_service(*work)); });
+    const auto posted = callers_->post([this, work] { work->reply(call_service(*work)); });
     if (!posted.ok()) work->reply(posted.error());
 }
 
-Status Inference::embed_texts(Work& work) {
+Status InferenceClient::embed_texts(Work& work) {
     for (const auto& one : work.built_in) {
         if (work.request.deadline.passed()) return late();
         const auto& object = *one.object;
         if (object.kind != model::InferenceObject::Kind::kText)
             return Error{ErrorCode::kBadInput, "Only text input is supported for qdrant/bm25."};
         QD_ASSIGN(const auto embedder, embedder_of(object.options_json));
-        auto weights = work.request.use == model::InferenceUse::kSearch
+        auto weights = work.request.use == model::InferencePurpose::kSearch
                            ? embedder->query(object.text)
                            : embedder->document(object.text);
         Work::put(one, model::SparseVector{std::move(weights.indices), std::move(weights.values)});
@@ -127,13 +127,13 @@ Status Inference::embed_texts(Work& work) {
     return {};
 }
 
-Result<Inference::Embedder> Inference::embedder_of(const std::string& options_json) {
+Result<InferenceClient::Embedder> InferenceClient::embedder_of(const std::string& options_json) {
     {
         const auto known = embedders_.lock();
         const auto found = known->find(options_json);
         if (found != known->end()) return found->second;
     }
-    QD_ASSIGN(auto options, model::read_bm25_options(options_json));
+    QD_ASSIGN(auto options, model::parse_bm25_options(options_json));
     QD_ASSIGN(auto made, text::Bm25Embedder::make(std::move(options)));
     auto embedder = std::make_shared<const text::Bm25Embedder>(std::move(made));
     const auto known = embedders_.lock();
@@ -142,19 +142,19 @@ Result<Inference::Embedder> Inference::embedder_of(const std::string& options_js
     return embedder;
 }
 
-Status Inference::ask_service(Work& work) const {
+Status InferenceClient::call_service(Work& work) const {
     const auto& request = work.request;
     const auto left = std::min<Duration>(options_.timeout, request.deadline.left());
     if (left <= Duration::zero()) return late();
-    net::PostOptions options;
+    net::HttpRequestOptions options;
     options.trust = options_.trust;
     options.redirects_max = kInferenceRedirectsMax;
     options.timeout = std::chrono::ceil<std::chrono::milliseconds>(left);
-    options.keep_going = [this]() -> Status {
+    options.check_cancelled = [this]() -> Status {
         if (!stopping_) return {};
         return Error{ErrorCode::kUnavailable, "the server is stopping"};
     };
-    QD_TRY(options.keep_going());
+    QD_TRY(options.check_cancelled());
     auto token = options_.token;
     if (request.models) {
         options.headers = request.models->headers;
@@ -166,7 +166,7 @@ Status Inference::ask_service(Work& work) const {
     const auto body = model::inference_request_json(objects, request.use, token);
     QD_ASSIGN(const auto answer, session_.send({"POST", options_.address, body}, options));
     if (answer.status < 200 || answer.status > 299) return service_error(answer);
-    QD_ASSIGN(const auto made, model::read_inference_answer(answer.body));
+    QD_ASSIGN(const auto made, model::parse_inference_response(answer.body));
     if (made.vectors.size() != objects.size()) {
         return Error{ErrorCode::kInternal,
                      fmt::format("the inference service made {} vectors of {} objects",

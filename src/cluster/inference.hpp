@@ -23,18 +23,18 @@
 
 namespace qdrantd::cluster {
 
-class Inference {
+class InferenceClient {
   public:
-    Inference(InferenceOptions options, Executor& workers);
-    ~Inference() { stop(); }
+    InferenceClient(InferenceOptions options, Executor& workers);
+    ~InferenceClient() { stop(); }
 
     /// Where a request has objects.
     using Places = std::vector<model::VectorValue*>;
     struct Request {
         Places places;  // live until the reply; each holds a PendingVector
-        model::InferenceUse use = model::InferenceUse::kSearch;
+        model::InferencePurpose use = model::InferencePurpose::kSearch;
         Deadline deadline = Deadline::never();
-        std::shared_ptr<ModelUse> models;  // may be null
+        std::shared_ptr<InferenceContext> models;  // may be null
     };
     /// Replies at once where there is nothing to do.
     void fill(Request request, Reply<void> reply);
@@ -45,10 +45,10 @@ class Inference {
     using Embedder = std::shared_ptr<const text::Bm25Embedder>;
     struct Work;
 
-    void embed_here(const std::shared_ptr<Work>& work);
+    void embed_locally(const std::shared_ptr<Work>& work);
     Status embed_texts(Work& work);
     Result<Embedder> embedder_of(const std::string& options_json);
-    Status ask_service(Work& work) const;
+    Status call_service(Work& work) const;
 
     const InferenceOptions options_;
     Executor& workers_;

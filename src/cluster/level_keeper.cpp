@@ -17,17 +17,17 @@ constexpr Duration kRaiseWait = std::chrono::seconds(10);
 
 }  // namespace
 
-void LevelKeeper::look() {
+void FeatureVersionController::reconcile() {
     const auto pass = gate_.enter();
     if (!pass) return;
     const auto now = log_.published();
-    if (now->state.level() >= meta::kMetadataLevel) return;
+    if (now->state.feature_version() >= meta::kCurrentFeatureVersion) return;
     const auto& peers = now->state.peers();
     const auto failures = transport_.send_failures();
     const auto is_away = [&](const auto& peer) { return failures.contains(peer.second); };
     // A joining peer is no member yet. One that is away says nothing.
     if (!peers.contains(self_) || std::any_of(peers.begin(), peers.end(), is_away)) {
-        look_later();
+        schedule_reconcile();
         return;
     }
     std::vector<PeerId> members;
@@ -37,14 +37,14 @@ void LevelKeeper::look() {
         members.size(), [held = weak_from_this(),
                          members](const Result<std::vector<std::uint32_t>>& levels) mutable {
             const auto keeper = held.lock();
-            if (keeper) keeper->judge(std::move(members), *levels);
+            if (keeper) keeper->propose_if_supported(std::move(members), *levels);
         });
     for (std::size_t i = 0; i < members.size(); ++i) {
         if (members[i] == self_) {
-            gather->part(i)(meta::kMetadataLevel);
+            gather->part(i)(meta::kCurrentFeatureVersion);
             continue;
         }
-        transport_.report_of(
+        transport_.request_report(
             members[i], Deadline::after(kReportWait),
             [part = gather->part(i)](const Result<consensus::PeerReport>& report) mutable {
                 part(report.ok() ? report->metadata_level : 0);
@@ -52,26 +52,26 @@ void LevelKeeper::look() {
     }
 }
 
-void LevelKeeper::judge(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels) {
+void FeatureVersionController::propose_if_supported(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels) {
     const auto pass = gate_.enter();
     if (!pass) return;
     const auto least = *std::min_element(levels.begin(), levels.end());
-    if (least <= log_.published()->state.level()) {
-        look_later();
+    if (least <= log_.published()->state.feature_version()) {
+        schedule_reconcile();
         return;
     }
-    const auto level = std::min(least, meta::kMetadataLevel);
-    log_.propose(meta::RaiseLevel{level, std::move(members)}, Deadline::after(kRaiseWait),
-                 [held = weak_from_this(), level](const Result<bool>& raised) {
+    const auto feature_version = std::min(least, meta::kCurrentFeatureVersion);
+    log_.propose(meta::RaiseFeatureVersion{feature_version, std::move(members)}, Deadline::after(kRaiseWait),
+                 [held = weak_from_this(), feature_version](const Result<bool>& raised) {
                      if (raised.ok() && *raised)
-                         log_info("cluster", "metadata_level_raised", "level={}", level);
-                     if (const auto keeper = held.lock()) keeper->look_later();
+                         log_info("cluster", "metadata_level_raised", "level={}", feature_version);
+                     if (const auto keeper = held.lock()) keeper->schedule_reconcile();
                  });
 }
 
-void LevelKeeper::look_later() {
+void FeatureVersionController::schedule_reconcile() {
     Timer::instance().after(interval_, [held = weak_from_this()] {
-        if (const auto keeper = held.lock()) keeper->look();
+        if (const auto keeper = held.lock()) keeper->reconcile();
     });
 }
 

@@ -13,24 +13,24 @@
 
 namespace qdrantd::cluster {
 
-class LevelKeeper : public std::enable_shared_from_this<LevelKeeper> {
+class FeatureVersionController : public std::enable_shared_from_this<FeatureVersionController> {
   public:
-    static std::shared_ptr<LevelKeeper> make(PeerId self, consensus::MetaLog& log,
+    static std::shared_ptr<FeatureVersionController> make(PeerId self, consensus::MetaLog& log,
                                              consensus::Transport& transport, Duration interval) {
-        return std::make_shared<LevelKeeper>(self, log, transport, interval);
+        return std::make_shared<FeatureVersionController>(self, log, transport, interval);
     }
-    LevelKeeper(PeerId self, consensus::MetaLog& log, consensus::Transport& transport,
+    FeatureVersionController(PeerId self, consensus::MetaLog& log, consensus::Transport& transport,
                 Duration interval)
         : self_(self), log_(log), transport_(transport), interval_(interval) {}
 
-    void begin() { look(); }
+    void begin() { reconcile(); }
     void stop() { gate_.close(); }
 
   private:
-    void look();
-    void look_later();
+    void reconcile();
+    void schedule_reconcile();
     /// What the members said, in the order of `members`.
-    void judge(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels);
+    void propose_if_supported(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels);
 
     const PeerId self_;
     consensus::MetaLog& log_;

@@ -20,13 +20,13 @@ class OneOtherPeer final : public consensus::Transport {
   public:
     void set_peers(const std::map<PeerId, std::string>& /*uris*/) override {}
     void send(raft::Message /*message*/) override {}
-    void report_of(PeerId peer, Deadline /*deadline*/,
+    void request_report(PeerId peer, Deadline /*deadline*/,
                    Reply<consensus::PeerReport> reply) override {
         EXPECT_EQ(peer, kOlderPeer);
         ++asked;
-        if (silent) return reply(Error{ErrorCode::kUnavailable, "down"});
+        if (unresponsive) return reply(Error{ErrorCode::kUnavailable, "down"});
         consensus::PeerReport report;
-        report.metadata_level = level;
+        report.metadata_level = feature_version;
         reply(report);
     }
     void wait_applied(PeerId /*peer*/, std::uint64_t /*index*/, Deadline /*deadline*/,
@@ -37,20 +37,20 @@ class OneOtherPeer final : public consensus::Transport {
         return {};
     }
     std::atomic<int> asked = 0;
-    std::atomic<bool> silent = true;
-    std::atomic<std::uint32_t> level = 0;
+    std::atomic<bool> unresponsive = true;
+    std::atomic<std::uint32_t> feature_version = 0;
 };
 
-TEST(LevelKeeper, RaisesTheLevelOnceEveryMemberSaysThatItReadsIt) {
-    FakeLog log(std::make_shared<AgreedEntries>());
+TEST(FeatureVersionController, RaisesTheLevelOnceEveryMemberSaysThatItReadsIt) {
+    FakeLog log(std::make_shared<CommittedEntries>());
     OneOtherPeer other;
     for (const auto peer : {kOwnPeer, kOlderPeer}) {
-        EXPECT_TRUE(*answer_of<bool>([&](auto reply) {
+        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
             log.propose(meta::PutPeer{peer, fmt::format("http://{}/", peer.value)},
                         Deadline::never(), std::move(reply));
         }));
     }
-    const auto keeper = LevelKeeper::make(kOwnPeer, log, other, std::chrono::milliseconds(1));
+    const auto keeper = FeatureVersionController::make(kOwnPeer, log, other, std::chrono::milliseconds(1));
     keeper->begin();
     const auto until = [](auto condition) {
         const auto deadline = Deadline::after(std::chrono::seconds(20));
@@ -62,11 +62,11 @@ TEST(LevelKeeper, RaisesTheLevelOnceEveryMemberSaysThatItReadsIt) {
         return until([&, before = other.asked.load()] { return other.asked > before + 1; });
     };
     EXPECT_TRUE(asked_again());
-    other.silent = false;
+    other.unresponsive = false;
     EXPECT_TRUE(asked_again());
-    EXPECT_EQ(log.published()->state.level(), 0U);
-    other.level = meta::kMetadataLevel + 1;
-    EXPECT_TRUE(until([&] { return log.published()->state.level() == meta::kMetadataLevel; }));
+    EXPECT_EQ(log.published()->state.feature_version(), 0U);
+    other.feature_version = meta::kCurrentFeatureVersion + 1;
+    EXPECT_TRUE(until([&] { return log.published()->state.feature_version() == meta::kCurrentFeatureVersion; }));
     keeper->stop();
 }
 

@@ -24,7 +24,7 @@ using Results = std::vector<model::UpdateResult>;
 /// Runs the operations of one request one after the other, ending with the first failure.
 class Sequence : public std::enable_shared_from_this<Sequence> {
   public:
-    Sequence(Registry::CollectionPtr target, std::vector<model::UpdateOperation> operations,
+    Sequence(CollectionRegistry::CollectionPtr target, std::vector<model::UpdateOperation> operations,
              std::vector<model::ShardKeySelector> keys, collection::WriteOptions how,
              Reply<Results> reply)
         : target_(std::move(target)),
@@ -43,8 +43,8 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
             auto stored = *sizes;
             stored.resident_percent = resident_memory_percent();
             for (const auto& operation : self->operations_) {
-                if (!model::grows(limits, operation)) continue;
-                auto fits = model::check_growth(limits, operation, stored);
+                if (!model::is_subject_to_size_limits(limits, operation)) continue;
+                auto fits = model::check_size_limits(limits, operation, stored);
                 if (!fits.ok()) return self->reply_(std::move(fits).error());
             }
             self->next();
@@ -82,7 +82,7 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
         part_results_.clear();
     }
 
-    Registry::CollectionPtr target_;
+    CollectionRegistry::CollectionPtr target_;
     std::vector<model::UpdateOperation> operations_;
     const std::vector<model::ShardKeySelector> keys_;
     const collection::WriteOptions how_;
@@ -94,8 +94,8 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
 };
 
 /// The places where the operations have objects instead of vectors.
-Inference::Places pending_in(std::vector<model::UpdateOperation>& operations) {
-    Inference::Places places;
+InferenceClient::Places pending_in(std::vector<model::UpdateOperation>& operations) {
+    InferenceClient::Places places;
     const auto look = [&places](auto& points) {
         for (auto& point : points) {
             for (auto& vector : point.vectors) {
@@ -114,7 +114,7 @@ Inference::Places pending_in(std::vector<model::UpdateOperation>& operations) {
 /// The collection of that name, if `check` allows the request there. Null once `reply` has been
 /// given the refusal.
 template <typename T, typename Check>
-Registry::CollectionPtr admit(const Registry& registry, const std::string& name, Reply<T>& reply,
+CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, const std::string& name, Reply<T>& reply,
                               Check check) {
     auto target = registry.find(name);
     if (!target.ok()) {
@@ -132,7 +132,7 @@ Registry::CollectionPtr admit(const Registry& registry, const std::string& name,
 Status check_update(const collection::Collection& target,
                     const std::vector<model::UpdateOperation>& operations,
                     const WriteContext& context) {
-    const StrictRequest strict(target);
+    const StrictModeChecker strict(target);
     const auto config = target.config();
     // Those behind it are looked at in their turn: what is in front of a mistake is done (spec
     // data.md §3.11).
@@ -170,7 +170,7 @@ void LocalPointService::update(const std::string& collection,
     if (places.empty()) return apply(collection, std::move(*held), context, std::move(reply));
     // Before models are asked, which may cost.
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
-        const StrictRequest strict(found);
+        const StrictModeChecker strict(found);
         for (const auto& operation : *held)
             QD_TRY(strict.check(operation));
         return strict.check_timeout(context.timeout_sec);
@@ -178,7 +178,7 @@ void LocalPointService::update(const std::string& collection,
     if (!target) return;
     if (context.deadline.is_never()) context.deadline = Deadline::after(kWriteWait);
     inference_.fill(
-        {std::move(places), model::InferenceUse::kUpdate, context.deadline, context.models},
+        {std::move(places), model::InferencePurpose::kUpdate, context.deadline, context.models},
         [this, held, collection, context, reply = std::move(reply)](const Status& filled) mutable {
             if (!filled.ok()) return reply(filled.error());
             apply(collection, std::move(*held), context, std::move(reply));
@@ -199,14 +199,14 @@ void LocalPointService::apply(const std::string& collection,
     if (context.report) {
         const bool indexed = !target->schema().empty();
         for (const auto& operation : operations)
-            context.report->add(shard::written_by(operation, indexed));
+            context.report->add(shard::write_usage(operation, indexed));
     }
-    const auto limits = StrictRequest(*target).growth_limits(operations);
+    const auto limits = StrictModeChecker(*target).growth_limits(operations);
     auto explained = explained_filter(operations, context);
     const auto first_keys = keys_at(context.keys, 0);
-    if (turns_) {
-        if (auto room = turns_->check_room(); !room.ok()) return reply(std::move(room).error());
-        reply = [turns = turns_, reply = std::move(reply)](Result<Results> results) mutable {
+    if (limiter_) {
+        if (auto room = limiter_->check_capacity(); !room.ok()) return reply(std::move(room).error());
+        reply = [turns = limiter_, reply = std::move(reply)](Result<Results> results) mutable {
             reply(std::move(results));
             turns->leave();
         };
@@ -217,7 +217,7 @@ void LocalPointService::apply(const std::string& collection,
     if (explained) {
         collection::ReadOptions read;
         read.deadline = how.deadline;
-        read.hidden_too = true;
+        read.include_deferred = true;
         read.shard_key = first_keys;
         read.report = context.report->stage("delete");
         auto begin = [target, sequence, explained = std::move(explained), read] {
@@ -226,7 +226,7 @@ void LocalPointService::apply(const std::string& collection,
                 {explained, true}, read,
                 [sequence](const Result<std::uint64_t>& /*points*/) { sequence->next(); });
         };
-        return turns_ ? turns_->run(how.deadline, std::move(begin), expire) : begin();
+        return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
     }
     auto begin = [sequence, limits] {
         if (limits != nullptr) {
@@ -235,14 +235,14 @@ void LocalPointService::apply(const std::string& collection,
             sequence->next();
         }
     };
-    return turns_ ? turns_->run(how.deadline, std::move(begin), expire) : begin();
+    return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
 }
 
 void LocalPointService::retrieve(const std::string& collection, model::RetrieveRequest request,
                                  ReadContext context, Reply<std::vector<model::Record>> reply) {
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
         QD_TRY(model::validate_vector_selector(found.config()->params, request.with_vector));
-        return StrictRequest(found).check_timeout(context.timeout_sec);
+        return StrictModeChecker(found).check_timeout(context.timeout_sec);
     });
     if (!target) return;
     target->retrieve(std::move(request), options_of(*target, context, "points"),
@@ -253,7 +253,7 @@ void LocalPointService::scroll(const std::string& collection, model::ScrollReque
                                ReadContext context, Reply<model::ScrollPage> reply) {
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
         QD_TRY(model::validate_vector_selector(found.config()->params, request.with_vector));
-        return StrictRequest(found).check(request, context.timeout_sec);
+        return StrictModeChecker(found).check(request, context.timeout_sec);
     });
     if (!target) return;
     target->scroll(std::move(request), options_of(*target, context, "scroll"),
@@ -263,8 +263,8 @@ void LocalPointService::scroll(const std::string& collection, model::ScrollReque
 void LocalPointService::count(const std::string& collection, model::CountRequest request,
                               ReadContext context, Reply<std::uint64_t> reply) {
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
-        if (context.own) return {};
-        return StrictRequest(found).check(request, context.timeout_sec);
+        if (context.is_internal) return {};
+        return StrictModeChecker(found).check(request, context.timeout_sec);
     });
     if (!target) return;
     target->count(std::move(request), options_of(*target, context, "count"), std::move(reply));
@@ -273,7 +273,7 @@ void LocalPointService::count(const std::string& collection, model::CountRequest
 void LocalPointService::clean_up(const std::string& collection, ShardId shard, WriteContext context,
                                  Reply<model::UpdateResult> reply) {
     const auto target = admit(registry_, collection, reply, [&](const auto& found) {
-        return StrictRequest(found).check_timeout(context.timeout_sec);
+        return StrictModeChecker(found).check_timeout(context.timeout_sec);
     });
     if (!target) return;
     const auto deadline =

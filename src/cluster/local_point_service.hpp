@@ -14,13 +14,13 @@ namespace qdrantd::cluster {
 class LocalPointService final : public PointService {
   public:
     /// `updates_max`: carried out at one time; 0: no limit.
-    LocalPointService(const Registry& registry, Inference& inference, Executor& workers,
+    LocalPointService(const CollectionRegistry& registry, InferenceClient& inference, Executor& workers,
                       Duration read_timeout, std::size_t updates_max = 0)
         : registry_(registry),
           inference_(inference),
           workers_(workers),
           read_timeout_(read_timeout),
-          turns_(updates_max == 0 ? nullptr : std::make_shared<UpdateTurns>(updates_max)) {}
+          limiter_(updates_max == 0 ? nullptr : std::make_shared<UpdateLimiter>(updates_max)) {}
 
     void update(const std::string& collection, std::vector<model::UpdateOperation> operations,
                 WriteContext context, Reply<std::vector<model::UpdateResult>> reply) override;
@@ -41,11 +41,11 @@ class LocalPointService final : public PointService {
                                                      ReadContext context,
                                                      std::string_view stage) const;
 
-    const Registry& registry_;
-    Inference& inference_;
+    const CollectionRegistry& registry_;
+    InferenceClient& inference_;
     Executor& workers_;
     const Duration read_timeout_;
-    const std::shared_ptr<UpdateTurns> turns_;  // shared with answers; null: no limit
+    const std::shared_ptr<UpdateLimiter> limiter_;  // shared with answers; null: no limit
 };
 
 }  // namespace qdrantd::cluster

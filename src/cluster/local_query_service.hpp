@@ -13,13 +13,13 @@ namespace qdrantd::cluster {
 
 class LocalQueryService final : public QueryService {
   public:
-    struct Parts {
-        const Registry* registry = nullptr;
+    struct Dependencies {
+        const CollectionRegistry* registry = nullptr;
         Executor* workers = nullptr;  // for what takes time and asks no shard
-        Inference* inference = nullptr;
+        InferenceClient* inference = nullptr;
         Duration read_timeout{};  // where the request says none
     };
-    explicit LocalQueryService(const Parts& parts) : parts_(parts) {}
+    explicit LocalQueryService(const Dependencies& parts) : deps_(parts) {}
 
     void query(const std::string& collection, std::vector<model::Query> queries,
                ReadContext context,
@@ -34,15 +34,15 @@ class LocalQueryService final : public QueryService {
   private:
     /// The collection, once strict mode allows the request there; the context then has a deadline.
     template <typename T>
-    Result<Registry::CollectionPtr> admit(const std::string& name, const T& request,
+    Result<CollectionRegistry::CollectionPtr> admit(const std::string& name, const T& request,
                                           ReadContext& context) const;
-    [[nodiscard]] QueryPlace place(const Registry::CollectionPtr& target,
+    [[nodiscard]] QueryContext place(const CollectionRegistry::CollectionPtr& target,
                                    const ReadContext& context) const;
     /// Makes queries ready to be planned: no vector is missing.
     void prepare(const std::string& name, std::vector<model::Query> queries,
-                 const ReadContext& context, Reply<LookedUp> reply) const;
+                 const ReadContext& context, Reply<ResolvedQueries> reply) const;
 
-    const Parts parts_;
+    const Dependencies deps_;
 };
 
 }  // namespace qdrantd::cluster

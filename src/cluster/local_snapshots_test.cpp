@@ -64,14 +64,14 @@ class LocalSnapshotsTest : public ::testing::Test {
     }
     void begin(SnapshotOptions options) {
         if (snapshots_) snapshots_->stop();
-        snapshots_ = std::make_unique<LocalSnapshots>(LocalSnapshots::Parts{
+        snapshots_ = std::make_unique<LocalSnapshots>(LocalSnapshots::Dependencies{
             kSelf, storage_, std::move(options), &peer_.registry, &peer_.collections, &log_,
             [this](std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply) {
-                peer_.reconciler.when_settled(uid, index, deadline, std::move(reply));
+                peer_.reconciler.when_reconciled(uid, index, deadline, std::move(reply));
             }});
     }
     Result<SnapshotDescription> make(const std::string& collection) {
-        return answer_of<SnapshotDescription>([&](auto reply) {
+        return await_reply<SnapshotDescription>([&](auto reply) {
             snapshots_->create({collection, {}}, std::move(reply));
         });
     }
@@ -79,16 +79,16 @@ class LocalSnapshotsTest : public ::testing::Test {
         return fmt::format("{}/snapshots/{}/{}", storage_, collection, name);
     }
     Result<bool> recover(const std::string& collection, const std::string& path) {
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             snapshots_->recover({collection, {}}, "file://" + path, {}, std::move(reply));
         });
     }
     /// What unfinished work left.
     std::size_t leftovers() const {
         std::size_t count = 0;
-        for (const auto* folder : {"/tmp", "/snapshots/work:tmp"}) {
-            if (!fs::exists(storage_ + folder)) continue;
-            for ([[maybe_unused]] const auto& entry : fs::directory_iterator(storage_ + folder))
+        for (const auto* directory : {"/tmp", "/snapshots/work:tmp"}) {
+            if (!fs::exists(storage_ + directory)) continue;
+            for ([[maybe_unused]] const auto& entry : fs::directory_iterator(storage_ + directory))
                 ++count;
         }
         return count;
@@ -99,9 +99,9 @@ class LocalSnapshotsTest : public ::testing::Test {
     }
 
     /// In memory where there is such a folder: much is synced here.
-    TestFolder folder_{fs::exists("/dev/shm") ? "/dev/shm" : ::testing::TempDir()};
-    const std::string storage_ = folder_.sub("storage");
-    const std::shared_ptr<AgreedEntries> agreed_ = std::make_shared<AgreedEntries>();
+    TestDirectory directory_{fs::exists("/dev/shm") ? "/dev/shm" : ::testing::TempDir()};
+    const std::string storage_ = directory_.sub("storage");
+    const std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
     FakeLog log_;
     TestPeer peer_;
     std::unique_ptr<LocalSnapshots> snapshots_;
@@ -194,7 +194,7 @@ TEST_F(LocalSnapshotsTest, WorkHasLimitsOfTimeAndRoom) {
     const auto full = make("c");
     ASSERT_FALSE(full.ok());
     EXPECT_EQ(full.error().code, ErrorCode::kInsufficientStorage);
-    EXPECT_FALSE(snapshots_->new_upload().ok());
+    EXPECT_FALSE(snapshots_->new_upload_path().ok());
     EXPECT_EQ(leftovers(), 0U);
 }
 
@@ -204,14 +204,14 @@ TEST_F(LocalSnapshotsTest, AnUploadOnAnotherDiskIsKept) {
     const auto made = make("c");
     ASSERT_TRUE(made.ok()) << describe(made.error());
     SnapshotOptions options;
-    options.temp_path = folder_.sub("temp");
+    options.temp_path = directory_.sub("temp");
     begin(options);
-    const auto uploaded = snapshots_->new_upload();
+    const auto uploaded = snapshots_->new_upload_path();
     ASSERT_TRUE(uploaded.ok()) << describe(uploaded.error());
     EXPECT_TRUE(uploaded->starts_with(options.temp_path));
     fs::copy_file(path_of("c", made->name), *uploaded);
     TwoDisks disks;
-    const auto recovered = answer_of<bool>([&](auto reply) {
+    const auto recovered = await_reply<bool>([&](auto reply) {
         snapshots_->recover_upload({"c", {}}, {*uploaded, "kept.snapshot"}, {}, std::move(reply));
     });
     ASSERT_TRUE(recovered.ok()) << describe(recovered.error());

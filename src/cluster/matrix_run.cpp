@@ -16,7 +16,7 @@ namespace {
 /// search, whatever the vectors are.
 class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
   public:
-    MatrixRun(QueryPlace place, model::MatrixRequest request, Reply<model::DistanceMatrix> reply)
+    MatrixRun(QueryContext place, model::MatrixRequest request, Reply<model::DistanceMatrix> reply)
         : place_(std::move(place)), request_(std::move(request)), reply_(std::move(reply)) {}
 
     void start() {
@@ -91,7 +91,7 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
         reply_(std::move(matrix_));
     }
 
-    const QueryPlace place_;
+    const QueryContext place_;
     model::MatrixRequest request_;
     Reply<model::DistanceMatrix> reply_;
     Hits points_;
@@ -101,7 +101,7 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
 
 }  // namespace
 
-void run_matrix(const QueryPlace& place, model::MatrixRequest request,
+void run_matrix(const QueryContext& place, model::MatrixRequest request,
                 Reply<model::DistanceMatrix> reply) {
     std::make_shared<MatrixRun>(place, std::move(request), std::move(reply))->start();
 }

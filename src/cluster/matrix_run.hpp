@@ -7,7 +7,7 @@
 
 namespace qdrantd::cluster {
 
-void run_matrix(const QueryPlace& place, model::MatrixRequest request,
+void run_matrix(const QueryContext& place, model::MatrixRequest request,
                 Reply<model::DistanceMatrix> reply);
 
 }  // namespace qdrantd::cluster

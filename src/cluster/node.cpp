@@ -82,8 +82,8 @@ class LocalNode final : public Node {
             return Error{ErrorCode::kIo, fmt::format("cannot use the storage folder {}: {}",
                                                      options.storage_path, error.message())};
         }
-        QD_ASSIGN(auto lock, FolderLock::take(options.storage_path));
-        QD_TRY(refuse_old_storage(options.storage_path));
+        QD_ASSIGN(auto lock, DirectoryLock::take(options.storage_path));
+        QD_TRY(reject_legacy_storage(options.storage_path));
         auto node = std::unique_ptr<LocalNode>(new LocalNode(options, std::move(lock)));
         QD_TRY(node->open_metadata());
         return std::unique_ptr<Node>(std::move(node));
@@ -98,10 +98,10 @@ class LocalNode final : public Node {
     SnapshotService& snapshots() override { return *snapshots_; }
     HealthService& health() override { return *health_; }
     BackupService& backups() override { return *backups_; }
-    CostService& costs() override { return *peer_costs_; }
+    UsageService& costs() override { return *peer_costs_; }
     AuditService& audit() override { return *audit_; }
-    Status restore(const StartSnapshots& wanted) override {
-        return snapshots_->restore_at_start(wanted);
+    Status restore(const StartupSnapshots& wanted) override {
+        return snapshots_->restore_at_startup(wanted);
     }
     PeerId peer() const override { return self_; }
     consensus::Consensus* consensus() override { return consensus_; }
@@ -121,23 +121,23 @@ class LocalNode final : public Node {
         backups_->start();
     }
 
-    void end_snapshots() override {
-        backups_->refuse();
-        snapshots_->refuse();
+    void cancel_snapshots() override {
+        backups_->begin_shutdown();
+        snapshots_->begin_shutdown();
     }
 
-    void hand_over() override {
+    void transfer_leadership() override {
         if (!replica_lane_) return;
-        depart({self_, replica_lane_.get(), directory_.get(), options_.cluster->calls},
+        leave_replica_sets({self_, replica_lane_.get(), directory_.get(), options_.cluster->calls},
                kHandOverTime);
     }
 
     void stop() override {
         if (stopped_) return;
         stopped_ = true;
-        if (backups_) backups_->refuse();
-        if (snapshots_) snapshots_->refuse();
-        if (reconciler_) reconciler_->refuse();
+        if (backups_) backups_->begin_shutdown();
+        if (snapshots_) snapshots_->begin_shutdown();
+        if (reconciler_) reconciler_->begin_shutdown();
         if (fenced_) fenced_->fence().stop();
         // Answers of other peers may come until the network stops, and find nothing of this.
         open_requests_->close();
@@ -170,7 +170,7 @@ class LocalNode final : public Node {
     }
 
   private:
-    LocalNode(const NodeOptions& options, std::unique_ptr<FolderLock> lock)
+    LocalNode(const NodeOptions& options, std::unique_ptr<DirectoryLock> lock)
         : options_(options),
           lock_(std::move(lock)),
           spare_(options.storage_path),
@@ -190,10 +190,10 @@ class LocalNode final : public Node {
                        .queue_capacity = 100000,
                        .nice = 10}),
           checkpoints_({.name = "checkpoint", .threads = 2, .queue_capacity = 100000, .nice = 10}),
-          open_shards_(collection::OpenShards::make(options.open_shards, writers_)),
+          open_shards_(collection::OpenShardCache::make(options.open_shards, writers_)),
           costs_(options.slow_query),
           comparisons_({.name = "compare",
-                        .threads = CopyComparer::kDigestsMax,
+                        .threads = ReplicaScrubber::kDigestsMax,
                         .queue_capacity = 1000,
                         .nice = 10}),
           inference_(options.inference, searchers_),
@@ -202,20 +202,20 @@ class LocalNode final : public Node {
 
     /// A full disk must not keep the server from starting: then collections can be deleted.
     Result<std::unique_ptr<consensus::MetaStore>> open_store(PeerId wanted) {
-        spare_.tend();
+        spare_.maintain();
         auto reserve = std::make_shared<store::WriteReserve>(options_.storage_path);
         reserve->start();
-        store::keep_reserve(shared_, std::move(reserve));
+        store::set_write_reserve(shared_, std::move(reserve));
         while (true) {
             auto store = consensus::MetaStore::open(options_.storage_path + "/meta", shared_,
-                                                    wanted, [this] { spare_.tend(); });
+                                                    wanted, [this] { spare_.maintain(); });
             const bool full = !store.ok() && store.error().code == ErrorCode::kInsufficientStorage;
-            if (!full || !spare_.give()) return store;
+            if (!full || !spare_.release_one()) return store;
         }
     }
 
     Status open_metadata() {
-        const auto wanted = options_.cluster ? options_.cluster->wanted_peer : PeerId();
+        const auto wanted = options_.cluster ? options_.cluster->requested_peer_id : PeerId();
         QD_ASSIGN(auto store, open_store(wanted));
         self_ = store->identity().peer;
         Reconciler::Options reconciling{
@@ -232,14 +232,14 @@ class LocalNode final : public Node {
             options_.opened,
             [this](const std::string& name) { return costs_.watch(name); },
             options_.optimizers,
-            options_.shards_opened_at_once};
+            options_.shard_open_concurrency};
         reconciler_ = std::make_unique<Reconciler>(std::move(reconciling));
         consensus::Transport* transport = nullptr;
         if (options_.cluster) {
             consensus::MetaObserver* observer = reconciler_.get();
             if (has_copies()) {
                 directory_ = std::make_unique<ReplicaDirectory>(
-                    ReplicaDirectory::Parts{self_, start_, boot_id(), options_.cluster->calls,
+                    ReplicaDirectory::Dependencies{self_, start_, boot_id(), options_.cluster->calls,
                                             &registry_, reconciler_.get(), options_.listener});
                 observer = directory_.get();
             }
@@ -253,7 +253,7 @@ class LocalNode final : public Node {
         if (directory_) connect_copies();
         QD_TRY(reconciler_->load(log_->published(), is_joining()));
         make_services(transport);
-        return snapshots_->tidy();
+        return snapshots_->remove_leftovers();
     }
 
     /// Shards have copies on other peers, or may have them once.
@@ -262,93 +262,93 @@ class LocalNode final : public Node {
     }
 
     void connect_copies() {
-        ReplicaLane::Parts parts;
+        ReplicaControlLoop::Dependencies parts;
         parts.self = self_;
         parts.consensus = consensus_;
         parts.calls = options_.cluster->calls;
         parts.directory = directory_.get();
         parts.controller.incoming_max = options_.incoming_transfers_max;
         parts.controller.outgoing_max = options_.outgoing_transfers_max;
-        parts.on_majority = [this](bool led, bool cut_off) { stand_ins_->turn(led, cut_off); };
-        parts.at_turn = [this] {
-            copy_mender_->turn();
-            copy_comparer_->turn();
-            branch_merges_->turn();
-            unmerged_->turn();
-            common_time_->turn();
+        parts.on_quorum_status = [this](bool led, bool cut_off) { stand_ins_->tick(led, cut_off); };
+        parts.on_tick = [this] {
+            copy_mender_->tick();
+            copy_comparer_->tick();
+            branch_merges_->tick();
+            unmerged_->tick();
+            common_time_->tick();
         };
-        replica_lane_ = std::make_unique<ReplicaLane>(parts);
+        replica_lane_ = std::make_unique<ReplicaControlLoop>(parts);
         directory_->connect([this](ShardChange change) { replica_lane_->propose(change); },
                             [this] { return log_->published(); });
-        directory_->on_motion([this] { replica_lane_->hurry(); });
+        directory_->on_catch_up_change([this] { replica_lane_->poll_faster(); });
         make_stand_ins();
         fenced_.emplace(points_, queries_, *replica_lane_, directory_->lease(), *reconciler_, *log_,
                         searchers_, options_.read_timeout);
-        fenced_->serve_in(call_table_);
-        whole_copies_ = std::make_unique<WholeCopies>(WholeCopies::Parts{
+        fenced_->register_handlers(call_table_);
+        whole_copies_ = std::make_unique<ResyncManager>(ResyncManager::Dependencies{
             self_, options_.storage_path + "/copies", options_.cluster->calls, &registry_,
-            [this](const ShardName& shard) { return directory_->find_set(shard); }, 2,
+            [this](const GlobalShardId& shard) { return directory_->find_set(shard); }, 2,
             options_.placement.copy_bytes_per_sec});
-        whole_copies_->serve_in(call_table_);
-        copy_comparer_ = std::make_unique<CopyComparer>(
-            CopyComparer::Parts{self_, options_.cluster->calls, directory_.get()});
-        copy_comparer_->serve_in(call_table_);
-        copy_mender_ = std::make_unique<CopyMender>(CopyMender::Parts{
+        whole_copies_->register_handlers(call_table_);
+        copy_comparer_ = std::make_unique<ReplicaScrubber>(
+            ReplicaScrubber::Dependencies{self_, options_.cluster->calls, directory_.get()});
+        copy_comparer_->register_handlers(call_table_);
+        copy_mender_ = std::make_unique<ReplicaRepairer>(ReplicaRepairer::Dependencies{
             self_, directory_.get(),
             [this](const ShardChange& change) { replica_lane_->propose(change); },
-            [this](const ShardName& shard, replication::Incarnation incarnation, PeerId from) {
+            [this](const GlobalShardId& shard, replication::Incarnation incarnation, PeerId from) {
                 ignore_result(whole_copies_->fetch(shard, incarnation, from), "asked again");
             }});
-        directory_->on_need(
-            [this](const ShardName& shard, const replication::TransferNeeded& need) {
-                whole_copies_->needed(shard, need);
+        directory_->on_resync_needed(
+            [this](const GlobalShardId& shard, const replication::ResyncRequest& need) {
+                whole_copies_->request_resync(shard, need);
                 show_files_needed(shard, need.peer);
             });
-        directory_->on_filling(
-            [this](const ShardName& shard) { return whole_copies_->coming(shard).has_value(); });
+        directory_->set_is_resyncing(
+            [this](const GlobalShardId& shard) { return whole_copies_->incoming_stage(shard).has_value(); });
         directory_->load(log_->published());
         call_table_.serve(CallKind::kReport, [this](PeerId from, const std::string& body, Deadline,
                                                     Reply<std::string> reply) {
-            replica_lane_->answer_report(from, body, std::move(reply));
+            replica_lane_->handle_report(from, body, std::move(reply));
         });
         call_table_.serve(CallKind::kPropose, [this](PeerId from, const std::string& body, Deadline,
                                                      Reply<std::string> reply) {
-            replica_lane_->answer_proposals(from, body, std::move(reply));
+            replica_lane_->handle_proposals(from, body, std::move(reply));
         });
-        call_table_.serve(CallKind::kHandOver, [this](PeerId, const std::string& body, Deadline,
+        call_table_.serve(CallKind::kTransferLeadership, [this](PeerId, const std::string& body, Deadline,
                                                       Reply<std::string> reply) {
             const auto wanted = decode_shard_changes(body);
             if (!wanted.ok()) return reply(wanted.error());
-            directory_->hand_over(*wanted);
+            directory_->transfer_leadership(*wanted);
             reply(std::string());
         });
-        copy_reports_ = std::make_unique<CopyReports>(
-            CopyReports::Parts{self_, options_.cluster->calls, [this](const ShardName& shard) {
-                                   const auto copy = directory_->copy_here(shard);
+        copy_reports_ = std::make_unique<ReplicaReportCollector>(
+            ReplicaReportCollector::Dependencies{self_, options_.cluster->calls, [this](const GlobalShardId& shard) {
+                                   const auto copy = directory_->local_replica(shard);
                                    return copy ? copy->report() : std::nullopt;
                                }});
-        copy_reports_->serve_in(call_table_);
-        call_table_.hear(
+        copy_reports_->register_handlers(call_table_);
+        call_table_.set_listener(
             [this](PeerId from, const std::string& message) { directory_->take(from, message); });
     }
 
     void make_stand_ins() {
-        stand_ins_ = StandIns::make(
-            {self_, options_.cluster->calls, consensus_, directory_.get(), options_.stand_ins});
-        stand_ins_->serve_in(call_table_);
+        stand_ins_ = DegradedPrimaryManager::make(
+            {self_, options_.cluster->calls, consensus_, directory_.get(), options_.degraded_primaries});
+        stand_ins_->register_handlers(call_table_);
         unmerged_ = UnmergedTracker::make({self_, options_.storage_path, options_.cluster->calls,
-                                           &registry_, log_.get(), options_.stand_ins});
-        unmerged_->serve_in(call_table_);
-        directory_->on_forgetting_times(
+                                           &registry_, log_.get(), options_.degraded_primaries});
+        unmerged_->register_handlers(call_table_);
+        directory_->set_may_forget_times(
             [this](std::uint64_t uid) { return unmerged_->may_forget_times(uid); });
         branch_merges_ =
-            BranchMerges::make({self_, options_.cluster->calls, directory_.get(), &background_,
+            DivergentLogMerger::make({self_, options_.cluster->calls, directory_.get(), &background_,
                                 [this] { return next_id(); }, unmerged_.get(), log_.get(), &shared_,
                                 [this] {
                                     return directory_->lease().may_serve(directory_->applied(),
                                                                          SystemClock::boot_now());
                                 }});
-        branch_merges_->serve_in(call_table_);
+        branch_merges_->register_handlers(call_table_);
         common_time_.emplace(options_.storage_path, boot_id(), directory_->time(), checkpoints_);
         common_time_->load();
     }
@@ -356,47 +356,47 @@ class LocalNode final : public Node {
     OperationId next_id() { return {operations_from_, ++operations_}; }
 
     /// For those who wait until the shards here are as the metadata says.
-    std::function<void(std::uint64_t, std::uint64_t, Deadline, Reply<bool>)> when_settled() {
+    std::function<void(std::uint64_t, std::uint64_t, Deadline, Reply<bool>)> when_reconciled() {
         return
             [this](std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply) {
-                reconciler_->when_settled(uid, index, deadline, std::move(reply));
+                reconciler_->when_reconciled(uid, index, deadline, std::move(reply));
             };
     }
 
     void make_points_lane(consensus::Transport* transport) {
-        PointsLane::Parts parts;
+        PointMigrationScheduler::Dependencies parts;
         parts.copy.self = self_;
         parts.copy.log = log_.get();
         parts.copy.registry = &registry_;
         parts.copy.calls = options_.cluster->calls;
         parts.copy.unmerged = unmerged_.get();
-        parts.copy.when_settled = when_settled();
-        parts.copy.when_shown = std::bind_front(
+        parts.copy.when_reconciled = when_reconciled();
+        parts.copy.when_applied_on_peers = std::bind_front(
             &PeerCatchUp::wait,
             std::make_shared<PeerCatchUp>(transport, self_, fenced_->lease_remaining()));
-        parts.filling = [this](const ShardName& shard) {
-            return whole_copies_->coming(shard).has_value();
+        parts.filling = [this](const GlobalShardId& shard) {
+            return whole_copies_->incoming_stage(shard).has_value();
         };
-        points_lane_ = std::make_unique<PointsLane>(parts);
+        points_lane_ = std::make_unique<PointMigrationScheduler>(parts);
     }
 
     void make_reshard_lane() {
-        ReshardRun::Parts parts;
+        ReshardingJob::Dependencies parts;
         parts.self = self_;
         parts.log = log_.get();
         parts.registry = &registry_;
         parts.calls = options_.cluster->calls;
-        parts.when_settled = when_settled();
-        parts.leads = [this] { return consensus_->status().role == raft::Role::kLeader; };
+        parts.when_reconciled = when_reconciled();
+        parts.is_leader = [this] { return consensus_->status().role == raft::Role::kLeader; };
         parts.term = [this] { return consensus_->status().term; };
         parts.unmerged = unmerged_.get();
         parts.lease_remaining = fenced_->lease_remaining();
-        reshard_lane_ = std::make_unique<ReshardLane>(parts);
-        reshard_lane_->serve_in(call_table_);
+        reshard_lane_ = std::make_unique<ReshardingScheduler>(parts);
+        reshard_lane_->register_handlers(call_table_);
     }
 
     /// A listed transfer by the log, which does not reach, goes on by the other method.
-    void show_files_needed(const ShardName& shard, PeerId to) {
+    void show_files_needed(const GlobalShardId& shard, PeerId to) {
         using Method = meta::TransferMethod;
         const auto now = log_->published();
         const auto method = options_.transfer_method.value_or(Method::kSnapshot);
@@ -415,10 +415,10 @@ class LocalNode final : public Node {
         }
     }
 
-    [[nodiscard]] Reconciler::ElsewhereClient elsewhere() {
+    [[nodiscard]] Reconciler::RemoteClientFactory elsewhere() {
         return [this](const auto& name, const auto& record,
                       const auto& placement) -> std::shared_ptr<collection::ShardClient> {
-            if (!has_copies()) return serve_elsewhere(nullptr, nullptr, name, record, placement);
+            if (!has_copies()) return make_remote_shard_client(nullptr, nullptr, name, record, placement);
             return make_router({record.uid, record.incarnation, placement.shard});
         };
     }
@@ -427,18 +427,18 @@ class LocalNode final : public Node {
     [[nodiscard]] decltype(Reconciler::Options::closed) closed() {
         if (!options_.recovery_mode) return nullptr;
         return [this](const auto& record, const auto& placement) {
-            const ShardName name{record.uid, record.incarnation, placement.shard};
+            const GlobalShardId name{record.uid, record.incarnation, placement.shard};
             return make_unloaded_shard(*options_.recovery_mode,
                                        [this, name] { return has_other_copy(name); });
         };
     }
 
     /// Whether a copy in sync is on another peer that runs.
-    [[nodiscard]] bool has_other_copy(const ShardName& name) const {
+    [[nodiscard]] bool has_other_copy(const GlobalShardId& name) const {
         const auto set = directory_ ? directory_->find_set(name) : nullptr;
-        return set && std::any_of(set->copies.begin(), set->copies.end(), [this](const auto& copy) {
+        return set && std::any_of(set->replicas.begin(), set->replicas.end(), [this](const auto& copy) {
                    return copy.in_sync && copy.peer != self_ &&
-                          !options_.cluster->calls->refuses(copy.peer);
+                          !options_.cluster->calls->connection_refused(copy.peer);
                });
     }
 
@@ -448,15 +448,15 @@ class LocalNode final : public Node {
     }
 
     /// Requests for a shard go to its copies, wherever they are.
-    std::shared_ptr<collection::ShardClient> make_router(const ShardName& name) {
+    std::shared_ptr<collection::ShardClient> make_router(const GlobalShardId& name) {
         using Clients = std::map<PeerId, std::shared_ptr<collection::ShardClient>>;
         auto remote = std::make_shared<Guarded<Clients>>();
         auto* calls = options_.cluster->calls;
-        ReplicaRouter::Parts parts;
+        ReplicaRouter::Dependencies parts;
         parts.self = self_;
         parts.shard = name.shard;
         parts.set = directory_->set_of(name);
-        parts.copy_on = [this, name, calls,
+        parts.replica_on = [this, name, calls,
                          remote](PeerId peer) -> std::shared_ptr<collection::ShardClient> {
             if (peer == self_) {
                 const auto found = registry_.find(name.uid, name.incarnation);
@@ -469,15 +469,15 @@ class LocalNode final : public Node {
                                            [this] { return log_->published()->index; });
             return client;
         };
-        parts.refuses = [calls](PeerId peer) { return calls->refuses(peer); };
-        parts.silent = [calls](PeerId peer) { return calls->silent(peer); };
+        parts.connection_refused = [calls](PeerId peer) { return calls->connection_refused(peer); };
+        parts.unresponsive = [calls](PeerId peer) { return calls->unresponsive(peer); };
         parts.next_id = [this] { return next_id(); };
-        parts.unconfirmed = [this, name] { stand_ins_->wanted(name); };
-        parts.why_no_stand_in = [this, name] { return stand_ins_->why_none(name); };
-        parts.lacks_here = [this, name] {
-            const auto copy = directory_->copy_here(name);
+        parts.on_commit_stalled = [this, name] { stand_ins_->wanted(name); };
+        parts.why_no_degraded_primary = [this, name] { return stand_ins_->unavailable_reason(name); };
+        parts.has_uncommitted_tail = [this, name] {
+            const auto copy = directory_->local_replica(name);
             const auto report = copy ? copy->report() : std::nullopt;
-            return report && (report->branch || report->logged.seq > report->applied);
+            return report && (report->divergence || report->appended.seq > report->applied);
         };
         parts.majority = [this] { return replica_lane_->majority(); };
         parts.cut_off = [this] { return replica_lane_->cut_off(); };
@@ -496,7 +496,7 @@ class LocalNode final : public Node {
     }
 
     void make_health(consensus::Transport* transport) {
-        HealthWatch::Parts parts;
+        HealthMonitor::Dependencies parts;
         parts.self = self_;
         parts.log = log_.get();
         parts.consensus = consensus_;
@@ -512,28 +512,28 @@ class LocalNode final : public Node {
         if (options_.cluster) parts.version = options_.cluster->version;
         if (has_copies()) {
             parts.calls = options_.cluster->calls;
-            parts.stand_ins = [this] {
-                return StandInRules{options_.stand_ins, directory_->timed()};
+            parts.degraded_primaries = [this] {
+                return DegradedWritePolicy{options_.degraded_primaries, directory_->has_timestamps()};
             };
-            parts.mended_after = [this](const meta::State& state) -> std::optional<Duration> {
+            parts.repair_delay = [this](const meta::State& state) -> std::optional<Duration> {
                 const auto& settings = options_.placement;
-                if (!settings.autopilot || PlacementMarks::of(state).paused) return std::nullopt;
+                if (!settings.autopilot || PlacementLabels::of(state).paused) return std::nullopt;
                 return settings.grace;
             };
             parts.own.filling = [this](const ShardAddress& address) {
-                const ShardName shard{address.uid, address.incarnation, address.shard};
-                const auto stage = whole_copies_->coming(shard);
-                return OwnCondition::Filling{stage ? stage->done : 0,
-                                             whole_copies_->why_not(shard)};
+                const GlobalShardId shard{address.uid, address.incarnation, address.shard};
+                const auto stage = whole_copies_->incoming_stage(shard);
+                return LocalHealthProbe::ResyncProgress{stage ? stage->done : 0,
+                                             whole_copies_->last_failure(shard)};
             };
         }
-        health_ = HealthWatch::make(std::move(parts));
-        health_->serve_in(call_table_);
+        health_ = HealthMonitor::make(std::move(parts));
+        health_->register_handlers(call_table_);
     }
 
     void make_services(consensus::Transport* transport) {
         make_health(transport);
-        ReplicatedCollections::Parts parts;
+        ReplicatedCollections::Dependencies parts;
         parts.self = self_;
         parts.log = log_.get();
         parts.reconciler = reconciler_.get();
@@ -543,10 +543,10 @@ class LocalNode final : public Node {
         parts.transport = transport;
         parts.defaults = options_.defaults;
         parts.max_collections = options_.max_collections;
-        parts.moves_copies = has_copies();
-        parts.reshards = options_.resharding;
+        parts.transfers_enabled = has_copies();
+        parts.resharding_enabled = options_.resharding;
         parts.findings_of = [this](const std::string& name) {
-            return health_->of_collection(name);
+            return health_->collection_findings(name);
         };
         parts.open_shards = open_shards_;
         parts.growth = quota_guard_;
@@ -556,79 +556,79 @@ class LocalNode final : public Node {
             parts.fence = &fenced_->fence();
             parts.lease_remaining = fenced_->lease_remaining();
             parts.calls = options_.cluster->calls;
-            parts.notes_of = [this](std::uint64_t uid) { return branch_merges_->texts_of(uid); };
-            parts.points_stage_of = [this](const ShardName& shard, ShardId to) {
+            parts.warnings_of = [this](std::uint64_t uid) { return branch_merges_->status_messages(uid); };
+            parts.points_stage_of = [this](const GlobalShardId& shard, ShardId to) {
                 return points_lane_->stage_of(shard, to);
             };
-            parts.stage_of = [this](const ShardName& shard, PeerId to) {
-                return to == self_ ? whole_copies_->coming(shard)
-                                   : whole_copies_->sending(shard, to);
+            parts.stage_of = [this](const GlobalShardId& shard, PeerId to) {
+                return to == self_ ? whole_copies_->incoming_stage(shard)
+                                   : whole_copies_->outgoing_stage(shard, to);
             };
-            parts.compared_of = [this](const ShardName& shard) {
+            parts.scrub_result_of = [this](const GlobalShardId& shard) {
                 return copy_comparer_->last_of(shard);
             };
             parts.reports = copy_reports_.get();
-            parts.failures_of = [this](std::uint64_t uid) { return whole_copies_->failures(uid); };
+            parts.failed_transfers_of = [this](std::uint64_t uid) { return whole_copies_->failures(uid); };
             make_reshard_lane();
         }
         collections_ = std::make_unique<ReplicatedCollections>(parts);
         snapshots_ = std::make_unique<LocalSnapshots>(
-            LocalSnapshots::Parts{self_, options_.storage_path, options_.snapshots, &registry_,
-                                  collections_.get(), log_.get(), when_settled(), has_copies()});
+            LocalSnapshots::Dependencies{self_, options_.storage_path, options_.snapshots, &registry_,
+                                  collections_.get(), log_.get(), when_reconciled(), has_copies()});
         make_backups();
         make_audit();
-        peer_costs_ = std::make_unique<PeerCosts>(
-            PeerCosts::Parts{&costs_, self_, has_copies() ? options_.cluster->calls : nullptr,
+        peer_costs_ = std::make_unique<ClusterUsageService>(
+            ClusterUsageService::Dependencies{&costs_, self_, has_copies() ? options_.cluster->calls : nullptr,
                              [this] { return others(); }});
-        peer_costs_->serve_in(call_table_);
-        shard_door_ = std::make_unique<ShardDoor>(ShardDoor::Parts{
+        peer_costs_->register_handlers(call_table_);
+        shard_door_ = std::make_unique<ShardRpcHandler>(ShardRpcHandler::Dependencies{
             self_, &registry_,
             [this](std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply) {
-                reconciler_->when_settled(uid, std::max(index, log_->published()->index), deadline,
+                reconciler_->when_reconciled(uid, std::max(index, log_->published()->index), deadline,
                                           std::move(reply));
             }});
-        shard_door_->serve_in(call_table_);
-        call_table_.serve(CallKind::kCopies, [this](PeerId /*from*/, const std::string& body,
+        shard_door_->register_handlers(call_table_);
+        call_table_.serve(CallKind::kReplicaStats, [this](PeerId /*from*/, const std::string& body,
                                                     Deadline deadline, Reply<std::string> reply) {
-            collections_->answer_copies(body, deadline, std::move(reply));
+            collections_->handle_replica_stats(body, deadline, std::move(reply));
         });
-        quotas_ = QuotaKeeper::make({self_, log_.get(), transport,
+        quotas_ = QuotaController::make({self_, log_.get(), transport,
                                      has_copies() ? options_.cluster->calls : nullptr, quota_guard_,
                                      options_.quotas});
-        quotas_->serve_in(call_table_);
+        quotas_->register_handlers(call_table_);
         if (consensus_ == nullptr) {
             cluster_ = std::make_unique<StandaloneCluster>(*collections_, quotas_.get());
             return;
         }
         if (has_copies()) make_placement();
-        start_keeper_ = StartKeeper::make(self_, start_, *log_, std::chrono::milliseconds(250));
-        level_keeper_ = LevelKeeper::make(self_, *log_, *transport, std::chrono::seconds(1));
+        start_keeper_ = ProcessStartRegistrar::make(self_, start_, *log_, std::chrono::milliseconds(250));
+        level_keeper_ = FeatureVersionController::make(self_, *log_, *transport, std::chrono::seconds(1));
         cluster_ = std::make_unique<ClusterMember>(
-            ClusterMember::Parts{self_, consensus_, transport, options_.cluster->version,
+            ClusterMember::Dependencies{self_, consensus_, transport, options_.cluster->version,
                                  [this] { return reconciler_->ready(); }, is_joining(),
                                  waits_for_copies() ? returning_copies() : nullptr,
                                  placement_.get(), quotas_.get(), unmerged_.get()});
     }
 
     void make_placement() {
-        PlacementKeeper::Parts parts;
+        PlacementController::Dependencies parts;
         parts.self = self_;
         parts.consensus = consensus_;
         parts.calls = options_.cluster->calls;
         parts.collections = collections_.get();
         parts.settings = options_.placement;
-        parts.takes_copies =
+        parts.accepts_replicas =
             !options_.listener && !options_.recovery_mode && !options_.placement.witness;
         parts.storage_path = options_.storage_path;
-        parts.folder_of = [folders = Folders(options_.storage_path)](const auto& record) {
-            return folders.of(record);
+        parts.directory_of = [directories = CollectionDirectories(options_.storage_path)](const auto& record) {
+            return directories.of(record);
         };
-        placement_ = PlacementKeeper::make(std::move(parts));
-        placement_->serve_in(call_table_);
+        placement_ = PlacementController::make(std::move(parts));
+        placement_->register_handlers(call_table_);
     }
 
     void make_backups() {
-        ClusterBackups::Parts parts;
+        ClusterBackups::Dependencies parts;
         parts.self = self_;
         parts.storage_path = options_.storage_path;
         parts.options = options_.backups;
@@ -644,14 +644,14 @@ class LocalNode final : public Node {
             return consensus_ ? consensus_->status().identity.cluster_id : self_.value;
         };
         backups_ = ClusterBackups::open(std::move(parts));
-        backups_->serve_in(call_table_);
+        backups_->register_handlers(call_table_);
     }
 
     void make_audit() {
         audit_ = std::make_unique<AuditSearch>(
-            AuditSearch::Parts{options_.audit, has_copies() ? options_.cluster->calls : nullptr,
+            AuditSearch::Dependencies{options_.audit, has_copies() ? options_.cluster->calls : nullptr,
                                [this] { return others(); }});
-        audit_->serve_in(call_table_);
+        audit_->register_handlers(call_table_);
     }
 
     /// All other members of the cluster.
@@ -666,38 +666,38 @@ class LocalNode final : public Node {
     /// Recovery mode leaves them closed.
     [[nodiscard]] bool waits_for_copies() const { return has_copies() && !options_.recovery_mode; }
 
-    std::shared_ptr<ReturningCopies> returning_copies() {
-        ReturningCopies::Parts parts;
+    std::shared_ptr<StartupRecoveryMonitor> returning_copies() {
+        StartupRecoveryMonitor::Dependencies parts;
         parts.self = self_;
         parts.own = [this] {
-            std::vector<ShardName> names;
-            for (const auto& [shard, set] : directory_->own_shards()) {
+            std::vector<GlobalShardId> names;
+            for (const auto& [shard, set] : directory_->local_shards()) {
                 // An only copy that is not open yet waits for its first use.
-                const auto copy = directory_->copy_here(shard);
-                if (set->copies.size() > 1 || (copy && copy->report())) names.push_back(shard);
+                const auto copy = directory_->local_replica(shard);
+                if (set->replicas.size() > 1 || (copy && copy->report())) names.push_back(shard);
             }
             return names;
         };
-        parts.set_of = [this](const ShardName& shard) { return directory_->find_set(shard); };
-        parts.copy_here = [this](const ShardName& shard) {
+        parts.set_of = [this](const GlobalShardId& shard) { return directory_->find_set(shard); };
+        parts.local_replica = [this](const GlobalShardId& shard) {
             const auto found = registry_.find(shard.uid, shard.incarnation);
             return found ? found->here(shard.shard) : nullptr;
         };
         parts.away = [this, calls = options_.cluster->calls](PeerId peer) {
             const bool member = log_->published()->state.peers().contains(peer);
-            return !member || calls->refuses(peer) || calls->silent(peer);
+            return !member || calls->connection_refused(peer) || calls->unresponsive(peer);
         };
         parts.cut_off = [this] { return replica_lane_->cut_off(); };
-        parts.is_corrupt = [this](PeerId peer, const ShardName& shard) {
+        parts.is_corrupt = [this](PeerId peer, const GlobalShardId& shard) {
             return health_->corruption_of(peer, shard.uid, shard.shard).has_value();
         };
-        parts.is_full = [this](const ShardName& shard) {
-            const auto copy = directory_->copy_here(shard);
+        parts.is_full = [this](const GlobalShardId& shard) {
+            const auto copy = directory_->local_replica(shard);
             const auto report = copy ? copy->report() : std::nullopt;
             return report && report->full;
         };
-        parts.recovers = options_.incoming_transfers_max > 0 && options_.outgoing_transfers_max > 0;
-        return std::make_shared<ReturningCopies>(std::move(parts));
+        parts.auto_recovery = options_.incoming_transfers_max > 0 && options_.outgoing_transfers_max > 0;
+        return std::make_shared<StartupRecoveryMonitor>(std::move(parts));
     }
 
     shard::ShardOptions shard_options() {
@@ -712,14 +712,14 @@ class LocalNode final : public Node {
         shard.writers = &writers_;
         shard.background = &background_;
         shard.checkpoints = &checkpoints_;
-        shard.comparisons = &comparisons_;
+        shard.scrub_executor = &comparisons_;
         shard.shared = &shared_;
         return shard;
     }
 
     const NodeOptions options_;
-    const std::unique_ptr<FolderLock> lock_;
-    store::SpareSpace spare_;  // of the metadata's thread
+    const std::unique_ptr<DirectoryLock> lock_;
+    store::MetadataReserve spare_;  // of the metadata's thread
     store::SharedResources shared_;
     ThreadPool control_;
     ThreadPool reconciling_;
@@ -727,11 +727,11 @@ class LocalNode final : public Node {
     ThreadPool writers_;
     ThreadPool background_;
     ThreadPool checkpoints_;
-    const std::shared_ptr<collection::OpenShards> open_shards_;
-    CostBook costs_;
+    const std::shared_ptr<collection::OpenShardCache> open_shards_;
+    UsageTracker costs_;
     const std::shared_ptr<shard::WritePause> write_pause_ = shard::WritePause::make();
     const std::shared_ptr<QuotaGuard> quota_guard_ = std::make_shared<QuotaGuard>(
-        QuotaGuard::Parts{[this] { return log_ ? log_->published() : nullptr; },
+        QuotaGuard::Dependencies{[this] { return log_ ? log_->published() : nullptr; },
                           [this] { return read_usage(options_.storage_path); }});
     ThreadPool comparisons_;
     const QueueGauge control_queue_{"control", control_},
@@ -742,8 +742,8 @@ class LocalNode final : public Node {
         ByteBudget::make(options_.update_bytes_max);
     const MemoryGauge waiting_bytes_{"waiting_updates",
                                      [budget = waiting_updates_] { return budget->used(); }};
-    Registry registry_;
-    Inference inference_;
+    CollectionRegistry registry_;
+    InferenceClient inference_;
     LocalPointService points_;
     LocalQueryService queries_;
     PeerId self_;
@@ -752,38 +752,38 @@ class LocalNode final : public Node {
     /// Of the writes that this process coordinates.
     const std::uint64_t operations_from_ = std::max<std::uint64_t>(Random::entropy(), 1);
     std::atomic<std::uint64_t> operations_ = 0;
-    const std::shared_ptr<OpenRequests> open_requests_ = std::make_shared<OpenRequests>();
+    const std::shared_ptr<InFlightRequests> open_requests_ = std::make_shared<InFlightRequests>();
     // Shards speak by these until they are closed.
     std::unique_ptr<ReplicaDirectory> directory_;  // of a peer of a cluster
-    std::unique_ptr<ReplicaLane> replica_lane_;
+    std::unique_ptr<ReplicaControlLoop> replica_lane_;
     std::optional<FencedServices> fenced_;
-    std::shared_ptr<StandIns> stand_ins_;
+    std::shared_ptr<DegradedPrimaryManager> stand_ins_;
     std::shared_ptr<UnmergedTracker> unmerged_;
-    std::shared_ptr<BranchMerges> branch_merges_;
-    std::optional<CommonTimeFile> common_time_;
-    std::unique_ptr<WholeCopies> whole_copies_;
-    std::unique_ptr<CopyMender> copy_mender_;
-    std::unique_ptr<CopyComparer> copy_comparer_;
-    std::unique_ptr<CopyReports> copy_reports_;
+    std::shared_ptr<DivergentLogMerger> branch_merges_;
+    std::optional<ClusterClockFile> common_time_;
+    std::unique_ptr<ResyncManager> whole_copies_;
+    std::unique_ptr<ReplicaRepairer> copy_mender_;
+    std::unique_ptr<ReplicaScrubber> copy_comparer_;
+    std::unique_ptr<ReplicaReportCollector> copy_reports_;
     // The log tells the reconciler until it is stopped, so it goes first.
     std::unique_ptr<Reconciler> reconciler_;
     std::unique_ptr<consensus::MetaLog> log_;
     consensus::Consensus* consensus_ = nullptr;  // log_ of a peer of a cluster
-    std::shared_ptr<HealthWatch> health_;
+    std::shared_ptr<HealthMonitor> health_;
     std::unique_ptr<ReplicatedCollections> collections_;
     std::unique_ptr<LocalSnapshots> snapshots_;
     std::unique_ptr<ClusterBackups> backups_;
     std::unique_ptr<AuditSearch> audit_;
-    std::unique_ptr<PeerCosts> peer_costs_;
-    std::unique_ptr<PointsLane> points_lane_;
-    std::unique_ptr<ReshardLane> reshard_lane_;
-    std::shared_ptr<PlacementKeeper> placement_;  // of a peer with copies
-    std::shared_ptr<QuotaKeeper> quotas_;
+    std::unique_ptr<ClusterUsageService> peer_costs_;
+    std::unique_ptr<PointMigrationScheduler> points_lane_;
+    std::unique_ptr<ReshardingScheduler> reshard_lane_;
+    std::shared_ptr<PlacementController> placement_;  // of a peer with copies
+    std::shared_ptr<QuotaController> quotas_;
     std::unique_ptr<ClusterService> cluster_;
-    std::unique_ptr<ShardDoor> shard_door_;
+    std::unique_ptr<ShardRpcHandler> shard_door_;
     CallTable call_table_;
-    std::shared_ptr<StartKeeper> start_keeper_;  // of a peer of a cluster
-    std::shared_ptr<LevelKeeper> level_keeper_;  // the same
+    std::shared_ptr<ProcessStartRegistrar> start_keeper_;  // of a peer of a cluster
+    std::shared_ptr<FeatureVersionController> level_keeper_;  // the same
     bool stopped_ = false;
 };
 

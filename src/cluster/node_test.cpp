@@ -12,7 +12,7 @@ class NodeTest : public ::testing::Test {
   protected:
     NodeOptions options(bool in_cluster) {
         NodeOptions made;
-        made.storage_path = folder_.sub("storage");
+        made.storage_path = directory_.sub("storage");
         made.durability = shard::Durability::kOs;
         if (!in_cluster) return made;
         made.cluster.emplace();
@@ -21,7 +21,7 @@ class NodeTest : public ::testing::Test {
             [this](std::unique_ptr<consensus::MetaStore> store,
                    consensus::MetaObserver& observer) -> Result<ClusterOptions::Opened> {
             consensus::Start start = consensus::Restart{};
-            if (!store->has_raft_state()) start = consensus::Found{"http://self:6335"};
+            if (!store->has_raft_state()) start = consensus::Bootstrap{"http://self:6335"};
             consensus::ConsensusOptions lane;
             lane.tick = std::chrono::milliseconds(5);
             QD_ASSIGN(auto opened, consensus::Consensus::open(std::move(store), start, lane,
@@ -43,22 +43,22 @@ class NodeTest : public ::testing::Test {
         model::CreateCollection request;
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             node.collections().create(name, request, TestPeer::patience(), std::move(reply));
         });
     }
     static Result<std::vector<std::string>> names(Node& node) {
-        return answer_of<std::vector<std::string>>(
+        return await_reply<std::vector<std::string>>(
             [&](auto reply) { node.collections().list(std::move(reply)); });
     }
     static Result<std::uint64_t> count(Node& node, const std::string& name) {
-        return answer_of<std::uint64_t>(
+        return await_reply<std::uint64_t>(
             [&](auto reply) { node.points().count(name, {}, {}, std::move(reply)); });
     }
     static bool becomes_ready(Node& node) {
         const auto deadline = TestPeer::patience();
         while (!deadline.passed()) {
-            const auto ready = answer_of<bool>(
+            const auto ready = await_reply<bool>(
                 [&](auto reply) { node.cluster().ready(TestPeer::patience(), std::move(reply)); });
             if (ready.ok() && *ready) return true;
             std::this_thread::yield();
@@ -66,7 +66,7 @@ class NodeTest : public ::testing::Test {
         return false;
     }
 
-    TestFolder folder_;
+    TestDirectory directory_;
     FakeTransport transport_;
 };
 
@@ -99,7 +99,7 @@ TEST_F(NodeTest, DataOfAProcessAloneBecomesTheClustersAndStays) {
 }
 
 TEST_F(NodeTest, StorageOfEarlierVersionsIsRefused) {
-    std::filesystem::create_directories(folder_.sub("storage") + "/catalog");
+    std::filesystem::create_directories(directory_.sub("storage") + "/catalog");
     const auto node = Node::open(options(false));
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kFormat);

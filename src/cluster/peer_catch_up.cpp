@@ -17,7 +17,7 @@ constexpr Duration kPatience = std::chrono::seconds(3);
 
 /// Replies once `peer` cannot hold a lease from before entry `index`: at `latest`, or sooner if the
 /// leader has not granted the peer a lease recently.
-void outlast_lease(const PeerCatchUp::LeaseRemaining& lease_remaining, PeerId peer,
+void wait_for_lease_expiry(const PeerCatchUp::LeaseRemaining& lease_remaining, PeerId peer,
                    std::uint64_t index, Deadline latest, Reply<bool> reply) {
     if (!lease_remaining || latest.passed()) return reply(true);
     lease_remaining(
@@ -30,7 +30,7 @@ void outlast_lease(const PeerCatchUp::LeaseRemaining& lease_remaining, PeerId pe
 
 }  // namespace
 
-void PeerCatchUp::wait(const consensus::Published& now, Deadline deadline,
+void PeerCatchUp::wait(const consensus::MetaSnapshot& now, Deadline deadline,
                        UniqueFunction<void()> done) {
     if (transport_ == nullptr) return done();
     const auto& peers = now.state.peers();
@@ -39,14 +39,14 @@ void PeerCatchUp::wait(const consensus::Published& now, Deadline deadline,
         [done = std::move(done)](const Result<std::vector<bool>>&) mutable { done(); });
     const auto failures = transport_->send_failures();
     const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kPatience).when()));
-    const auto leases_end = Deadline::after(replication::kLeaseOutside);
+    const auto leases_end = Deadline::after(replication::kLeaseDurationWithDrift);
     std::size_t number = 0;
     for (const auto& [peer, uri] : peers) {
         auto part = gather->part(number++);
         if (peer == self_) {
             part(true);
         } else if (failures.contains(uri)) {
-            outlast_lease(lease_remaining_, peer, now.index, leases_end, std::move(part));
+            wait_for_lease_expiry(lease_remaining_, peer, now.index, leases_end, std::move(part));
         } else {
             transport_->wait_applied(
                 peer, now.index, until,
@@ -55,7 +55,7 @@ void PeerCatchUp::wait(const consensus::Published& now, Deadline deadline,
                     if (applied.ok()) return part(true);
                     log_warn("cluster", "peer_behind", "peer={} index={} error={:?}", peer.value,
                              index, describe(applied.error()));
-                    outlast_lease(lease_remaining, peer, index, leases_end, std::move(part));
+                    wait_for_lease_expiry(lease_remaining, peer, index, leases_end, std::move(part));
                 });
         }
     }

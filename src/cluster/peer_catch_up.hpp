@@ -16,7 +16,7 @@ namespace qdrantd::cluster {
 
 class PeerCatchUp {
   public:
-    /// See ReplicaLane::lease_remaining().
+    /// See ReplicaControlLoop::lease_remaining().
     using LeaseRemaining = std::function<void(PeerId, std::uint64_t index, Reply<Duration>)>;
 
     /// Without a transport there is nobody to wait for. Without `lease_remaining` leases are not
@@ -27,7 +27,7 @@ class PeerCatchUp {
 
     /// Calls `done` once, on any thread. The wait for a lease may overrun `deadline`, because
     /// ending it early would acknowledge a change that another peer can still ignore.
-    void wait(const consensus::Published& now, Deadline deadline, UniqueFunction<void()> done);
+    void wait(const consensus::MetaSnapshot& now, Deadline deadline, UniqueFunction<void()> done);
 
   private:
     consensus::Transport* const transport_;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 
-Error damaged() { return {ErrorCode::kFormat, "what another peer tells of costs is damaged"}; }
+Error corrupt() { return {ErrorCode::kFormat, "what another peer tells of costs is damaged"}; }
 
 /// One for each field, with the time of the newest.
 void merge(std::vector<UnindexedField>& fields) {
@@ -30,7 +30,7 @@ void merge(std::vector<UnindexedField>& fields) {
 
 }  // namespace
 
-std::string encode(const ToldCosts& told) {
+std::string encode(const UsageReport& told) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kVersion);
@@ -54,10 +54,10 @@ std::string encode(const ToldCosts& told) {
     return bytes;
 }
 
-Result<ToldCosts> decode_told_costs(std::string_view bytes) {
+Result<UsageReport> decode_usage_report(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kVersion) return damaged();
-    ToldCosts told;
+    if (in.u8() != kVersion) return corrupt();
+    UsageReport told;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         SlowRequest request;
         for (auto* text : {&request.collection, &request.name, &request.body})
@@ -78,36 +78,36 @@ Result<ToldCosts> decode_told_costs(std::string_view bytes) {
         }
         told.fields.push_back(std::move(field));
     }
-    if (!in.ok()) return damaged();
+    if (!in.ok()) return corrupt();
     return told;
 }
 
-void PeerCosts::serve_in(CallTable& table) {
-    table.serve(CallKind::kCosts, [this](PeerId, const std::string& body, Deadline,
+void ClusterUsageService::register_handlers(CallTable& table) {
+    table.serve(CallKind::kUsageStats, [this](PeerId, const std::string& body, Deadline,
                                          Reply<std::string> reply) {
         ByteReader in(body);
-        const auto ask = static_cast<Ask>(in.u8());
-        if (ask == Ask::kForgetFields) parts_.book->forget_unindexed_fields();
-        reply(encode(ask == Ask::kTell
-                         ? ToldCosts{parts_.book->slow_requests(), parts_.book->unindexed_fields()}
-                         : ToldCosts()));
+        const auto ask = static_cast<RequestKind>(in.u8());
+        if (ask == RequestKind::kClearFields) deps_.tracker->clear_unindexed_fields();
+        reply(encode(ask == RequestKind::kGetReport
+                         ? UsageReport{deps_.tracker->slow_requests(), deps_.tracker->unindexed_fields()}
+                         : UsageReport()));
     });
 }
 
-void PeerCosts::ask_others(Ask ask, Reply<std::vector<ToldCosts>> reply) const {
-    const auto others = parts_.calls != nullptr ? parts_.others() : std::vector<PeerId>();
-    const auto gather = Gather<ToldCosts>::make(others.size(), std::move(reply));
+void ClusterUsageService::request_from_peers(RequestKind ask, Reply<std::vector<UsageReport>> reply) const {
+    const auto others = deps_.calls != nullptr ? deps_.others() : std::vector<PeerId>();
+    const auto gather = Gather<UsageReport>::make(others.size(), std::move(reply));
     const std::string body(1, static_cast<char>(ask));
-    const auto deadline = Deadline::after(kWait);
+    const auto deadline = Deadline::after(kPeerTimeout);
     std::size_t place = 0;
     for (const auto peer : others) {
-        parts_.calls->call(
-            peer, CallKind::kCosts, body, deadline,
+        deps_.calls->call(
+            peer, CallKind::kUsageStats, body, deadline,
             [peer, part = gather->part(place++)](const Result<std::string>& answer) mutable {
                 // Older versions tell nothing.
                 auto told =
-                    answer.ok() ? decode_told_costs(*answer) : Result<ToldCosts>(answer.error());
-                if (!told.ok()) return part(ToldCosts());
+                    answer.ok() ? decode_usage_report(*answer) : Result<UsageReport>(answer.error());
+                if (!told.ok()) return part(UsageReport());
                 for (auto& request : told->requests)
                     request.peer = peer;
                 part(*std::move(told));
@@ -115,14 +115,14 @@ void PeerCosts::ask_others(Ask ask, Reply<std::vector<ToldCosts>> reply) const {
     }
 }
 
-void PeerCosts::slow_requests(Reply<std::vector<SlowRequest>> reply) {
-    auto own = parts_.book->slow_requests();
-    if (parts_.calls != nullptr) {
+void ClusterUsageService::slow_requests(Reply<std::vector<SlowRequest>> reply) {
+    auto own = deps_.tracker->slow_requests();
+    if (deps_.calls != nullptr) {
         for (auto& request : own)
-            request.peer = parts_.self;
+            request.peer = deps_.self;
     }
-    ask_others(Ask::kTell, [own = std::move(own), reply = std::move(reply)](
-                               Result<std::vector<ToldCosts>> others) mutable {
+    request_from_peers(RequestKind::kGetReport, [own = std::move(own), reply = std::move(reply)](
+                               Result<std::vector<UsageReport>> others) mutable {
         if (!others.ok()) return reply(std::move(others).error());
         for (auto& told : *others)
             std::move(told.requests.begin(), told.requests.end(), std::back_inserter(own));
@@ -132,9 +132,9 @@ void PeerCosts::slow_requests(Reply<std::vector<SlowRequest>> reply) {
     });
 }
 
-void PeerCosts::unindexed_fields(Reply<std::vector<UnindexedField>> reply) {
-    ask_others(Ask::kTell, [own = parts_.book->unindexed_fields(), reply = std::move(reply)](
-                               Result<std::vector<ToldCosts>> others) mutable {
+void ClusterUsageService::unindexed_fields(Reply<std::vector<UnindexedField>> reply) {
+    request_from_peers(RequestKind::kGetReport, [own = deps_.tracker->unindexed_fields(), reply = std::move(reply)](
+                               Result<std::vector<UsageReport>> others) mutable {
         if (!others.ok()) return reply(std::move(others).error());
         for (auto& told : *others)
             std::move(told.fields.begin(), told.fields.end(), std::back_inserter(own));
@@ -143,10 +143,10 @@ void PeerCosts::unindexed_fields(Reply<std::vector<UnindexedField>> reply) {
     });
 }
 
-void PeerCosts::forget_unindexed_fields(Reply<bool> reply) {
-    parts_.book->forget_unindexed_fields();
-    ask_others(Ask::kForgetFields,
-               [reply = std::move(reply)](const Result<std::vector<ToldCosts>>& others) mutable {
+void ClusterUsageService::clear_unindexed_fields(Reply<bool> reply) {
+    deps_.tracker->clear_unindexed_fields();
+    request_from_peers(RequestKind::kClearFields,
+               [reply = std::move(reply)](const Result<std::vector<UsageReport>>& others) mutable {
                    if (!others.ok()) return reply(others.error());
                    reply(true);
                });

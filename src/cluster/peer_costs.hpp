@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// CostService of a peer, or of a process alone: what the book here has, and what all other members
-// tell of theirs. How to use: serve_in() the table of calls. Thread safety: all methods. Ownership:
+// UsageService of a peer, or of a process alone: what the book here has, and what all other members
+// tell of theirs. How to use: register_handlers() the table of calls. Thread safety: all methods. Ownership:
 // borrows the book; answers on their way hold nothing of it. Limits: who does not answer within
-// kWait is left out.
+// kPeerTimeout is left out.
 #pragma once
 
 #include <functional>
@@ -18,41 +18,41 @@
 namespace qdrantd::cluster {
 
 /// What a peer tells another.
-struct ToldCosts {
+struct UsageReport {
     std::vector<SlowRequest> requests;
     std::vector<UnindexedField> fields;
 };
 /// Bytes between peers (docs/formats/peer-wire.md).
-std::string encode(const ToldCosts& told);
-Result<ToldCosts> decode_told_costs(std::string_view bytes);
+std::string encode(const UsageReport& told);
+Result<UsageReport> decode_usage_report(std::string_view bytes);
 
-class PeerCosts final : public CostService {
+class ClusterUsageService final : public UsageService {
   public:
-    static constexpr Duration kWait = std::chrono::seconds(2);
+    static constexpr Duration kPeerTimeout = std::chrono::seconds(2);
 
-    struct Parts {
-        CostBook* book = nullptr;
+    struct Dependencies {
+        UsageTracker* tracker = nullptr;
         PeerId self;
         PeerCalls* calls = nullptr;  // null: the process stands alone
         std::function<std::vector<PeerId>()> others;
     };
-    explicit PeerCosts(Parts parts) : parts_(std::move(parts)) {}
+    explicit ClusterUsageService(Dependencies parts) : deps_(std::move(parts)) {}
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
 
     [[nodiscard]] std::map<std::string, model::HardwareUsage> usage() const override {
-        return parts_.book->usage();
+        return deps_.tracker->usage();
     }
     void slow_requests(Reply<std::vector<SlowRequest>> reply) override;
     void unindexed_fields(Reply<std::vector<UnindexedField>> reply) override;
-    void forget_unindexed_fields(Reply<bool> reply) override;
+    void clear_unindexed_fields(Reply<bool> reply) override;
 
   private:
-    enum class Ask : std::uint8_t { kTell = 1, kForgetFields = 2 };
+    enum class RequestKind : std::uint8_t { kGetReport = 1, kClearFields = 2 };
     /// Of the others, in any order; never an error.
-    void ask_others(Ask ask, Reply<std::vector<ToldCosts>> reply) const;
+    void request_from_peers(RequestKind ask, Reply<std::vector<UsageReport>> reply) const;
 
-    const Parts parts_;
+    const Dependencies deps_;
 };
 
 }  // namespace qdrantd::cluster

@@ -21,8 +21,8 @@ SlowRequest slow_request(const char* body, Duration took) {
 }
 
 /// Of a filter by `city`, which has no index.
-collection::SlowWork slow_filter(std::string body) {
-    collection::SlowWork work{"query", std::move(body), seconds(2), {}};
+collection::SlowOperation slow_filter(std::string body) {
+    collection::SlowOperation work{"query", std::move(body), seconds(2), {}};
     work.missing.push_back({*model::JsonPath::parse("city"), {model::FieldSchema{}}});
     return work;
 }
@@ -35,12 +35,12 @@ class PeersWithCosts final : public PeerCalls {
 
     void call(PeerId to, CallKind kind, std::string body, Deadline /*deadline*/,
               Reply<std::string> reply) override {
-        EXPECT_EQ(kind, CallKind::kCosts);
+        EXPECT_EQ(kind, CallKind::kUsageStats);
         asked.push_back(std::move(body));
         reply(answers.at(to));
     }
-    void tell(PeerId /*to*/, std::string /*message*/) override {}
-    [[nodiscard]] bool refuses(PeerId /*peer*/) const override { return false; }
+    void send_message(PeerId /*to*/, std::string /*message*/) override {}
+    [[nodiscard]] bool connection_refused(PeerId /*peer*/) const override { return false; }
 };
 
 class CostsOfPeers : public ::testing::Test {
@@ -49,16 +49,16 @@ class CostsOfPeers : public ::testing::Test {
         towns_->slow(slow_filter("here"));
         peers_.answers.emplace(
             kSlowPeer,
-            encode(ToldCosts{
+            encode(UsageReport{
                 {slow_request("slowest", seconds(3)), slow_request("last", seconds(1))},
                 {missing_index("towns", "city", 1), missing_index("rivers", "length", 5)}}));
         peers_.answers.emplace(kLostPeer, Error{ErrorCode::kUnavailable, "cannot be reached"});
     }
 
-    CostBook book_{seconds(1)};
-    std::shared_ptr<collection::WorkWatch> towns_ = book_.watch("towns");
+    UsageTracker book_{seconds(1)};
+    std::shared_ptr<collection::UsageObserver> towns_ = book_.watch("towns");
     PeersWithCosts peers_;
-    PeerCosts costs_{{&book_, kAskedPeer, &peers_, [] {
+    ClusterUsageService costs_{{&book_, kAskedPeer, &peers_, [] {
                           return std::vector<PeerId>{kSlowPeer, kLostPeer};
                       }}};
 };
@@ -88,24 +88,24 @@ TEST_F(CostsOfPeers, AFieldIsOneIssueHoweverManyPeersMissItsIndex) {
 
 TEST_F(CostsOfPeers, AreForgottenEverywhere) {
     CallTable table;
-    costs_.serve_in(table);
-    costs_.forget_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
+    costs_.register_handlers(table);
+    costs_.clear_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
     EXPECT_TRUE(book_.unindexed_fields().empty());
     ASSERT_EQ(peers_.asked.size(), 2U);
     towns_->slow(slow_filter("again"));
     EXPECT_FALSE(book_.unindexed_fields().empty());
     // As another peer asks this one.
-    table.handle(kSlowPeer, CallKind::kCosts, peers_.asked[0], Deadline::never(),
+    table.handle(kSlowPeer, CallKind::kUsageStats, peers_.asked[0], Deadline::never(),
                  [](const Result<std::string>& answer) { EXPECT_TRUE(answer.ok()); });
     EXPECT_TRUE(book_.unindexed_fields().empty());
 }
 
 TEST_F(CostsOfPeers, DamagedBytesAreRefused) {
     const auto bytes =
-        encode(ToldCosts{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
-    EXPECT_TRUE(decode_told_costs(bytes).ok());
+        encode(UsageReport{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
+    EXPECT_TRUE(decode_usage_report(bytes).ok());
     for (std::size_t size = 0; size < bytes.size(); ++size)
-        EXPECT_FALSE(decode_told_costs(std::string_view(bytes).substr(0, size)).ok()) << size;
+        EXPECT_FALSE(decode_usage_report(std::string_view(bytes).substr(0, size)).ok()) << size;
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ struct Example {
 
 /// One question to one collection.
 struct Lookup {
-    Registry::CollectionPtr target;
+    CollectionRegistry::CollectionPtr target;
     collection::ReadOptions options;
     std::string vector;
     std::vector<model::PointId> ids;  // unique once asked
@@ -63,7 +63,7 @@ bool may_lack_vectors(const model::Query& query, const model::QueryStage& stage)
 
 /// Each mention of a point id becomes a copy of its vector, so a small request could otherwise take
 /// any amount of memory. The copies count towards the limit of the response. `room` may be null.
-Status reserve_example(AnswerRoom* room, const model::VectorInput& input) {
+Status reserve_example(ResponseReservation* room, const model::VectorInput& input) {
     const auto* vector = std::get_if<model::VectorValue>(&input);
     if (room == nullptr || vector == nullptr) return {};
     auto reserved = room->take(shard::vector_bytes(*vector));
@@ -75,11 +75,11 @@ Status reserve_example(AnswerRoom* room, const model::VectorInput& input) {
 
 class LookupRun : public std::enable_shared_from_this<LookupRun> {
   public:
-    LookupRun(const Registry& registry, std::string name, std::vector<model::Query> queries,
-              const ReadContext& context, Reply<LookedUp> reply)
+    LookupRun(const CollectionRegistry& registry, std::string name, std::vector<model::Query> queries,
+              const ReadContext& context, Reply<ResolvedQueries> reply)
         : registry_(registry), name_(std::move(name)), context_(context), reply_(std::move(reply)) {
         looked_up_.queries = std::move(queries);
-        looked_up_.left_out.resize(looked_up_.queries.size());
+        looked_up_.excluded_points.resize(looked_up_.queries.size());
     }
 
     void start() {
@@ -129,7 +129,7 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
                 find_for_lookup(registry_, *context_.caller, stage.lookup_from->collection);
             return found.ok() ? Status() : std::move(found).error();
         };
-        QD_TRY(query::each_stage(root, is_there));
+        QD_TRY(query::for_each_stage(root, is_there));
         const auto note = [&](const model::QueryStage& stage, model::VectorInput& input) -> Status {
             const auto* id = std::get_if<model::PointId>(&input);
             if (id == nullptr) return {};
@@ -138,7 +138,7 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             lookup->ids.push_back(*id);
             return {};
         };
-        return query::each_input(root, note);
+        return query::for_each_input(root, note);
     }
 
     Result<Lookup*> lookup_in(const Source& source, bool by_lookup_from) {
@@ -188,8 +188,8 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             }
             const auto& example = found->second;
             if (lookup.is_searched) {
-                auto& left_out = looked_up_.left_out[index];
-                left_out.insert(left_out.end(), example.points.begin(), example.points.end());
+                auto& excluded_points = looked_up_.excluded_points[index];
+                excluded_points.insert(excluded_points.end(), example.points.begin(), example.points.end());
             }
             if (example.vector) {
                 input = *example.vector;
@@ -204,35 +204,35 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             QD_TRY(put(stage, input));
             return reserve_example(context_.room.get(), input);
         };
-        QD_TRY(query::each_input(asked.root, put_within_limit));
-        if (asked.lenient_examples) query::drop_ids(asked.root);
+        QD_TRY(query::for_each_input(asked.root, put_within_limit));
+        if (asked.lenient_examples) query::drop_unresolved_ids(asked.root);
         return {};
     }
 
-    const Registry& registry_;
+    const CollectionRegistry& registry_;
     const std::string name_;
     const ReadContext context_;
-    Reply<LookedUp> reply_;
-    LookedUp looked_up_;
+    Reply<ResolvedQueries> reply_;
+    ResolvedQueries looked_up_;
     std::map<std::string, Lookup> lookups_;
     std::vector<Lookup*> order_;  // of lookups_
 };
 
 }  // namespace
 
-Result<Registry::CollectionPtr> find_for_lookup(const Registry& registry,
+Result<CollectionRegistry::CollectionPtr> find_for_lookup(const CollectionRegistry& registry,
                                                 const access::Caller& caller,
                                                 const std::string& name) {
-    QD_TRY(access::check(caller, access::Right::kRead, name));
+    QD_TRY(access::check(caller, access::Permission::kRead, name));
     auto found = registry.find(name);
     if (!found.ok() && found.error().code == ErrorCode::kNotFound)
         found.error().message = fmt::format("Collection {} not found", name);
     return found;
 }
 
-void look_up_vectors(const Registry& registry, const std::string& name,
+void look_up_vectors(const CollectionRegistry& registry, const std::string& name,
                      std::vector<model::Query> queries, const ReadContext& context,
-                     Reply<LookedUp> reply) {
+                     Reply<ResolvedQueries> reply) {
     std::make_shared<LookupRun>(registry, name, std::move(queries), context, std::move(reply))
         ->start();
 }

@@ -17,19 +17,19 @@ namespace qdrantd::cluster {
 
 /// The collection of that name for something that is looked up there. kForbidden where the caller
 /// may not read it, whether it is there or not.
-Result<Registry::CollectionPtr> find_for_lookup(const Registry& registry,
+Result<CollectionRegistry::CollectionPtr> find_for_lookup(const CollectionRegistry& registry,
                                                 const access::Caller& caller,
                                                 const std::string& name);
 
-struct LookedUp {
+struct ResolvedQueries {
     std::vector<model::Query> queries;  // without ids
     /// Of each query: points that it names and therefore does not find.
-    std::vector<std::vector<model::PointKey>> left_out;
+    std::vector<std::vector<model::PointKey>> excluded_points;
 };
 
 /// `name`: of the searched collection, as the request has it. REQUIRES: `context` has a deadline.
-void look_up_vectors(const Registry& registry, const std::string& name,
+void look_up_vectors(const CollectionRegistry& registry, const std::string& name,
                      std::vector<model::Query> queries, const ReadContext& context,
-                     Reply<LookedUp> reply);
+                     Reply<ResolvedQueries> reply);
 
 }  // namespace qdrantd::cluster

@@ -22,7 +22,7 @@ using PointRecords = std::vector<model::Record>;
 
 /// Reads exactly these points, each under its own shard key. Those that no longer exist are left
 /// out. The ids of `selectors` are not used.
-void retrieve_points(const QueryPlace& place, std::string_view stage, model::IdsByShardKey points,
+void retrieve_points(const QueryContext& place, std::string_view stage, model::IdsByShardKey points,
                      model::RetrieveRequest selectors, Reply<PointRecords> reply) {
     using Part = std::pair<std::optional<model::ShardKey>, std::vector<model::PointId>>;
     const auto parts = std::make_shared<std::vector<Part>>(std::make_move_iterator(points.begin()),
@@ -50,8 +50,8 @@ void retrieve_points(const QueryPlace& place, std::string_view stage, model::Ids
 /// Whether the scores of the step's hits are distances, of which smaller ones are better.
 bool yields_distances(const model::CollectionParams& params, const query::Step& step) {
     const model::QueryRequest* request = nullptr;
-    if (const auto* ask = std::get_if<query::AskShards>(&step.work)) request = &ask->request;
-    if (const auto* pick = std::get_if<query::PickDiverse>(&step.work)) request = &pick->candidates;
+    if (const auto* ask = std::get_if<query::ShardQueryStep>(&step.work)) request = &ask->request;
+    if (const auto* pick = std::get_if<query::MmrStep>(&step.work)) request = &pick->candidates;
     return request != nullptr &&
            collection::hit_order(params, *request).by == collection::HitOrder::By::kScoreAscending;
 }
@@ -59,7 +59,7 @@ bool yields_distances(const model::CollectionParams& params, const query::Step& 
 /// One plan on its way. A step begins once all its sources have ended, a few steps at a time.
 class PlanRun : public std::enable_shared_from_this<PlanRun> {
   public:
-    PlanRun(QueryPlace place, query::Plan plan, Reply<Hits> reply)
+    PlanRun(QueryContext place, query::Plan plan, Reply<Hits> reply)
         : place_(std::move(place)),
           plan_(std::move(plan)),
           leaf_scope_{std::nullopt, std::move(plan_.excluded)},
@@ -77,11 +77,11 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     }
 
     /// By one thread at a time: a step may end before this returns from it.
-    void begin_more() {
+    void start_more() {
         std::unique_lock lock(mutex_);
         if (beginning_) return;
         beginning_ = true;
-        while (!error_ && !ready_.empty() && running_ < kCallsAtOnce) {
+        while (!error_ && !ready_.empty() && running_ < kConcurrentCallsMax) {
             const auto step = ready_.front();
             ready_.pop_front();
             ++running_;
@@ -97,8 +97,8 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         auto reply = std::exchange(reply_, {});
         lock.unlock();
         if (error_) return reply(std::move(*error_));
-        if (plan_.shown_by_shards()) return reply(std::move(progress_.back().hits));
-        show_points(place_, plan_.with_payload, plan_.with_vector, std::move(progress_.back().hits),
+        if (plan_.shards_fetch_fields()) return reply(std::move(progress_.back().hits));
+        attach_payloads_and_vectors(place_, plan_.with_payload, plan_.with_vector, std::move(progress_.back().hits),
                     std::move(reply));
     }
 
@@ -116,7 +116,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         std::visit([&](auto& work) { run(index, step, work, std::move(sources)); }, step.work);
     }
 
-    void run(std::size_t index, const query::Step& step, query::AskShards& work,
+    void run(std::size_t index, const query::Step& step, query::ShardQueryStep& work,
              const Sources& sources) {
         ask(index, step, std::move(work.request), sources);
     }
@@ -126,7 +126,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         return index + 1 == plan_.steps.size() ? "query" : "prefetch";
     }
 
-    void run(std::size_t index, const query::Step& step, query::PickDiverse& work,
+    void run(std::size_t index, const query::Step& step, query::MmrStep& work,
              const Sources& sources) {
         const auto self = shared_from_this();
         auto work_out = [self, index, &step](Result<Hits> candidates) {
@@ -135,30 +135,30 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
                 const auto config = self->place_.target->config();
                 auto picked =
                     diversify(step, config->params, std::move(hits), self->place_.options.deadline);
-                return picked.ok() ? Result<Hits>(keep(step, std::move(*picked))) : picked;
+                return picked.ok() ? Result<Hits>(apply_threshold_and_page(step, std::move(*picked))) : picked;
             });
         };
         ask(index, step, work.candidates, sources, std::move(work_out));
     }
 
-    void run(std::size_t index, const query::Step& step, query::Fuse& work, Sources sources) {
+    void run(std::size_t index, const query::Step& step, query::FusionStep& work, Sources sources) {
         std::vector<bool> distances;
         for (const auto source : step.sources)
             distances.push_back(progress_[source].distances);
         post(index,
              [&step, &work, sources = std::move(sources),
               distances = std::move(distances)]() mutable -> Result<Hits> {
-                 return keep(step, query::fuse(std::move(sources), work.fusion, distances));
+                 return apply_threshold_and_page(step, query::fuse(std::move(sources), work.fusion, distances));
              });
     }
 
-    void run(std::size_t index, const query::Step& step, query::Draw& work, Sources sources) {
+    void run(std::size_t index, const query::Step& step, query::SampleStep& work, Sources sources) {
         post(index, [&step, &work, sources = std::move(sources)]() mutable -> Result<Hits> {
-            return keep(step, draw(work, std::move(sources)));
+            return apply_threshold_and_page(step, draw(work, std::move(sources)));
         });
     }
 
-    void run(std::size_t index, const query::Step& step, query::Evaluate& work, Sources sources) {
+    void run(std::size_t index, const query::Step& step, query::FormulaStep& work, Sources sources) {
         const auto config = place_.target->config();
         const auto inputs = query::formula_inputs(*work.formula);
         model::RetrieveRequest request;
@@ -182,7 +182,7 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
                            QD_ASSIGN(auto hits,
                                      evaluate(*work.formula, self->place_.target->schema(), sources,
                                               points, self->place_.options.deadline));
-                           return keep(step, std::move(hits));
+                           return apply_threshold_and_page(step, std::move(hits));
                        });
         };
         const bool reads = request.with_payload.kind != model::PayloadSelector::Kind::kNone ||
@@ -248,10 +248,10 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
                 error_ = std::move(hits).error();
             }
         }
-        begin_more();
+        start_more();
     }
 
-    const QueryPlace place_;
+    const QueryContext place_;
     query::Plan plan_;
     const collection::PointScope leaf_scope_;  // of the steps without sources
     std::mutex mutex_;
@@ -284,17 +284,17 @@ Hits with_records(Hits hits, PointRecords records) {
 
 }  // namespace
 
-void run_plan(const QueryPlace& place, query::Plan plan, Reply<Hits> reply) {
-    if (plan.steps.size() == 1 && plan.shown_by_shards()) {
-        auto& request = std::get<query::AskShards>(plan.steps.front().work).request;
+void run_plan(const QueryContext& place, query::Plan plan, Reply<Hits> reply) {
+    if (plan.steps.size() == 1 && plan.shards_fetch_fields()) {
+        auto& request = std::get<query::ShardQueryStep>(plan.steps.front().work).request;
         place.target->query(std::move(request), {std::nullopt, std::move(plan.excluded)},
                             place.stage("query"), std::move(reply));
         return;
     }
-    std::make_shared<PlanRun>(place, std::move(plan), std::move(reply))->begin_more();
+    std::make_shared<PlanRun>(place, std::move(plan), std::move(reply))->start_more();
 }
 
-void show_points(const QueryPlace& place, const model::PayloadSelector& with_payload,
+void attach_payloads_and_vectors(const QueryContext& place, const model::PayloadSelector& with_payload,
                  const model::VectorSelector& with_vector, Hits hits, Reply<Hits> reply) {
     const bool bare = with_payload.kind == model::PayloadSelector::Kind::kNone &&
                       with_vector.kind == model::VectorSelector::Kind::kNone;

@@ -20,8 +20,8 @@ namespace qdrantd::cluster {
 using Hits = std::vector<model::ScoredPoint>;
 
 /// Where a query runs.
-struct QueryPlace {
-    Registry::CollectionPtr target;
+struct QueryContext {
+    CollectionRegistry::CollectionPtr target;
     collection::ReadOptions options;
     Executor* workers = nullptr;  // for what takes time and asks no shard
     /// Told of every stage; null: nobody asks.
@@ -38,10 +38,10 @@ struct QueryPlace {
 
 /// The hits of the last step, with the payload and the vectors that the plan shows. Of a plan with
 /// one question to the shards it costs no more than that.
-void run_plan(const QueryPlace& place, query::Plan plan, Reply<Hits> reply);
+void run_plan(const QueryContext& place, query::Plan plan, Reply<Hits> reply);
 
 /// Adds payloads and vectors to hits. Points that have gone since they were found are left out.
-void show_points(const QueryPlace& place, const model::PayloadSelector& with_payload,
+void attach_payloads_and_vectors(const QueryContext& place, const model::PayloadSelector& with_payload,
                  const model::VectorSelector& with_vector, Hits hits, Reply<Hits> reply);
 
 }  // namespace qdrantd::cluster

@@ -19,8 +19,8 @@ class QueryServiceTest : public ::testing::Test {
   protected:
     static constexpr std::uint64_t kPoints = 60;
 
-    QueryServiceTest() : log_(std::make_shared<AgreedEntries>()) {
-        peer_.emplace(folder_.sub("storage"), PeerId(1), log_, nullptr);
+    QueryServiceTest() : log_(std::make_shared<CommittedEntries>()) {
+        peer_.emplace(directory_.sub("storage"), PeerId(1), log_, nullptr);
         EXPECT_TRUE(peer_->start().ok());
         for (const auto& [name, shards] : {std::pair("one", 1U), std::pair("three", 3U)}) {
             const auto made = peer_->create(name, shards);
@@ -39,7 +39,7 @@ class QueryServiceTest : public ::testing::Test {
                  {{"", DenseVector{x, static_cast<float>(kPoints) - x}}},
                  model::Payload::trusted(fmt::format(R"({{"g":{},"x":{}}})", id % 7, id))});
         }
-        const auto done = answer_of<std::vector<model::UpdateResult>>([&](auto reply) {
+        const auto done = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
             peer_->points.update(name, {std::move(upsert)}, {true, TestPeer::patience()},
                                  std::move(reply));
         });
@@ -59,7 +59,7 @@ class QueryServiceTest : public ::testing::Test {
     }
 
     Result<Hits> ask(const std::string& name, const model::Query& query) {
-        auto lists = answer_of<std::vector<Hits>>(
+        auto lists = await_reply<std::vector<Hits>>(
             [&](auto reply) { peer_->queries.query(name, {query}, {}, std::move(reply)); });
         if (!lists.ok()) return lists.error();
         return std::move(lists->front());
@@ -95,7 +95,7 @@ class QueryServiceTest : public ::testing::Test {
         EXPECT_EQ(hits.error().message, text);
     }
 
-    TestFolder folder_;
+    TestDirectory directory_;
     FakeLog log_;
     std::optional<TestPeer> peer_;
 };
@@ -210,7 +210,7 @@ TEST_F(QueryServiceTest, GroupsAreTheBestOfAllShards) {
     query.group_size = 2;
     query.lookup = model::GroupsQuery::Lookup{"one", model::PayloadSelector::all(), {}};
     for (const auto* name : {"one", "three"}) {
-        const auto groups = answer_of<std::vector<model::PointGroup>>(
+        const auto groups = await_reply<std::vector<model::PointGroup>>(
             [&](auto reply) { peer_->queries.groups(name, query, {}, std::move(reply)); });
         ASSERT_TRUE(groups.ok()) << describe(groups.error());
         ASSERT_EQ(groups->size(), 3U);

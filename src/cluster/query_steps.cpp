@@ -53,7 +53,7 @@ model::IdsByShardKey union_of(const std::vector<Hits>& sources) {
     return model::ids_by_shard_key(std::move(points));
 }
 
-Hits keep(const query::Step& step, Hits hits) {
+Hits apply_threshold_and_page(const query::Step& step, Hits hits) {
     if (step.score_threshold) {
         std::erase_if(hits, [least = *step.score_threshold](const auto& hit) {
             return !(hit.score >= least);
@@ -65,7 +65,7 @@ Hits keep(const query::Step& step, Hits hits) {
     return hits;
 }
 
-Hits draw(const query::Draw& work, std::vector<Hits> sources) {
+Hits draw(const query::SampleStep& work, std::vector<Hits> sources) {
     std::map<std::pair<std::uint64_t, model::PointKey>, model::ScoredPoint*> by_hash;
     for (auto& hits : sources) {
         for (auto& hit : hits) {
@@ -87,9 +87,9 @@ Hits draw(const query::Draw& work, std::vector<Hits> sources) {
 
 Result<Hits> diversify(const query::Step& step, const model::CollectionParams& params,
                        Hits candidates, Deadline deadline) {
-    const auto& work = std::get<query::PickDiverse>(step.work);
+    const auto& work = std::get<query::MmrStep>(step.work);
     const auto& name = work.candidates.using_vector;
-    query::ComparedVectors vectors(distance_of(params, name));
+    query::PairwiseScorer vectors(distance_of(params, name));
     QD_TRY(vectors.add(std::get<model::VectorValue>(work.candidates.nearest->target)));
     std::erase_if(candidates, [&name](const auto& hit) {
         return !hit.vectors || model::find_vector(*hit.vectors, name) == nullptr;
@@ -99,7 +99,7 @@ Result<Hits> diversify(const query::Step& step, const model::CollectionParams& p
         QD_TRY(vectors.add(*model::find_vector(*hit.vectors, name)));
         hit.vectors.reset();
     }
-    QD_ASSIGN(const auto picked, query::pick_diverse(vectors, work.diversity,
+    QD_ASSIGN(const auto picked, query::select_mmr(vectors, work.diversity,
                                                      query::saturating_sum(step.offset, step.limit),
                                                      [deadline] { return in_time(deadline); }));
     Hits hits;

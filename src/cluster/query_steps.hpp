@@ -18,9 +18,9 @@ model::IdsByShardKey union_of(const std::vector<Hits>& sources);
 
 /// What the step keeps of its result, which is sorted: scores of the threshold and above, then a
 /// page.
-Hits keep(const query::Step& step, Hits hits);
+Hits apply_threshold_and_page(const query::Step& step, Hits hits);
 
-Hits draw(const query::Draw& work, std::vector<Hits> sources);
+Hits draw(const query::SampleStep& work, std::vector<Hits> sources);
 
 /// `candidates`: with the vector that the search uses. They lose it here.
 Result<Hits> diversify(const query::Step& step, const model::CollectionParams& params,

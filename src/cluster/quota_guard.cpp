@@ -29,11 +29,11 @@ meta::SetClusterKey set_quotas(const model::QuotaConfig& config) {
     return {std::string(kQuotaKey), model::encode_quotas(config)};
 }
 
-model::QuotaUsage read_usage(const std::string& folder) {
+model::QuotaUsage read_usage(const std::string& directory) {
     model::QuotaUsage usage;
     usage.resident_memory_percent = static_cast<std::uint32_t>(resident_memory_percent());
     std::error_code error;
-    const auto disk = std::filesystem::space(folder, error);
+    const auto disk = std::filesystem::space(directory, error);
     // As df(1) counts: what is kept for the system's administrator is nobody's.
     const auto taken = error ? 0 : disk.capacity - std::min(disk.capacity, disk.free);
     if (const auto usable = taken + disk.available; !error && usable > 0) {
@@ -44,25 +44,25 @@ model::QuotaUsage read_usage(const std::string& folder) {
 }
 
 /// What was found under other quotas is forgotten.
-void QuotaGuard::follow(const consensus::Published& now) {
+void QuotaGuard::follow(const consensus::MetaSnapshot& now) {
     if (now.index == index_) return;
     index_ = now.index;
     const auto config = quotas_in(now.state).value_or(model::QuotaConfig());
     if (config == config_) return;
     config_ = config;
     last_.verdict = {};
-    read_.reset();
+    last_reading_at_.reset();
 }
 
 bool QuotaGuard::refresh(Duration lasts) {
-    if (const auto now = parts_.published()) follow(*now);
+    if (const auto now = deps_.published()) follow(*now);
     const bool limited = config_.enabled && (config_.max_resident_memory_percent.has_value() ||
                                              config_.max_disk_usage_percent.has_value());
-    const auto now = parts_.clock.now();
-    if (read_ && now - *read_ < (last_.verdict.any() ? lasts : kCalmLasts)) return limited;
-    read_ = now;
-    last_.usage = parts_.usage();
-    const auto before = std::exchange(last_.verdict, judge(config_, last_.usage, last_.verdict));
+    const auto now = deps_.clock.now();
+    if (last_reading_at_ && now - *last_reading_at_ < (last_.verdict.any() ? lasts : kCalmLasts)) return limited;
+    last_reading_at_ = now;
+    last_.usage = deps_.usage();
+    const auto before = std::exchange(last_.verdict, evaluate_quotas(config_, last_.usage, last_.verdict));
     if (before != last_.verdict) {
         const bool over = last_.verdict.any();
         log_at(over ? LogLevel::kWarn : LogLevel::kInfo, "cluster",
@@ -76,7 +76,7 @@ bool QuotaGuard::refresh(Duration lasts) {
 Status QuotaGuard::admit() {
     const std::lock_guard lock(mutex_);
     if (!refresh(Duration(0)) || !last_.verdict.any()) return {};
-    return over_quota(config_, last_.usage, last_.verdict);
+    return quota_exceeded_error(config_, last_.usage, last_.verdict);
 }
 
 bool QuotaGuard::reached() {
@@ -84,12 +84,12 @@ bool QuotaGuard::reached() {
     return refresh(kTightLasts) && last_.verdict.any();
 }
 
-bool QuotaGuard::takes_copied() {
+bool QuotaGuard::admits_replicated() {
     const std::lock_guard lock(mutex_);
-    return !refresh(kTightLasts) || !far_over(config_, last_.usage);
+    return !refresh(kTightLasts) || !is_far_over_quota(config_, last_.usage);
 }
 
-QuotaReport QuotaGuard::look() {
+QuotaReport QuotaGuard::local_report() {
     const std::lock_guard lock(mutex_);
     refresh(kTightLasts);
     return {config_, last_, std::nullopt};

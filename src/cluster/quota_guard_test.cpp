@@ -14,7 +14,7 @@ constexpr PeerId kQuotaPeer(1);
 class QuotaGuardTest : public ::testing::Test {
   protected:
     void set(const model::QuotaConfig& config) {
-        EXPECT_TRUE(*answer_of<bool>([&](auto reply) {
+        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
             log_.propose(set_quotas(config), Deadline::never(), std::move(reply));
         }));
     }
@@ -23,12 +23,12 @@ class QuotaGuardTest : public ::testing::Test {
         return guard_->admit().ok();
     }
 
-    FakeLog log_{std::make_shared<AgreedEntries>()};
+    FakeLog log_{std::make_shared<CommittedEntries>()};
     ManualClock clock_;
     model::QuotaUsage usage_;
     int readings_ = 0;
     const std::shared_ptr<QuotaGuard> guard_ =
-        std::make_shared<QuotaGuard>(QuotaGuard::Parts{[this] { return log_.published(); },
+        std::make_shared<QuotaGuard>(QuotaGuard::Dependencies{[this] { return log_.published(); },
                                                        [this] {
                                                            ++readings_;
                                                            return usage_;
@@ -59,16 +59,16 @@ TEST_F(QuotaGuardTest, RefusesFromTheLimitUntilThereIsTheMargin) {
 TEST_F(QuotaGuardTest, TakesWhatOthersLetInForSomeTime) {
     set({true, std::nullopt, 90, std::nullopt});
     EXPECT_FALSE(admits_at(94));
-    EXPECT_TRUE(guard_->takes_copied());
+    EXPECT_TRUE(guard_->admits_replicated());
     usage_.disk_usage_percent = 95;
     clock_.advance(std::chrono::seconds(1));
-    EXPECT_FALSE(guard_->takes_copied());
+    EXPECT_FALSE(guard_->admits_replicated());
 }
 
 TEST_F(QuotaGuardTest, SettingsCountWhereNoQuotasWereEverSet) {
     const model::QuotaConfig seed{true, 80, std::nullopt, std::nullopt};
     const auto keeper = [&](const model::QuotaConfig& from) {
-        const auto made = QuotaKeeper::make({kQuotaPeer, &log_, nullptr, nullptr, guard_, from});
+        const auto made = QuotaController::make({kQuotaPeer, &log_, nullptr, nullptr, guard_, from});
         made->begin();
         return made;
     };
@@ -76,7 +76,7 @@ TEST_F(QuotaGuardTest, SettingsCountWhereNoQuotasWereEverSet) {
     EXPECT_FALSE(quotas_in(log_.published()->state));
     const auto first = keeper(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), seed);
-    EXPECT_TRUE(*answer_of<bool>(
+    EXPECT_TRUE(*await_reply<bool>(
         [&](auto reply) { first->set({}, true, Deadline::never(), std::move(reply)); }));
     keeper(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), model::QuotaConfig());

@@ -51,48 +51,48 @@ Result<PeerQuota> decode_peer_quota(std::string_view bytes) {
     return quota;
 }
 
-QuotaKeeper::QuotaKeeper(Parts parts)
-    : parts_(std::move(parts)),
-      others_(std::make_shared<PeerCatchUp>(parts_.transport, parts_.self)) {}
+QuotaController::QuotaController(Dependencies parts)
+    : deps_(std::move(parts)),
+      others_(std::make_shared<PeerCatchUp>(deps_.transport, deps_.self)) {}
 
-void QuotaKeeper::serve_in(CallTable& table) {
+void QuotaController::register_handlers(CallTable& table) {
     table.serve(CallKind::kQuota, [this](PeerId, const std::string&, Deadline,
                                          Reply<std::string> reply) { reply(encode(here().here)); });
 }
 
 /// Older peers would show the key to users.
-bool QuotaKeeper::all_read_it() const {
-    return parts_.transport == nullptr || parts_.log->published()->state.level() >= kLevelOfMarks;
+bool QuotaController::all_peers_support_quotas() const {
+    return deps_.transport == nullptr || deps_.log->published()->state.feature_version() >= kPlacementLabelsFeatureVersion;
 }
 
-void QuotaKeeper::sow() {
+void QuotaController::seed_quotas() {
     const auto pass = gate_.enter();
-    if (!pass || parts_.seed == model::QuotaConfig()) return;
-    const auto now = parts_.log->published();
+    if (!pass || deps_.seed == model::QuotaConfig()) return;
+    const auto now = deps_.log->published();
     if (quotas_in(now->state)) return;
-    const bool member = parts_.transport == nullptr || now->state.peers().contains(parts_.self);
-    if (!member || !all_read_it()) return sow_later();
-    parts_.log->propose(set_quotas(parts_.seed), Deadline::after(kSowTime),
+    const bool member = deps_.transport == nullptr || now->state.peers().contains(deps_.self);
+    if (!member || !all_peers_support_quotas()) return schedule_seeding();
+    deps_.log->propose(set_quotas(deps_.seed), Deadline::after(kSowTime),
                         [held = weak_from_this()](const Result<bool>& set) {
                             if (set.ok())
                                 return log_info("cluster", "quotas_set_from_settings", "");
                             log_info("cluster", "quotas_not_set", "error={:?}",
                                      describe(set.error()));
-                            if (const auto keeper = held.lock()) keeper->sow_later();
+                            if (const auto keeper = held.lock()) keeper->schedule_seeding();
                         });
 }
 
-void QuotaKeeper::sow_later() {
+void QuotaController::schedule_seeding() {
     Timer::instance().after(kSowPause, [held = weak_from_this()] {
-        if (const auto keeper = held.lock()) keeper->sow();
+        if (const auto keeper = held.lock()) keeper->seed_quotas();
     });
 }
 
-void QuotaKeeper::report(Deadline deadline, Reply<QuotaReport> reply) {
+void QuotaController::report(Deadline deadline, Reply<QuotaReport> reply) {
     auto own = here();
-    if (parts_.calls == nullptr) return reply(std::move(own));
+    if (deps_.calls == nullptr) return reply(std::move(own));
     std::vector<PeerId> peers;
-    const auto now = parts_.log->published();
+    const auto now = deps_.log->published();
     for (const auto& [peer, uri] : now->state.peers())
         peers.push_back(peer);
     using Answer = std::optional<PeerQuota>;
@@ -108,11 +108,11 @@ void QuotaKeeper::report(Deadline deadline, Reply<QuotaReport> reply) {
         });
     const auto within = std::min(deadline.when(), Deadline::after(kUsageWait).when());
     for (std::size_t i = 0; i < peers.size(); ++i) {
-        if (peers[i] == parts_.self) {
+        if (peers[i] == deps_.self) {
             gather->part(i)(Answer(own.here));
             continue;
         }
-        parts_.calls->call(peers[i], CallKind::kQuota, {}, Deadline::at(within),
+        deps_.calls->call(peers[i], CallKind::kQuota, {}, Deadline::at(within),
                            [part = gather->part(i)](const Result<std::string>& answer) mutable {
                                const auto quota = answer.ok() ? decode_peer_quota(*answer)
                                                               : Result<PeerQuota>(answer.error());
@@ -121,17 +121,17 @@ void QuotaKeeper::report(Deadline deadline, Reply<QuotaReport> reply) {
     }
 }
 
-void QuotaKeeper::set(const model::QuotaConfig& config, bool wait, Deadline deadline,
+void QuotaController::set(const model::QuotaConfig& config, bool wait, Deadline deadline,
                       Reply<bool> reply) {
     const auto pass = gate_.enter();
     if (!pass) return reply(Error{ErrorCode::kUnavailable, "the server is stopping"});
-    if (!all_read_it()) {
+    if (!all_peers_support_quotas()) {
         return reply(Error{ErrorCode::kPreconditionFailed,
                            "quotas can be set as soon as all peers have been upgraded and are "
                            "reachable"});
     }
-    parts_.log->propose(set_quotas(config), deadline,
-                        [others = others_, log = parts_.log, wait, deadline,
+    deps_.log->propose(set_quotas(config), deadline,
+                        [others = others_, log = deps_.log, wait, deadline,
                          reply = std::move(reply)](Result<bool> set) mutable {
                             if (!set.ok()) return reply(std::move(set));
                             if (!wait) return reply(true);

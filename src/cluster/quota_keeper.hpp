@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // QuotaService on the replicated metadata. Where no quotas were ever set, it sets those of the
 // settings once, if they say any; several peers that differ then have those that came last.
-// How to use: make(), serve_in() a table of calls, begin() once the metadata can be changed, stop()
+// How to use: make(), register_handlers() a table of calls, begin() once the metadata can be changed, stop()
 // before they end. Thread safety: all methods. Ownership: borrows what Parts names until stop().
 // Errors: those of QuotaService; a peer that does not answer is left out of a report.
 #pragma once
@@ -16,9 +16,9 @@
 
 namespace qdrantd::cluster {
 
-class QuotaKeeper final : public QuotaService, public std::enable_shared_from_this<QuotaKeeper> {
+class QuotaController final : public QuotaService, public std::enable_shared_from_this<QuotaController> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::MetaLog* log = nullptr;
         consensus::Transport* transport = nullptr;  // null in a process that stands alone
@@ -26,26 +26,26 @@ class QuotaKeeper final : public QuotaService, public std::enable_shared_from_th
         std::shared_ptr<QuotaGuard> guard;
         model::QuotaConfig seed;  // of the settings
     };
-    static std::shared_ptr<QuotaKeeper> make(Parts parts) {
-        return std::make_shared<QuotaKeeper>(std::move(parts));
+    static std::shared_ptr<QuotaController> make(Dependencies parts) {
+        return std::make_shared<QuotaController>(std::move(parts));
     }
-    explicit QuotaKeeper(Parts parts);
+    explicit QuotaController(Dependencies parts);
 
-    void serve_in(CallTable& table);
-    void begin() { sow(); }
+    void register_handlers(CallTable& table);
+    void begin() { seed_quotas(); }
     void stop() { gate_.close(); }
 
-    [[nodiscard]] QuotaReport here() override { return parts_.guard->look(); }
+    [[nodiscard]] QuotaReport here() override { return deps_.guard->local_report(); }
     void report(Deadline deadline, Reply<QuotaReport> reply) override;
     void set(const model::QuotaConfig& config, bool wait, Deadline deadline,
              Reply<bool> reply) override;
 
   private:
-    void sow();
-    void sow_later();
-    [[nodiscard]] bool all_read_it() const;
+    void seed_quotas();
+    void schedule_seeding();
+    [[nodiscard]] bool all_peers_support_quotas() const;
 
-    const Parts parts_;
+    const Dependencies deps_;
     const std::shared_ptr<PeerCatchUp> others_;
     Gate gate_;
 };

@@ -20,7 +20,7 @@ collection::ReadOptions read_options(const collection::Collection& target,
     options.deadline = context.deadline;
     options.stale_allowed = context.stale_allowed;
     options.shard_key = keys_at(context.keys, 0);
-    options.copy_here = context.copy_here;
+    options.local_replica = context.local_replica;
     options.room = context.room;
     if (context.report && !stage.empty())
         options.report = context.report->stage(std::string(stage));

@@ -17,11 +17,11 @@ constexpr Duration kLookEvery = std::chrono::milliseconds(50);
 }  // namespace
 
 bool Readiness::removed() const {
-    return parts_.consensus->published()->state.removed_peers().contains(parts_.self) ||
-           parts_.transport->says_removed();
+    return deps_.consensus->published()->state.removed_peers().contains(deps_.self) ||
+           deps_.transport->rejected_as_removed();
 }
 
-void Readiness::ask(Deadline deadline, Reply<bool> reply) {
+void Readiness::check_ready(Deadline deadline, Reply<bool> reply) {
     const auto pass = gate_.enter();
     if (!pass || removed()) return reply(false);
     if (ready_) return reply(true);
@@ -30,26 +30,26 @@ void Readiness::ask(Deadline deadline, Reply<bool> reply) {
     {
         const std::lock_guard lock(mutex_);
         waiting_.push_back(std::move(timed));
-        if (asking_) return;
-        asking_ = true;
+        if (checking_) return;
+        checking_ = true;
     }
     begin(until);
 }
 
 void Readiness::begin(Deadline deadline) {
-    const auto now = parts_.consensus->published();
+    const auto now = deps_.consensus->published();
     const bool alone = now->state.peers().size() < 2;
-    if ((parts_.joining && alone) || !parts_.opened()) return end(false);
-    if (caught_up_) return look_at_copies(deadline);
+    if ((deps_.joining && alone) || !deps_.opened()) return end(false);
+    if (caught_up_) return check_replicas(deadline);
     compare(deadline, 0);
 }
 
 /// Asks the others how far they are and follows, until nobody is further than `reached`.
 void Readiness::compare(Deadline deadline, std::uint64_t reached) {
     std::vector<PeerId> others;
-    const auto now = parts_.consensus->published();
+    const auto now = deps_.consensus->published();
     for (const auto& [peer, uri] : now->state.peers()) {
-        if (peer != parts_.self) others.push_back(peer);
+        if (peer != deps_.self) others.push_back(peer);
     }
     using Reports = std::vector<Result<consensus::PeerReport>>;
     auto gather = Gather<Result<consensus::PeerReport>>::make(
@@ -62,8 +62,8 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
             bool refused = false;
             const auto leading = consensus::role_name(raft::Role::kLeader);
             // The only member of a cluster is about to elect itself.
-            bool led = reports->empty() && self->parts_.consensus->status().lane ==
-                                               consensus::ConsensusStatus::Lane::kWorking;
+            bool led = reports->empty() && self->deps_.consensus->status().lane ==
+                                               consensus::ConsensusStatus::ThreadState::kWorking;
             for (const auto& report : *reports) {
                 if (report.ok()) furthest = std::max(furthest, report->commit);
                 taken = taken || report.ok();
@@ -74,15 +74,15 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
             // The others do not take it for a member.
             if (refused && !taken) return self->end(false);
             // Others may not have found this peer yet where its address changed.
-            if (led && self->parts_.consensus->status().leader == PeerId())
-                return self->later([self, deadline, reached] { self->compare(deadline, reached); },
+            if (led && self->deps_.consensus->status().leader == PeerId())
+                return self->schedule_retry([self, deadline, reached] { self->compare(deadline, reached); },
                                    deadline);
             if (furthest <= reached) {
                 self->caught_up_ = true;
-                if (self->parts_.copies) self->parts_.copies->collect();
-                return self->look_at_copies(deadline);
+                if (self->deps_.replicas) self->deps_.replicas->collect();
+                return self->check_replicas(deadline);
             }
-            self->parts_.consensus->wait_applied(
+            self->deps_.consensus->wait_applied(
                 furthest, deadline, [self, deadline, furthest](const Result<std::uint64_t>& at) {
                     const auto entered = self->gate_.enter();
                     if (!entered || !at.ok()) return self->end(false);
@@ -93,7 +93,7 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
     const auto until = Deadline::after(deadline.left() / 2);
     std::size_t place = 0;
     for (const auto peer : others) {
-        parts_.transport->report_of(
+        deps_.transport->request_report(
             peer, until,
             [part = gather->part(place++)](Result<consensus::PeerReport> report) mutable {
                 part(Result<Result<consensus::PeerReport>>(std::move(report)));
@@ -101,18 +101,18 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
     }
 }
 
-void Readiness::look_at_copies(Deadline deadline) {
-    if (!parts_.copies) return end(true);
-    parts_.copies->look(deadline, [self = shared_from_this(), deadline] {
+void Readiness::check_replicas(Deadline deadline) {
+    if (!deps_.replicas) return end(true);
+    deps_.replicas->look(deadline, [self = shared_from_this(), deadline] {
         const auto pass = self->gate_.enter();
         if (!pass) return self->end(false);
-        if (self->parts_.copies->none_left()) return self->end(true);
-        self->later([self, deadline] { self->look_at_copies(deadline); }, deadline);
+        if (self->deps_.replicas->is_complete()) return self->end(true);
+        self->schedule_retry([self, deadline] { self->check_replicas(deadline); }, deadline);
     });
 }
 
 /// Takes the next look after a moment, if there is time for one.
-void Readiness::later(std::function<void()> look, Deadline deadline) {
+void Readiness::schedule_retry(std::function<void()> look, Deadline deadline) {
     if (deadline.left() <= kLookEvery) return end(false);
     Timer::instance().after(kLookEvery, [self = shared_from_this(), look = std::move(look)] {
         const auto pass = self->gate_.enter();
@@ -126,7 +126,7 @@ void Readiness::end(bool ready) {
     {
         const std::lock_guard lock(mutex_);
         if (ready) ready_ = true;
-        asking_ = false;
+        checking_ = false;
         waiting.swap(waiting_);
     }
     for (auto& reply : waiting)

@@ -21,17 +21,17 @@ namespace qdrantd::cluster {
 
 class Readiness : public std::enable_shared_from_this<Readiness> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::Consensus* consensus = nullptr;
         consensus::Transport* transport = nullptr;
         std::function<bool()> opened;                       // local collections are open
         bool joining = false;                               // this start was to join others
-        std::shared_ptr<ReturningCopies> copies = nullptr;  // null: shards have no copies elsewhere
+        std::shared_ptr<StartupRecoveryMonitor> replicas = nullptr;  // null: shards have no copies elsewhere
     };
-    explicit Readiness(Parts parts) : parts_(std::move(parts)) {}
+    explicit Readiness(Dependencies parts) : deps_(std::move(parts)) {}
 
-    void ask(Deadline deadline, Reply<bool> reply);
+    void check_ready(Deadline deadline, Reply<bool> reply);
     /// The answer is no from now on.
     void stop() { gate_.close(); }
     /// Removed here, or members say so: it may have been away then.
@@ -40,16 +40,16 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
   private:
     void begin(Deadline deadline);
     void compare(Deadline deadline, std::uint64_t reached);
-    void look_at_copies(Deadline deadline);
-    void later(std::function<void()> look, Deadline deadline);
+    void check_replicas(Deadline deadline);
+    void schedule_retry(std::function<void()> look, Deadline deadline);
     void end(bool ready);
 
-    const Parts parts_;
+    const Dependencies deps_;
     Gate gate_;
     std::atomic<bool> ready_{false};
     bool caught_up_ = false;  // with the metadata; of the one attempt at a time
     std::mutex mutex_;
-    bool asking_ = false;
+    bool checking_ = false;
     std::vector<Reply<bool>> waiting_;
 };
 

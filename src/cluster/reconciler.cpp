@@ -38,25 +38,25 @@ bool routes_differ(const meta::CollectionRecord& one, const meta::CollectionReco
             one.schema != other.schema);
 }
 
-collection::ShardUse use_of(meta::ShardStage stage) {
+collection::ShardAvailability use_of(meta::ShardStage stage) {
     using meta::ShardStage;
-    if (stage == ShardStage::kActive) return collection::ShardUse::kAll;
-    if (stage == ShardStage::kActiveRead) return collection::ShardUse::kAllButFallback;
-    if (stage == ShardStage::kClosing) return collection::ShardUse::kClosing;
-    return collection::ShardUse::kNothing;
+    if (stage == ShardStage::kActive) return collection::ShardAvailability::kAll;
+    if (stage == ShardStage::kActiveRead) return collection::ShardAvailability::kMirroredToFallback;
+    if (stage == ShardStage::kClosing) return collection::ShardAvailability::kClosing;
+    return collection::ShardAvailability::kFilling;
 }
 
 }  // namespace
 
 Reconciler::Reconciler(Options options)
-    : options_(std::move(options)), folders_(options_.storage_path) {
+    : options_(std::move(options)), directories_(options_.storage_path) {
     QD_ASSERT(options_.registry != nullptr);
-    QD_ASSERT(options_.lane != nullptr);
-    QD_ASSERT(options_.elsewhere != nullptr);
+    QD_ASSERT(options_.strand != nullptr);
+    QD_ASSERT(options_.make_remote_client != nullptr);
 }
 
-Status Reconciler::load(PublishedPtr now, bool joining) {
-    QD_TRY(folders_.begin(now->state, joining));
+Status Reconciler::load(MetaSnapshotPtr now, bool joining) {
+    QD_TRY(directories_.begin(now->state, joining));
     adopt(std::move(now));
     return {};
 }
@@ -75,12 +75,12 @@ bool Reconciler::ready() const {
 }
 
 // What changed does not matter here: the state tells what to do.
-void Reconciler::on_applied(PublishedPtr now, std::vector<meta::Delta> /*deltas*/) {
+void Reconciler::on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> /*deltas*/) {
     adopt(std::move(now));
     schedule();
 }
 
-void Reconciler::on_replaced(PublishedPtr now) {
+void Reconciler::on_replaced(MetaSnapshotPtr now) {
     {
         const std::lock_guard lock(mutex_);
         replaced_ = true;
@@ -90,18 +90,18 @@ void Reconciler::on_replaced(PublishedPtr now) {
 }
 
 /// Shows `now` to requests. Makes what is new; closes nothing, for this must not block.
-void Reconciler::adopt(PublishedPtr now) {
+void Reconciler::adopt(MetaSnapshotPtr now) {
     const std::lock_guard lock(mutex_);
     if (now_ && now->index < now_->index) return;
-    Registry::Table table;
+    CollectionRegistry::Table table;
     for (const auto& [name, record] : now->state.collections()) {
-        auto& local = locals_[record->uid];
-        if (!local) local = make_local(name, record, now->state, !started_);
+        auto& local = local_collections_[record->uid];
+        if (!local) local = make_local_collection(name, record, now->state, !started_);
         if (routes_differ(*local->record, *record)) set_outdated(record->uid, true);
         if (local->record->keys_version != record->keys_version) sharding_changed_at_ = now->index;
         local->record = record;
         (meta::is_staged(name) ? table.staged : table.collections).emplace(name, local->target);
-        table.lives.emplace(std::pair(record->uid, record->incarnation), local->target);
+        table.by_incarnation.emplace(std::pair(record->uid, record->incarnation), local->target);
     }
     for (const auto& [alias, target] : now->state.aliases())
         table.aliases.emplace(alias, target);
@@ -127,36 +127,36 @@ bool Reconciler::routes_current(std::string_view name) const {
     return !record || !outdated_.contains(record->uid);
 }
 
-Reconciler::LocalPtr Reconciler::make_local(const std::string& name,
+Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::string& name,
                                             const meta::CollectionPtr& record,
-                                            const meta::State& state, bool from_start) const {
+                                            const meta::State& state, bool existed_at_startup) const {
     collection::CollectionOptions options;
     options.name = meta::published_name(name);
-    options.folder = folders_.of(*record);
+    options.directory = directories_.of(*record);
     options.config = config_of(*record);
     options.schema = record->schema;
     options.searchers = options_.searchers;
     options.open_shards = options_.open_shards;
     if (options_.watch) options.watch = options_.watch(name);
-    options.opened_at_once = options_.opened_at_once;
+    options.open_concurrency = options_.open_concurrency;
     if (options_.replication) options.replication = options_.replication(*record);
     options.shard = options_.shard;
     options.shard.must_exist = must_have_shards(*record, state);
-    options.shard.is_old = from_start;
+    options.shard.predates_process = existed_at_startup;
     if (const auto back =
-            has_shards(*record, options_.self) ? folders_.bring_back(*record) : Status();
+            has_shards(*record, options_.self) ? directories_.restore_quarantined(*record) : Status();
         !back.ok()) {
         log_error("cluster", "folder_not_brought_back", "collection={} error={}", name,
                   describe(back.error()));
         options.shard.must_exist = true;  // rather than empty ones in their place
     }
-    auto local = std::make_shared<Local>();
-    local->closed = stays_closed(*record, from_start);
-    options.placing = placing_of(name, *record, is_member(state, options_.self), local->closed);
+    auto local = std::make_shared<LocalCollection>();
+    local->closed = stays_closed(*record, existed_at_startup);
+    options.layout = layout_of(name, *record, is_member(state, options_.self), local->closed);
     local->name = meta::published_name(name);
     local->target = collection::Collection::make(std::move(options));
     local->record = record;
-    local->from_start = from_start;
+    local->existed_at_startup = existed_at_startup;
     return local;
 }
 
@@ -168,8 +168,8 @@ bool Reconciler::must_have_shards(const meta::CollectionRecord& record,
 }
 
 /// Recovery mode spares what may have ended the process before. What is made meanwhile is opened.
-bool Reconciler::stays_closed(const meta::CollectionRecord& record, bool from_start) const {
-    return options_.closed && (from_start || folders_.has(record));
+bool Reconciler::stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const {
+    return options_.closed && (existed_at_startup || directories_.has(record));
 }
 
 model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& record) const {
@@ -178,79 +178,79 @@ model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& reco
     return config;
 }
 
-collection::Placing Reconciler::placing_of(const std::string& name,
+collection::ShardLayout Reconciler::layout_of(const std::string& name,
                                            const meta::CollectionRecord& record, bool member,
                                            bool closed) const {
-    collection::Placing placing;
-    placing.keys_version = record.keys_version;
+    collection::ShardLayout layout;
+    layout.keys_version = record.keys_version;
     if (const auto& change = record.resharding; change && !change->over()) {
-        placing.ring = collection::RingChange{
+        layout.ring = collection::RingChange{
             .key = change->key,
-            .left_out = change->leaves_out_shard() ? std::optional(change->shard) : std::nullopt,
-            .held = change->holds_writes(),
-            .mixed = change->mixes_points(),
+            .excluded_shard = change->excludes_shard() ? std::optional(change->shard) : std::nullopt,
+            .held = change->blocks_writes(),
+            .mixed = change->has_foreign_points(),
             .filling = change->stage != meta::ReshardingStage::kWriteCommitted};
     }
     for (const auto& placement : record.shards) {
-        if (placement.key) placing.keys.emplace(placement.shard, *placement.key);
+        if (placement.key) layout.keys.emplace(placement.shard, *placement.key);
         if (placement.stage != meta::ShardStage::kActive)
-            placing.uses.emplace(placement.shard, use_of(placement.stage));
-        if (placement.writes_from > 0)
-            placing.writes_from.emplace(placement.shard, placement.writes_from);
+            layout.uses.emplace(placement.shard, use_of(placement.stage));
+        if (placement.min_keys_version > 0)
+            layout.min_keys_version.emplace(placement.shard, placement.min_keys_version);
         const bool alone = placement.is_only_on(options_.self);
         if (member && placement.is_lost() && !placement.has(options_.self))
-            placing.lost.insert(placement.shard);
+            layout.lost.insert(placement.shard);
         // Made its only copy by force: what it holds is all that is left, and is here or is lost.
         if (alone && placement.set.forced_promotions > 0)
-            placing.must_exist.insert(placement.shard);
+            layout.must_exist.insert(placement.shard);
         const bool here = alone || (options_.replication && placement.has(options_.self));
         if (here && closed) {
-            placing.closed.emplace(placement.shard, options_.closed(record, placement));
+            layout.closed.emplace(placement.shard, options_.closed(record, placement));
         } else if (here) {
-            placing.here.insert(placement.shard);
+            layout.here.insert(placement.shard);
         }
         if (!alone || options_.replication)
-            placing.clients.emplace(placement.shard, options_.elsewhere(name, record, placement));
+            layout.clients.emplace(placement.shard, options_.make_remote_client(name, record, placement));
     }
-    return placing;
+    return layout;
 }
 
-void Reconciler::when_settled(std::uint64_t uid, std::uint64_t index, Deadline deadline,
+void Reconciler::when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline,
                               Reply<bool> reply) {
     // Those whose time is over make room first.
-    answer_settled();
-    std::optional<Error> refusal;
+    notify_waiters();
+    std::optional<Error> rejection;
     {
         const std::lock_guard lock(mutex_);
         if (stopping_) {
-            refusal = server_stopping();
+            rejection = server_stopping();
         } else if (waiting_.size() >= kWaitingMax) {
-            refusal = Error{ErrorCode::kUnavailable, "too many wait for changes of metadata", 1};
+            rejection = Error{ErrorCode::kUnavailable, "too many wait for changes of metadata", 1};
         } else {
             const auto over =
                 deadline.is_never() ? deadline : Deadline::at(deadline.when() + kGrace);
             waiting_.push_back({uid, index, over, std::exchange(reply, {})});
         }
     }
-    if (refusal) return reply(std::move(*refusal));
-    answer_settled();
+    if (rejection) return reply(std::move(*rejection));
+    notify_waiters();
 }
 
-void Reconciler::answer_settled() {
+void Reconciler::notify_waiters() {
     std::vector<std::pair<Reply<bool>, Result<bool>>> answers;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(waiting_, [&](Waiting& one) {
+        std::erase_if(waiting_, [&](Waiter& one) {
             Result<bool> answer = true;
-            bool settled = false;
-            if (const auto local = locals_.find(one.uid); local != locals_.end()) {
-                settled = local->second->settled >= one.index;
-                if (settled && local->second->failure) answer = *local->second->failure;
+            bool reconciled = false;
+            if (const auto local = local_collections_.find(one.uid); local != local_collections_.end()) {
+                reconciled = local->second->reconciled >= one.index;
+                if (reconciled && local->second->failure) answer = *local->second->failure;
             } else {
-                settled = now_ && now_->index >= one.index && now_->state.next_uid() > one.uid;
+                reconciled = now_ && now_->index >= one.index && now_->state.next_uid() > one.uid;
             }
-            if (!settled && !one.over.passed()) return false;
-            if (!settled)
+            if (!reconciled && !one.over.passed()) return false;
+            if (!reconciled)
                 answer = Error{ErrorCode::kTimeout, "the change of metadata was not seen in time"};
             answers.emplace_back(std::move(one.reply), std::move(answer));
             return true;
@@ -267,7 +267,7 @@ void Reconciler::schedule() {
         posted_ = true;
     }
     // The lane is for this alone and holds at most this one task: it refuses only when it ended.
-    if (!options_.lane->post([this] { run(); }).ok()) log_info("cluster", "lane_ended", "");
+    if (!options_.strand->post([this] { run(); }).ok()) log_info("cluster", "lane_ended", "");
 }
 
 void Reconciler::run() {
@@ -275,20 +275,20 @@ void Reconciler::run() {
         const std::lock_guard lock(mutex_);
         posted_ = false;
     }
-    while (!stopping() && walk()) {
+    while (!stopping() && reconcile_all()) {
     }
 }
 
-bool Reconciler::walk() {
-    PublishedPtr now;
-    std::vector<std::pair<std::uint64_t, LocalPtr>> locals;
+bool Reconciler::reconcile_all() {
+    MetaSnapshotPtr now;
+    std::vector<std::pair<std::uint64_t, LocalCollectionPtr>> locals;
     bool replaced = false;
     {
         const std::lock_guard lock(mutex_);
         now = now_;
         replaced = std::exchange(replaced_, false);
         // Newest first: who has just made one is waiting for it.
-        locals.assign(locals_.rbegin(), locals_.rend());
+        locals.assign(local_collections_.rbegin(), local_collections_.rend());
     }
     std::set<std::uint64_t> wanted;
     for (const auto& [name, record] : now->state.collections())
@@ -297,17 +297,17 @@ bool Reconciler::walk() {
         if (!wanted.contains(uid)) retire(uid, *local);
     }
     // What was made and removed while this peer had nothing to tell it by.
-    if (const auto tidied = replaced ? folders_.tidy(now->state) : Status(); !tidied.ok())
+    if (const auto tidied = replaced ? directories_.remove_leftovers(now->state) : Status(); !tidied.ok())
         log_warn("cluster", "folders_not_tidied", "error={}", describe(tidied.error()));
     for (const auto& [uid, local] : locals) {
         if (stopping()) return false;
-        if (wanted.contains(uid) && !settle(*local, now->index)) return true;
+        if (wanted.contains(uid) && !reconcile(*local, now->index)) return true;
     }
     for (const auto& [uid, local] : locals) {
         if (stopping()) return false;
         if (is_newer(now->index)) return true;
         if (!wanted.contains(uid) || local->opened) continue;
-        const auto opened = opens_ahead(*local) ? open(*local, now->index) : Status();
+        const auto opened = opens_eagerly(*local) ? open(*local, now->index) : Status();
         if (!opened.ok() && opened.error().code == ErrorCode::kCancelled) return !stopping();
         // Its shards are tried again when they are asked for.
         local->opened = true;
@@ -328,24 +328,24 @@ bool Reconciler::walk() {
     return more;
 }
 
-void Reconciler::retire(std::uint64_t uid, Local& local) {
+void Reconciler::retire(std::uint64_t uid, LocalCollection& local) {
     local.target->abandon();
     meta::CollectionPtr record;
     {
         const std::lock_guard lock(mutex_);
         record = local.record;
     }
-    folders_.remove(*record);
+    directories_.remove(*record);
     {
         const std::lock_guard lock(mutex_);
-        locals_.erase(uid);
+        local_collections_.erase(uid);
         set_outdated(uid, false);
     }
     log_info("cluster", "collection_removed", "collection={}", local.name);
-    answer_settled();
+    notify_waiters();
 }
 
-bool Reconciler::settle(Local& local, std::uint64_t index) {
+bool Reconciler::reconcile(LocalCollection& local, std::uint64_t index) {
     meta::CollectionPtr record;
     bool member = false;
     {
@@ -353,17 +353,17 @@ bool Reconciler::settle(Local& local, std::uint64_t index) {
         record = local.record;
         member = is_member(now_->state, options_.self);
     }
-    if (record != local.told) tell(local, record, member);
+    if (record != local.applied_record) update_shards(local, record, member);
     if (any_outdated_) {
         const std::lock_guard lock(mutex_);
         set_outdated(record->uid, routes_differ(*record, *local.record));
     }
     Status opened;
-    if (!local.from_start && !local.opened) {
+    if (!local.existed_at_startup && !local.opened) {
         opened = open(local, index);
         if (!opened.ok() && opened.error().code == ErrorCode::kCancelled) return false;
         local.opened = opened.ok();
-        if (opened.ok() && local.settled == 0) {
+        if (opened.ok() && local.reconciled == 0) {
             log_info("cluster", "collection_created", "collection={} shards={}", local.name,
                      record->shards.size());
         } else if (!opened.ok()) {
@@ -373,22 +373,22 @@ bool Reconciler::settle(Local& local, std::uint64_t index) {
     }
     {
         const std::lock_guard lock(mutex_);
-        local.settled = index;
+        local.reconciled = index;
         local.failure.reset();
         if (!opened.ok()) local.failure = opened.error();
     }
-    answer_settled();
+    notify_waiters();
     return true;
 }
 
 /// The collection was made from its first record, so only what differs from it is told.
-void Reconciler::tell(Local& local, const meta::CollectionPtr& record, bool member) {
-    const auto* before = local.told.get();
+void Reconciler::update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member) {
+    const auto* before = local.applied_record.get();
     const bool placed = before == nullptr || before->shards != record->shards;
     if (placed || before->keys_version != record->keys_version)
-        local.target->place(placing_of(local.name, *record, member, local.closed));
+        local.target->place(layout_of(local.name, *record, member, local.closed));
     if (placed) {
-        folders_.remove_other_shards(*record, options_.self, member);
+        directories_.remove_other_shards(*record, options_.self, member);
         // Shards that came here are opened with the others.
         if (before != nullptr) local.opened = false;
     }
@@ -396,12 +396,12 @@ void Reconciler::tell(Local& local, const meta::CollectionPtr& record, bool memb
         local.target->set_config(config_of(*record));
     if (before == nullptr || before->schema != record->schema)
         local.target->set_field_indexes(record->schema);
-    local.told = record;
+    local.applied_record = record;
 }
 
 /// Copies take part in what the others do from the start; for the rest there may be no room.
-bool Reconciler::opens_ahead(const Local& local) const {
-    const auto& shards = local.told->shards;
+bool Reconciler::opens_eagerly(const LocalCollection& local) const {
+    const auto& shards = local.applied_record->shards;
     return !options_.open_shards ||
            std::any_of(shards.begin(), shards.end(),
                        [this](const auto& placement) {
@@ -412,7 +412,7 @@ bool Reconciler::opens_ahead(const Local& local) const {
 }
 
 /// Opens at least one shard, then makes way for what is newer (kCancelled).
-Status Reconciler::open(Local& local, std::uint64_t index) {
+Status Reconciler::open(LocalCollection& local, std::uint64_t index) {
     bool first = true;
     const auto start = SystemClock::instance().now();
     auto opened = local.target->open([this, index, &first]() -> Status {
@@ -427,8 +427,8 @@ Status Reconciler::open(Local& local, std::uint64_t index) {
 
 Duration Reconciler::open_time(std::uint64_t uid) const {
     const std::lock_guard lock(mutex_);
-    const auto local = locals_.find(uid);
-    return local == locals_.end() ? Duration() : local->second->open_time.load();
+    const auto local = local_collections_.find(uid);
+    return local == local_collections_.end() ? Duration() : local->second->open_time.load();
 }
 
 bool Reconciler::is_newer(std::uint64_t index) const {
@@ -441,8 +441,8 @@ bool Reconciler::stopping() const {
     return stopping_;
 }
 
-void Reconciler::refuse() {
-    std::vector<Waiting> waiting;
+void Reconciler::begin_shutdown() {
+    std::vector<Waiter> waiting;
     {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
@@ -453,11 +453,11 @@ void Reconciler::refuse() {
 }
 
 void Reconciler::stop() {
-    refuse();
-    std::map<std::uint64_t, LocalPtr> locals;
+    begin_shutdown();
+    std::map<std::uint64_t, LocalCollectionPtr> locals;
     {
         const std::lock_guard lock(mutex_);
-        locals = locals_;
+        locals = local_collections_;
     }
     for (const auto& [uid, local] : locals)
         local->target->stop();

@@ -3,7 +3,7 @@
 // an entry is applied; opening, changing and removing shards follows on a lane of its own, always
 // towards the newest state, so that missed steps and restarts need no care of their own.
 // How to use: load(), start(), hand it to the MetaLog as observer, stop(). Requests that changed
-// something wait by when_settled(). Thread safety: all methods. Ownership: owns the collections,
+// something wait by when_reconciled(). Thread safety: all methods. Ownership: owns the collections,
 // shares them with the registry; borrows the executors. Invariants: shards of one collection are
 // touched by the lane alone; a collection is removed from the metadata before its files are.
 #pragma once
@@ -31,26 +31,26 @@ namespace qdrantd::cluster {
 
 class Reconciler final : public consensus::MetaObserver {
   public:
-    using PublishedPtr = std::shared_ptr<const consensus::Published>;
+    using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
     /// Serves a shard that this peer does not serve from its own disk.
-    using ElsewhereClient = std::function<std::shared_ptr<collection::ShardClient>(
+    using RemoteClientFactory = std::function<std::shared_ptr<collection::ShardClient>(
         const std::string& collection, const meta::CollectionRecord& record,
         const meta::ShardPlacement& placement)>;
     struct Options {
         std::string storage_path;
         PeerId self;
-        Registry* registry = nullptr;
-        Executor* lane = nullptr;  // one thread, for this alone
+        CollectionRegistry* registry = nullptr;
+        Executor* strand = nullptr;  // one thread, for this alone
         Executor* searchers = nullptr;
         shard::ShardOptions shard;  // of every shard
-        ElsewhereClient elsewhere;
-        /// What the shards of a collection know of their copies elsewhere. Then `elsewhere` is
+        RemoteClientFactory make_remote_client;
+        /// What the shards of a collection know of their copies elsewhere. Then `make_remote_client` is
         /// asked for every shard. Null in a process that stands alone.
         std::function<std::function<std::optional<shard::ReplicationOptions>(ShardId)>(
             const meta::CollectionRecord& record)>
             replication = nullptr;
         /// Of the process; null: shards stay open.
-        std::shared_ptr<collection::OpenShards> open_shards = nullptr;
+        std::shared_ptr<collection::OpenShardCache> open_shards = nullptr;
         /// In recovery mode: answers for a shard here, for collections that this peer had before
         /// stay closed. Null otherwise.
         std::function<std::shared_ptr<collection::ShardClient>(
@@ -59,32 +59,32 @@ class Reconciler final : public consensus::MetaObserver {
         /// Called once, on the lane, when ready() turns true.
         std::function<void()> on_ready = nullptr;
         /// Who is told of the work of a collection's shards here. May be null.
-        std::function<std::shared_ptr<collection::WorkWatch>(const std::string& name)> watch =
+        std::function<std::shared_ptr<collection::UsageObserver>(const std::string& name)> watch =
             nullptr;
         /// Beats what the collections say.
         model::OptimizersConfigDiff optimizers = {};
-        std::size_t opened_at_once = 4;  // shards of one collection
+        std::size_t open_concurrency = 4;  // shards of one collection
     };
     explicit Reconciler(Options options);
 
     /// Shows the collections of `now` and tidies their folders. Nothing is opened yet. `joining`:
     /// a cluster took this peer in, and nothing of its metadata has come.
-    Status load(PublishedPtr now, bool joining);
+    Status load(MetaSnapshotPtr now, bool joining);
     /// Opens collections on the lane, as many as may stay open; ready() turns true at the end.
     void start();
     /// True once the collections of load() were opened, or failed to, or are left for their first
     /// use.
     [[nodiscard]] bool ready() const;
 
-    void on_applied(PublishedPtr now, std::vector<meta::Delta> deltas) override;
-    void on_replaced(PublishedPtr now) override;
+    void on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> deltas) override;
+    void on_replaced(MetaSnapshotPtr now) override;
 
     /// Replies once the shards here of collection `uid` are as of entry `index` or a later one,
     /// with the error that kept them from opening; also when the collection and its files are gone.
     /// One that is not known here yet is waited for. The deadline bounds how long that is kept, not
     /// the answer, which is kTimeout when somebody else is answered; where very many wait it is
     /// kUnavailable.
-    void when_settled(std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply);
+    void when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply);
 
     /// The time spent opening the shards of collection `uid` ahead of their first use.
     [[nodiscard]] Duration open_time(std::uint64_t uid) const;
@@ -97,68 +97,68 @@ class Reconciler final : public consensus::MetaObserver {
     [[nodiscard]] bool routes_current(std::string_view name) const;
 
     /// Ends work on the lane that takes long; answers all who wait.
-    void refuse();
+    void begin_shutdown();
     /// Closes all collections. REQUIRES: the lane has ended.
     void stop();
 
   private:
-    /// A collection as it is here. `record`, `settled` and `failure` under the lock, the rest on
+    /// A collection as it is here. `record`, `reconciled` and `failure` under the lock, the rest on
     /// the lane.
-    struct Local {
+    struct LocalCollection {
         std::string name;
-        Registry::CollectionPtr target;
+        CollectionRegistry::CollectionPtr target;
         meta::CollectionPtr record;
-        std::uint64_t settled = 0;
+        std::uint64_t reconciled = 0;
         std::optional<Error> failure;
         std::atomic<Duration> open_time{};
-        meta::CollectionPtr told;  // what the shards know of
-        bool from_start = false;   // opened when nothing else is to do
+        meta::CollectionPtr applied_record;  // what the shards know of
+        bool existed_at_startup = false;   // opened when nothing else is to do
         bool opened = false;
         bool closed = false;  // stays so: recovery mode
     };
-    using LocalPtr = std::shared_ptr<Local>;
-    struct Waiting {
+    using LocalCollectionPtr = std::shared_ptr<LocalCollection>;
+    struct Waiter {
         std::uint64_t uid = 0;
         std::uint64_t index = 0;
         Deadline over;
         Reply<bool> reply;
     };
 
-    void adopt(PublishedPtr now);
+    void adopt(MetaSnapshotPtr now);
     /// REQUIRES: the lock is held.
     void set_outdated(std::uint64_t uid, bool outdated);
-    [[nodiscard]] LocalPtr make_local(const std::string& name, const meta::CollectionPtr& record,
-                                      const meta::State& state, bool from_start) const;
+    [[nodiscard]] LocalCollectionPtr make_local_collection(const std::string& name, const meta::CollectionPtr& record,
+                                      const meta::State& state, bool existed_at_startup) const;
     [[nodiscard]] bool must_have_shards(const meta::CollectionRecord& record,
                                         const meta::State& state) const;
-    [[nodiscard]] bool stays_closed(const meta::CollectionRecord& record, bool from_start) const;
+    [[nodiscard]] bool stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const;
     /// `member`: this peer is one, and keeps what it has of shards that are lost. `closed`: and
     /// opens nothing.
-    [[nodiscard]] collection::Placing placing_of(const std::string& name,
+    [[nodiscard]] collection::ShardLayout layout_of(const std::string& name,
                                                  const meta::CollectionRecord& record, bool member,
                                                  bool closed) const;
     [[nodiscard]] model::CollectionConfig config_of(const meta::CollectionRecord& record) const;
     void schedule();
     void run();
     /// One walk over all collections; true when there is a newer state to walk towards.
-    bool walk();
-    void retire(std::uint64_t uid, Local& local);
+    bool reconcile_all();
+    void retire(std::uint64_t uid, LocalCollection& local);
     /// False when something newer came up on the way.
-    bool settle(Local& local, std::uint64_t index);
-    void tell(Local& local, const meta::CollectionPtr& record, bool member);
-    Status open(Local& local, std::uint64_t index);
+    bool reconcile(LocalCollection& local, std::uint64_t index);
+    void update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member);
+    Status open(LocalCollection& local, std::uint64_t index);
     /// Whether a collection of the start is opened ahead of its first use.
-    [[nodiscard]] bool opens_ahead(const Local& local) const;
+    [[nodiscard]] bool opens_eagerly(const LocalCollection& local) const;
     [[nodiscard]] bool is_newer(std::uint64_t index) const;
     [[nodiscard]] bool stopping() const;
-    void answer_settled();
+    void notify_waiters();
 
     const Options options_;
-    const Folders folders_;
+    const CollectionDirectories directories_;
     mutable std::mutex mutex_;
-    PublishedPtr now_;
-    std::map<std::uint64_t, LocalPtr> locals_;  // by uid
-    std::vector<Waiting> waiting_;
+    MetaSnapshotPtr now_;
+    std::map<std::uint64_t, LocalCollectionPtr> local_collections_;  // by uid
+    std::vector<Waiter> waiting_;
     std::set<std::uint64_t> outdated_;  // uids for which routes_current() is false
     // Requests read the next three without the lock.
     std::atomic<bool> any_outdated_ = false;

@@ -18,17 +18,17 @@ namespace fs = std::filesystem;
 constexpr PeerId kSelf(7);
 constexpr PeerId kOther(8);
 
-std::set<std::string> names_in(const std::string& folder) {
+std::set<std::string> names_in(const std::string& directory) {
     std::set<std::string> names;
-    if (!fs::exists(folder)) return names;
-    for (const auto& entry : fs::directory_iterator(folder))
+    if (!fs::exists(directory)) return names;
+    for (const auto& entry : fs::directory_iterator(directory))
         names.insert(entry.path().filename().string());
     return names;
 }
 
 class ReconcilerTest : public ::testing::Test {
   protected:
-    ReconcilerTest() : log_(std::make_shared<AgreedEntries>()) {}
+    ReconcilerTest() : log_(std::make_shared<CommittedEntries>()) {}
     ~ReconcilerTest() override { peer_.reset(); }
 
     void start() {
@@ -46,8 +46,8 @@ class ReconcilerTest : public ::testing::Test {
             std::this_thread::yield();
         ASSERT_TRUE(peer_->reconciler.ready());
         for (const auto& [name, record] : log_.published()->state.collections()) {
-            const auto settled = answer_of<bool>([&, uid = record->uid](auto reply) {
-                peer_->reconciler.when_settled(uid, log_.published()->index, Deadline::never(),
+            const auto settled = await_reply<bool>([&, uid = record->uid](auto reply) {
+                peer_->reconciler.when_reconciled(uid, log_.published()->index, Deadline::never(),
                                                std::move(reply));
             });
             ASSERT_TRUE(settled.ok()) << describe(settled.error());
@@ -58,20 +58,20 @@ class ReconcilerTest : public ::testing::Test {
         settle();
         const auto now = log_.published();
         const auto table = peer_->registry.table();
-        std::set<std::string> folders;
+        std::set<std::string> directories;
         ASSERT_EQ(table->collections.size(), now->state.collections().size());
         for (const auto& [name, record] : now->state.collections()) {
             ASSERT_TRUE(table->collections.contains(name)) << name;
-            const auto folder = fmt::format("{}-{}", record->uid, record->incarnation);
-            folders.insert(folder);
-            folders.insert(folder + shard::MadeShards::kExtension);
+            const auto directory = fmt::format("{}-{}", record->uid, record->incarnation);
+            directories.insert(directory);
+            directories.insert(directory + shard::ShardRegistry::kExtension);
             std::set<std::string> shards;
             for (const auto& placement : record->shards)
                 shards.insert(std::to_string(placement.shard.value));
             EXPECT_EQ(names_in(collection_folder(*record)), shards);
             for (const auto& [path, schema] : record->schema) {
                 const auto built =
-                    answer_of<model::UpdateResult>([&, p = path, s = schema](auto reply) {
+                    await_reply<model::UpdateResult>([&, p = path, s = schema](auto reply) {
                         table->collections.at(name)->when_indexed(p, s, Deadline::never(),
                                                                   std::move(reply));
                     });
@@ -86,7 +86,7 @@ class ReconcilerTest : public ::testing::Test {
             for (const auto& [path, field] : info->payload_schema)
                 EXPECT_EQ(field.points, *peer_->count(name)) << path.to_string();
         }
-        EXPECT_EQ(names_in(storage_ + "/collections"), folders);
+        EXPECT_EQ(names_in(storage_ + "/collections"), directories);
         std::map<std::string, std::string> aliases(table->aliases.begin(), table->aliases.end());
         EXPECT_EQ(aliases, now->state.aliases());
     }
@@ -100,7 +100,7 @@ class ReconcilerTest : public ::testing::Test {
         return log_.published()->state.collection(name)->uid;
     }
     Result<bool> propose(meta::Change change) {
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
     }
@@ -135,7 +135,7 @@ class ReconcilerTest : public ::testing::Test {
         QD_ASSIGN(const auto collection, peer_->registry.find(name));
         const auto here = collection->here(shard);
         if (!here) return Error{ErrorCode::kNotFound, "not here"};
-        return answer_of<std::uint64_t>([&](auto reply) { here->count({}, {}, std::move(reply)); });
+        return await_reply<std::uint64_t>([&](auto reply) { here->count({}, {}, std::move(reply)); });
     }
     /// Any change, valid or not; answered or, where the peer stops under it, not.
     void change_something(Random& random) {
@@ -179,8 +179,8 @@ class ReconcilerTest : public ::testing::Test {
         }
     }
 
-    TestFolder folder_;
-    const std::string storage_ = folder_.sub("storage");
+    TestDirectory directory_;
+    const std::string storage_ = directory_.sub("storage");
     FakeLog log_;
     std::unique_ptr<TestPeer> peer_;
 };
@@ -231,8 +231,8 @@ TEST_F(ReconcilerTest, ACollectionMadeAnewUnderItsNameStartsEmpty) {
     log_.install_snapshot();
     settle();
     EXPECT_EQ(*peer_->count("c"), 0U);
-    const auto gone = answer_of<bool>([&](auto reply) {
-        peer_->reconciler.when_settled(record->uid, log_.published()->index, Deadline::never(),
+    const auto gone = await_reply<bool>([&](auto reply) {
+        peer_->reconciler.when_reconciled(record->uid, log_.published()->index, Deadline::never(),
                                        std::move(reply));
     });
     ASSERT_TRUE(gone.ok());
@@ -246,7 +246,7 @@ TEST_F(ReconcilerTest, WhoWaitsForWhatNeverComesIsForgotten) {
     std::size_t late = 0;
     std::size_t refused = 0;
     const auto wait = [&](Deadline deadline) {
-        peer_->reconciler.when_settled(kNever, 0, deadline, [&](const Result<bool>& settled) {
+        peer_->reconciler.when_reconciled(kNever, 0, deadline, [&](const Result<bool>& settled) {
             if (settled.error().code == ErrorCode::kTimeout) ++late;
             if (settled.error().code == ErrorCode::kUnavailable) ++refused;
         });
@@ -276,8 +276,8 @@ TEST_F(ReconcilerTest, FoldersThatNobodyAllottedStay) {
     for (const auto& path : {stranger, number, word, odd, left})
         fs::create_directories(path + "/0");
     // Records of made shards go with their folders, and without them.
-    const auto record_left = shard::MadeShards::path_of(left);
-    const auto record_of_c = shard::MadeShards::path_of(folder_of_c);
+    const auto record_left = shard::ShardRegistry::path_of(left);
+    const auto record_of_c = shard::ShardRegistry::path_of(folder_of_c);
     ASSERT_TRUE(store::write_file_durably(record_left, "").ok());
     EXPECT_TRUE(fs::exists(record_of_c));
     // Allotted and not there any more: what a crash left.
@@ -319,12 +319,12 @@ TEST_F(ReconcilerTest, APeerThatComesBackFindsItsDataAgainAndNoOther) {
     const auto other = log_.published()->state.collection("other");
     peer_.reset();
     // In the metadata that comes, the second collection is another one of the same number.
-    FakeLog now(std::make_shared<AgreedEntries>());
+    FakeLog now(std::make_shared<CommittedEntries>());
     TestPeer back(storage_, kSelf, now, nullptr);
     ASSERT_TRUE(back.start(true).ok());
     EXPECT_TRUE(names_in(storage_ + "/collections").empty());
     const auto make = [&](const std::string& name, std::uint64_t incarnation) {
-        const auto made = answer_of<bool>([&](auto reply) {
+        const auto made = await_reply<bool>([&](auto reply) {
             now.propose(meta::CreateCollection{name, record->config, record->shards, incarnation},
                         Deadline::never(), std::move(reply));
         });
@@ -343,17 +343,17 @@ TEST_F(ReconcilerTest, AShardOfAnEarlierLifeOfThePeerIsNotMadeEmpty) {
     ASSERT_TRUE(peer_->create("c").ok());
     ASSERT_TRUE(peer_->create("kept").ok());
     ASSERT_TRUE(peer_->put("kept", 1, 10).ok());
-    const auto folder = collection_folder(*log_.published()->state.collection("c"));
+    const auto directory = collection_folder(*log_.published()->state.collection("c"));
     peer_.reset();
     ASSERT_TRUE(propose(meta::AdmitPeer{kSelf, "http://self"}).ok());
-    fs::remove_all(folder);
-    fs::remove(shard::MadeShards::path_of(folder));
+    fs::remove_all(directory);
+    fs::remove(shard::ShardRegistry::path_of(directory));
     start();
     const auto counted = peer_->count("c");
     ASSERT_FALSE(counted.ok());
     EXPECT_EQ(counted.error().code, ErrorCode::kInternal);
     EXPECT_EQ(peer_->info("c")->status, CollectionStatus::kRed);
-    EXPECT_FALSE(fs::exists(folder + "/0"));
+    EXPECT_FALSE(fs::exists(directory + "/0"));
     EXPECT_EQ(*peer_->count("kept"), 10U);
     ASSERT_TRUE(peer_->create("new").ok());
     EXPECT_EQ(*peer_->count("new"), 0U);
@@ -366,24 +366,24 @@ TEST_F(ReconcilerTest, ALostShardOnItsWayBackOutlivesOtherChangesAndARestart) {
     const auto before = count_here("c", ShardId(0));
     ASSERT_TRUE(before.ok());
     ASSERT_GT(*before, 0U);
-    const auto staged = folder_.sub("staged");
+    const auto staged = directory_.sub("staged");
     ASSERT_TRUE((*peer_->registry.find("c"))->snapshot(ShardId(0), staged).ok());
     lose_all();
-    EXPECT_EQ((*peer_->registry.find("c"))->shards_here().size(), 0U);
-    const auto folder = collection_folder(*log_.published()->state.collection("c"));
-    fs::remove_all(folder + "/0");
+    EXPECT_EQ((*peer_->registry.find("c"))->local_shards().size(), 0U);
+    const auto directory = collection_folder(*log_.published()->state.collection("c"));
+    fs::remove_all(directory + "/0");
     const auto collection = *peer_->registry.find("c");
     ASSERT_TRUE(collection->prepare({{ShardId(0), staged}}, {}, {}).ok());
-    const auto brought = collection->bring({{ShardId(0), staged}});
+    const auto brought = collection->add_restored_shards({{ShardId(0), staged}});
     ASSERT_TRUE(brought.ok()) << describe(brought.error());
     // The metadata lists no copy of it yet.
     adopt("c", ShardId(1), kOther);
     settle();
-    EXPECT_EQ(names_in(folder), std::set<std::string>{"0"});
+    EXPECT_EQ(names_in(directory), std::set<std::string>{"0"});
     restart();
     settle();
-    EXPECT_EQ(names_in(folder), std::set<std::string>{"0"});
-    EXPECT_TRUE(*shard::MadeShards(folder).contains(ShardId(0)));
+    EXPECT_EQ(names_in(directory), std::set<std::string>{"0"});
+    EXPECT_TRUE(*shard::ShardRegistry(directory).contains(ShardId(0)));
     adopt("c", ShardId(0), kSelf);
     settle();
     const auto after = count_here("c", ShardId(0));
@@ -397,12 +397,12 @@ TEST_F(ReconcilerTest, APeerThatWasRemovedKeepsNothingOfLostShards) {
     for (const auto peer : {kSelf, kOther})
         ASSERT_TRUE(propose(meta::AdmitPeer{peer, "http://peer"}).ok());
     settle();
-    const auto folder = collection_folder(*log_.published()->state.collection("c"));
-    EXPECT_EQ(names_in(folder), std::set<std::string>{"0"});
+    const auto directory = collection_folder(*log_.published()->state.collection("c"));
+    EXPECT_EQ(names_in(directory), std::set<std::string>{"0"});
     ASSERT_TRUE(propose(meta::RemovePeer{kSelf}).ok());
     settle();
-    EXPECT_EQ(names_in(folder), std::set<std::string>());
-    EXPECT_FALSE(*shard::MadeShards(folder).contains(ShardId(0)));
+    EXPECT_EQ(names_in(directory), std::set<std::string>());
+    EXPECT_FALSE(*shard::ShardRegistry(directory).contains(ShardId(0)));
 }
 
 TEST_F(ReconcilerTest, AnOnlyCopyMadeByForceIsNotMadeEmpty) {
@@ -412,21 +412,21 @@ TEST_F(ReconcilerTest, AnOnlyCopyMadeByForceIsNotMadeEmpty) {
     // Another peer has it for a while, so nothing of it stays here.
     adopt("c", ShardId(0), kOther);
     settle();
-    const auto folder = collection_folder(*log_.published()->state.collection("c"));
-    EXPECT_EQ(names_in(folder), std::set<std::string>());
-    EXPECT_FALSE(*shard::MadeShards(folder).contains(ShardId(0)));
+    const auto directory = collection_folder(*log_.published()->state.collection("c"));
+    EXPECT_EQ(names_in(directory), std::set<std::string>());
+    EXPECT_FALSE(*shard::ShardRegistry(directory).contains(ShardId(0)));
     ASSERT_TRUE(propose(meta::RemovePeer{kOther}).ok());
     adopt("c", ShardId(0), kSelf);
     // The lane has placed it; whether the answer still tells of the failure does not matter.
-    ignore_result(answer_of<bool>([&](auto reply) {
-                      peer_->reconciler.when_settled(uid_of("c"), log_.published()->index,
+    ignore_result(await_reply<bool>([&](auto reply) {
+                      peer_->reconciler.when_reconciled(uid_of("c"), log_.published()->index,
                                                      Deadline::never(), std::move(reply));
                   }),
                   "counting tells");
     const auto counted = count_here("c", ShardId(0));
     ASSERT_FALSE(counted.ok());
     EXPECT_EQ(counted.error().code, ErrorCode::kInternal);
-    EXPECT_FALSE(fs::exists(folder + "/0"));
+    EXPECT_FALSE(fs::exists(directory + "/0"));
 }
 
 TEST_F(ReconcilerTest, ACreationThatCannotMakeItsShardsFailsAndIsUndone) {

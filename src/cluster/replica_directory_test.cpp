@@ -17,52 +17,52 @@ class ReplicaDirectoryTest : public ::testing::Test {
   protected:
     ReplicaDirectoryTest() {
         for (const auto peer : {kSelf, kOther}) {
-            const auto put = answer_of<bool>([&](auto reply) {
+            const auto put = await_reply<bool>([&](auto reply) {
                 log_.propose(meta::PutPeer{peer, fmt::format("http://{}", peer.value)},
                              Deadline::never(), std::move(reply));
             });
             EXPECT_TRUE(put.ok());
         }
-        peer_ = std::make_unique<CopyPeer>(folder_.sub("1"), kSelf, log_);
+        peer_ = std::make_unique<ReplicaPeer>(directory_.sub("1"), kSelf, log_);
         peer_->calls.handlers = {{kOther, &other_}};
     }
 
     ReplicaDirectory& directory() { return peer_->directory; }
-    replication::ReplicaSet set(const ShardName& shard) { return *directory().set_of(shard)(); }
+    replication::ReplicaSet set(const GlobalShardId& shard) { return *directory().set_of(shard)(); }
     /// The change as the newest set takes it.
-    replication::SetChange change(const ShardName& shard, ChangeKind kind, PeerId peer) {
+    replication::SetChange change(const GlobalShardId& shard, ChangeKind kind, PeerId peer) {
         const auto now = set(shard);
         replication::SetChange made;
         made.kind = kind;
         made.epoch = now.epoch;
         made.version = now.version;
         made.peer = peer;
-        made.start = CopyPeer::start_of(peer);
+        made.start = ReplicaPeer::start_of(peer);
         return made;
     }
-    bool agree(const ShardName& shard, const replication::SetChange& change) {
+    bool agree(const GlobalShardId& shard, const replication::SetChange& change) {
         meta::ChangeReplicas entry;
         entry.changes = {{"c", shard.incarnation, shard.shard, change}};
-        const auto done = answer_of<bool>(
+        const auto done = await_reply<bool>(
             [&](auto reply) { log_.propose(entry, Deadline::never(), std::move(reply)); });
         return done.ok() && *done;
     }
-    bool is_open(const ShardName& shard) {
-        const auto copy = directory().copy_here(shard);
+    bool is_open(const GlobalShardId& shard) {
+        const auto copy = directory().local_replica(shard);
         return copy && copy->report();
     }
 
-    TestFolder folder_;
-    FakeLog log_{std::make_shared<AgreedEntries>()};
-    TellRecorder other_;
-    std::unique_ptr<CopyPeer> peer_;
+    TestDirectory directory_;
+    FakeLog log_{std::make_shared<CommittedEntries>()};
+    MessageRecorder other_;
+    std::unique_ptr<ReplicaPeer> peer_;
 };
 
 TEST_F(ReplicaDirectoryTest, SetsFollowTheMetadataAndReachTheCopyHere) {
     const auto shard = make_shared_shard(log_, "c", {kOther, kSelf});
     const auto ask = directory().set_of(shard);
     EXPECT_EQ(ask()->primary, kOther);
-    EXPECT_EQ(ask()->copies.size(), 2U);
+    EXPECT_EQ(ask()->replicas.size(), 2U);
     EXPECT_EQ(directory().applied(), log_.published()->index);
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
     ASSERT_TRUE(agree(shard, change(shard, ChangeKind::kPromote, kSelf)));
@@ -70,16 +70,16 @@ TEST_F(ReplicaDirectoryTest, SetsFollowTheMetadataAndReachTheCopyHere) {
     EXPECT_EQ(directory().applied(), log_.published()->index);
     // The copy reigns, and so logs an entry of its own, which goes to the other one.
     EXPECT_TRUE(eventually([&] {
-        const auto report = directory().copy_here(shard)->report();
-        return report && report->epoch == Epoch(2) && report->logged.seq > OpSeq(0);
+        const auto report = directory().local_replica(shard)->report();
+        return report && report->epoch == Epoch(2) && report->appended.seq > OpSeq(0);
     }));
 }
 
 TEST_F(ReplicaDirectoryTest, AShardThatIsNotKnownHasAnEmptySet) {
     const auto ask = directory().set_of({900, 1, ShardId(3)});
-    EXPECT_TRUE(ask()->copies.empty());
+    EXPECT_TRUE(ask()->replicas.empty());
     EXPECT_EQ(ask()->primary, replication::kNoPeer);
-    EXPECT_EQ(directory().copy_here({900, 1, ShardId(3)}), nullptr);
+    EXPECT_EQ(directory().local_replica({900, 1, ShardId(3)}), nullptr);
 }
 
 TEST_F(ReplicaDirectoryTest, WhatACopySaysIsAddressedAndNamed) {
@@ -96,7 +96,7 @@ TEST_F(ReplicaDirectoryTest, WhatACopySaysIsAddressedAndNamed) {
     const auto options = directory().options_of(*record)(ShardId(0));
     ASSERT_TRUE(options);
     EXPECT_EQ(options->self, kSelf);
-    EXPECT_EQ(options->start, CopyPeer::start_of(kSelf));
+    EXPECT_EQ(options->start, ReplicaPeer::start_of(kSelf));
     EXPECT_EQ(options->boot_id, "boot");
     EXPECT_EQ(options->set, set(shard));
     options->port->propose(change(shard, ChangeKind::kRemove, kOther));
@@ -124,7 +124,7 @@ TEST_F(ReplicaDirectoryTest, ARemovedCopyLetsTheOthersGoOn) {
     EXPECT_EQ(message->message.incarnation, replication::Incarnation(2));
     // Again for a copy that was not there to hear it.
     replication::Message asked;
-    asked.kind = replication::MessageKind::kReleaseWanted;
+    asked.kind = replication::MessageKind::kReleaseRequest;
     asked.from = kOther;
     asked.to = kSelf;
     directory().take(kOther, encode(ShardMessage{shard, asked}));
@@ -142,7 +142,7 @@ TEST_F(ReplicaDirectoryTest, MessagesReachTheCopyTheyAreFor) {
     append.to = kSelf;
     append.epoch = Epoch(1);
     const auto answers = [&] { return other_.told.lock()->size(); };
-    const auto tell = [&](PeerId from, const ShardName& name) {
+    const auto tell = [&](PeerId from, const GlobalShardId& name) {
         directory().take(from, encode(ShardMessage{name, append}));
     };
     tell(kOther, shard);
@@ -185,8 +185,8 @@ TEST_F(ReplicaDirectoryTest, OnlyCopiesHereAreReportedWhileTheyAreOpen) {
     ASSERT_TRUE(eventually([&] { return is_open(mine); }));
     ASSERT_EQ(directory().reports().size(), 1U);
     EXPECT_EQ(directory().reports().front().shard, mine);
-    EXPECT_EQ(directory().reports().front().report.start, CopyPeer::start_of(kSelf));
-    const auto removed = answer_of<bool>([&](auto reply) {
+    EXPECT_EQ(directory().reports().front().report.start, ReplicaPeer::start_of(kSelf));
+    const auto removed = await_reply<bool>([&](auto reply) {
         log_.propose(meta::RemoveCollection{"c"}, Deadline::never(), std::move(reply));
     });
     ASSERT_TRUE(removed.ok());
@@ -197,12 +197,12 @@ TEST_F(ReplicaDirectoryTest, ShardsAreHandedToMembersThatAreThere) {
     const auto shard = make_shared_shard(log_, "c", {kSelf, kOther});
     make_shared_shard(log_, "alone", {kSelf});
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
-    EXPECT_EQ(directory().hand_over(), 1U);
+    EXPECT_EQ(directory().transfer_leadership(), 1U);
     peer_->calls.gone = {kOther};
-    EXPECT_EQ(directory().hand_over(), 0U) << "nobody could take it";
+    EXPECT_EQ(directory().transfer_leadership(), 0U) << "nobody could take it";
     peer_->calls.gone.clear();
     ASSERT_TRUE(agree(shard, change(shard, ChangeKind::kPromote, kOther)));
-    EXPECT_EQ(directory().hand_over(), 0U) << "it is handed over";
+    EXPECT_EQ(directory().transfer_leadership(), 0U) << "it is handed over";
 }
 
 }  // namespace

@@ -10,19 +10,19 @@
 namespace qdrantd::cluster {
 
 /// Keeps what other peers are told; answers no call.
-class TellRecorder final : public PeerCallHandler {
+class MessageRecorder final : public PeerCallHandler {
   public:
     void handle(PeerId, CallKind, std::string, Deadline, Reply<std::string> reply) override {
         reply(Error{ErrorCode::kUnsupported, "not in this test"});
     }
-    void take(PeerId, std::string message) override { told.lock()->push_back(std::move(message)); }
+    void on_message(PeerId, std::string message) override { told.lock()->push_back(std::move(message)); }
 
     Guarded<std::vector<std::string>> told;
 };
 
-class CopyPeer {
+class ReplicaPeer {
   public:
-    CopyPeer(std::string folder, PeerId id, FakeLog& log)
+    ReplicaPeer(std::string storage_dir, PeerId id, FakeLog& log)
         : self(id),
           log_(log),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
@@ -32,7 +32,7 @@ class CopyPeer {
           background_({.name = "background", .threads = 2}),
           calls(self),
           directory({self, start_of(self), "boot", &calls, &registry, &reconciler}),
-          reconciler({std::move(folder), self, &registry, &lane_, &searchers_, shard(),
+          reconciler({std::move(storage_dir), self, &registry, &lane_, &searchers_, shard(),
                       [](const auto&, const auto&, const auto&) {
                           return collection::make_unusable_shard(
                               {ErrorCode::kUnavailable, "not in this test"});
@@ -49,10 +49,10 @@ class CopyPeer {
         EXPECT_TRUE(reconciler.load(log_.published(), false).ok());
         reconciler.start();
     }
-    ~CopyPeer() { stop(); }
+    ~ReplicaPeer() { stop(); }
 
     void stop() {
-        reconciler.refuse();
+        reconciler.begin_shutdown();
         log_.observe(nullptr);
         lane_.stop();
         reconciler.stop();
@@ -86,7 +86,7 @@ class CopyPeer {
 
   public:
     FakeCalls calls;
-    Registry registry;
+    CollectionRegistry registry;
     /// Before the peer has copies.
     std::function<void(const ShardChange&)> on_propose;
     Guarded<std::vector<ShardChange>> proposed;
@@ -95,7 +95,7 @@ class CopyPeer {
 };
 
 /// Agrees on collection `name` with one shard that the given peers have; the first is to reign.
-inline ShardName make_shared_shard(FakeLog& log, const std::string& name,
+inline GlobalShardId make_shared_shard(FakeLog& log, const std::string& name,
                                    const std::vector<PeerId>& peers) {
     meta::CreateCollection change;
     change.name = name;
@@ -103,7 +103,7 @@ inline ShardName make_shared_shard(FakeLog& log, const std::string& name,
     change.config.params.vectors.single = true;
     change.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
     change.shards = {meta::ShardPlacement(ShardId(0), peers)};
-    const auto made = answer_of<bool>(
+    const auto made = await_reply<bool>(
         [&](auto reply) { log.propose(change, Deadline::never(), std::move(reply)); });
     EXPECT_TRUE(made.ok()) << describe(made.error());
     const auto record = log.published()->state.collection(name);

@@ -16,7 +16,7 @@ class LedConsensus final : public consensus::Consensus {
   public:
     LedConsensus(PeerId self, FakeLog& log) : self_(self), log_(log) {}
 
-    [[nodiscard]] std::shared_ptr<const consensus::Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
         return log_.published();
     }
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
@@ -40,14 +40,14 @@ class LedConsensus final : public consensus::Consensus {
     }
     bool receive(raft::Message) override { return true; }
     void report_unreachable(PeerId) override {}
-    void report_reached(PeerId) override {}
-    void report_gone(PeerId) override {}
-    void admit(consensus::JoinRequest, Deadline, Reply<consensus::JoinAnswer> reply) override {
+    void report_reachable(PeerId) override {}
+    void report_peer_down(PeerId) override {}
+    void admit(consensus::JoinRequest, Deadline, Reply<consensus::JoinResult> reply) override {
         reply(Error{ErrorCode::kUnsupported, "not in this test"});
     }
     void remove_peer(PeerId, bool, Deadline, Reply<bool> reply) override { reply(false); }
     void announce(std::string, Deadline, Reply<bool> reply) override { reply(true); }
-    void ask_snapshot() override {}
+    void request_snapshot() override {}
     void wait_applied(std::uint64_t, Deadline, Reply<std::uint64_t> reply) override {
         reply(published()->index);
     }
@@ -69,10 +69,10 @@ class SwitchedCalls final : public PeerCalls {
         if (gone) return reply(Error{ErrorCode::kUnavailable, "it is gone"});
         calls_.call(to, kind, std::move(body), deadline, std::move(reply));
     }
-    void tell(PeerId to, std::string message) override {
-        if (!gone) calls_.tell(to, std::move(message));
+    void send_message(PeerId to, std::string message) override {
+        if (!gone) calls_.send_message(to, std::move(message));
     }
-    [[nodiscard]] bool refuses(PeerId) const override { return gone; }
+    [[nodiscard]] bool connection_refused(PeerId) const override { return gone; }
 
     std::atomic<bool> gone = false;
 
@@ -82,39 +82,39 @@ class SwitchedCalls final : public PeerCalls {
 
 /// One peer with its lane; calls between them go directly.
 struct LanePeer {
-    LanePeer(const std::string& folder, PeerId self, FakeLog& log)
-        : copies(folder, self, log), calls(copies.calls), consensus(self, log), lane(parts()) {
-        copies.on_propose = [this](const ShardChange& change) { lane.propose(change); };
+    LanePeer(const std::string& directory, PeerId self, FakeLog& log)
+        : replicas(directory, self, log), calls(replicas.calls), consensus(self, log), lane(parts()) {
+        replicas.on_propose = [this](const ShardChange& change) { lane.propose(change); };
         table.serve(CallKind::kReport, [this](PeerId from, const std::string& body, Deadline,
                                               Reply<std::string> reply) {
-            lane.answer_report(from, body, std::move(reply));
+            lane.handle_report(from, body, std::move(reply));
         });
         table.serve(CallKind::kPropose, [this](PeerId from, const std::string& body, Deadline,
                                                Reply<std::string> reply) {
-            lane.answer_proposals(from, body, std::move(reply));
+            lane.handle_proposals(from, body, std::move(reply));
         });
-        table.hear([this](PeerId from, const std::string& message) {
-            copies.directory.take(from, message);
+        table.set_listener([this](PeerId from, const std::string& message) {
+            replicas.directory.take(from, message);
         });
     }
-    ReplicaLane::Parts parts() {
-        ReplicaLane::Parts parts;
-        parts.self = copies.self;
+    ReplicaControlLoop::Dependencies parts() {
+        ReplicaControlLoop::Dependencies parts;
+        parts.self = replicas.self;
         parts.consensus = &consensus;
         parts.calls = &calls;
-        parts.directory = &copies.directory;
+        parts.directory = &replicas.directory;
         return parts;
     }
     bool may_serve() {
-        return copies.directory.lease().may_serve(copies.directory.applied(),
+        return replicas.directory.lease().may_serve(replicas.directory.applied(),
                                                   SystemClock::instance().now());
     }
 
-    CopyPeer copies;
+    ReplicaPeer replicas;
     SwitchedCalls calls;
     LedConsensus consensus;
     CallTable table;
-    ReplicaLane lane;
+    ReplicaControlLoop lane;
 };
 
 class ReplicaLaneTest : public ::testing::Test {
@@ -122,22 +122,22 @@ class ReplicaLaneTest : public ::testing::Test {
     ReplicaLaneTest() {
         for (const auto peer : {kOne, kTwo}) {
             agree(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
-            agree(meta::PeerStarted{peer, CopyPeer::start_of(peer)});
+            agree(meta::PeerStarted{peer, ReplicaPeer::start_of(peer)});
         }
         ignore_result(second_log_.catch_up(), "told to its proposer");
-        one_ = std::make_unique<LanePeer>(folder_.sub("1"), kOne, first_log_);
-        two_ = std::make_unique<LanePeer>(folder_.sub("2"), kTwo, second_log_);
-        one_->copies.calls.handlers = {{kTwo, &two_->table}};
-        two_->copies.calls.handlers = {{kOne, &one_->table}};
+        one_ = std::make_unique<LanePeer>(directory_.sub("1"), kOne, first_log_);
+        two_ = std::make_unique<LanePeer>(directory_.sub("2"), kTwo, second_log_);
+        one_->replicas.calls.handlers = {{kTwo, &two_->table}};
+        two_->replicas.calls.handlers = {{kOne, &one_->table}};
     }
     ~ReplicaLaneTest() override {
         one_->lane.stop();
         two_->lane.stop();
-        one_->copies.stop();
-        two_->copies.stop();
+        one_->replicas.stop();
+        two_->replicas.stop();
     }
     void agree(meta::Change change) {
-        const auto agreed = answer_of<bool>([&](auto reply) {
+        const auto agreed = await_reply<bool>([&](auto reply) {
             first_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(agreed.ok());
@@ -147,13 +147,13 @@ class ReplicaLaneTest : public ::testing::Test {
         two_->lane.start();
     }
     /// The set as the leader has it, once the other peer knows it, too.
-    replication::ReplicaSet set(const ShardName& shard) {
+    replication::ReplicaSet set(const GlobalShardId& shard) {
         ignore_result(second_log_.catch_up(), "told to its proposer");
-        return *one_->copies.directory.set_of(shard)();
+        return *one_->replicas.directory.set_of(shard)();
     }
 
-    TestFolder folder_;
-    std::shared_ptr<AgreedEntries> agreed_ = std::make_shared<AgreedEntries>();
+    TestDirectory directory_;
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
     FakeLog first_log_{agreed_};
     FakeLog second_log_{agreed_};
     std::unique_ptr<LanePeer> one_;
@@ -188,7 +188,7 @@ TEST_F(ReplicaLaneTest, TheLeaderNamesAPrimaryAndTakesProposalsOfOthers) {
     // Nobody reigns before a promotion names the start of its process.
     ASSERT_TRUE(eventually([&] {
         const auto now = set(shard);
-        return now.primary == kTwo && now.primary_start == CopyPeer::start_of(kTwo);
+        return now.primary == kTwo && now.primary_start == ReplicaPeer::start_of(kTwo);
     }));
     // The primary wants the other one out, as it does where that one does not follow.
     // A proposal that comes too early is dropped, so the primary repeats it.
@@ -215,7 +215,7 @@ TEST_F(ReplicaLaneTest, AProcessThatIsGoneIsReplacedAndLeavesTheSet) {
     const auto shard = make_shared_shard(first_log_, "c", {kTwo, kOne});
     ignore_result(second_log_.catch_up(), "told to its proposer");
     start();
-    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == CopyPeer::start_of(kTwo); }));
+    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
     two_->lane.stop();
     one_->calls.gone = true;
     EXPECT_TRUE(eventually([&] { return set(shard).primary == kOne; }));
@@ -227,9 +227,9 @@ TEST_F(ReplicaLaneTest, WhoLeavesIsWaitedForNoMore) {
     const auto shard = make_shared_shard(first_log_, "c", {kTwo, kOne});
     ignore_result(second_log_.catch_up(), "told to its proposer");
     start();
-    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == CopyPeer::start_of(kTwo); }));
+    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
     EXPECT_TRUE(eventually([&] {
-        two_->lane.leave();
+        two_->lane.begin_shutdown();
         return set(shard).primary == kOne;
     }));
     EXPECT_FALSE(set(shard).in_sync(kTwo));
@@ -238,29 +238,29 @@ TEST_F(ReplicaLaneTest, WhoLeavesIsWaitedForNoMore) {
 TEST_F(ReplicaLaneTest, WhoAsksOneThatDoesNotLeadIsRefused) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
-    PeerStanding standing;
+    PeerHeartbeat standing;
     standing.lease = {kOne, 1, 0};
-    const auto asked = answer_of<std::string>(
-        [&](auto reply) { two_->lane.answer_report(kOne, encode(standing), std::move(reply)); });
+    const auto asked = await_reply<std::string>(
+        [&](auto reply) { two_->lane.handle_report(kOne, encode(standing), std::move(reply)); });
     ASSERT_FALSE(asked.ok());
     EXPECT_EQ(asked.error().code, ErrorCode::kUnavailable);
     // Nor does a peer speak for another one.
-    const auto lied = answer_of<std::string>(
-        [&](auto reply) { one_->lane.answer_report(kTwo, encode(standing), std::move(reply)); });
+    const auto lied = await_reply<std::string>(
+        [&](auto reply) { one_->lane.handle_report(kTwo, encode(standing), std::move(reply)); });
     EXPECT_FALSE(lied.ok());
-    const auto damaged = answer_of<std::string>(
-        [&](auto reply) { one_->lane.answer_report(kTwo, "?", std::move(reply)); });
-    EXPECT_FALSE(damaged.ok());
+    const auto corrupt = await_reply<std::string>(
+        [&](auto reply) { one_->lane.handle_report(kTwo, "?", std::move(reply)); });
+    EXPECT_FALSE(corrupt.ok());
 }
 
 TEST_F(ReplicaLaneTest, TheEndAnswersWhoWaits) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
     one_->lane.stop();
-    PeerStanding standing;
+    PeerHeartbeat standing;
     standing.lease = {kTwo, 1, 0};
-    const auto asked = answer_of<std::string>(
-        [&](auto reply) { one_->lane.answer_report(kTwo, encode(standing), std::move(reply)); });
+    const auto asked = await_reply<std::string>(
+        [&](auto reply) { one_->lane.handle_report(kTwo, encode(standing), std::move(reply)); });
     ASSERT_FALSE(asked.ok());
     EXPECT_EQ(asked.error().code, ErrorCode::kUnavailable);
 }

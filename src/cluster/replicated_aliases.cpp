@@ -33,7 +33,7 @@ Reply<model::UpdateResult> numbered(std::uint64_t number, Reply<model::UpdateRes
 
 /// Answers with the state of the index once its change is shown.
 Reply<bool> when_built(const model::JsonPath& path, const std::optional<model::FieldSchema>& schema,
-                       bool wait, Deadline deadline, Registry::CollectionPtr target,
+                       bool wait, Deadline deadline, CollectionRegistry::CollectionPtr target,
                        Reply<model::UpdateResult> reply) {
     return [schema, path, wait, deadline, target = std::move(target),
             reply = std::move(reply)](const Result<bool>& shown) mutable {
@@ -78,14 +78,14 @@ void ReplicatedCollections::update_aliases(std::vector<AliasAction> actions, Dea
             meta::ChangeAliases change;
             for (auto& action : actions)
                 change.actions.push_back(to_meta(std::move(action)));
-            parts_.log->propose(
+            deps_.log->propose(
                 std::move(change), deadline,
                 [this, deadline, answer = std::move(answer)](Result<bool> changed) mutable {
                     if (!changed.ok()) {
                         answer(std::move(changed));
                         return;
                     }
-                    others_->wait(*parts_.log->published(), deadline,
+                    others_->wait(*deps_.log->published(), deadline,
                                   [answer = std::move(answer)]() mutable { answer(true); });
                 });
         });
@@ -93,7 +93,7 @@ void ReplicatedCollections::update_aliases(std::vector<AliasAction> actions, Dea
 
 void ReplicatedCollections::list_aliases(Reply<std::vector<AliasInfo>> reply) {
     read_metadata([this, reply = std::move(reply)]() mutable {
-        const auto table = parts_.registry->table();
+        const auto table = deps_.registry->table();
         std::vector<AliasInfo> aliases;
         for (const auto& [alias, target] : table->aliases)
             aliases.push_back({alias, target});
@@ -104,7 +104,7 @@ void ReplicatedCollections::list_aliases(Reply<std::vector<AliasInfo>> reply) {
 void ReplicatedCollections::list_collection_aliases(std::string collection,
                                                     Reply<std::vector<AliasInfo>> reply) {
     read_metadata([this, collection = std::move(collection), reply = std::move(reply)]() mutable {
-        const auto table = parts_.registry->table();
+        const auto table = deps_.registry->table();
         std::vector<AliasInfo> aliases;
         for (const auto& [alias, target] : table->aliases) {
             if (target == collection) aliases.push_back({alias, target});
@@ -121,7 +121,7 @@ void ReplicatedCollections::create_field_index(std::string collection, model::Js
     if (!kept.ok()) return reply(std::move(kept).error());
     change_field_index(
         {std::move(collection), std::move(path), *std::move(kept), wait, index_deadline(deadline)},
-        Knowledge::kOwn, std::move(reply));
+        MetadataFreshness::kLocal, std::move(reply));
 }
 
 void ReplicatedCollections::delete_field_index(std::string collection, model::JsonPath path,
@@ -129,10 +129,10 @@ void ReplicatedCollections::delete_field_index(std::string collection, model::Js
                                                Reply<model::UpdateResult> reply) {
     change_field_index(
         {std::move(collection), std::move(path), std::nullopt, wait, index_deadline(deadline)},
-        Knowledge::kOwn, std::move(reply));
+        MetadataFreshness::kLocal, std::move(reply));
 }
 
-void ReplicatedCollections::change_field_index(IndexChange change, Knowledge knowledge,
+void ReplicatedCollections::change_field_index(IndexChange change, MetadataFreshness knowledge,
                                                Reply<model::UpdateResult> reply) {
     lane_.run_async<model::UpdateResult>(
         Deadline::never(), std::move(reply),
@@ -141,16 +141,16 @@ void ReplicatedCollections::change_field_index(IndexChange change, Knowledge kno
         });
 }
 
-void ReplicatedCollections::propose_field_index(const IndexChange& change, Knowledge knowledge,
+void ReplicatedCollections::propose_field_index(const IndexChange& change, MetadataFreshness knowledge,
                                                 Reply<model::UpdateResult> reply) {
-    const auto target = parts_.registry->find(change.collection);
-    const auto real = parts_.registry->resolve(change.collection);
-    const auto record = parts_.log->published()->state.collection(real);
+    const auto target = deps_.registry->find(change.collection);
+    const auto real = deps_.registry->resolve(change.collection);
+    const auto record = deps_.log->published()->state.collection(real);
     const auto agreed_by = Deadline::after(kAgreementWait);
-    if (knowledge == Knowledge::kOwn && (!is_real(change.collection) || !target.ok())) {
-        when_current<model::UpdateResult>(
+    if (knowledge == MetadataFreshness::kLocal && (!is_collection_name(change.collection) || !target.ok())) {
+        after_read_barrier<model::UpdateResult>(
             agreed_by, std::move(reply), [this, change](Reply<model::UpdateResult> answer) {
-                change_field_index(change, Knowledge::kCurrent, std::move(answer));
+                change_field_index(change, MetadataFreshness::kCurrent, std::move(answer));
             });
         return;
     }
@@ -160,7 +160,7 @@ void ReplicatedCollections::propose_field_index(const IndexChange& change, Knowl
         return;
     }
     if (change.schema) {
-        if (auto readable = check_level(meta::level_needed(*change.schema)); !readable.ok()) {
+        if (auto readable = check_feature_version(meta::required_feature_version(*change.schema)); !readable.ok()) {
             reply(std::move(readable).error());
             return;
         }
@@ -177,20 +177,20 @@ void ReplicatedCollections::propose_field_index(const IndexChange& change, Knowl
     }
     if (auto room = changes ? check_quota() : Status(); !room.ok())
         return reply(std::move(room).error());
-    parts_.log->propose(
+    deps_.log->propose(
         meta::SetFieldIndex{real, change.path, change.schema, record->incarnation}, agreed_by,
         [this, uid = record->uid, change = change, target = *target,
          reply = std::move(reply)](Result<bool> set) mutable {
             if (set.ok() && !*set) {
                 // Another collection has the name by now.
-                change_field_index(std::move(change), Knowledge::kOwn, std::move(reply));
+                change_field_index(std::move(change), MetadataFreshness::kLocal, std::move(reply));
                 return;
             }
-            const auto now = parts_.log->published();
+            const auto now = deps_.log->published();
             auto built = when_built(change.path, change.schema, change.wait, change.deadline,
                                     std::move(target), numbered(now->index, std::move(reply)));
             if (set.ok()) {
-                when_shown(uid, now, change.deadline, std::move(built));
+                when_applied_on_peers(uid, now, change.deadline, std::move(built));
             } else {
                 built(std::move(set));
             }

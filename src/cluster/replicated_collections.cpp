@@ -50,7 +50,7 @@ model::CollectionConfig config_of(const model::CreateCollection& request,
     if (!request.payload_memory && !request.on_disk_payload)
         params.payload_memory = defaults.payload_memory;
     params.id_tracker_memory = request.id_tracker_memory;
-    config.hnsw = request.hnsw.over(defaults.hnsw);
+    config.hnsw = request.hnsw.applied_to(defaults.hnsw);
     config.optimizers = defaults.optimizers;
     request.optimizers.apply_to(config.optimizers);
     config.wal.wal_capacity_mb = request.wal_capacity_mb.value_or(defaults.wal.wal_capacity_mb);
@@ -78,7 +78,7 @@ CollectionInfo info_of(const meta::CollectionRecord& record, const shard::ShardI
     info.update_queue_length = state.queue_length;
     info.last_operation = state.applied.value;
     if (record.config.optimizers.prevent_unoptimized.value_or(false))
-        info.deferred_points = state.hidden_points;
+        info.deferred_points = state.deferred_points;
     info.optimizer_error = state.failure;
     for (const auto& [path, reason] : state.failed_indexes) {
         if (!info.optimizer_error.empty()) break;
@@ -115,9 +115,9 @@ void add_notes(CollectionInfo& info, const std::vector<std::string>& notes) {
 }
 
 /// Other peers may have changed what it rests on.
-bool is_of_state(const Error& refusal) {
-    return refusal.code == ErrorCode::kAlreadyExists || refusal.code == ErrorCode::kBadInput ||
-           refusal.code == ErrorCode::kBadRequest;
+bool is_of_state(const Error& rejection) {
+    return rejection.code == ErrorCode::kAlreadyExists || rejection.code == ErrorCode::kBadInput ||
+           rejection.code == ErrorCode::kBadRequest;
 }
 
 /// The number of collections once `added` exists. A staged collection and the collection that it
@@ -138,18 +138,18 @@ bool all_on(PeerId peer, const meta::CollectionRecord& record) {
 
 }  // namespace
 
-ReplicatedCollections::ReplicatedCollections(const Parts& parts)
-    : parts_(parts),
-      lane_(*parts_.control),
-      others_(std::make_shared<PeerCatchUp>(parts_.transport, parts_.self, parts_.lease_remaining)),
-      shards_({parts_.self, parts_.log, parts_.registry, &lane_, parts_.transport,
-               [this](std::uint64_t uid, const PublishedPtr& now, Deadline deadline,
-                      Reply<bool> reply) { when_shown(uid, now, deadline, std::move(reply)); },
-               parts_.moves_copies, parts_.default_method, parts_.stage_of, parts_.points_stage_of,
-               parts_.calls, parts_.compared_of, parts_.reports, parts_.reshards,
-               parts_.failures_of}) {}
+ReplicatedCollections::ReplicatedCollections(const Dependencies& parts)
+    : deps_(parts),
+      strand_(*deps_.control),
+      others_(std::make_shared<PeerCatchUp>(deps_.transport, deps_.self, deps_.lease_remaining)),
+      shards_({deps_.self, deps_.log, deps_.registry, &strand_, deps_.transport,
+               [this](std::uint64_t uid, const MetaSnapshotPtr& now, Deadline deadline,
+                      Reply<bool> reply) { when_applied_on_peers(uid, now, deadline, std::move(reply)); },
+               deps_.transfers_enabled, deps_.default_method, deps_.stage_of, deps_.points_stage_of,
+               deps_.calls, deps_.scrub_result_of, deps_.reports, deps_.resharding_enabled,
+               deps_.failed_transfers_of}) {}
 
-void ReplicatedCollections::when_shown(std::uint64_t uid, const PublishedPtr& now,
+void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& now,
                                        Deadline deadline, Reply<bool> reply) {
     auto here = [others = others_, now, deadline,
                  reply = std::move(reply)](Result<bool> settled) mutable {
@@ -160,31 +160,31 @@ void ReplicatedCollections::when_shown(std::uint64_t uid, const PublishedPtr& no
         others->wait(*now, deadline, [reply = std::move(reply)]() mutable { reply(true); });
     };
     // The change is made; not to see its end in time is no failure of it.
-    parts_.reconciler->when_settled(uid, now->index, deadline,
+    deps_.reconciler->when_reconciled(uid, now->index, deadline,
                                     TimedReply<bool>::make(std::move(here), deadline, true));
 }
 
 void ReplicatedCollections::create(std::string name, model::CreateCollection request,
                                    Deadline deadline, Reply<bool> reply) {
-    try_create(name, request, Knowledge::kOwn, deadline, std::move(reply));
+    try_create(name, request, MetadataFreshness::kLocal, deadline, std::move(reply));
 }
 
 void ReplicatedCollections::try_create(const std::string& name,
-                                       const model::CreateCollection& request, Knowledge knowledge,
+                                       const model::CreateCollection& request, MetadataFreshness knowledge,
                                        Deadline deadline, Reply<bool> reply) {
-    lane_.run_async<bool>(
+    strand_.run_async<bool>(
         deadline, std::move(reply), [this, name, request, knowledge, deadline](Reply<bool> answer) {
             propose_creation(name, request, knowledge, deadline, std::move(answer));
         });
 }
 
 /// Shards with copies elsewhere stay open, so this peer can only have so many.
-Status ReplicatedCollections::check_room(const std::vector<meta::ShardPlacement>& shards) const {
+Status ReplicatedCollections::check_open_shard_capacity(const std::vector<meta::ShardPlacement>& shards) const {
     const auto here = std::count_if(shards.begin(), shards.end(), [this](const auto& placement) {
-        return placement.has(parts_.self) && !placement.is_only_on(parts_.self);
+        return placement.has(deps_.self) && !placement.is_only_on(deps_.self);
     });
-    if (here == 0 || !parts_.open_shards ||
-        parts_.open_shards->could_keep(static_cast<std::size_t>(here)))
+    if (here == 0 || !deps_.open_shards ||
+        deps_.open_shards->could_keep_open(static_cast<std::size_t>(here)))
         return {};
     return Error{
         ErrorCode::kUnavailable,
@@ -193,7 +193,7 @@ Status ReplicatedCollections::check_room(const std::vector<meta::ShardPlacement>
 
 Result<meta::CreateCollection> ReplicatedCollections::plan(
     const std::string& name, const model::CreateCollection& request) const {
-    const auto now = parts_.log->published();
+    const auto now = deps_.log->published();
     const auto& state = now->state;
     const bool staged =
         meta::is_staged(name) && state.cluster_keys().contains(meta::restore_key_of(name));
@@ -209,13 +209,13 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
                 "Can't create collection with name {}. Alias with the same name already exists",
                 name)};
     }
-    if (parts_.max_collections != 0 && count_with(state, name) > parts_.max_collections) {
+    if (deps_.max_collections != 0 && count_with(state, name) > deps_.max_collections) {
         return Error{
             ErrorCode::kBadRequest,
             fmt::format("Can't create collection with name {}. Max collections limit reached: {}",
-                        name, parts_.max_collections)};
+                        name, deps_.max_collections)};
     }
-    const auto marks = PlacementMarks::of(state);
+    const auto marks = PlacementLabels::of(state);
     const auto with_copies =
         std::count_if(state.peers().begin(), state.peers().end(),
                       [&](const auto& peer) { return !marks.witnesses.contains(peer.first); });
@@ -229,15 +229,15 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
     meta::CreateCollection change;
     change.name = name;
     change.incarnation = std::max<std::uint64_t>(Random::entropy(), 1);
-    auto defaults = parts_.defaults;
+    auto defaults = deps_.defaults;
     // What nobody asked for in this request must not keep older peers from reading it.
-    if (!check_level(meta::kLevelOfAllKinds).ok()) defaults.quantization.reset();
+    if (!check_feature_version(meta::kFeatureVersionAllDataTypes).ok()) defaults.quantization.reset();
     model::CollectionPatch limits;
     limits.strict_mode_json = request.strict_mode_json;
     QD_ASSIGN(change.config, model::apply_patch(config_of(request, defaults, peers), limits));
     QD_TRY(model::validate_config(change.config));
-    QD_TRY(check_level(meta::level_needed(change.config)));
-    if (check_level(meta::kLevelOfAllKinds).ok())
+    QD_TRY(check_feature_version(meta::required_feature_version(change.config)));
+    if (check_feature_version(meta::kFeatureVersionAllDataTypes).ok())
         change.config.created_at = SystemClock::instance().wall_micros();
     const auto& params = change.config.params;
     if (params.shard_number > kShardsMax) {
@@ -249,8 +249,8 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
         return Error{ErrorCode::kBadInput, fmt::format("more than {} shards", kShardsMax)};
     const auto shards =
         params.custom_sharding ? static_cast<std::uint32_t>(keys.size()) : params.shard_number;
-    change.shards = place_shards(state, parts_.self, shards, params.replication_factor);
-    spare_silent(change.shards, silent_peers(state, parts_.transport));
+    change.shards = place_shards(state, deps_.self, shards, params.replication_factor);
+    exclude_unresponsive_peers(change.shards, unresponsive_peers(state, deps_.transport));
     auto placement = change.shards.begin();
     if (request.numbers.size() == change.shards.size()) {
         for (const auto number : request.numbers)
@@ -262,19 +262,19 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
         placement->key = key;
         ++placement;
     }
-    QD_TRY(check_room(change.shards));
+    QD_TRY(check_open_shard_capacity(change.shards));
     return change;
 }
 
 void ReplicatedCollections::propose_creation(const std::string& name,
                                              const model::CreateCollection& request,
-                                             Knowledge knowledge, Deadline deadline,
+                                             MetadataFreshness knowledge, Deadline deadline,
                                              Reply<bool> reply) {
     auto change = plan(name, request);
-    if (!change.ok() && knowledge == Knowledge::kOwn && is_of_state(change.error())) {
-        when_current<bool>(
+    if (!change.ok() && knowledge == MetadataFreshness::kLocal && is_of_state(change.error())) {
+        after_read_barrier<bool>(
             deadline, std::move(reply), [this, name, request, deadline](Reply<bool> answer) {
-                try_create(name, request, Knowledge::kCurrent, deadline, std::move(answer));
+                try_create(name, request, MetadataFreshness::kCurrent, deadline, std::move(answer));
             });
         return;
     }
@@ -283,7 +283,7 @@ void ReplicatedCollections::propose_creation(const std::string& name,
         return;
     }
     const auto incarnation = change->incarnation;
-    parts_.log->propose(
+    deps_.log->propose(
         std::move(*change), deadline,
         [this, name = name, request = request, incarnation, deadline,
          reply = std::move(reply)](Result<bool> made) mutable {
@@ -300,14 +300,14 @@ void ReplicatedCollections::propose_creation(const std::string& name,
 
 void ReplicatedCollections::finish_creation(const std::string& name, std::uint64_t incarnation,
                                             Deadline deadline, Reply<bool> reply) {
-    const auto now = parts_.log->published();
+    const auto now = deps_.log->published();
     const auto record = now->state.collection(name);
     if (!record || record->incarnation != incarnation) {  // made, and removed by somebody since
         reply(true);
         return;
     }
-    const bool alone = all_on(parts_.self, *record);
-    when_shown(record->uid, now, deadline,
+    const bool alone = all_on(deps_.self, *record);
+    when_applied_on_peers(record->uid, now, deadline,
                [this, name, incarnation, alone, deadline,
                 reply = std::move(reply)](Result<bool> shown) mutable {
                    // A server that stops has nothing to undo: the next start makes the shards.
@@ -325,10 +325,10 @@ void ReplicatedCollections::finish_creation(const std::string& name, std::uint64
 void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t incarnation,
                                           const Error& reason, Deadline deadline,
                                           Reply<bool> reply) {
-    lane_.run_async<bool>(
+    strand_.run_async<bool>(
         Deadline::never(), std::move(reply),
         [this, name, incarnation, reason, deadline](Reply<bool> answer) mutable {
-            parts_.log->propose(
+            deps_.log->propose(
                 meta::RemoveCollection{name, incarnation}, deadline,
                 [reason, answer = std::move(answer)](const Result<bool>& removed) mutable {
                     if (!removed.ok()) {
@@ -342,39 +342,39 @@ void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t
 
 void ReplicatedCollections::patch(std::string name, model::CollectionPatch patch, Deadline deadline,
                                   Reply<bool> reply) {
-    try_patch(name, patch, Knowledge::kOwn, deadline, std::move(reply));
+    try_patch(name, patch, MetadataFreshness::kLocal, deadline, std::move(reply));
 }
 
-Status ReplicatedCollections::check_level(std::uint32_t needed) const {
-    const bool alone = parts_.transport == nullptr;
-    if (alone || needed <= parts_.log->published()->state.level()) return {};
+Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const {
+    const bool alone = deps_.transport == nullptr;
+    if (alone || needed <= deps_.log->published()->state.feature_version()) return {};
     return Error{ErrorCode::kPreconditionFailed,
                  "some peers of this cluster are of a version that does not know this yet: it can "
                  "be used as soon as all of them have been upgraded and are reachable"};
 }
 
-bool ReplicatedCollections::is_real(const std::string& name) const {
-    return parts_.log->published()->state.collection(name) != nullptr;
+bool ReplicatedCollections::is_collection_name(const std::string& name) const {
+    return deps_.log->published()->state.collection(name) != nullptr;
 }
 
 void ReplicatedCollections::try_patch(const std::string& name, const model::CollectionPatch& patch,
-                                      Knowledge knowledge, Deadline deadline, Reply<bool> reply) {
-    lane_.run_async<bool>(deadline, std::move(reply),
+                                      MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply) {
+    strand_.run_async<bool>(deadline, std::move(reply),
                           [this, name, patch, knowledge, deadline](Reply<bool> answer) {
                               propose_patch(name, patch, knowledge, deadline, std::move(answer));
                           });
 }
 
 void ReplicatedCollections::propose_patch(const std::string& name,
-                                          const model::CollectionPatch& patch, Knowledge knowledge,
+                                          const model::CollectionPatch& patch, MetadataFreshness knowledge,
                                           Deadline deadline, Reply<bool> reply) {
-    const auto real = parts_.registry->resolve(name);
-    const auto record = parts_.log->published()->state.collection(real);
+    const auto real = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(real);
     auto config = record ? model::apply_patch(record->config, patch) : missing(name);
-    if (knowledge == Knowledge::kOwn && (!is_real(name) || !config.ok())) {
-        when_current<bool>(
+    if (knowledge == MetadataFreshness::kLocal && (!is_collection_name(name) || !config.ok())) {
+        after_read_barrier<bool>(
             deadline, std::move(reply), [this, name, patch, deadline](Reply<bool> answer) {
-                try_patch(name, patch, Knowledge::kCurrent, deadline, std::move(answer));
+                try_patch(name, patch, MetadataFreshness::kCurrent, deadline, std::move(answer));
             });
         return;
     }
@@ -386,11 +386,11 @@ void ReplicatedCollections::propose_patch(const std::string& name,
         reply(std::move(valid).error());
         return;
     }
-    if (auto readable = check_level(meta::level_needed(*config)); !readable.ok()) {
+    if (auto readable = check_feature_version(meta::required_feature_version(*config)); !readable.ok()) {
         reply(std::move(readable).error());
         return;
     }
-    parts_.log->propose(
+    deps_.log->propose(
         meta::SetCollectionConfig{real, record->config_version, std::move(*config),
                                   record->incarnation},
         deadline,
@@ -399,7 +399,7 @@ void ReplicatedCollections::propose_patch(const std::string& name,
             if (!set.ok()) {
                 reply(std::move(set));
             } else if (*set) {
-                when_shown(uid, parts_.log->published(), deadline, std::move(reply));
+                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
             } else {
                 // Somebody was faster: patch what is there now.
                 this->patch(std::move(name), std::move(patch), deadline, std::move(reply));
@@ -408,7 +408,7 @@ void ReplicatedCollections::propose_patch(const std::string& name,
 }
 
 void ReplicatedCollections::remove(std::string name, Deadline deadline, Reply<bool> reply) {
-    lane_.run_async<bool>(deadline, std::move(reply),
+    strand_.run_async<bool>(deadline, std::move(reply),
                           [this, name = std::move(name), deadline](Reply<bool> answer) {
                               propose_removal(name, deadline, std::move(answer));
                           });
@@ -416,14 +416,14 @@ void ReplicatedCollections::remove(std::string name, Deadline deadline, Reply<bo
 
 void ReplicatedCollections::propose_removal(const std::string& name, Deadline deadline,
                                             Reply<bool> reply) {
-    const auto record = parts_.log->published()->state.collection(name);
+    const auto record = deps_.log->published()->state.collection(name);
     // Not known here: another peer may have made it just now, so the log decides.
     const auto uid = record ? record->uid : 0;
-    parts_.log->propose(
+    deps_.log->propose(
         meta::RemoveCollection{name}, deadline,
         [this, uid, deadline, reply = std::move(reply)](Result<bool> removed) mutable {
             if (removed.ok() && *removed) {
-                when_shown(uid, parts_.log->published(), deadline, std::move(reply));
+                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
             } else {
                 reply(std::move(removed));
             }
@@ -432,10 +432,10 @@ void ReplicatedCollections::propose_removal(const std::string& name, Deadline de
 
 void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
                                            Deadline deadline, Reply<bool> reply) {
-    if (parts_.fence == nullptr || is_real(name))
+    if (deps_.fence == nullptr || is_collection_name(name))
         return shards_.change(name, std::move(operation), deadline, std::move(reply));
     // A stale alias would direct the change at another collection.
-    when_current<bool>(
+    after_read_barrier<bool>(
         deadline, std::move(reply),
         [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
             shards_.change(name, operation, deadline, std::move(answer));
@@ -443,9 +443,9 @@ void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOp
 }
 
 void ReplicatedCollections::read_metadata(Task read) const {
-    if (parts_.fence == nullptr || parts_.fence->is_open(MetadataFence::kAllCollections))
+    if (deps_.fence == nullptr || deps_.fence->is_open(MetadataFence::kAllCollections))
         return read();
-    parts_.fence->wait(MetadataFence::kAllCollections, Deadline::after(kMetadataReadWait),
+    deps_.fence->wait(MetadataFence::kAllCollections, Deadline::after(kMetadataReadWait),
                        [read = std::move(read)](const Status& /*current*/) mutable { read(); });
 }
 
@@ -457,9 +457,9 @@ void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
 
 void ReplicatedCollections::describe_collection(const std::string& name,
                                                 Reply<CollectionInfo> reply) {
-    auto target = parts_.registry->find(name);
-    const auto real = parts_.registry->resolve(name);
-    const auto record = parts_.log->published()->state.collection(real);
+    auto target = deps_.registry->find(name);
+    const auto real = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(real);
     if (!target.ok() || !record) {
         reply(missing(name));
         return;
@@ -469,18 +469,18 @@ void ReplicatedCollections::describe_collection(const std::string& name,
                                                     const Result<shard::ShardInfo>& state) mutable {
         if (!state.ok()) return reply(state.error());
         auto info = info_of(*record, *state);
-        info.init_time_ms = static_cast<std::uint64_t>(parts_.reconciler->open_time(record->uid) /
+        info.init_time_ms = static_cast<std::uint64_t>(deps_.reconciler->open_time(record->uid) /
                                                        std::chrono::milliseconds(1));
-        add_notes(info, partial_restore_warnings(parts_.log->published()->state, *record));
-        if (parts_.findings_of) add_findings(info, parts_.findings_of(real));
-        if (parts_.notes_of) add_notes(info, parts_.notes_of(record->uid));
+        add_notes(info, partial_restore_warnings(deps_.log->published()->state, *record));
+        if (deps_.findings_of) add_findings(info, deps_.findings_of(real));
+        if (deps_.warnings_of) add_notes(info, deps_.warnings_of(record->uid));
         reply(std::move(info));
     });
 }
 
 void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {
     read_metadata([this, reply = std::move(reply)]() mutable {
-        const auto table = parts_.registry->table();
+        const auto table = deps_.registry->table();
         std::vector<std::string> names;
         for (const auto& [name, target] : table->collections)
             names.push_back(name);
@@ -490,7 +490,7 @@ void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {
 
 void ReplicatedCollections::exists(std::string name, Reply<bool> reply) {
     read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
-        reply(!parts_.registry->resolve(name).empty());
+        reply(!deps_.registry->resolve(name).empty());
     });
 }
 

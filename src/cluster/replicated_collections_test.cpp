@@ -14,15 +14,15 @@ class TwoPeersTest : public ::testing::Test {
     TwoPeersTest() {
         transport_.logs = {{kFirst, &first_log_}, {kSecond, &second_log_}};
         for (const auto peer : {kFirst, kSecond}) {
-            const auto put = answer_of<bool>([&](auto reply) {
+            const auto put = await_reply<bool>([&](auto reply) {
                 first_log_.propose(meta::PutPeer{peer, fmt::format("http://{}", peer.value)},
                                    Deadline::never(), std::move(reply));
             });
             EXPECT_TRUE(put.ok());
         }
         ignore_result(second_log_.catch_up(), "told to its proposer");
-        first_ = std::make_unique<TestPeer>(folder_.sub("1"), kFirst, first_log_, &transport_);
-        second_ = std::make_unique<TestPeer>(folder_.sub("2"), kSecond, second_log_, &transport_);
+        first_ = std::make_unique<TestPeer>(directory_.sub("1"), kFirst, first_log_, &transport_);
+        second_ = std::make_unique<TestPeer>(directory_.sub("2"), kSecond, second_log_, &transport_);
         EXPECT_TRUE(first_->start().ok());
         EXPECT_TRUE(second_->start().ok());
         first_->calls.handlers = {{kSecond, &second_->table}};
@@ -36,8 +36,8 @@ class TwoPeersTest : public ::testing::Test {
 
     static constexpr PeerId kFirst{1};
     static constexpr PeerId kSecond{2};
-    TestFolder folder_;
-    std::shared_ptr<AgreedEntries> agreed_ = std::make_shared<AgreedEntries>();
+    TestDirectory directory_;
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
     FakeLog first_log_{agreed_};
     FakeLog second_log_{agreed_};
     FakeTransport transport_;
@@ -60,15 +60,15 @@ TEST_F(TwoPeersTest, ACreationShowsOnBothWhenItIsAnswered) {
 TEST_F(TwoPeersTest, WhatAMemberCannotReadIsRefusedUntilAllDo) {
     ASSERT_TRUE(first_->create("c").ok());
     const auto add = [this] {
-        return answer_of<model::UpdateResult>([this](auto reply) {
+        return await_reply<model::UpdateResult>([this](auto reply) {
             first_->collections.create_vector("c", "words", model::SparseVectorParams{}, true,
                                               TestPeer::patience(), std::move(reply));
         });
     };
     EXPECT_EQ(add().error().code, ErrorCode::kPreconditionFailed);
     EXPECT_FALSE(first_log_.published()->state.collection("c")->config.created_at.has_value());
-    ASSERT_TRUE(*answer_of<bool>([this](auto reply) {
-        first_log_.propose(meta::RaiseLevel{meta::kMetadataLevel, {kFirst, kSecond}},
+    ASSERT_TRUE(*await_reply<bool>([this](auto reply) {
+        first_log_.propose(meta::RaiseFeatureVersion{meta::kCurrentFeatureVersion, {kFirst, kSecond}},
                            Deadline::never(), std::move(reply));
     }));
     for (int round = 0; round < 2; ++round) {
@@ -108,7 +108,7 @@ TEST_F(TwoPeersTest, PointsAreServedByEitherPeerWhereverTheyAre) {
         EXPECT_NE(info->status, CollectionStatus::kRed) << info->optimizer_error;
         model::ScrollRequest scroll;
         scroll.limit = 1000;
-        const auto page = answer_of<model::ScrollPage>(
+        const auto page = await_reply<model::ScrollPage>(
             [&](auto reply) { peer->points.scroll("c", scroll, {}, std::move(reply)); });
         ASSERT_TRUE(page.ok());
         ASSERT_EQ(page->points.size(), 100U);
@@ -118,7 +118,7 @@ TEST_F(TwoPeersTest, PointsAreServedByEitherPeerWhereverTheyAre) {
         near_seven.root.query = model::NearestInput{model::PointId(7), {}};
         near_seven.root.limit = 99;
         using Lists = std::vector<std::vector<model::ScoredPoint>>;
-        const auto hits = answer_of<Lists>(
+        const auto hits = await_reply<Lists>(
             [&](auto reply) { peer->queries.query("c", {near_seven}, {}, std::move(reply)); });
         ASSERT_TRUE(hits.ok()) << describe(hits.error());
         EXPECT_EQ(hits->front().size(), 99U);
@@ -133,7 +133,7 @@ TEST_F(TwoPeersTest, ErrorsOfTheOtherPeersShardsComeAsTheyAre) {
         missing.selector = std::vector<model::PointId>{model::PointId(id)};
         std::set<std::string> texts;
         for (auto* peer : {first_.get(), second_.get()}) {
-            const auto set = answer_of<std::vector<model::UpdateResult>>([&](auto reply) {
+            const auto set = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
                 peer->points.update("c", {missing}, {true, TestPeer::patience()}, std::move(reply));
             });
             ASSERT_FALSE(set.ok());
@@ -169,7 +169,7 @@ TEST_F(TwoPeersTest, AnIndexIsAnsweredWhenTheOtherPeersShardHasItToo) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 100).ok());
     const auto path = model::JsonPath::key("k");
-    const auto made = answer_of<model::UpdateResult>([&](auto reply) {
+    const auto made = await_reply<model::UpdateResult>([&](auto reply) {
         first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
                                                TestPeer::patience(), std::move(reply));
     });
@@ -185,7 +185,7 @@ TEST_F(TwoPeersTest, AnIndexIsWaitedForOnAPeerThatHasNotAppliedItYet) {
     transport_.logs.erase(kSecond);  // nobody brings it up to date
     const auto path = model::JsonPath::key("k");
     const auto create = [&](Deadline deadline) {
-        return answer_of<model::UpdateResult>([&](auto reply) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
             first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
                                                    deadline, std::move(reply));
         });
@@ -207,7 +207,7 @@ TEST_F(TwoPeersTest, ACollectionThatThePeerHasNotHeardOfYetIsWaitedFor) {
     ShardAddress next{record->uid + 1, 77, ShardId(0)};
     std::string body;
     append_address(next, body);
-    append_read({}, body);
+    append_read_options({}, body);
     std::promise<Result<std::string>> promise;
     auto answer = promise.get_future();
     second_->table.handle(
@@ -248,7 +248,7 @@ TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
     const auto patch = [](TestPeer& peer, const std::string& metadata) {
         model::CollectionPatch change;
         change.metadata_json = metadata;
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             peer.collections.patch("c", change, TestPeer::patience(), std::move(reply));
         });
     };
@@ -273,13 +273,13 @@ TEST_F(TwoPeersTest, APatchNeverHitsAnotherLifeOfTheName) {
     const auto old = first_log_.published()->state.collection("c");
     ASSERT_TRUE(second_->remove("c").ok());
     ASSERT_TRUE(second_->create("c", 1).ok());
-    const auto set = answer_of<bool>([&](auto reply) {
+    const auto set = await_reply<bool>([&](auto reply) {
         first_log_.propose(
             meta::SetCollectionConfig{"c", old->config_version, old->config, old->incarnation},
             Deadline::never(), std::move(reply));
     });
     EXPECT_FALSE(*set);
-    const auto undone = answer_of<bool>([&](auto reply) {
+    const auto undone = await_reply<bool>([&](auto reply) {
         first_log_.propose(meta::RemoveCollection{"c", old->incarnation}, Deadline::never(),
                            std::move(reply));
     });
@@ -293,19 +293,19 @@ TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
     const auto patch = [&](const std::string& name) {
         model::CollectionPatch change;
         change.metadata_json = R"({"a":1})";
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             second_->collections.patch(name, change, TestPeer::patience(), std::move(reply));
         });
     };
     const auto index = [&](const std::string& name) {
-        return answer_of<model::UpdateResult>([&](auto reply) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
             second_->collections.create_field_index(name, model::JsonPath::key("k"),
                                                     model::FieldSchema{model::FieldType::kInteger},
                                                     true, TestPeer::patience(), std::move(reply));
         });
     };
     const auto alias = [&](const std::string& target) {
-        return answer_of<bool>([&](auto reply) {
+        return await_reply<bool>([&](auto reply) {
             first_->collections.update_aliases({CreateAlias{target, "alias"}}, TestPeer::patience(),
                                                std::move(reply));
         });
@@ -333,7 +333,7 @@ TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
 
 TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
     ASSERT_TRUE(first_->create("c", 2).ok());
-    const auto removed = answer_of<bool>([&](auto reply) {
+    const auto removed = await_reply<bool>([&](auto reply) {
         first_log_.propose(meta::RemovePeer{kSecond}, Deadline::never(), std::move(reply));
     });
     ASSERT_TRUE(removed.ok());
@@ -341,19 +341,19 @@ TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
     EXPECT_EQ(first_log_.published()->state.collection("d")->shards.size(), 1U);
     const auto record = first_log_.published()->state.collection("c");
     const auto uid = record->uid;
-    const auto told = answer_of<bool>([&](auto reply) {
-        first_->reconciler.when_settled(uid, first_log_.published()->index, Deadline::never(),
+    const auto told = await_reply<bool>([&](auto reply) {
+        first_->reconciler.when_reconciled(uid, first_log_.published()->index, Deadline::never(),
                                         std::move(reply));
     });
     ASSERT_TRUE(told.ok());
     EXPECT_NE(first_->count("c").error().message.find("no replica"), std::string::npos);
     // The removed peer, told of it, deletes what it held.
     const auto shards =
-        folder_.sub("2") + fmt::format("/collections/{}-{}", uid, record->incarnation);
+        directory_.sub("2") + fmt::format("/collections/{}-{}", uid, record->incarnation);
     ASSERT_FALSE(std::filesystem::is_empty(shards));
     ignore_result(second_log_.catch_up(), "told to its proposer");
-    const auto settled = answer_of<bool>([&](auto reply) {
-        second_->reconciler.when_settled(uid, second_log_.published()->index, Deadline::never(),
+    const auto settled = await_reply<bool>([&](auto reply) {
+        second_->reconciler.when_reconciled(uid, second_log_.published()->index, Deadline::never(),
                                          std::move(reply));
     });
     ASSERT_TRUE(settled.ok());
@@ -361,22 +361,22 @@ TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
 }
 
 TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
-    const TestFolder folder;
-    FakeLog log(std::make_shared<AgreedEntries>());
-    TestPeer peer(folder.sub("storage"), PeerId(1), log, nullptr);
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
     ASSERT_TRUE(peer.start().ok());
     ASSERT_TRUE(peer.create("c", 2).ok());
     ASSERT_TRUE(peer.put("c", 1, 500).ok());
     const auto path = model::JsonPath::key("k");
     const model::FieldSchema schema{model::FieldType::kInteger};
     const auto create = [&](bool wait) {
-        return answer_of<model::UpdateResult>([&](auto reply) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
             peer.collections.create_field_index("c", path, schema, wait, Deadline::never(),
                                                 std::move(reply));
         });
     };
     const auto drop = [&] {
-        return answer_of<model::UpdateResult>([&](auto reply) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
             peer.collections.delete_field_index("c", path, true, Deadline::never(),
                                                 std::move(reply));
         });
@@ -389,7 +389,7 @@ TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
         ASSERT_EQ(drop()->status, model::UpdateStatus::kCompleted);
         ASSERT_TRUE(peer.info("c")->payload_schema.empty());
     }
-    EXPECT_EQ(answer_of<model::UpdateResult>([&](auto reply) {
+    EXPECT_EQ(await_reply<model::UpdateResult>([&](auto reply) {
                   peer.collections.create_field_index("absent", path, schema, true,
                                                       Deadline::never(), std::move(reply));
               })
@@ -399,9 +399,9 @@ TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
 }
 
 TEST(ReplicatedCollections, ManyShardsDoNotHoldUpTheNextCollection) {
-    const TestFolder folder;
-    FakeLog log(std::make_shared<AgreedEntries>());
-    TestPeer peer(folder.sub("storage"), PeerId(1), log, nullptr);
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
     ASSERT_TRUE(peer.start().ok());
     // So many that they are not made before this test is over, however it is scheduled.
     auto large = std::async(std::launch::async, [&] { return peer.create("large", 1000); });

@@ -34,17 +34,17 @@ void ReplicatedCollections::create_vector(std::string collection, std::string na
                                           Reply<model::UpdateResult> reply) {
     change_vector({std::move(collection), std::move(name), std::move(vector), wait,
                    vector_deadline(deadline)},
-                  Knowledge::kOwn, std::move(reply));
+                  MetadataFreshness::kLocal, std::move(reply));
 }
 
 void ReplicatedCollections::delete_vector(std::string collection, std::string name, bool wait,
                                           Deadline deadline, Reply<model::UpdateResult> reply) {
     change_vector(
         {std::move(collection), std::move(name), std::nullopt, wait, vector_deadline(deadline)},
-        Knowledge::kOwn, std::move(reply));
+        MetadataFreshness::kLocal, std::move(reply));
 }
 
-void ReplicatedCollections::change_vector(VectorChange change, Knowledge knowledge,
+void ReplicatedCollections::change_vector(VectorChange change, MetadataFreshness knowledge,
                                           Reply<model::UpdateResult> reply) {
     const auto deadline = change.deadline;
     lane_.run_async<model::UpdateResult>(
@@ -54,31 +54,31 @@ void ReplicatedCollections::change_vector(VectorChange change, Knowledge knowled
         });
 }
 
-void ReplicatedCollections::propose_vector(const VectorChange& change, Knowledge knowledge,
+void ReplicatedCollections::propose_vector(const VectorChange& change, MetadataFreshness knowledge,
                                            Reply<model::UpdateResult> reply) {
-    const auto real = parts_.registry->resolve(change.collection);
-    const auto record = parts_.log->published()->state.collection(real);
+    const auto real = deps_.registry->resolve(change.collection);
+    const auto record = deps_.log->published()->state.collection(real);
     auto config = record ? record->config : model::CollectionConfig();
     auto changed = record ? apply_change(config.params, change.name, change.vector)
                           : Error{ErrorCode::kNotFound,
                                   fmt::format("Collection `{}` doesn't exist!", change.collection)};
     // Other peers may have changed what is refused or already there.
-    if (knowledge == Knowledge::kOwn &&
-        (!is_real(change.collection) || !changed.ok() || !*changed)) {
-        when_current<model::UpdateResult>(
+    if (knowledge == MetadataFreshness::kLocal &&
+        (!is_collection_name(change.collection) || !changed.ok() || !*changed)) {
+        after_read_barrier<model::UpdateResult>(
             change.deadline, std::move(reply), [this, change](Reply<model::UpdateResult> answer) {
-                change_vector(change, Knowledge::kCurrent, std::move(answer));
+                change_vector(change, MetadataFreshness::kCurrent, std::move(answer));
             });
         return;
     }
     if (!changed.ok()) return reply(std::move(changed).error());
     const auto uid = record->uid;
-    if (!*changed) return when_settled_everywhere(uid, change, std::move(reply));
+    if (!*changed) return when_reconciled_everywhere(uid, change, std::move(reply));
     auto allowed = model::validate_config(config);
-    if (allowed.ok()) allowed = check_level(meta::level_needed(config));
+    if (allowed.ok()) allowed = check_feature_version(meta::required_feature_version(config));
     if (allowed.ok() && change.vector) allowed = check_quota();
     if (!allowed.ok()) return reply(std::move(allowed).error());
-    parts_.log->propose(
+    deps_.log->propose(
         meta::SetCollectionConfig{real, record->config_version, std::move(config),
                                   record->incarnation},
         change.deadline,
@@ -86,28 +86,28 @@ void ReplicatedCollections::propose_vector(const VectorChange& change, Knowledge
             if (!set.ok()) {
                 reply(set.error());
             } else if (*set) {
-                when_settled_everywhere(uid, change, std::move(reply));
+                when_reconciled_everywhere(uid, change, std::move(reply));
             } else {
                 // Somebody was faster: change what is there now.
-                change_vector(change, Knowledge::kOwn, std::move(reply));
+                change_vector(change, MetadataFreshness::kLocal, std::move(reply));
             }
         });
 }
 
-void ReplicatedCollections::when_settled_everywhere(std::uint64_t uid, const VectorChange& change,
+void ReplicatedCollections::when_reconciled_everywhere(std::uint64_t uid, const VectorChange& change,
                                                     Reply<model::UpdateResult> reply) {
-    const auto now = parts_.log->published();
+    const auto now = deps_.log->published();
     const auto done =
         change.wait ? model::UpdateStatus::kCompleted : model::UpdateStatus::kAcknowledged;
     auto answer = TimedReply<model::UpdateResult>::make(
         std::move(reply), change.deadline,
         model::UpdateResult{now->index, model::UpdateStatus::kWaitTimeout});
-    when_shown(
+    when_applied_on_peers(
         uid, now, change.deadline,
-        [calls = parts_.calls, self = parts_.self, uid, now, done, deadline = change.deadline,
+        [calls = deps_.calls, self = deps_.self, uid, now, done, deadline = change.deadline,
          answer = std::move(answer)](const Result<bool>& shown) mutable {
             if (!shown.ok()) return answer(shown.error());
-            wait_settled_elsewhere(calls, self, *now, uid, deadline,
+            wait_reconciled_on_peers(calls, self, *now, uid, deadline,
                                    [now, done, answer = std::move(answer)]() mutable {
                                        answer(model::UpdateResult{now->index, done});
                                    });

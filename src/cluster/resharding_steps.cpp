@@ -39,16 +39,16 @@ std::string draw_uuid() {
 }
 
 /// Where the new shard is: on `wanted` first.
-meta::ShardPlacement place_one(const meta::State& state, PeerId self, std::uint32_t copies,
-                               std::optional<PeerId> wanted, const std::set<PeerId>& silent) {
-    auto placed = place_shards(state, self, 1, copies);
+meta::ShardPlacement place_one(const meta::State& state, PeerId self, std::uint32_t replicas,
+                               std::optional<PeerId> wanted, const std::set<PeerId>& unresponsive) {
+    auto placed = place_shards(state, self, 1, replicas);
     if (wanted) {
         auto peers = placed.front().peers();
         if (std::erase(peers, *wanted) == 0) peers.pop_back();
         peers.insert(peers.begin(), *wanted);
         placed = {meta::ShardPlacement(ShardId(0), peers)};
     }
-    spare_silent(placed, silent);
+    exclude_unresponsive_peers(placed, unresponsive);
     return std::move(placed.front());
 }
 
@@ -83,39 +83,39 @@ Result<StepProgress> progress_of(const std::string& collection,
                             move->method == meta::TransferMethod::kReshardingStreamRecords &&
                             holds(meta::resharding_sources(record), move->key.shard) &&
                             holds(meta::resharding_targets(record), move->key.to_shard);
-        return copied ? StepProgress::kDone : StepProgress::kToPropose;
+        return copied ? StepProgress::kDone : StepProgress::kNeedsProposal;
     }
     const auto* step = std::get_if<ReshardingStep>(&operation);
-    if (step == nullptr || *step == ReshardingStep::kAbort) return StepProgress::kToPropose;
+    if (step == nullptr || *step == ReshardingStep::kAbort) return StepProgress::kNeedsProposal;
     if (!change || change->stage == Stage::kAborting)
         return no_step("resharding is not in progress for collection {}", collection);
     const auto order = order_of(*step);
     // One that is finished is remembered until this is asked for.
-    if (change->over() && *step == ReshardingStep::kFinish) return StepProgress::kToPropose;
+    if (change->over() && *step == ReshardingStep::kFinish) return StepProgress::kNeedsProposal;
     if (change->stage >= order.made) return StepProgress::kDone;
-    if (change->stage >= order.before) return StepProgress::kUnderWay;
+    if (change->stage >= order.before) return StepProgress::kInProgress;
     return no_step("resharding of collection {} is in stage {}, and must be in stage {} for this",
                    collection, name_of(change->stage), name_of(order.before));
 }
 
 Result<meta::Change> plan_resharding(const meta::State& state, PeerId self,
                                      const std::string& collection, const ReshardCollection& start,
-                                     const std::set<PeerId>& silent) {
-    if (state.level() < meta::kLevelOfStandIns) {
+                                     const std::set<PeerId>& unresponsive) {
+    if (state.feature_version() < meta::kFeatureVersionDegradedWrites) {
         return Error{ErrorCode::kPreconditionFailed,
                      "some peers of this cluster are of a version that knows no resharding: it can "
                      "be used as soon as all of them have been upgraded and are reachable"};
     }
     if (start.peer && !state.peers().contains(*start.peer))
         return no_step("Peer {} does not exist", start.peer->value);
-    if (start.peer) QD_TRY(check_gets_copies(state, *start.peer));
+    if (start.peer) QD_TRY(check_may_host_replicas(state, *start.peer));
     const auto record = state.collection(collection);
     meta::StartResharding change{collection, record->incarnation, start.key,
                                  PeerId(),   start.uuid,          std::nullopt};
     if (change.uuid.empty()) change.uuid = draw_uuid();
     if (start.up) {
         change.placed =
-            place_one(state, self, record->config.params.replication_factor, start.peer, silent);
+            place_one(state, self, record->config.params.replication_factor, start.peer, unresponsive);
         change.peer = change.placed->set.primary;
     } else if (start.peer) {
         change.peer = *start.peer;

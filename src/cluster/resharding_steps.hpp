@@ -14,19 +14,19 @@
 namespace qdrantd::cluster {
 
 enum class StepProgress : std::uint8_t {
-    kToPropose,  // it is not for the server alone, or about something else
-    kUnderWay,
+    kNeedsProposal,  // it is not for the server alone, or about something else
+    kInProgress,
     kDone,
 };
 Result<StepProgress> progress_of(const std::string& collection,
                                  const meta::CollectionRecord& record,
                                  const CollectionClusterOperation& operation);
 
-/// `silent`: peers that cannot be reached.
+/// `unresponsive`: peers that cannot be reached.
 Result<meta::Change> plan_resharding(const meta::State& state, PeerId self,
                                      const std::string& collection, const ReshardCollection& start,
-                                     const std::set<PeerId>& silent);
-/// REQUIRES: its progress is kToPropose.
+                                     const std::set<PeerId>& unresponsive);
+/// REQUIRES: its progress is kNeedsProposal.
 Result<meta::Change> plan_step(const std::string& collection, const meta::CollectionRecord& record,
                                ReshardingStep step);
 

@@ -20,7 +20,7 @@ class ReshardingStepsTest : public ::testing::Test {
         const auto found = progress_of("c", record_, operation);
         if (!found.ok()) return found.error().message;
         if (*found == StepProgress::kDone) return "done";
-        return *found == StepProgress::kUnderWay ? "under way" : "to propose";
+        return *found == StepProgress::kInProgress ? "under way" : "to propose";
     }
     meta::CollectionRecord record_;
 };

@@ -43,18 +43,18 @@ void add_digests(const collection::Collection& target, CollectionClusterInfo inf
 
 Reply<CollectionClusterInfo> CollectionCluster::with_digests(
     const std::string& name, Deadline deadline, Reply<CollectionClusterInfo> reply) const {
-    auto target = parts_.registry->find(name);
+    auto target = deps_.registry->find(name);
     auto found = find(name);
-    return [compared_of = parts_.compared_of, target = target.ok() ? *target : nullptr,
+    return [scrub_result_of = deps_.scrub_result_of, target = target.ok() ? *target : nullptr,
             record = found.ok() ? found->record : nullptr, deadline,
             reply = std::move(reply)](Result<CollectionClusterInfo> info) mutable {
         if (!info.ok() || !target || !record) return reply(std::move(info));
         for (auto& copy : info->local) {
-            if (compared_of)
-                copy.compared = compared_of({record->uid, record->incarnation, copy.shard});
+            if (scrub_result_of)
+                copy.last_scrub = scrub_result_of({record->uid, record->incarnation, copy.shard});
             const auto here = target->replica(copy.shard);
-            if (const auto damage = here ? here->damage() : std::nullopt)
-                copy.damage = damage->reason.message;
+            if (const auto corruption = here ? here->corruption() : std::nullopt)
+                copy.corruption = corruption->reason.message;
         }
         add_digests(*target, *std::move(info), deadline, std::move(reply));
     };

@@ -22,38 +22,38 @@ model::PointId uuid_of_shard(std::uint64_t incarnation, ShardId shard) {
 
 }  // namespace
 
-void ReplicatedCollections::shard_work(std::string name, Deadline deadline,
-                                       Reply<std::vector<ShardWork>> reply) {
-    const auto target = parts_.registry->find(name);
-    const auto record = parts_.log->published()->state.collection(parts_.registry->resolve(name));
+void ReplicatedCollections::shard_optimizations(std::string name, Deadline deadline,
+                                       Reply<std::vector<ShardOptimizationInfo>> reply) {
+    const auto target = deps_.registry->find(name);
+    const auto record = deps_.log->published()->state.collection(deps_.registry->resolve(name));
     if (!target.ok() || !record) {
         return reply(
             Error{ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)});
     }
-    const auto here = (*target)->shards_here();
-    auto gather = Gather<ShardWork>::make(here.size(), std::move(reply));
+    const auto here = (*target)->local_shards();
+    auto gather = Gather<ShardOptimizationInfo>::make(here.size(), std::move(reply));
     std::size_t place = 0;
     for (const auto shard : here) {
         auto part = gather->part(place++);
         const auto id = uuid_of_shard(record->incarnation, shard);
         const auto copy = (*target)->here(shard);
         if (!copy) {  // it went meanwhile
-            part(ShardWork{id, shard});
+            part(ShardOptimizationInfo{id, shard});
             continue;
         }
         copy->info({deadline}, [id, shard, copy, part = std::move(part)](
                                    const Result<shard::ShardInfo>& info) mutable {
             if (!info.ok()) return part(info.error());
-            part(ShardWork{id, shard, *info});
+            part(ShardOptimizationInfo{id, shard, *info});
         });
     }
 }
 
 void ReplicatedCollections::memory(std::string name, Deadline deadline,
                                    Reply<model::MemoryReport> reply) {
-    const auto target = parts_.registry->find(name);
+    const auto target = deps_.registry->find(name);
     if (!target.ok()) return reply(target.error());
-    (*target)->memory_here(deadline, std::move(reply));
+    (*target)->local_memory_usage(deadline, std::move(reply));
 }
 
 }  // namespace qdrantd::cluster

@@ -15,15 +15,15 @@ class StandaloneCluster final : public ClusterService {
 
     [[nodiscard]] ClusterInfo info() const override { return {}; }
     void peers_health(Deadline, Reply<std::map<PeerId, PeerHealth>> reply) override {
-        refuse(reply);
+        reject(reply);
     }
-    void remove_peer(PeerId, bool, Deadline, Reply<bool> reply) override { refuse(reply); }
-    void recover(Reply<bool> reply) override { refuse(reply); }
-    void list_keys(Reply<std::vector<std::string>> reply) override { refuse(reply); }
-    void get_key(std::string, Reply<std::optional<std::string>> reply) override { refuse(reply); }
+    void remove_peer(PeerId, bool, Deadline, Reply<bool> reply) override { reject(reply); }
+    void recover(Reply<bool> reply) override { reject(reply); }
+    void list_keys(Reply<std::vector<std::string>> reply) override { reject(reply); }
+    void get_key(std::string, Reply<std::optional<std::string>> reply) override { reject(reply); }
     void set_key(std::string, std::optional<std::string>, bool, Deadline,
                  Reply<bool> reply) override {
-        refuse(reply);
+        reject(reply);
     }
     void ready(Deadline, Reply<bool> reply) override { reply(collections_.ready()); }
     /// A process alone answers a change only when it shows.
@@ -32,7 +32,7 @@ class StandaloneCluster final : public ClusterService {
 
   private:
     template <typename T>
-    static void refuse(Reply<T>& reply) {
+    static void reject(Reply<T>& reply) {
         reply(Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"});
     }
 

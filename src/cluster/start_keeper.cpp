@@ -13,12 +13,12 @@ constexpr Duration kPatience = std::chrono::seconds(10);
 
 }  // namespace
 
-void StartKeeper::look() {
+void ProcessStartRegistrar::reconcile() {
     const auto pass = gate_.enter();
     if (!pass) return;
     const auto now = log_.published();
     if (!now->state.peers().contains(self_) || now->state.started(self_) == start_) {
-        look_later();
+        schedule_reconcile();
         return;
     }
     log_.propose(meta::PeerStarted{self_, start_}, Deadline::after(kPatience),
@@ -26,13 +26,13 @@ void StartKeeper::look() {
                      if (!told.ok())
                          log_info("cluster", "start_not_told", "error={:?}",
                                   describe(told.error()));
-                     if (const auto keeper = held.lock()) keeper->look_later();
+                     if (const auto keeper = held.lock()) keeper->schedule_reconcile();
                  });
 }
 
-void StartKeeper::look_later() {
+void ProcessStartRegistrar::schedule_reconcile() {
     Timer::instance().after(interval_, [held = weak_from_this()] {
-        if (const auto keeper = held.lock()) keeper->look();
+        if (const auto keeper = held.lock()) keeper->reconcile();
     });
 }
 

@@ -12,22 +12,22 @@
 
 namespace qdrantd::cluster {
 
-class StartKeeper : public std::enable_shared_from_this<StartKeeper> {
+class ProcessStartRegistrar : public std::enable_shared_from_this<ProcessStartRegistrar> {
   public:
-    static std::shared_ptr<StartKeeper> make(PeerId self, replication::ProcessStart start,
+    static std::shared_ptr<ProcessStartRegistrar> make(PeerId self, replication::ProcessStart start,
                                              consensus::MetaLog& log, Duration interval) {
-        return std::make_shared<StartKeeper>(self, start, log, interval);
+        return std::make_shared<ProcessStartRegistrar>(self, start, log, interval);
     }
-    StartKeeper(PeerId self, replication::ProcessStart start, consensus::MetaLog& log,
+    ProcessStartRegistrar(PeerId self, replication::ProcessStart start, consensus::MetaLog& log,
                 Duration interval)
         : self_(self), start_(start), log_(log), interval_(interval) {}
 
-    void begin() { look(); }
+    void begin() { reconcile(); }
     void stop() { gate_.close(); }
 
   private:
-    void look();
-    void look_later();
+    void reconcile();
+    void schedule_reconcile();
 
     const PeerId self_;
     const replication::ProcessStart start_;

@@ -17,12 +17,12 @@ constexpr replication::ProcessStart kStart(70);
 class LeaderlessLog final : public consensus::MetaLog {
   public:
     explicit LeaderlessLog(FakeLog& log) : log_(log) {}
-    [[nodiscard]] std::shared_ptr<const consensus::Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
         return log_.published();
     }
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
         ++proposals;
-        if (leaderless) {
+        if (leaderless_for) {
             reply(Error{ErrorCode::kInternal, "no leader"});
         } else {
             log_.propose(std::move(change), deadline, std::move(reply));
@@ -31,7 +31,7 @@ class LeaderlessLog final : public consensus::MetaLog {
     void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
         log_.barrier(deadline, std::move(reply));
     }
-    std::atomic<bool> leaderless = true;
+    std::atomic<bool> leaderless_for = true;
     std::atomic<int> proposals = 0;
 
   private:
@@ -48,15 +48,15 @@ bool eventually(Condition condition) {
     return true;
 }
 
-TEST(StartKeeper, SaysItsStartUntilItIsAppliedAndAgainWhenAnOlderOneComesLater) {
-    auto agreed = std::make_shared<AgreedEntries>();
+TEST(ProcessStartRegistrar, SaysItsStartUntilItIsAppliedAndAgainWhenAnOlderOneComesLater) {
+    auto agreed = std::make_shared<CommittedEntries>();
     FakeLog applied(agreed);
     LeaderlessLog log(applied);
-    const auto keeper = StartKeeper::make(kSelf, kStart, log, std::chrono::milliseconds(1));
+    const auto keeper = ProcessStartRegistrar::make(kSelf, kStart, log, std::chrono::milliseconds(1));
     keeper->begin();
     // A joining peer is no member yet, and says nothing.
     const auto add = [&](meta::Change change) {
-        EXPECT_TRUE(*answer_of<bool>([&](auto reply) {
+        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
             applied.propose(std::move(change), Deadline::never(), std::move(reply));
         }));
     };
@@ -64,7 +64,7 @@ TEST(StartKeeper, SaysItsStartUntilItIsAppliedAndAgainWhenAnOlderOneComesLater) 
     add(meta::PutPeer{kSelf, "http://a/"});
     EXPECT_TRUE(eventually([&] { return log.proposals > 2; }));
     EXPECT_EQ(applied.published()->state.started(kSelf), replication::ProcessStart(0));
-    log.leaderless = false;
+    log.leaderless_for = false;
     const auto told = [&] { return applied.published()->state.started(kSelf) == kStart; };
     EXPECT_TRUE(eventually(told));
     add(meta::PeerStarted{kSelf, replication::ProcessStart(69)});

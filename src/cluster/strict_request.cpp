@@ -18,7 +18,7 @@ bool searches_vectors(const model::QueryInput& query) {
            std::holds_alternative<model::FeedbackInput>(query);
 }
 
-Status check_formula_fields(const model::StrictContext& context, const model::Formula& formula) {
+Status check_formula_fields(const model::StrictModeContext& context, const model::Formula& formula) {
     const auto inputs = query::formula_inputs(formula);
     for (const auto& field : inputs.fields)
         QD_TRY(model::check_field_use(context, *field.key, field.use));
@@ -27,7 +27,7 @@ Status check_formula_fields(const model::StrictContext& context, const model::Fo
     return {};
 }
 
-Status check_stage(const model::StrictContext& context, const model::QueryStage& stage,
+Status check_stage(const model::StrictModeContext& context, const model::QueryStage& stage,
                    std::uint64_t limit) {
     model::QueryRequest request;
     request.using_vector = stage.using_vector;
@@ -45,23 +45,23 @@ Status check_stage(const model::StrictContext& context, const model::QueryStage&
 
 }  // namespace
 
-StrictRequest::StrictRequest(const collection::Collection& collection)
+StrictModeChecker::StrictModeChecker(const collection::Collection& collection)
     : limits_(collection.strict_mode()) {
     if (!limits_) return;
     config_ = collection.config();
     schema_ = collection.schema();
 }
 
-Status StrictRequest::check(const model::QueryStage& root, std::uint64_t times) const {
+Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t times) const {
     const auto context = this->context();
-    return query::each_stage(root, [&](const model::QueryStage& stage) {
+    return query::for_each_stage(root, [&](const model::QueryStage& stage) {
         const auto limit =
             &stage == &root ? query::saturating_product(root.limit, times) : stage.limit;
         return check_stage(context, stage, limit);
     });
 }
 
-Status StrictRequest::check(const std::vector<model::Query>& queries,
+Status StrictModeChecker::check(const std::vector<model::Query>& queries,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_batch_size(*limits_, queries.size()));
@@ -70,15 +70,15 @@ Status StrictRequest::check(const std::vector<model::Query>& queries,
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::GroupsQuery& query,
+Status StrictModeChecker::check(const model::GroupsQuery& query,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(check(query.query.root, query.group_size));
-    QD_TRY(model::check_field_use(context(), query.group_by, model::FieldUse::kGroups));
+    QD_TRY(model::check_field_use(context(), query.group_by, model::FieldUsage::kGroups));
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::MatrixRequest& request,
+Status StrictModeChecker::check(const model::MatrixRequest& request,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     model::QueryStage sample;
@@ -88,7 +88,7 @@ Status StrictRequest::check(const model::MatrixRequest& request,
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::FacetRequest& request,
+Status StrictModeChecker::check(const model::FacetRequest& request,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     model::QueryStage values;
@@ -99,35 +99,35 @@ Status StrictRequest::check(const model::FacetRequest& request,
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::ScrollRequest& request,
+Status StrictModeChecker::check(const model::ScrollRequest& request,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_scroll(context(), request));
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::CountRequest& request,
+Status StrictModeChecker::check(const model::CountRequest& request,
                             std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_count(context(), request));
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-Status StrictRequest::check(const model::UpdateOperation& operation) const {
+Status StrictModeChecker::check(const model::UpdateOperation& operation) const {
     if (!limits_) return {};
     return model::check_update(context(), operation);
 }
 
-Status StrictRequest::check_timeout(std::optional<std::uint64_t> timeout_sec) const {
+Status StrictModeChecker::check_timeout(std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     return model::check_timeout(*limits_, timeout_sec);
 }
 
-std::shared_ptr<const model::StrictMode> StrictRequest::growth_limits(
+std::shared_ptr<const model::StrictMode> StrictModeChecker::growth_limits(
     const std::vector<model::UpdateOperation>& operations) const {
     if (!limits_) return nullptr;
     const bool any = std::any_of(operations.begin(), operations.end(), [&](const auto& operation) {
-        return model::grows(*limits_, operation);
+        return model::is_subject_to_size_limits(*limits_, operation);
     });
     return any ? limits_ : nullptr;
 }

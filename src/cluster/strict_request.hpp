@@ -14,9 +14,9 @@
 
 namespace qdrantd::cluster {
 
-class StrictRequest {
+class StrictModeChecker {
   public:
-    explicit StrictRequest(const collection::Collection& collection);
+    explicit StrictModeChecker(const collection::Collection& collection);
 
     /// Every stage of them.
     [[nodiscard]] Status check(const std::vector<model::Query>& queries,
@@ -40,7 +40,7 @@ class StrictRequest {
   private:
     /// `times`: as many points are asked for as the root's limit says.
     [[nodiscard]] Status check(const model::QueryStage& root, std::uint64_t times) const;
-    [[nodiscard]] model::StrictContext context() const { return {*limits_, *config_, schema_}; }
+    [[nodiscard]] model::StrictModeContext context() const { return {*limits_, *config_, schema_}; }
 
     const std::shared_ptr<const model::StrictMode> limits_;  // null while off
     std::shared_ptr<const model::CollectionConfig> config_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Limits how many client updates this peer runs at once (performance.update_rate_limit). The others
-// wait in order of arrival until their deadlines. How to use: check_room(), run(), and leave() once
+// wait in order of arrival until their deadlines. How to use: check_capacity(), run(), and leave() once
 // the update has been answered, whether it began or expired. Thread safety: all methods; callbacks
 // run on any thread that enters or leaves, or on the timer's. Ownership: must be owned by a
 // shared_ptr; waiting updates are dropped with it. Errors: kUnavailable when too many updates wait,
@@ -20,15 +20,15 @@
 
 namespace qdrantd::cluster {
 
-class UpdateTurns : public std::enable_shared_from_this<UpdateTurns> {
+class UpdateLimiter : public std::enable_shared_from_this<UpdateLimiter> {
   public:
     static constexpr std::size_t kWaitingMax = 10000;
     using Expire = UniqueFunction<void(Error)>;
 
     /// `most`: at least 1.
-    explicit UpdateTurns(std::size_t most) : most_(most) {}
+    explicit UpdateLimiter(std::size_t most) : concurrency_max_(most) {}
 
-    Status check_room() {
+    Status check_capacity() {
         const std::lock_guard lock(mutex_);
         if (waiting_.size() < kWaitingMax) return {};
         return Error{ErrorCode::kUnavailable, "too many updates wait for their turns", 1};
@@ -39,21 +39,21 @@ class UpdateTurns : public std::enable_shared_from_this<UpdateTurns> {
             const std::lock_guard lock(mutex_);
             const auto number = next_number_++;
             Timer::Ticket timer{};
-            if (running_ + waiting_.size() >= most_ && !deadline.is_never()) {
+            if (running_ + waiting_.size() >= concurrency_max_ && !deadline.is_never()) {
                 timer = Timer::instance().at(deadline.when(), [weak = weak_from_this(), number] {
                     if (const auto self = weak.lock()) self->time_out(number);
                 });
             }
             waiting_.emplace(number, Waiting{std::move(begin), std::move(expire), timer});
         }
-        begin_more();
+        start_more();
     }
     void leave() {
         {
             const std::lock_guard lock(mutex_);
             --running_;
         }
-        begin_more();
+        start_more();
     }
 
   private:
@@ -78,11 +78,11 @@ class UpdateTurns : public std::enable_shared_from_this<UpdateTurns> {
 
     /// By one thread at a time: an update may end before its beginning returns, and must not begin
     /// the next one on top of itself.
-    void begin_more() {
+    void start_more() {
         std::unique_lock lock(mutex_);
-        if (beginning_) return;
-        beginning_ = true;
-        while (!waiting_.empty() && running_ < most_) {
+        if (starting_) return;
+        starting_ = true;
+        while (!waiting_.empty() && running_ < concurrency_max_) {
             auto update = waiting_.extract(waiting_.begin());
             ++running_;
             lock.unlock();
@@ -91,15 +91,15 @@ class UpdateTurns : public std::enable_shared_from_this<UpdateTurns> {
             update = {};
             lock.lock();
         }
-        beginning_ = false;
+        starting_ = false;
     }
 
-    const std::size_t most_;
+    const std::size_t concurrency_max_;
     std::mutex mutex_;                          // guards what follows
     std::map<std::uint64_t, Waiting> waiting_;  // in order of arrival
     std::uint64_t next_number_ = 0;
     std::size_t running_ = 0;
-    bool beginning_ = false;
+    bool starting_ = false;
 };
 
 }  // namespace qdrantd::cluster

@@ -9,12 +9,12 @@
 namespace qdrantd::cluster {
 namespace {
 
-void run_without_deadline(UpdateTurns& turns, Task begin) {
+void run_without_deadline(UpdateLimiter& turns, Task begin) {
     turns.run(Deadline::never(), std::move(begin), [](const Error&) { ADD_FAILURE(); });
 }
 
-TEST(UpdateTurns, AnUpdateThatWaitsPastItsDeadlineFailsAndNeverBegins) {
-    const auto turns = std::make_shared<UpdateTurns>(1);
+TEST(UpdateLimiter, AnUpdateThatWaitsPastItsDeadlineFailsAndNeverBegins) {
+    const auto turns = std::make_shared<UpdateLimiter>(1);
     run_without_deadline(*turns, [] {});
     const auto expired = std::make_shared<std::promise<Error>>();
     turns->run(
@@ -31,8 +31,8 @@ TEST(UpdateTurns, AnUpdateThatWaitsPastItsDeadlineFailsAndNeverBegins) {
     EXPECT_TRUE(begun);
 }
 
-TEST(UpdateTurns, OthersWaitInTheirOrder) {
-    UpdateTurns turns(2);
+TEST(UpdateLimiter, OthersWaitInTheirOrder) {
+    UpdateLimiter turns(2);
     std::vector<int> begun;
     for (int i = 0; i < 4; ++i)
         run_without_deadline(turns, [&begun, i] { begun.push_back(i); });
@@ -45,22 +45,22 @@ TEST(UpdateTurns, OthersWaitInTheirOrder) {
     EXPECT_EQ(begun.size(), 4U);
 }
 
-TEST(UpdateTurns, ManyThatEndAtOnceDoNotPileUp) {
-    UpdateTurns turns(1);
+TEST(UpdateLimiter, ManyThatEndAtOnceDoNotPileUp) {
+    UpdateLimiter turns(1);
     int ended = 0;
     const auto end = [&] {
         ++ended;
         turns.leave();
     };
     run_without_deadline(turns, [&] {
-        for (std::size_t i = 0; i < UpdateTurns::kWaitingMax; ++i) {
-            EXPECT_TRUE(turns.check_room().ok());
+        for (std::size_t i = 0; i < UpdateLimiter::kWaitingMax; ++i) {
+            EXPECT_TRUE(turns.check_capacity().ok());
             run_without_deadline(turns, end);
         }
-        EXPECT_FALSE(turns.check_room().ok());
+        EXPECT_FALSE(turns.check_capacity().ok());
         end();
     });
-    EXPECT_EQ(ended, 1 + static_cast<int>(UpdateTurns::kWaitingMax));
+    EXPECT_EQ(ended, 1 + static_cast<int>(UpdateLimiter::kWaitingMax));
 }
 
 }  // namespace

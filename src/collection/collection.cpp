@@ -47,7 +47,7 @@ Error not_here(ShardId id) {
 /// `reply`, told to send the write again where this peer has yet to hear of changed keys.
 Reply<model::UpdateResult> or_repeat(Reply<model::UpdateResult> reply) {
     return [reply = std::move(reply)](Result<model::UpdateResult> result) mutable {
-        if (!result.ok() && is_routed_too_early(result.error()))
+        if (!result.ok() && is_stale_routing(result.error()))
             result.error().code = ErrorCode::kUnavailable;
         reply(std::move(result));
     };
@@ -58,24 +58,24 @@ class ShardedCollection final : public Collection,
   public:
     explicit ShardedCollection(CollectionOptions options)
         : options_(std::move(options)),
-          made_(std::make_shared<shard::MadeShards>(options_.folder)),
+          made_(std::make_shared<shard::ShardRegistry>(options_.directory)),
           config_(std::make_shared<const model::CollectionConfig>(options_.config)),
           strict_mode_(strict_mode_of(options_.config)),
           fields_(options_.schema),
-          routes_(make_routes(std::move(options_.placing), {})) {
+          routes_(make_routes(std::move(options_.layout), {})) {
         // Other copies may have what is missing here.
-        if (options_.replication) made_->assume(shards_here());
+        if (options_.replication) made_->assume(local_shards());
         // Those that come later are new.
-        options_.shard.is_old = false;
+        options_.shard.predates_process = false;
     }
 
     void update(model::UpdateOperation operation, const model::ShardKeySelector& keys,
                 WriteOptions options, Reply<model::UpdateResult> reply) override {
-        auto work = keys.keys.size() > 1 ? steps_by_name(operation) : StepsByName();
+        auto work = keys.keys.size() > 1 ? split_point_update(operation) : PointUpdateSteps();
         if (work.steps.empty())
             return update_all(std::move(operation), keys, options, std::move(reply));
         const auto self = shared_from_this();
-        SeveralKeysWrite::start({std::move(work), options.wait,
+        MultiKeyWrite::start({std::move(work), options.wait,
                                  [self, keys, options](auto step, auto answer) {
                                      self->update_all(std::move(step), keys, options,
                                                       std::move(answer));
@@ -84,7 +84,7 @@ class ShardedCollection final : public Collection,
                                      ReadOptions read;
                                      read.deadline = options.deadline;
                                      read.shard_key = keys;
-                                     read.hidden_too = self->hides_points();
+                                     read.include_deferred = self->hides_points();
                                      self->retrieve(std::move(request), read, std::move(answer));
                                  },
                                  options_.searchers},
@@ -96,11 +96,11 @@ class ShardedCollection final : public Collection,
         if (!routes()->keyed.moving())
             return route(std::move(operation), keys, options, or_repeat(std::move(reply)));
         const auto self = shared_from_this();
-        KeyedWrite::start(
+        ReroutedWrite::start(
             {std::move(operation), keys, options,
              [self](const auto& asked) { return self->routes()->keyed.is_held(asked); },
-             [self](auto part, const auto& asked, auto how, auto answer) {
-                 self->route(std::move(part), asked, how, std::move(answer));
+             [self](auto part, const auto& asked, auto write_options, auto answer) {
+                 self->route(std::move(part), asked, write_options, std::move(answer));
              },
              options_.searchers},
             std::move(reply));
@@ -111,8 +111,8 @@ class ShardedCollection final : public Collection,
         const auto routes = this->routes();
         if (routes->ids.empty() && !routes->keyed.custom()) return reply(no_shards());
         // They may have changed since it was looked at.
-        if (routes->keyed.is_held(keys)) return reply(routed_too_early());
-        options.routed_by = routes->version();
+        if (routes->keyed.is_held(keys)) return reply(stale_routing_error());
+        options.routing_version = routes->version();
         auto routed = routes->keyed.route(keys, std::move(operation));
         if (!routed.ok()) return reply(std::move(routed).error());
         auto& parts = *routed;
@@ -129,12 +129,12 @@ class ShardedCollection final : public Collection,
                 return;
             }
         }
-        SpreadWrite::Options write;
+        MultiShardWrite::Options write;
         for (auto& [id, part] : parts)
             write.parts.push_back({&routes->at(id), std::move(part)});
         write.clients = routes;
-        write.how = options;
-        SpreadWrite::run(std::move(write), std::move(reply));
+        write.write_options = options;
+        MultiShardWrite::run(std::move(write), std::move(reply));
     }
 
     void query(model::QueryRequest request, const PointScope& scope, ReadOptions options,
@@ -169,7 +169,7 @@ class ShardedCollection final : public Collection,
         for (auto& [id, ids] : *parts) {
             routes->answering(id, options)
                 .retrieve({std::move(ids), request.with_payload, request.with_vector}, options,
-                          with_key(routes->keyed.key_of(id), gather->part(index++)));
+                          tag_with_shard_key(routes->keyed.key_of(id), gather->part(index++)));
         }
     }
 
@@ -190,7 +190,7 @@ class ShardedCollection final : public Collection,
         for (const auto id : *asked)
             routes->answering(id, options)
                 .scroll(routes->asked(id, options, request), options,
-                        with_key(routes->keyed.key_of(id), gather->part(index++)));
+                        tag_with_shard_key(routes->keyed.key_of(id), gather->part(index++)));
     }
 
     void count(model::CountRequest request, ReadOptions options,
@@ -228,7 +228,7 @@ class ShardedCollection final : public Collection,
                 if (!parts.ok()) return reply(std::move(parts).error());
                 reply(merge_facets(std::move(*parts), limit));
             });
-        request = facet_of_shard(std::move(request), asked->size());
+        request = shard_facet_request(std::move(request), asked->size());
         std::size_t index = 0;
         for (const auto id : *asked)
             routes->answering(id, options)
@@ -239,14 +239,14 @@ class ShardedCollection final : public Collection,
         const auto routes = this->routes();
         const auto copy = routes->here.find(shard);
         if (copy == routes->here.end()) return reply(not_here(shard));
-        if (!routes->keyed.may_clean(shard)) {
+        if (!routes->keyed.may_clean_up(shard)) {
             return reply(Error{ErrorCode::kBadRequest,
                                fmt::format("points are being copied to other shards of the "
                                            "collection: shard {} is to be cleaned up after that",
                                            shard.value)});
         }
         // What it looks at by these keys is not removed once they have changed.
-        options.routed_by = routes->version();
+        options.routing_version = routes->version();
         ShardCleanup::run(
             {copy->second, routes->all.at(shard),
              [keyed = routes->keyed, shard](const auto& id) { return keyed.owns(shard, id); },
@@ -276,7 +276,7 @@ class ShardedCollection final : public Collection,
             if (routes->is_here(id)) {
                 client->info({}, std::move(part));
             } else {
-                client->info({deadline}, or_left_out(std::move(part)));
+                client->info({deadline}, tolerate_unreachable(std::move(part)));
             }
         }
     }
@@ -325,7 +325,7 @@ class ShardedCollection final : public Collection,
                                           Result<model::StoredSizes> sizes) mutable {
                 if (sizes.ok()) {
                     part(Part(*sizes));
-                } else if (!here && cannot_be_asked(sizes.error())) {
+                } else if (!here && is_unreachable_error(sizes.error())) {
                     part(Part());
                 } else {
                     part(std::move(sizes).error());
@@ -334,7 +334,7 @@ class ShardedCollection final : public Collection,
         }
     }
 
-    void memory_here(Deadline deadline, Reply<model::MemoryReport> reply) override {
+    void local_memory_usage(Deadline deadline, Reply<model::MemoryReport> reply) override {
         const auto routes = this->routes();
         auto gather = Gather<model::MemoryReport>::make(
             routes->here.size(),
@@ -388,7 +388,7 @@ class ShardedCollection final : public Collection,
             client->when_indexed(path, schema, deadline,
                                  [part = gather->part(index++), client = client,
                                   here = routes->is_here(id)](Result<OpSeq> built) mutable {
-                                     if (!built.ok() && (here || !cannot_be_asked(built.error()))) {
+                                     if (!built.ok() && (here || !is_unreachable_error(built.error()))) {
                                          return part(std::move(built).error());
                                      }
                                      // One that is away builds the index when it is back.
@@ -400,11 +400,11 @@ class ShardedCollection final : public Collection,
         }
     }
 
-    void place(Placing placing) override {
+    void place(ShardLayout layout) override {
         const std::lock_guard one(placing_);
         const auto before = routes();
-        const auto lost = placing.lost;
-        const auto now = make_routes(std::move(placing), before->here);
+        const auto lost = layout.lost;
+        const auto now = make_routes(std::move(layout), before->here);
         replace_routes(now);
         for (const auto& [id, local] : before->here) {
             if (!now->here.contains(id)) local->stop();
@@ -418,7 +418,7 @@ class ShardedCollection final : public Collection,
         }
     }
 
-    std::set<ShardId> shards_here() const override {
+    std::set<ShardId> local_shards() const override {
         std::set<ShardId> ids;
         const auto now = routes();
         for (const auto& [id, local] : now->here)
@@ -426,34 +426,34 @@ class ShardedCollection final : public Collection,
         return ids;
     }
 
-    Result<shard::SnapshotList> snapshot(ShardId shard, const std::string& folder,
-                                         const std::function<Status()>& keep_going) override {
+    Result<shard::SnapshotFileList> snapshot(ShardId shard, const std::string& directory,
+                                         const std::function<Status()>& check_cancelled) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->snapshot(folder, keep_going);
+        return local->snapshot(directory, check_cancelled);
     }
 
-    Status ready_snapshot(ShardId shard) override {
+    Status checkpoint_for_snapshot(ShardId shard) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->ready_snapshot();
+        return local->checkpoint_for_snapshot();
     }
-    Status link_snapshot(ShardId shard, const std::string& folder, Deadline deadline) override {
+    Status link_snapshot(ShardId shard, const std::string& directory, Deadline deadline) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->link_snapshot(folder, deadline);
+        return local->link_snapshot(directory, deadline);
     }
 
-    Status prepare(const ShardFolders& snapshots, const std::map<ShardId, Epoch>& epochs,
-                   const std::function<Status()>& keep_going) override {
-        for (const auto& [id, folder] : snapshots) {
+    Status prepare(const ShardDirectories& snapshots, const std::map<ShardId, Epoch>& epochs,
+                   const std::function<Status()>& check_cancelled) override {
+        for (const auto& [id, directory] : snapshots) {
             auto home = home_of(id);
             if (const auto at = epochs.find(id); at != epochs.end()) home.epoch = at->second;
-            QD_TRY(shard::prepare_snapshot(folder, home, keep_going));
+            QD_TRY(shard::prepare_snapshot(directory, home, check_cancelled));
         }
         return {};
     }
 
-    Status restore(const ShardFolders& snapshots, const std::function<Status()>& agree) override {
+    Status restore(const ShardDirectories& snapshots, const std::function<Status()>& agree) override {
         auto exchanged = exchange(snapshots, agree);
-        for (const auto& [id, folder] : snapshots) {
+        for (const auto& [id, directory] : snapshots) {
             QD_ASSIGN(const auto local, local_shard(id));
             // The new files, or the old ones again: other copies wait for it.
             const auto opened = local->open();
@@ -466,10 +466,10 @@ class ShardedCollection final : public Collection,
         return exchanged;
     }
 
-    Status bring(const ShardFolders& snapshots) override {
+    Status add_restored_shards(const ShardDirectories& snapshots) override {
         const std::lock_guard one(placing_);
         if (closed_) return collection_closing();
-        for (const auto& [id, folder] : snapshots) {
+        for (const auto& [id, directory] : snapshots) {
             if (!routes()->here.contains(id)) continue;
             return Error{ErrorCode::kUnavailable,
                          fmt::format("shard {} has just come here", id.value)};
@@ -477,12 +477,12 @@ class ShardedCollection final : public Collection,
         return shard::install_snapshots(prepared(snapshots));
     }
 
-    Status install(ShardId shard, const std::string& snapshot, const replication::InstallMark& mark,
-                   const std::function<Status()>& keep_going) override {
+    Status install(ShardId shard, const std::string& snapshot, const replication::SnapshotPosition& mark,
+                   const std::function<Status()>& check_cancelled) override {
         QD_ASSIGN(const auto local, local_shard(shard));
         auto home = home_of(shard);
-        home.new_life = false;
-        QD_TRY(shard::prepare_snapshot(snapshot, home, keep_going));
+        home.new_incarnation = false;
+        QD_TRY(shard::prepare_snapshot(snapshot, home, check_cancelled));
         return local->install(snapshot, mark, home);
     }
 
@@ -500,14 +500,14 @@ class ShardedCollection final : public Collection,
         return found == now->all.end() ? nullptr : found->second;
     }
 
-    bool is_clear(ShardId shard, std::uint64_t keys_version) const override {
+    bool stale_writes_drained(ShardId shard, std::uint64_t keys_version) const override {
         const auto now = routes();
         const auto found = now->here.find(shard);
-        return found != now->here.end() && found->second->fence().is_clear(keys_version);
+        return found != now->here.end() && found->second->fence().stale_writes_drained(keys_version);
     }
 
-    KeysInUse keys_in_use() const override {
-        KeysInUse keys;
+    RoutingVersions routing_versions() const override {
+        RoutingVersions keys;
         const auto former = former_.lock();
         keys.newest = keys.oldest = routes()->keys_version;
         for (const auto& [version, routes] : *former) {
@@ -522,11 +522,11 @@ class ShardedCollection final : public Collection,
         return found == now->here.end() ? nullptr : found->second;
     }
 
-    Status open(const std::function<Status()>& keep_going) override {
+    Status open(const std::function<Status()>& check_cancelled) override {
         const auto now = routes();
-        ParallelTasks opening(*options_.shard.writers, options_.opened_at_once);
+        BoundedTasks opening(*options_.shard.writers, options_.open_concurrency);
         for (const auto& [id, local] : now->here) {
-            auto going = keep_going();
+            auto going = check_cancelled();
             if (going.ok()) going = opening.error();
             if (!going.ok()) {
                 ignore_result(opening.wait(), "the first error is told");
@@ -557,7 +557,7 @@ class ShardedCollection final : public Collection,
         // Before the folder: what is left of it then is not taken for a damaged collection.
         const auto cleared = made_->clear();
         if (cleared.ok()) return;
-        log_warn("collection", "record", "folder={} error={:?}", options_.folder,
+        log_warn("collection", "record", "folder={} error={:?}", options_.directory,
                  describe(cleared.error()));
     }
 
@@ -571,9 +571,9 @@ class ShardedCollection final : public Collection,
     struct Routes {
         std::map<ShardId, std::shared_ptr<ShardClient>> all;
         std::vector<ShardId> ids;  // of all, in ascending order
-        KeyedShards keyed;
+        ShardMap keyed;
         std::uint64_t keys_version = 0;
-        std::map<ShardId, std::uint64_t> writes_from;
+        std::map<ShardId, std::uint64_t> min_keys_version;
         LocalShards here;
         std::map<ShardId, std::shared_ptr<ShardClient>> closed;
 
@@ -584,7 +584,7 @@ class ShardedCollection final : public Collection,
         /// The request as one shard gets it, which may have points that others answer for.
         template <typename Request>
         [[nodiscard]] Request own(ShardId id, Request request) const {
-            if (auto own = keyed.own_points(id)) {
+            if (auto own = keyed.ownership_filter(id)) {
                 if (!request.filter) request.filter.emplace();
                 request.filter->must.emplace_back(model::SubFilter{std::move(own)});
             }
@@ -593,24 +593,24 @@ class ShardedCollection final : public Collection,
         template <typename Request>
         [[nodiscard]] Request asked(ShardId id, const ReadOptions& options,
                                     const Request& request) const {
-            return options.copy_here ? request : own(id, request);
+            return options.local_replica ? request : own(id, request);
         }
         [[nodiscard]] ShardClient& at(ShardId id) const { return *all.at(id); }
         [[nodiscard]] ShardClient& only() const { return *all.begin()->second; }
         [[nodiscard]] Result<std::vector<ShardId>> for_read(const ReadOptions& options) const {
-            if (!options.copy_here) return keyed.for_read(options.shard_key);
-            if (!here.contains(*options.copy_here)) return not_here(*options.copy_here);
-            return std::vector{*options.copy_here};
+            if (!options.local_replica) return keyed.for_read(options.shard_key);
+            if (!here.contains(*options.local_replica)) return not_here(*options.local_replica);
+            return std::vector{*options.local_replica};
         }
         [[nodiscard]] Result<std::map<ShardId, std::vector<model::PointId>>> owners(
             const ReadOptions& options, const std::vector<model::PointId>& points) const {
-            if (!options.copy_here) return keyed.owners(options.shard_key, points);
-            if (!here.contains(*options.copy_here)) return not_here(*options.copy_here);
-            return std::map<ShardId, std::vector<model::PointId>>{{*options.copy_here, points}};
+            if (!options.local_replica) return keyed.owners(options.shard_key, points);
+            if (!here.contains(*options.local_replica)) return not_here(*options.local_replica);
+            return std::map<ShardId, std::vector<model::PointId>>{{*options.local_replica, points}};
         }
         /// REQUIRES: `id` is of the two above.
         [[nodiscard]] ShardClient& answering(ShardId id, const ReadOptions& options) const {
-            return options.copy_here ? *here.at(id) : at(id);
+            return options.local_replica ? *here.at(id) : at(id);
         }
         /// Whether the one here answers for it.
         [[nodiscard]] bool is_here(ShardId id) const {
@@ -631,7 +631,7 @@ class ShardedCollection final : public Collection,
         *place = now;
     }
 
-    /// `reply`, which lets go of the routes that its request went by: see keys_in_use().
+    /// `reply`, which lets go of the routes that its request went by: see routing_versions().
     template <typename T>
     static Reply<T> keeping(RoutesPtr routes, Reply<T> reply) {
         return [routes = std::move(routes), reply = std::move(reply)](Result<T> result) mutable {
@@ -647,9 +647,9 @@ class ShardedCollection final : public Collection,
         return not_here(id);
     }
 
-    [[nodiscard]] shard::SnapshotHome home_of(ShardId id) const {
-        shard::SnapshotHome home;
-        home.folder = fmt::format("{}/{}", options_.folder, id.value);
+    [[nodiscard]] shard::SnapshotTarget home_of(ShardId id) const {
+        shard::SnapshotTarget home;
+        home.directory = fmt::format("{}/{}", options_.directory, id.value);
         home.id = id;
         home.made = made_;
         home.config = *config();
@@ -659,29 +659,29 @@ class ShardedCollection final : public Collection,
     }
 
     [[nodiscard]] std::vector<shard::PreparedSnapshot> prepared(
-        const ShardFolders& snapshots) const {
+        const ShardDirectories& snapshots) const {
         std::vector<shard::PreparedSnapshot> all;
-        for (const auto& [id, folder] : snapshots)
-            all.push_back({folder, home_of(id)});
+        for (const auto& [id, directory] : snapshots)
+            all.push_back({directory, home_of(id)});
         return all;
     }
 
     /// REQUIRES: the snapshots are prepared.
-    Status exchange(const ShardFolders& snapshots, const std::function<Status()>& agree) {
+    Status exchange(const ShardDirectories& snapshots, const std::function<Status()>& agree) {
         const std::lock_guard one(placing_);
         if (closed_) return collection_closing();
         const auto before = routes();
-        for (const auto& [id, folder] : snapshots)
+        for (const auto& [id, directory] : snapshots)
             QD_TRY(local_shard(id));  // it may have gone meanwhile
-        for (const auto& [id, folder] : snapshots)
+        for (const auto& [id, directory] : snapshots)
             before->here.at(id)->stop();
         auto status = shard::install_snapshots(prepared(snapshots), agree);
         // Both ways what is in the folders now is opened anew.
         auto now = std::make_shared<Routes>(*before);
-        for (const auto& [id, folder] : snapshots) {
+        for (const auto& [id, directory] : snapshots) {
             const auto old = before->here.at(id);
-            const auto fresh = make_local(id, false);
-            fence(*fresh, id, before->writes_from);
+            const auto fresh = make_local_collection(id, false);
+            fence(*fresh, id, before->min_keys_version);
             now->here[id] = fresh;
             if (now->all.at(id) == old) now->all[id] = fresh;
         }
@@ -690,47 +690,47 @@ class ShardedCollection final : public Collection,
     }
 
     /// Shards that were here before and still are stay as they are.
-    RoutesPtr make_routes(Placing placing, const LocalShards& before) const {
+    RoutesPtr make_routes(ShardLayout layout, const LocalShards& before) const {
         auto made = std::make_shared<Routes>();
-        made->all = std::move(placing.clients);
-        for (const auto id : placing.here) {
+        made->all = std::move(layout.clients);
+        for (const auto id : layout.here) {
             const auto known = before.find(id);
             auto local = known != before.end() ? known->second
-                                               : make_local(id, placing.must_exist.contains(id));
+                                               : make_local_collection(id, layout.must_exist.contains(id));
             made->here.emplace(id, local);
             made->all.emplace(id, std::move(local));  // where no client is given
         }
-        made->closed = std::move(placing.closed);
+        made->closed = std::move(layout.closed);
         made->all.insert(made->closed.begin(), made->closed.end());  // as above
         for (const auto& [id, client] : made->all)
             made->ids.push_back(id);
-        for (const auto id : placing.lost)
-            placing.uses[id] = ShardUse::kLost;
-        made->keyed = KeyedShards(made->ids, std::move(placing.keys),
-                                  config()->params.custom_sharding, placing.uses, placing.ring);
-        made->keys_version = placing.keys_version;
-        made->writes_from = std::move(placing.writes_from);
+        for (const auto id : layout.lost)
+            layout.uses[id] = ShardAvailability::kLost;
+        made->keyed = ShardMap(made->ids, std::move(layout.keys),
+                                  config()->params.custom_sharding, layout.uses, layout.ring);
+        made->keys_version = layout.keys_version;
+        made->min_keys_version = std::move(layout.min_keys_version);
         for (const auto& [id, local] : made->here)
-            fence(*local, id, made->writes_from);
+            fence(*local, id, made->min_keys_version);
         return made;
     }
 
     static void fence(LocalShard& local, ShardId id,
-                      const std::map<ShardId, std::uint64_t>& writes_from) {
-        const auto from = writes_from.find(id);
-        if (from != writes_from.end()) local.fence().refuse_older(from->second);
+                      const std::map<ShardId, std::uint64_t>& min_keys_version) {
+        const auto from = min_keys_version.find(id);
+        if (from != min_keys_version.end()) local.fence().reject_older(from->second);
     }
 
     void forget_made(ShardId id) const {
         const auto removed = made_->remove(id);
         if (removed.ok()) return;
-        log_warn("collection", "record", "folder={} error={:?}", options_.folder,
+        log_warn("collection", "record", "folder={} error={:?}", options_.directory,
                  describe(removed.error()));
     }
 
-    [[nodiscard]] std::shared_ptr<LocalShard> make_local(ShardId id, bool must_exist) const {
+    [[nodiscard]] std::shared_ptr<LocalShard> make_local_collection(ShardId id, bool must_exist) const {
         auto shard = options_.shard;
-        shard.folder = fmt::format("{}/{}", options_.folder, id.value);
+        shard.directory = fmt::format("{}/{}", options_.directory, id.value);
         shard.id = id;
         shard.made = made_;
         shard.must_exist = shard.must_exist || must_exist;
@@ -745,7 +745,7 @@ class ShardedCollection final : public Collection,
     }
 
     CollectionOptions options_;
-    const std::shared_ptr<shard::MadeShards> made_;
+    const std::shared_ptr<shard::ShardRegistry> made_;
     Guarded<std::shared_ptr<const model::CollectionConfig>> config_;
     Guarded<std::shared_ptr<const model::StrictMode>> strict_mode_;  // null while off
     Guarded<FieldSchemas> fields_;

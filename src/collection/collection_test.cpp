@@ -58,7 +58,7 @@ TEST(HashRing, ArcsAreTrueOfTheOwnedPoints) {
         const HashRing ring(shards(count));
         for (std::uint32_t shard = 0; shard <= count; ++shard) {
             model::Filter filter;
-            filter.must.emplace_back(ring.arcs_of(ShardId(shard)));
+            filter.must.emplace_back(ring.hash_ranges_of(ShardId(shard)));
             model::FilterEvaluator owned(filter);
             for (std::uint64_t i = 0; i < 500; ++i) {
                 const model::PointId id(i);

@@ -13,7 +13,7 @@ constexpr std::uint64_t kTimesTheLimit = 4;
 
 }  // namespace
 
-model::FacetRequest facet_of_shard(model::FacetRequest request, std::size_t shards) {
+model::FacetRequest shard_facet_request(model::FacetRequest request, std::size_t shards) {
     if (shards < 2) return request;
     const bool all = request.exact || request.limit > UINT64_MAX / kTimesTheLimit;
     request.limit = all ? UINT64_MAX : std::max(kTimesTheLimit * request.limit, kLeastOfShard);

@@ -12,7 +12,7 @@ namespace qdrantd::collection {
 
 /// What each of `shards` shards is asked for. A value that is rare in one may be frequent in all:
 /// for an exact answer they name all of theirs.
-model::FacetRequest facet_of_shard(model::FacetRequest request, std::size_t shards);
+model::FacetRequest shard_facet_request(model::FacetRequest request, std::size_t shards);
 
 /// The `limit` values with the largest sums: by sum, then by value.
 std::vector<model::FacetHit> merge_facets(std::vector<std::vector<model::FacetHit>> parts,

@@ -18,15 +18,15 @@ TEST(FacetMerge, SumsEqualValuesAndOrdersBySumThenValue) {
 TEST(FacetMerge, AsksSeveralShardsForMoreThanIsWanted) {
     model::FacetRequest request;
     request.limit = 10;
-    EXPECT_EQ(facet_of_shard(request, 1).limit, 10U);
-    EXPECT_EQ(facet_of_shard(request, 2).limit, 128U);
+    EXPECT_EQ(shard_facet_request(request, 1).limit, 10U);
+    EXPECT_EQ(shard_facet_request(request, 2).limit, 128U);
     request.limit = 100;
-    EXPECT_EQ(facet_of_shard(request, 2).limit, 400U);
+    EXPECT_EQ(shard_facet_request(request, 2).limit, 400U);
     request.limit = UINT64_MAX;
-    EXPECT_EQ(facet_of_shard(request, 2).limit, UINT64_MAX);
+    EXPECT_EQ(shard_facet_request(request, 2).limit, UINT64_MAX);
     request = {};
     request.exact = true;
-    EXPECT_EQ(facet_of_shard(request, 2).limit, UINT64_MAX);
+    EXPECT_EQ(shard_facet_request(request, 2).limit, UINT64_MAX);
 }
 
 }  // namespace

@@ -20,40 +20,40 @@ HashRing::HashRing(const std::vector<ShardId>& shards) {
     QD_ASSERT(!shards.empty());
     only_ = shards.front();
     if (shards.size() == 1) return;
-    places_.reserve(shards.size() * kPlacesPerShard);
+    tokens_.reserve(shards.size() * kPlacesPerShard);
     for (const auto shard : shards) {
         for (std::uint32_t i = 0; i < kPlacesPerShard; ++i)
-            places_.emplace_back(place_of(shard, i), shard);
+            tokens_.emplace_back(place_of(shard, i), shard);
     }
-    std::sort(places_.begin(), places_.end());
+    std::sort(tokens_.begin(), tokens_.end());
 }
 
 ShardId HashRing::owner(const model::PointId& id) const {
-    if (places_.empty()) return only_;
+    if (tokens_.empty()) return only_;
     const auto found =
-        std::upper_bound(places_.begin(), places_.end(), id.stable_hash(),
+        std::upper_bound(tokens_.begin(), tokens_.end(), id.stable_hash(),
                          [](std::uint64_t hash, const auto& place) { return hash < place.first; });
-    return found == places_.end() ? places_.front().second : found->second;
+    return found == tokens_.end() ? tokens_.front().second : found->second;
 }
 
-model::HashArcsCondition HashRing::arcs_of(ShardId shard) const {
-    model::HashArcsCondition arcs;
+model::HashRangesCondition HashRing::hash_ranges_of(ShardId shard) const {
+    model::HashRangesCondition arcs;
     bool inside = false;
     const auto turn = [&](std::uint64_t at, ShardId owner) {
         if ((owner == shard) == inside) return;
         inside = !inside;
         arcs.bounds.push_back(at);
     };
-    if (places_.empty()) {
+    if (tokens_.empty()) {
         turn(0, only_);
         return arcs;
     }
     std::uint64_t from = 0;
-    for (const auto& [place, owner] : places_) {
+    for (const auto& [place, owner] : tokens_) {
         if (place > from) turn(from, owner);  // else the arc is empty
         from = place;
     }
-    turn(from, places_.front().second);
+    turn(from, tokens_.front().second);
     return arcs;
 }
 

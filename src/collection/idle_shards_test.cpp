@@ -23,7 +23,7 @@ std::uint64_t test_seed() {
 }
 
 template <typename T, typename Ask>
-Result<T> answer_of(Ask ask) {
+Result<T> await_reply(Ask ask) {
     std::promise<Result<T>> told;
     auto answer = told.get_future();
     ask(Reply<T>([&told](Result<T> result) { told.set_value(std::move(result)); }));
@@ -36,11 +36,11 @@ class Consensus final : public shard::ReplicationPort {
     Consensus() {
         set_.primary = kSelf;
         set_.primary_start = kStart;
-        replication::CopyRecord copy;
+        replication::ReplicaRecord copy;
         copy.peer = kSelf;
         copy.in_sync = true;
-        copy.state = replication::CopyState::kActive;
-        set_.copies.push_back(copy);
+        copy.state = replication::ReplicaState::kActive;
+        set_.replicas.push_back(copy);
     }
     std::optional<shard::ReplicationOptions> options() {
         shard::ReplicationOptions options;
@@ -66,7 +66,7 @@ class Consensus final : public shard::ReplicationPort {
     }
     void send(replication::Message /*message*/) override { ++sent; }
     void propose(const replication::SetChange& /*change*/) override { ++proposed; }
-    void transfer_needed(const replication::TransferNeeded& /*need*/) override {}
+    void transfer_needed(const replication::ResyncRequest& /*need*/) override {}
     [[nodiscard]] bool lease_valid() override { return true; }
 
     std::atomic<int> sent = 0;
@@ -82,7 +82,7 @@ class Consensus final : public shard::ReplicationPort {
 class IdleShardsTest : public ::testing::Test {
   protected:
     IdleShardsTest()
-        : folder_(std::filesystem::path(::testing::TempDir()) /
+        : directory_(std::filesystem::path(::testing::TempDir()) /
                   fmt::format("qdrantd_idle_{:016x}", Random::entropy())),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
           // One for each request of a test: those that wait for room hold up nobody who would make
@@ -90,11 +90,11 @@ class IdleShardsTest : public ::testing::Test {
           searchers_({.name = "search", .threads = 8}),
           writers_({.name = "write", .threads = 2}),
           background_({.name = "background", .threads = 2}),
-          open_shards_(OpenShards::make(
-              {kOpenAtMost * OpenShards::kFilesAtFirst, 2 * kOpenAtMost * OpenShards::kFilesAtFirst,
+          open_shards_(OpenShardCache::make(
+              {kOpenAtMost * OpenShardCache::kInitialFilesEstimate, 2 * kOpenAtMost * OpenShardCache::kInitialFilesEstimate,
                1000, std::chrono::seconds(60)},
               writers_)) {
-        std::filesystem::create_directories(folder_);
+        std::filesystem::create_directories(directory_);
     }
     ~IdleShardsTest() override {
         open_shards_->stop();
@@ -104,15 +104,15 @@ class IdleShardsTest : public ::testing::Test {
         writers_.stop();
         background_.stop();
         all_.clear();
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
     std::shared_ptr<Collection> make(const std::string& name, CollectionOptions options = {}) {
         options.name = name;
-        options.folder = (folder_ / name).string();
+        options.directory = (directory_ / name).string();
         options.config.params.vectors.single = true;
         options.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
-        if (options.placing.here.empty()) options.placing.here = {ShardId(0)};
+        if (options.layout.here.empty()) options.layout.here = {ShardId(0)};
         options.searchers = &searchers_;
         options.open_shards = open_shards_;
         options.shard.durability = shard::Durability::kOs;
@@ -131,23 +131,23 @@ class IdleShardsTest : public ::testing::Test {
         upsert.points.push_back({model::PointId(id),
                                  {{"", model::DenseVector{1, 2}}},
                                  model::Payload::trusted(R"({"k":1})")});
-        return answer_of<model::UpdateResult>([&](auto reply) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
             into.update(std::move(upsert), {wait, Deadline::never(), {}}, std::move(reply));
         });
     }
     static Result<std::uint64_t> count(Collection& of) {
-        return answer_of<std::uint64_t>([&](auto reply) { of.count({}, {}, std::move(reply)); });
+        return await_reply<std::uint64_t>([&](auto reply) { of.count({}, {}, std::move(reply)); });
     }
     /// Points found, and whether this thread found them.
-    static Result<std::pair<std::size_t, bool>> search(Collection& in, bool alone) {
+    static Result<std::pair<std::size_t, bool>> search(Collection& in, bool may_run_inline) {
         model::QueryRequest request;
         request.nearest =
             model::NearestQuery{.target = model::VectorValue(model::DenseVector{1, 2})};
         request.limit = 10;
         ReadOptions options;
-        options.alone = alone;
+        options.may_run_inline = may_run_inline;
         const auto asker = std::this_thread::get_id();
-        return answer_of<std::pair<std::size_t, bool>>([&](auto reply) {
+        return await_reply<std::pair<std::size_t, bool>>([&](auto reply) {
             in.query(std::move(request), options,
                      [asker, reply = std::move(reply)](
                          Result<std::vector<model::ScoredPoint>> found) mutable {
@@ -157,16 +157,16 @@ class IdleShardsTest : public ::testing::Test {
         });
     }
     static Result<shard::ShardInfo> info(Collection& of) {
-        return answer_of<shard::ShardInfo>(
+        return await_reply<shard::ShardInfo>(
             [&](auto reply) { of.info(Deadline::never(), std::move(reply)); });
     }
 
-    const std::filesystem::path folder_;
+    const std::filesystem::path directory_;
     store::SharedResources shared_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;
-    std::shared_ptr<OpenShards> open_shards_;
+    std::shared_ptr<OpenShardCache> open_shards_;
     std::vector<std::unique_ptr<Consensus>> consensus_;  // of shards that are copies
     std::vector<std::shared_ptr<Collection>> all_;
 };
@@ -179,7 +179,7 @@ TEST_F(IdleShardsTest, AClosedShardTellsWhatItHoldsWithoutOpening) {
     }
     ASSERT_LE(open_shards_->count(), 2 * kOpenAtMost);
     // The first ones are closed by now; asking opens none of them.
-    const auto turn = open_shards_->turn();
+    const auto tick = open_shards_->tick();
     for (std::size_t i = 0; i < kOpenAtMost; ++i) {
         const auto told = info(*all_[i]);
         ASSERT_TRUE(told.ok()) << describe(told.error());
@@ -187,10 +187,10 @@ TEST_F(IdleShardsTest, AClosedShardTellsWhatItHoldsWithoutOpening) {
         EXPECT_EQ(told->failure, "");
         EXPECT_FALSE(told->optimizing);
     }
-    EXPECT_EQ(open_shards_->turn(), turn);
+    EXPECT_EQ(open_shards_->tick(), tick);
     for (std::size_t i = 0; i < all_.size(); ++i)
         EXPECT_EQ(count(*all_[i]).value(), i + 1);
-    EXPECT_GT(open_shards_->turn(), turn);
+    EXPECT_GT(open_shards_->tick(), tick);
 }
 
 TEST_F(IdleShardsTest, ClosedShardsTakeChangesOfTheirIndexes) {
@@ -202,7 +202,7 @@ TEST_F(IdleShardsTest, ClosedShardsTakeChangesOfTheirIndexes) {
     fields[path].type = model::FieldType::kInteger;
     for (const auto& one : all_) {
         one->set_field_indexes(fields);
-        const auto built = answer_of<model::UpdateResult>([&](auto reply) {
+        const auto built = await_reply<model::UpdateResult>([&](auto reply) {
             one->when_indexed(path, fields[path], Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(built.ok()) << describe(built.error());
@@ -230,17 +230,17 @@ TEST_F(IdleShardsTest, AnOnlyCopyIsClosedUntilItGetsAnother) {
     for (std::size_t i = 0; i < all_.size(); ++i) {
         const auto report = all_[i]->replica(ShardId(0))->report();
         ASSERT_TRUE(report) << i;
-        EXPECT_EQ(report->applied, report->logged.seq);
+        EXPECT_EQ(report->applied, report->appended.seq);
         EXPECT_EQ(consensus[i]->proposed, 0);
         EXPECT_EQ(consensus[i]->sent, 0);
     }
-    const auto turn = open_shards_->turn();
+    const auto tick = open_shards_->tick();
     all_.front()->replica(ShardId(0))->set_replicas(consensus.front()->add_copy());
     const auto deadline = Deadline::after(std::chrono::seconds(60));
     while (consensus.front()->sent == 0 && !deadline.passed())
         std::this_thread::yield();
     EXPECT_GT(consensus.front()->sent, 0);
-    EXPECT_GT(open_shards_->turn(), turn);
+    EXPECT_GT(open_shards_->tick(), tick);
     // From now on it stays.
     for (std::size_t i = 1; i < all_.size(); ++i)
         EXPECT_EQ(count(*all_[i]).value(), 3U);
@@ -260,7 +260,7 @@ TEST_F(IdleShardsTest, AShortSearchIsDoneWhereItArrives) {
     EXPECT_EQ(search(target, false).value(), std::pair(std::size_t{1}, false));
     // Several shards are searched at once.
     CollectionOptions options;
-    options.placing.here = {ShardId(0), ShardId(1)};
+    options.layout.here = {ShardId(0), ShardId(1)};
     all_.push_back(make("two", std::move(options)));
     ASSERT_TRUE(put(*all_.back(), 1).ok());
     ASSERT_TRUE(put(*all_.back(), 2).ok());

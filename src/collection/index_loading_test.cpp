@@ -19,13 +19,13 @@ constexpr Duration kLoadingAtMost = std::chrono::seconds(60);
 class IndexLoadingTest : public ::testing::Test {
   protected:
     IndexLoadingTest()
-        : folder_(std::filesystem::path(::testing::TempDir()) /
+        : directory_(std::filesystem::path(::testing::TempDir()) /
                   fmt::format("qdrantd_loading_{:016x}", Random::entropy())),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
           searchers_({.name = "search", .threads = 1}),
           writers_({.name = "write", .threads = 1}),
           background_({.name = "background", .threads = 1}) {
-        std::filesystem::create_directories(folder_);
+        std::filesystem::create_directories(directory_);
         const auto made = make(writers_);
         for (std::uint64_t id = 0; id < kLoadedPoints;) {
             model::UpsertPoints upsert;
@@ -49,17 +49,17 @@ class IndexLoadingTest : public ::testing::Test {
         writers_.stop();
         background_.stop();
         opened_.reset();
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
     std::shared_ptr<Collection> make(Executor& writers) {
         CollectionOptions options;
         options.name = "c";
-        options.folder = (folder_ / "c").string();
+        options.directory = (directory_ / "c").string();
         options.config.params.vectors.single = true;
         options.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         options.schema[*model::JsonPath::parse("k")].type = model::FieldType::kInteger;
-        options.placing.here = {ShardId(0)};
+        options.layout.here = {ShardId(0)};
         options.searchers = &searchers_;
         options.shard.durability = shard::Durability::kOs;
         options.shard.writers = &writers;
@@ -92,7 +92,7 @@ class IndexLoadingTest : public ::testing::Test {
             .value();
     }
 
-    const std::filesystem::path folder_;
+    const std::filesystem::path directory_;
     store::SharedResources shared_;
     ThreadPool searchers_;
     ThreadPool writers_;

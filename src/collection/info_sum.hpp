@@ -14,14 +14,14 @@
 namespace qdrantd::collection {
 
 /// Whether the shard may be well, but out of reach.
-inline bool cannot_be_asked(const Error& error) {
+inline bool is_unreachable_error(const Error& error) {
     return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout;
 }
 
 /// `part`, given nothing but the reason where the shard cannot be asked.
-inline Reply<shard::ShardInfo> or_left_out(Reply<shard::ShardInfo> part) {
+inline Reply<shard::ShardInfo> tolerate_unreachable(Reply<shard::ShardInfo> part) {
     return [part = std::move(part)](Result<shard::ShardInfo> info) mutable {
-        if (info.ok() || !cannot_be_asked(info.error())) return part(std::move(info));
+        if (info.ok() || !is_unreachable_error(info.error())) return part(std::move(info));
         shard::ShardInfo none;
         none.segments = 0;
         none.failure = info.error().message;
@@ -31,7 +31,7 @@ inline Reply<shard::ShardInfo> or_left_out(Reply<shard::ShardInfo> part) {
 
 inline void add(shard::ShardInfo& sum, ShardId id, const shard::ShardInfo& one) {
     sum.points += one.points;
-    sum.hidden_points += one.hidden_points;
+    sum.deferred_points += one.deferred_points;
     sum.slots += one.slots;
     sum.indexed_vectors += one.indexed_vectors;
     sum.pending_vectors += one.pending_vectors;

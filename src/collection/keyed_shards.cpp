@@ -21,69 +21,69 @@ struct NamesPoints {
 
 }  // namespace
 
-KeyedShards::KeyedShards(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
-                         bool custom, const ShardUses& uses,
+ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
+                         bool custom, const ShardAvailabilityMap& uses,
                          const std::optional<RingChange>& change)
     : custom_(custom), moving_(change.has_value()), keys_(std::move(keys)), change_(change) {
     std::sort(shards.begin(), shards.end());
     for (const auto shard : shards) {
-        if (change && change->left_out == shard) continue;
+        if (change && change->excluded_shard == shard) continue;
         const auto* key = key_of(shard);
         auto& group = groups_[key != nullptr ? std::optional(*key) : std::nullopt];
         group.shards.push_back(shard);
         const auto use = uses.find(shard);
         if (use == uses.end()) continue;
         group.use = std::max(group.use, use->second);
-        if (key != nullptr && use->second == ShardUse::kLost) lost_.insert(shard);
+        if (key != nullptr && use->second == ShardAvailability::kLost) lost_.insert(shard);
     }
     for (auto& [key, group] : groups_) {
         group.ring.emplace(group.shards);
-        moving_ = moving_ || group.unready() || group.use == ShardUse::kAllButFallback;
+        moving_ = moving_ || group.unready() || group.use == ShardAvailability::kMirroredToFallback;
         if (!change || !change->mixed || change->key != key) continue;
         for (const auto shard : group.shards) {
             auto own = std::make_shared<model::Filter>();
-            own->must.emplace_back(group.ring->arcs_of(shard));
-            own_points_.emplace(shard, std::move(own));
+            own->must.emplace_back(group.ring->hash_ranges_of(shard));
+            ownership_filters_.emplace(shard, std::move(own));
         }
     }
 }
 
-const model::ShardKey* KeyedShards::key_of(ShardId shard) const {
+const model::ShardKey* ShardMap::key_of(ShardId shard) const {
     const auto found = keys_.find(shard);
     return found == keys_.end() ? nullptr : &found->second;
 }
 
-bool KeyedShards::owns(ShardId shard, const model::PointId& id) const {
+bool ShardMap::owns(ShardId shard, const model::PointId& id) const {
     const auto* key = key_of(shard);
     const auto found = groups_.find(key != nullptr ? std::optional(*key) : std::nullopt);
     return found != groups_.end() && found->second.ring->owner(id) == shard;
 }
 
-std::shared_ptr<const model::Filter> KeyedShards::own_points(ShardId shard) const {
-    const auto found = own_points_.find(shard);
-    return found == own_points_.end() ? nullptr : found->second;
+std::shared_ptr<const model::Filter> ShardMap::ownership_filter(ShardId shard) const {
+    const auto found = ownership_filters_.find(shard);
+    return found == ownership_filters_.end() ? nullptr : found->second;
 }
 
-bool KeyedShards::may_clean(ShardId shard) const {
+bool ShardMap::may_clean_up(ShardId shard) const {
     if (!change_ || !change_->filling) return true;
     const auto* key = key_of(shard);
     return change_->key != (key != nullptr ? std::optional(*key) : std::nullopt);
 }
 
 /// Spec cluster.md §4.2: a lost key takes nothing from those who do not ask for it.
-bool KeyedShards::leaves_out(const model::ShardKeySelector& selector, ShardId shard) const {
+bool ShardMap::excludes(const model::ShardKeySelector& selector, ShardId shard) const {
     return selector.empty() && lost_.size() < keys_.size() && lost_.contains(shard);
 }
 
-const KeyedShards::Group* KeyedShards::find(const model::ShardKey& key) const {
+const ShardMap::Group* ShardMap::find(const model::ShardKey& key) const {
     const auto found = groups_.find(key);
     return found == groups_.end() ? nullptr : &found->second;
 }
 
 /// Spec cluster.md §4.3.
-Result<KeyedShards::Groups> KeyedShards::target_or_fallback(const model::ShardKey& target,
+Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& target,
                                                             const model::ShardKey& fallback,
-                                                            For what) const {
+                                                            Purpose what) const {
     const auto* first = find(target);
     const auto* second = find(fallback);
     if (first == nullptr && second == nullptr) {
@@ -94,7 +94,7 @@ Result<KeyedShards::Groups> KeyedShards::target_or_fallback(const model::ShardKe
     Groups groups;
     if (first != nullptr && first->usable()) groups.push_back(first);
     const bool both =
-        what == For::kWrite && first != nullptr && first->use == ShardUse::kAllButFallback;
+        what == Purpose::kWrite && first != nullptr && first->use == ShardAvailability::kMirroredToFallback;
     if ((groups.empty() || both) && second != nullptr && second != first && second->usable())
         groups.push_back(second);
     if (!groups.empty()) return groups;
@@ -103,8 +103,8 @@ Result<KeyedShards::Groups> KeyedShards::target_or_fallback(const model::ShardKe
                              model::to_string(target), model::to_string(fallback))};
 }
 
-Result<KeyedShards::Groups> KeyedShards::groups_of(const model::ShardKeySelector& selector,
-                                                   For what) const {
+Result<ShardMap::Groups> ShardMap::groups_of(const model::ShardKeySelector& selector,
+                                                   Purpose what) const {
     Groups groups;
     if (selector.empty()) {
         for (const auto& [key, group] : groups_) {
@@ -117,24 +117,24 @@ Result<KeyedShards::Groups> KeyedShards::groups_of(const model::ShardKeySelector
     for (const auto& key : selector.keys) {
         const auto* group = find(key);
         if (group == nullptr) {
-            return Error{what == For::kRead ? ErrorCode::kBadRequest : ErrorCode::kBadInput,
+            return Error{what == Purpose::kRead ? ErrorCode::kBadRequest : ErrorCode::kBadInput,
                          fmt::format("Shard key {} not found", model::to_string(key))};
         }
         if (group->unready()) {
-            const auto* const refusal =
-                what == For::kRead ? "it does not have enough active replicas"
+            const auto* const rejection =
+                what == Purpose::kRead ? "it does not have enough active replicas"
                                    : "Failed to apply operation to at least one `Active` replica. "
                                      "Nothing was written";
             return Error{ErrorCode::kInternal,
                          fmt::format("Points are still to be copied to shard key {}: {}",
-                                     model::to_string(key), refusal)};
+                                     model::to_string(key), rejection)};
         }
         if (std::find(groups.begin(), groups.end(), group) == groups.end()) groups.push_back(group);
     }
     return groups;
 }
 
-bool KeyedShards::is_held_by_change(const model::ShardKeySelector& selector) const {
+bool ShardMap::is_held_by_resharding(const model::ShardKeySelector& selector) const {
     if (!change_ || !change_->held) return false;
     const auto& keys = selector.keys;
     return selector.empty() || change_->key == selector.fallback ||
@@ -142,46 +142,46 @@ bool KeyedShards::is_held_by_change(const model::ShardKeySelector& selector) con
                        [this](const model::ShardKey& key) { return change_->key == key; });
 }
 
-bool KeyedShards::is_held(const model::ShardKeySelector& selector) const {
+bool ShardMap::is_held(const model::ShardKeySelector& selector) const {
     const auto closing = [](const Group* group) {
-        return group != nullptr && group->use == ShardUse::kClosing;
+        return group != nullptr && group->use == ShardAvailability::kClosing;
     };
     if (!moving_) return false;
-    if (is_held_by_change(selector)) return true;
+    if (is_held_by_resharding(selector)) return true;
     if (selector.fallback) return closing(find(selector.keys.front()));
     return selector.empty() && std::any_of(groups_.begin(), groups_.end(),
                                            [&](const auto& one) { return closing(&one.second); });
 }
 
-Result<std::vector<ShardId>> KeyedShards::for_read(const model::ShardKeySelector& selector) const {
-    QD_ASSIGN(const auto groups, groups_of(selector, For::kRead));
+Result<std::vector<ShardId>> ShardMap::for_read(const model::ShardKeySelector& selector) const {
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kRead));
     std::vector<ShardId> shards;
     for (const auto* group : groups) {
         std::copy_if(group->shards.begin(), group->shards.end(), std::back_inserter(shards),
-                     [&](ShardId shard) { return !leaves_out(selector, shard); });
+                     [&](ShardId shard) { return !excludes(selector, shard); });
     }
     std::sort(shards.begin(), shards.end());
     return shards;
 }
 
-Result<std::map<ShardId, std::vector<model::PointId>>> KeyedShards::owners(
+Result<std::map<ShardId, std::vector<model::PointId>>> ShardMap::owners(
     const model::ShardKeySelector& selector, const std::vector<model::PointId>& ids) const {
-    QD_ASSIGN(const auto groups, groups_of(selector, For::kRead));
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kRead));
     std::map<ShardId, std::vector<model::PointId>> owned;
     for (const auto* group : groups) {
         for (const auto& id : ids) {
             const auto owner = group->ring->owner(id);
-            if (!leaves_out(selector, owner)) owned[owner].push_back(id);
+            if (!excludes(selector, owner)) owned[owner].push_back(id);
         }
     }
     return owned;
 }
 
-Result<RoutedUpdate> KeyedShards::route(const model::ShardKeySelector& selector,
+Result<RoutedUpdate> ShardMap::route(const model::ShardKeySelector& selector,
                                         model::UpdateOperation operation) const {
     if (custom_ && selector.empty() && std::visit(NamesPoints{}, operation))
         return Error{ErrorCode::kBadInput, "Shard key not specified"};
-    QD_ASSIGN(const auto groups, groups_of(selector, For::kWrite));
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kWrite));
     RoutedUpdate parts;
     const auto add = [&](const auto& group, model::UpdateOperation part) {
         auto routed = route_update(*group.ring, group.shards, std::move(part));

@@ -14,7 +14,7 @@ const ShardKey kNumber(std::uint64_t{1});
 const ShardKey kDigit("1");
 
 /// Shards 1 and 2 of "a", 3 of 1, 4 of "1".
-KeyedShards keyed() {
+ShardMap keyed() {
     return {{ShardId(1), ShardId(2), ShardId(3), ShardId(4)},
             {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}, {ShardId(4), kDigit}},
             true};
@@ -34,7 +34,7 @@ std::size_t points_of(const RoutedUpdate& parts, ShardId shard) {
     return 0;
 }
 
-TEST(KeyedShards, ReadsAskTheShardsOfTheirKeys) {
+TEST(ShardMap, ReadsAskTheShardsOfTheirKeys) {
     const auto shards = keyed();
     EXPECT_EQ(shards.for_read({}).value().size(), 4U);
     EXPECT_EQ(shards.for_read({{kWord}}).value(), (std::vector{ShardId(1), ShardId(2)}));
@@ -49,7 +49,7 @@ TEST(KeyedShards, ReadsAskTheShardsOfTheirKeys) {
     EXPECT_EQ(shards.owners({{kNumber}}, Ids{model::PointId(7)}).value().size(), 1U);
 }
 
-TEST(KeyedShards, WritesByIdNeedAKey) {
+TEST(ShardMap, WritesByIdNeedAKey) {
     const auto shards = keyed();
     EXPECT_EQ(shards.route({}, upsert(3)).error(),
               (Error{ErrorCode::kBadInput, "Shard key not specified"}));
@@ -59,10 +59,10 @@ TEST(KeyedShards, WritesByIdNeedAKey) {
     // By filter they go everywhere; without any key nowhere.
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 4U);
     EXPECT_TRUE(
-        KeyedShards({}, {}, true).route({}, model::DeletePoints{model::Filter{}}).value().empty());
+        ShardMap({}, {}, true).route({}, model::DeletePoints{model::Filter{}}).value().empty());
 }
 
-TEST(KeyedShards, EachKeyGetsTheWholeWriteOverItsOwnRing) {
+TEST(ShardMap, EachKeyGetsTheWholeWriteOverItsOwnRing) {
     const auto shards = keyed();
     const auto parts = shards.route({{kWord, kNumber}}, upsert(200)).value();
     EXPECT_EQ(points_of(parts, ShardId(3)), 200U);
@@ -76,7 +76,7 @@ TEST(KeyedShards, EachKeyGetsTheWholeWriteOverItsOwnRing) {
     EXPECT_EQ(one.front().first, owners.begin()->first);
 }
 
-TEST(KeyedShards, AFallbackServesWhileTheTargetIsNotThere) {
+TEST(ShardMap, AFallbackServesWhileTheTargetIsNotThere) {
     const auto shards = keyed();
     EXPECT_EQ(shards.for_read({{ShardKey("x")}, kNumber}).value(), std::vector{ShardId(3)});
     EXPECT_EQ(shards.for_read({{kDigit}, kNumber}).value(), std::vector{ShardId(4)});
@@ -84,17 +84,17 @@ TEST(KeyedShards, AFallbackServesWhileTheTargetIsNotThere) {
 }
 
 /// `use`: of shard 4, the target; shard 3 is its fallback.
-KeyedShards filled(ShardUse use) {
+ShardMap filled(ShardAvailability use) {
     return {{ShardId(3), ShardId(4)},
             {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
             true,
             {{ShardId(4), use}}};
 }
 
-TEST(KeyedShards, ATargetTakesOverOnceItIsFilled) {
+TEST(ShardMap, ATargetTakesOverOnceItIsFilled) {
     const model::ShardKeySelector both{{kDigit}, kNumber};
-    const auto reads = [&](ShardUse use) { return filled(use).for_read(both).value(); };
-    const auto writes = [&](ShardUse use) {
+    const auto reads = [&](ShardAvailability use) { return filled(use).for_read(both).value(); };
+    const auto writes = [&](ShardAvailability use) {
         std::vector<ShardId> shards;
         const auto parts = filled(use).route(both, upsert(1)).value();
         for (const auto& [shard, part] : parts)
@@ -103,83 +103,83 @@ TEST(KeyedShards, ATargetTakesOverOnceItIsFilled) {
     };
     const std::vector fallback{ShardId(3)};
     const std::vector target{ShardId(4)};
-    for (const auto use : {ShardUse::kNothing, ShardUse::kClosing, ShardUse::kLost}) {
+    for (const auto use : {ShardAvailability::kFilling, ShardAvailability::kClosing, ShardAvailability::kLost}) {
         EXPECT_EQ(reads(use), fallback);
         EXPECT_EQ(writes(use), fallback);
     }
-    EXPECT_EQ(reads(ShardUse::kAllButFallback), target);
-    EXPECT_EQ(writes(ShardUse::kAllButFallback), (std::vector{ShardId(3), ShardId(4)}));
-    EXPECT_EQ(reads(ShardUse::kAll), target);
-    EXPECT_EQ(writes(ShardUse::kAll), target);
-    const auto alone = filled(ShardUse::kNothing).for_read({{kDigit}, ShardKey("x")});
-    EXPECT_EQ(alone.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(reads(ShardAvailability::kMirroredToFallback), target);
+    EXPECT_EQ(writes(ShardAvailability::kMirroredToFallback), (std::vector{ShardId(3), ShardId(4)}));
+    EXPECT_EQ(reads(ShardAvailability::kAll), target);
+    EXPECT_EQ(writes(ShardAvailability::kAll), target);
+    const auto may_run_inline = filled(ShardAvailability::kFilling).for_read({{kDigit}, ShardKey("x")});
+    EXPECT_EQ(may_run_inline.error().code, ErrorCode::kUnavailable);
 }
 
-TEST(KeyedShards, AKeyThatIsBeingFilledIsLeftOutAndRefused) {
-    const auto shards = filled(ShardUse::kNothing);
+TEST(ShardMap, AKeyThatIsBeingFilledIsLeftOutAndRefused) {
+    const auto shards = filled(ShardAvailability::kFilling);
     EXPECT_TRUE(shards.moving());
     EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 1U);
     EXPECT_EQ(shards.for_read({{kDigit}}).error().code, ErrorCode::kInternal);
     EXPECT_EQ(shards.route({{kDigit}}, upsert(1)).error().code, ErrorCode::kInternal);
-    EXPECT_FALSE(filled(ShardUse::kLost).moving());
+    EXPECT_FALSE(filled(ShardAvailability::kLost).moving());
 }
 
-TEST(KeyedShards, ReadsWithoutAKeyDoWithoutLostShards) {
-    const auto shards = filled(ShardUse::kLost);
+TEST(ShardMap, ReadsWithoutAKeyDoWithoutLostShards) {
+    const auto shards = filled(ShardAvailability::kLost);
     EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
     const auto owners = shards.owners({}, Ids{model::PointId(7)}).value();
     EXPECT_EQ(owners.size(), 1U);
     EXPECT_TRUE(owners.contains(ShardId(3)));
     EXPECT_EQ(shards.for_read({{kDigit}}).value(), std::vector{ShardId(4)}) << "who asks is told";
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 2U);
-    const ShardUses all{{ShardId(3), ShardUse::kLost}, {ShardId(4), ShardUse::kLost}};
-    const KeyedShards none({ShardId(3), ShardId(4)}, {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
+    const ShardAvailabilityMap all{{ShardId(3), ShardAvailability::kLost}, {ShardId(4), ShardAvailability::kLost}};
+    const ShardMap none({ShardId(3), ShardId(4)}, {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
                            true, all);
     EXPECT_EQ(none.for_read({}).value().size(), 2U) << "who asks is told";
 }
 
-TEST(KeyedShards, WritesWaitWhileATargetIsClosed) {
-    const auto shards = filled(ShardUse::kClosing);
+TEST(ShardMap, WritesWaitWhileATargetIsClosed) {
+    const auto shards = filled(ShardAvailability::kClosing);
     EXPECT_TRUE(shards.is_held({{kDigit}, kNumber}));
     EXPECT_TRUE(shards.is_held({}));
     EXPECT_FALSE(shards.is_held({{kNumber}}));
     EXPECT_FALSE(shards.is_held({{kNumber}, kDigit}));
-    EXPECT_FALSE(filled(ShardUse::kNothing).is_held({{kDigit}, kNumber}));
+    EXPECT_FALSE(filled(ShardAvailability::kFilling).is_held({{kDigit}, kNumber}));
 }
 
-TEST(KeyedShards, ACollectionWithoutKeysIsOneRing) {
-    const KeyedShards shards({ShardId(0), ShardId(1)}, {}, false);
+TEST(ShardMap, ACollectionWithoutKeysIsOneRing) {
+    const ShardMap shards({ShardId(0), ShardId(1)}, {}, false);
     EXPECT_EQ(shards.for_read({}).value().size(), 2U);
     EXPECT_FALSE(shards.for_read({{kWord}}).ok());
     const auto parts = shards.route({}, upsert(100)).value();
     EXPECT_EQ(points_of(parts, ShardId(0)) + points_of(parts, ShardId(1)), 100U);
 }
 
-TEST(KeyedShards, AShardThatIsBeingFilledTakesNoRequests) {
-    const RingChange change{.key = std::nullopt, .left_out = ShardId(2), .filling = true};
-    const KeyedShards shards({ShardId(0), ShardId(1), ShardId(2)}, {}, false, {}, change);
+TEST(ShardMap, AShardThatIsBeingFilledTakesNoRequests) {
+    const RingChange change{.key = std::nullopt, .excluded_shard = ShardId(2), .filling = true};
+    const ShardMap shards({ShardId(0), ShardId(1), ShardId(2)}, {}, false, {}, change);
     EXPECT_EQ(shards.for_read({}).value(), (std::vector{ShardId(0), ShardId(1)}));
     EXPECT_EQ(points_of(shards.route({}, upsert(100)).value(), ShardId(2)), 0U);
     EXPECT_FALSE(shards.serves(ShardId(2)));
-    EXPECT_FALSE(shards.may_clean(ShardId(0)));
+    EXPECT_FALSE(shards.may_clean_up(ShardId(0)));
     EXPECT_TRUE(shards.moving());
     EXPECT_FALSE(shards.is_held({}));
-    EXPECT_EQ(shards.own_points(ShardId(0)), nullptr);
+    EXPECT_EQ(shards.ownership_filter(ShardId(0)), nullptr);
 }
 
-TEST(KeyedShards, OnlyTheKeyWhoseShardsChangeIsHeldAndMixed) {
+TEST(ShardMap, OnlyTheKeyWhoseShardsChangeIsHeldAndMixed) {
     const RingChange change{.key = kWord, .held = true, .mixed = true};
-    const KeyedShards shards({ShardId(1), ShardId(2), ShardId(3)},
+    const ShardMap shards({ShardId(1), ShardId(2), ShardId(3)},
                              {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}},
                              true, {}, change);
     EXPECT_TRUE(shards.is_held({}));
     EXPECT_TRUE(shards.is_held({{kWord}}));
     EXPECT_TRUE(shards.is_held({{kNumber}, kWord}));
     EXPECT_FALSE(shards.is_held({{kNumber}}));
-    EXPECT_NE(shards.own_points(ShardId(2)), nullptr);
-    EXPECT_EQ(shards.own_points(ShardId(3)), nullptr);
-    EXPECT_TRUE(shards.may_clean(ShardId(3)));
+    EXPECT_NE(shards.ownership_filter(ShardId(2)), nullptr);
+    EXPECT_EQ(shards.ownership_filter(ShardId(3)), nullptr);
+    EXPECT_TRUE(shards.may_clean_up(ShardId(3)));
 }
 
 }  // namespace

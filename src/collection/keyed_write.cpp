@@ -14,23 +14,23 @@ constexpr Duration kPause = std::chrono::milliseconds(10);
 
 }  // namespace
 
-void KeyedWrite::start(Options options, Reply<model::UpdateResult> reply) {
-    const std::shared_ptr<KeyedWrite> write(new KeyedWrite(std::move(options), std::move(reply)));
+void ReroutedWrite::start(Options options, Reply<model::UpdateResult> reply) {
+    const std::shared_ptr<ReroutedWrite> write(new ReroutedWrite(std::move(options), std::move(reply)));
     write->run();
 }
 
-void KeyedWrite::run() {
+void ReroutedWrite::run() {
     if (options_.is_held(options_.keys)) return run_later();
-    options_.write(options_.operation, options_.keys, options_.how,
+    options_.write(options_.operation, options_.keys, options_.write_options,
                    [self = shared_from_this()](Result<model::UpdateResult> result) {
-                       if (!result.ok() && is_routed_too_early(result.error()))
+                       if (!result.ok() && is_stale_routing(result.error()))
                            return self->run_later();
                        self->reply_(std::move(result));
                    });
 }
 
-void KeyedWrite::run_later() {
-    if (options_.how.deadline.passed()) {
+void ReroutedWrite::run_later() {
+    if (options_.write_options.deadline.passed()) {
         return reply_(
             Error{ErrorCode::kTimeout, "the shard keys of the collection did not settle in time"});
     }

@@ -15,7 +15,7 @@ class KeyedWriteTest : public ::testing::Test {
     ~KeyedWriteTest() override { pool_.stop(); }
     Result<model::UpdateResult> run(Duration time = std::chrono::seconds(30)) {
         auto promise = std::make_shared<std::promise<Result<model::UpdateResult>>>();
-        KeyedWrite::start({model::DeletePoints{std::vector{model::PointId(7)}},
+        ReroutedWrite::start({model::DeletePoints{std::vector{model::PointId(7)}},
                            {{"a"}, "b"},
                            {true, Deadline::after(time), {}},
                            [this](const auto& /*keys*/) { return held_-- > 0; },
@@ -35,7 +35,7 @@ class KeyedWriteTest : public ::testing::Test {
     }
     static Error too_early() {
         WriteFence fence;
-        fence.refuse_older(2);
+        fence.reject_older(2);
         return fence.enter(1).error();
     }
     ThreadPool pool_{{.name = "test", .threads = 1}};

@@ -42,8 +42,8 @@ struct Asking {
     Work work;
 
     auto operator()(const shard::Shard& shard) const { return work(shard, request); }
-    [[nodiscard]] bool must_load(const shard::Shard& shard) const {
-        return shard.must_load(model::asked_fields(request));
+    [[nodiscard]] bool needs_loading_index(const shard::Shard& shard) const {
+        return shard.needs_loading_index(model::referenced_fields(request));
     }
 };
 template <typename Request, typename Work>
@@ -51,9 +51,9 @@ Asking(Request, Work) -> Asking<Request, Work>;
 
 /// Waits for an answer that comes: the shard answers what it still has when it stops.
 template <typename Ask>
-Status told_by(Ask ask) {
+Status told_by(Ask call_shard) {
     std::promise<Status> told;
-    ask([&told](Status status) { told.set_value(std::move(status)); });
+    call_shard([&told](Status status) { told.set_value(std::move(status)); });
     return told.get_future().get();
 }
 
@@ -61,11 +61,11 @@ Status told_by(Ask ask) {
 bool may_begin_empty(const shard::ReplicationOptions& replication) {
     const auto* copy = replication.set.find(replication.self);
     if (copy == nullptr || copy->in_sync) return false;
-    return copy->is_fed() || copy->incarnation == replication::Incarnation(1);
+    return copy->is_catching_up() || copy->incarnation == replication::Incarnation(1);
 }
 
 /// Another copy in sync has what this one may have lost.
-bool others_have_it(const shard::ReplicationOptions& replication) {
+bool has_in_sync_peer(const shard::ReplicationOptions& replication) {
     const auto& set = replication.set;
     return set.in_sync_count() > (set.in_sync(replication.self) ? 1U : 0U);
 }
@@ -73,18 +73,18 @@ bool others_have_it(const shard::ReplicationOptions& replication) {
 /// This copy is all there is of the shard, and was promoted as the one that `start` names.
 bool reigns_alone(const shard::ReplicationOptions& now, replication::ProcessStart start) {
     const auto& set = now.set;
-    return set.copies.size() == 1 && set.in_sync(now.self) && set.primary == now.self &&
+    return set.replicas.size() == 1 && set.in_sync(now.self) && set.primary == now.self &&
            set.primary_start == start;
 }
 
 }  // namespace
 
 LocalShard::LocalShard(shard::ShardOptions options, Replication replication, Executor& searchers,
-                       std::shared_ptr<OpenShards> open_shards, std::shared_ptr<WorkWatch> watch)
+                       std::shared_ptr<OpenShardCache> open_shards, std::shared_ptr<UsageObserver> watch)
     : searchers_(searchers),
       replication_(std::move(replication)),
       open_shards_(std::move(open_shards)),
-      watch_(std::move(watch)),
+      observer_(std::move(watch)),
       options_(std::move(options)) {
     rates_.set(limits_of(options_.config));
     has_indexes_ = !options_.schema.empty();
@@ -97,7 +97,7 @@ Result<shard::Shard*> LocalShard::open() {
     const std::lock_guard lock(mutex_);
     if (shard_) return shard_.get();
     if (gate_.closed()) return stopping();
-    OpenShards::Place place;
+    OpenShardCache::Registration place;
     if (open_shards_) {
         QD_ASSIGN(place, open_shards_->enter(weak_from_this()));
     }
@@ -106,34 +106,34 @@ Result<shard::Shard*> LocalShard::open() {
     if (const auto rested = std::exchange(*report_.lock(), std::nullopt);
         rested && options.replication) {
         options.replication->start = rested->start;
-        options.replication->goes_on = true;
+        options.replication->resumes_term = true;
     }
     if (options.must_exist && options.replication && may_begin_empty(*options.replication)) {
         // Its admission may be on the way, by what the lost files answered.
         options.must_exist = false;
-        options.replication->takes_place = true;
+        options.replication->replaces_lost_files = true;
     }
     // Made empty in place of lost files, it doubts, whatever record of them is left.
-    if (options.is_old && options.replication && others_have_it(*options.replication))
-        options.replication->takes_place = true;
+    if (options.predates_process && options.replication && has_in_sync_peer(*options.replication))
+        options.replication->replaces_lost_files = true;
     auto opened = shard::Shard::open(std::move(options));
-    not_opened_.lock()->reset();
+    open_failure_.lock()->reset();
     if (!opened.ok())
-        *not_opened_.lock() = {shard::CopyFault::Kind::kNotOpened, opened.error().message, false};
+        *open_failure_.lock() = {shard::ReplicaFault::Kind::kNotOpened, opened.error().message, false};
     QD_ASSIGN(shard_, std::move(opened));
-    place_ = std::move(place);
-    known_.lock()->reset();
-    show();
+    registration_ = std::move(place);
+    cached_info_.lock()->reset();
+    publish_shard();
     return shard_.get();
 }
 
 Gate::Pass LocalShard::enter() {
     auto pass = gate_.enter();
     if (!open_shards_) return pass;
-    const auto turn = open_shards_->turn();
+    const auto tick = open_shards_->tick();
     // Most uses find it noted, and leave the cache line to others.
-    if (last_used_.load(std::memory_order_relaxed) != turn)
-        last_used_.store(turn, std::memory_order_relaxed);
+    if (last_used_.load(std::memory_order_relaxed) != tick)
+        last_used_.store(tick, std::memory_order_relaxed);
     return pass;
 }
 
@@ -149,17 +149,17 @@ Reply<T> LocalShard::awaited(Reply<T> reply) {
 
 /// The gate is left before the answer comes, so that closing the collection ends what it waits for.
 template <typename T, typename Ask>
-void LocalShard::ask(Reply<T> reply, Ask ask) {
+void LocalShard::call_shard(Reply<T> reply, Ask call_shard) {
     auto pass = std::make_shared<Gate::Pass>(enter());
     if (!*pass) {
         reply(stopping());
         return;
     }
     auto answer = std::make_shared<Reply<T>>(std::move(reply));
-    auto posted = searchers_.post([this, pass, answer, ask = std::move(ask)]() mutable {
+    auto posted = searchers_.post([this, pass, answer, call_shard = std::move(call_shard)]() mutable {
         auto shard = open();
         if (shard.ok()) {
-            ask(**shard, awaited(std::move(*answer)));
+            call_shard(**shard, awaited(std::move(*answer)));
         } else {
             (*answer)(std::move(shard).error());
         }
@@ -168,7 +168,7 @@ void LocalShard::ask(Reply<T> reply, Ask ask) {
     if (!posted.ok()) (*answer)(std::move(posted).error());
 }
 
-bool LocalShard::is_alone() const {
+bool LocalShard::is_only_replica() const {
     if (!replication_) return true;
     const auto now = replication_();
     const auto report = shard_->report();
@@ -177,32 +177,32 @@ bool LocalShard::is_alone() const {
 
 bool LocalShard::close_if_idle() {
     const std::unique_lock lock(mutex_, std::try_to_lock);
-    if (!lock || !shard_ || gate_.closed() || !shard_->may_rest() || !is_alone()) return false;
+    if (!lock || !shard_ || gate_.closed() || !shard_->can_close_idle() || !is_only_replica()) return false;
     const bool left = gate_.run_if_empty([this] {
-        rests_.store(true);
+        idle_closed_.store(true);
         opened_.store(nullptr);
-        told_.store(nullptr);
+        replication_shard_.store(nullptr);
     });
     if (!left) return false;
     auto info = shard_->info();
-    if (awaited_->load() > 0 || info.optimizing || !info.failure.empty() || !shard_->may_rest() ||
-        !is_alone()) {
-        show();
+    if (awaited_->load() > 0 || info.optimizing || !info.failure.empty() || !shard_->can_close_idle() ||
+        !is_only_replica()) {
+        publish_shard();
         return false;
     }
     *report_.lock() = shard_->report();
-    *known_.lock() = std::make_shared<const shard::ShardInfo>(std::move(info));
-    shard_->rest();
+    *cached_info_.lock() = std::make_shared<const shard::ShardInfo>(std::move(info));
+    shard_->close_idle();
     shard_.reset();
-    place_ = {};
-    log_debug("collection", "idle_shard_closed", "folder={}", options_.folder);
+    registration_ = {};
+    log_debug("collection", "idle_shard_closed", "folder={}", options_.directory);
     return true;
 }
 
 /// To who tells it, then to who uses it.
-void LocalShard::show() {
-    told_.store(shard_.get(), std::memory_order_release);
-    rests_.store(false);
+void LocalShard::publish_shard() {
+    replication_shard_.store(shard_.get(), std::memory_order_release);
+    idle_closed_.store(false);
     // What changed before it could be told; nobody reads before that.
     if (const auto now = replication_ ? replication_() : std::nullopt)
         shard_->set_replicas(now->set);
@@ -215,35 +215,35 @@ std::size_t LocalShard::open_files() {
     return shard == nullptr ? 0 : shard->open_files();
 }
 
-bool LocalShard::stays_open() const {
+bool LocalShard::is_pinned_open() const {
     const auto now = replication_ ? replication_() : std::nullopt;
-    return now && now->set.copies.size() > 1;
+    return now && now->set.replicas.size() > 1;
 }
 
-Result<shard::SnapshotList> LocalShard::snapshot(const std::string& folder,
-                                                 const std::function<Status()>& keep_going) {
+Result<shard::SnapshotFileList> LocalShard::snapshot(const std::string& directory,
+                                                 const std::function<Status()>& check_cancelled) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
-    return shard->snapshot(folder, keep_going);
+    return shard->snapshot(directory, check_cancelled);
 }
 
-Status LocalShard::ready_snapshot() {
+Status LocalShard::checkpoint_for_snapshot() {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
-    return shard->ready_snapshot();
+    return shard->checkpoint_for_snapshot();
 }
 
-Status LocalShard::link_snapshot(const std::string& folder, Deadline deadline) {
+Status LocalShard::link_snapshot(const std::string& directory, Deadline deadline) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
-    return shard->link_snapshot(folder, deadline);
+    return shard->link_snapshot(directory, deadline);
 }
 
-Status LocalShard::install(const std::string& snapshot, const replication::InstallMark& mark,
-                           const shard::SnapshotHome& home) {
+Status LocalShard::install(const std::string& snapshot, const replication::SnapshotPosition& mark,
+                           const shard::SnapshotTarget& home) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
@@ -260,7 +260,7 @@ void LocalShard::stop() {
     gate_.close();
     const std::lock_guard lock(mutex_);
     if (shard_) shard_->stop();
-    place_ = {};
+    registration_ = {};
 }
 
 void LocalShard::abandon() {
@@ -268,7 +268,7 @@ void LocalShard::abandon() {
     gate_.close();
     const std::lock_guard lock(mutex_);
     if (shard_) shard_->abandon();
-    place_ = {};
+    registration_ = {};
 }
 
 /// Runs `work(shard)` and answers with what it returns.
@@ -286,7 +286,7 @@ void LocalShard::run(Executor& on, Deadline deadline, Reply<T> reply, Work work)
         }
         auto shard = open();
         if (!shard.ok()) return (*answer)(std::move(shard).error());
-        answer_loaded<T>(**shard, deadline, answer, std::move(work));
+        reply_when_loaded<T>(**shard, deadline, answer, std::move(work));
     });
     if (!posted.ok()) (*answer)(std::move(posted).error());
 }
@@ -294,21 +294,21 @@ void LocalShard::run(Executor& on, Deadline deadline, Reply<T> reply, Work work)
 /// Answers now, unless `work` needs a payload index that is still being loaded: then the thread
 /// goes on with other searches until it is there.
 template <typename T, typename Work>
-void LocalShard::answer_loaded(shard::Shard& shard, Deadline deadline,
+void LocalShard::reply_when_loaded(shard::Shard& shard, Deadline deadline,
                                const std::shared_ptr<Reply<T>>& answer, Work work) {
-    if constexpr (requires { work.must_load(shard); }) {
-        if (work.must_load(shard)) {
+    if constexpr (requires { work.needs_loading_index(shard); }) {
+        if (work.needs_loading_index(shard)) {
             return shard.when_loaded(
                 deadline, [this, &shard, answer, work = std::move(work)](Status loaded) mutable {
                     if (!loaded.ok()) return (*answer)(std::move(loaded).error());
                     auto posted = searchers_.post([&shard, answer, work = std::move(work)] {
-                        (*answer)(or_out_of_memory([&] { return work(shard); }));
+                        (*answer)(catch_out_of_memory([&] { return work(shard); }));
                     });
                     if (!posted.ok()) (*answer)(std::move(posted).error());
                 });
         }
     }
-    (*answer)(or_out_of_memory([&] { return work(shard); }));
+    (*answer)(catch_out_of_memory([&] { return work(shard); }));
 }
 
 /// run() of a read. A copy of a replicated shard answers once it is known to have every
@@ -327,7 +327,7 @@ void LocalShard::read(Executor& on, ReadOptions options, Reply<T> reply, Work wo
                 (*answer)(std::move(shard).error());
                 return;
             }
-            read_settled<T>(**shard, deadline, answer, std::move(work));
+            read_after_barrier<T>(**shard, deadline, answer, std::move(work));
         });
     if (!posted.ok()) (*answer)(std::move(posted).error());
 }
@@ -344,10 +344,10 @@ Error why_unsettled(const shard::Shard& shard) {
 }  // namespace
 
 template <typename T, typename Work>
-void LocalShard::read_settled(shard::Shard& shard, Deadline deadline,
+void LocalShard::read_after_barrier(shard::Shard& shard, Deadline deadline,
                               const std::shared_ptr<Reply<T>>& answer, Work work) {
     const auto asker = std::this_thread::get_id();
-    shard.settle(deadline, [this, &shard, asker, deadline, answer,
+    shard.wait_until_applied(deadline, [this, &shard, asker, deadline, answer,
                             work = std::move(work)](Result<bool> settled) mutable {
         if (!settled.ok() || !*settled) {
             (*answer)(why_unsettled(shard));
@@ -359,7 +359,7 @@ void LocalShard::read_settled(shard::Shard& shard, Deadline deadline,
                                 "the request waited for the replica past its deadline"});
                 return;
             }
-            answer_loaded<T>(shard, deadline, answer, std::move(work));
+            reply_when_loaded<T>(shard, deadline, answer, std::move(work));
         };
         if (std::this_thread::get_id() == asker) return answer_now();
         auto posted = searchers_.post(std::move(answer_now));
@@ -370,7 +370,7 @@ void LocalShard::read_settled(shard::Shard& shard, Deadline deadline,
 template <typename Tell>
 bool LocalShard::if_open(Tell tell) {
     const auto pass = gate_.enter();
-    auto* shard = pass ? told_.load(std::memory_order_acquire) : nullptr;
+    auto* shard = pass ? replication_shard_.load(std::memory_order_acquire) : nullptr;
     if (shard == nullptr) return false;
     tell(*shard);
     return true;
@@ -383,7 +383,7 @@ void LocalShard::receive(replication::Message message) {
 void LocalShard::set_replicas(const replication::ReplicaSet& set) {
     const bool told = if_open([&](shard::Shard& shard) { shard.set_replicas(set); });
     // It has others to work with now.
-    if (!told && rests_.load() && set.copies.size() > 1) wake();
+    if (!told && idle_closed_.load() && set.replicas.size() > 1) wake();
 }
 
 void LocalShard::wake() {
@@ -396,8 +396,8 @@ void LocalShard::wake() {
     if (!posted.ok()) wake_again_.store(true);
 }
 
-void LocalShard::majority_seen(bool seen) {
-    if_open([&](shard::Shard& shard) { shard.majority_seen(seen); });
+void LocalShard::set_quorum_available(bool seen) {
+    if_open([&](shard::Shard& shard) { shard.set_quorum_available(seen); });
 }
 
 std::optional<replication::ReplicaReport> LocalShard::report() {
@@ -416,18 +416,18 @@ Result<shard::ChangedPoints> LocalShard::changed_since(OpSeq seq) {
     return shard->changed_since(seq);
 }
 
-std::optional<std::uint64_t> LocalShard::unlinked() {
-    std::optional<std::uint64_t> unlinked;
-    if_open([&](const shard::Shard& shard) { unlinked = shard.unlinked(); });
-    return unlinked;
+std::optional<std::uint64_t> LocalShard::unindexed_vectors() {
+    std::optional<std::uint64_t> unindexed_vectors;
+    if_open([&](const shard::Shard& shard) { unindexed_vectors = shard.unindexed_vectors(); });
+    return unindexed_vectors;
 }
 
-void LocalShard::hand_over(PeerId target, Reply<void> reply) {
-    if (!if_open([&](shard::Shard& shard) { shard.hand_over(target, std::move(reply)); }))
+void LocalShard::transfer_leadership(PeerId target, Reply<void> reply) {
+    if (!if_open([&](shard::Shard& shard) { shard.transfer_leadership(target, std::move(reply)); }))
         reply(stopping());
 }
 
-void LocalShard::pin(PeerId target, Reply<replication::InstallMark> reply) {
+void LocalShard::pin(PeerId target, Reply<replication::SnapshotPosition> reply) {
     if (!if_open([&](shard::Shard& shard) { shard.pin(target, std::move(reply)); }))
         reply(stopping());
 }
@@ -436,32 +436,32 @@ void LocalShard::unpin(PeerId target) {
     if_open([&](shard::Shard& shard) { shard.unpin(target); });
 }
 
-void LocalShard::stand_in(Epoch epoch, Reply<void> reply) {
-    if (!if_open([&](shard::Shard& shard) { shard.stand_in(epoch, std::move(reply)); }))
+void LocalShard::become_degraded_primary(Epoch epoch, Reply<void> reply) {
+    if (!if_open([&](shard::Shard& shard) { shard.become_degraded_primary(epoch, std::move(reply)); }))
         reply(stopping());
 }
 
-std::optional<shard::StandIn> LocalShard::stands_in() {
-    std::optional<shard::StandIn> stands_in;
-    if_open([&](const shard::Shard& shard) { stands_in = shard.stands_in(); });
-    return stands_in;
+std::optional<shard::DegradedStatus> LocalShard::degraded_mode() {
+    std::optional<shard::DegradedStatus> degraded_mode;
+    if_open([&](const shard::Shard& shard) { degraded_mode = shard.degraded_mode(); });
+    return degraded_mode;
 }
 
-std::optional<replication::Branch> LocalShard::branch() {
-    std::optional<replication::Branch> branch;
-    if_open([&](const shard::Shard& shard) { branch = shard.branch(); });
-    return branch;
+std::optional<replication::DivergentRange> LocalShard::divergence() {
+    std::optional<replication::DivergentRange> divergence;
+    if_open([&](const shard::Shard& shard) { divergence = shard.divergence(); });
+    return divergence;
 }
 
-Result<shard::BranchPage> LocalShard::read_branch(shard::BranchCursor from, std::size_t bytes) {
+Result<shard::DivergentLogPage> LocalShard::read_divergent_log(shard::DivergentLogCursor from, std::size_t bytes) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(const auto* shard, open());
-    return shard->read_branch(from, bytes);
+    return shard->read_divergent_log(from, bytes);
 }
 
-void LocalShard::branch_merged() {
-    if_open([](shard::Shard& shard) { shard.branch_merged(); });
+void LocalShard::divergence_merged() {
+    if_open([](shard::Shard& shard) { shard.divergence_merged(); });
 }
 
 void LocalShard::merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
@@ -473,7 +473,7 @@ void LocalShard::merge(std::vector<replication::Entry> entries, OperationId id, 
 }
 
 void LocalShard::digest(Reply<shard::StateDigest> reply) {
-    ask<shard::StateDigest>(std::move(reply), [](shard::Shard& shard, auto answer) {
+    call_shard<shard::StateDigest>(std::move(reply), [](shard::Shard& shard, auto answer) {
         shard.digest(std::move(answer));
     });
 }
@@ -483,18 +483,18 @@ void LocalShard::digest_at(OpSeq seq, Reply<shard::StateDigest> reply) {
         reply(stopping());
 }
 
-std::optional<shard::CopyDamage> LocalShard::damage() {
-    std::optional<shard::CopyDamage> damage;
-    if_open([&](const shard::Shard& shard) { damage = shard.damage(); });
-    return damage;
+std::optional<shard::ReplicaCorruption> LocalShard::corruption() {
+    std::optional<shard::ReplicaCorruption> corruption;
+    if_open([&](const shard::Shard& shard) { corruption = shard.corruption(); });
+    return corruption;
 }
 
-void LocalShard::note_damage(const Error& reason) {
-    if_open([&](shard::Shard& shard) { shard.note_damage(reason); });
+void LocalShard::report_corruption(const Error& reason) {
+    if_open([&](shard::Shard& shard) { shard.report_corruption(reason); });
 }
 
-std::optional<shard::CopyFault> LocalShard::fault() {
-    auto fault = *not_opened_.read();
+std::optional<shard::ReplicaFault> LocalShard::fault() {
+    auto fault = *open_failure_.read();
     if_open([&](const shard::Shard& shard) { fault = shard.fault(); });
     return fault;
 }
@@ -507,8 +507,8 @@ struct LocalShard::Cost {
 
 LocalShard::Cost LocalShard::cost_of(const model::UpdateOperation& operation) const {
     if (!rates_.limits_writes()) return {0, {}};
-    if (const auto named = points_named(operation)) return {named, {}};
-    return {std::nullopt, {*choosing_filter(operation), false}};
+    if (const auto named = explicit_point_count(operation)) return {named, {}};
+    return {std::nullopt, {*selector_filter(operation), false}};
 }
 
 void LocalShard::charge(Cost cost, Deadline deadline, UniqueFunction<void(Status)> then) {
@@ -527,12 +527,12 @@ void LocalShard::charge(Cost cost, Deadline deadline, UniqueFunction<void(Status
                }});
 }
 
-bool LocalShard::unsettled() {
+bool LocalShard::has_unapplied_entries() {
     // What is read elsewhere is charged there.
     if (rates_.limits_reads()) return false;
-    bool unsettled = false;
-    if_open([&](const shard::Shard& shard) { unsettled = shard.unsettled(); });
-    return unsettled;
+    bool has_unapplied_entries = false;
+    if_open([&](const shard::Shard& shard) { has_unapplied_entries = shard.has_unapplied_entries(); });
+    return has_unapplied_entries;
 }
 
 void LocalShard::update(model::UpdateOperation operation, WriteOptions options,
@@ -547,12 +547,12 @@ void LocalShard::update(model::UpdateOperation operation, WriteOptions options,
 }
 
 void LocalShard::reserve(const model::UpdateOperation& operation, Deadline deadline,
-                         Reply<std::unique_ptr<shard::UpdateRoom>> reply) {
+                         Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
     charge(cost_of(operation), deadline,
            [this, bytes = shard::update_bytes(operation), deadline,
             reply = std::move(reply)](Status charged) mutable {
                if (!charged.ok()) return reply(std::move(charged).error());
-               reserve_room(bytes, deadline, std::move(reply));
+               reserve_queue_permit(bytes, deadline, std::move(reply));
            });
 }
 
@@ -563,11 +563,11 @@ void LocalShard::submit(model::UpdateOperation operation, WriteOptions options,
         reply(stopping());
         return;
     }
-    reply = metered_write(watch_, operation, has_indexes_, std::move(reply));
-    if (options.routed_by != 0) {
-        if (auto entered = fence_->enter(options.routed_by); !entered.ok())
+    reply = metered_write(observer_, operation, has_indexes_, std::move(reply));
+    if (options.routing_version != 0) {
+        if (auto entered = fence_->enter(options.routing_version); !entered.ok())
             return reply(std::move(entered).error());
-        reply = [fence = fence_, version = options.routed_by,
+        reply = [fence = fence_, version = options.routing_version,
                  reply = std::move(reply)](Result<model::UpdateResult> result) mutable {
             fence->leave(version);
             reply(std::move(result));
@@ -579,7 +579,7 @@ void LocalShard::submit(model::UpdateOperation operation, WriteOptions options,
         return;
     }
     if (replication_) {
-        return ask<model::UpdateResult>(
+        return call_shard<model::UpdateResult>(
             std::move(reply),
             [operation = std::move(operation), options](shard::Shard& shard, auto answer) mutable {
                 shard.update(std::move(operation), options, std::move(answer));
@@ -604,39 +604,39 @@ void LocalShard::submit(model::UpdateOperation operation, WriteOptions options,
 }
 
 /// Keeps the gate open, so that closing the shard waits for the update.
-class LocalShard::Room final : public shard::UpdateRoom {
+class LocalShard::QueuePermit final : public shard::UpdatePermit {
   public:
-    Room(Gate::Pass pass, std::unique_ptr<shard::UpdateRoom> room, std::shared_ptr<WorkWatch> watch,
+    QueuePermit(Gate::Pass pass, std::unique_ptr<shard::UpdatePermit> room, std::shared_ptr<UsageObserver> watch,
          bool indexed)
         : pass_(std::move(pass)),
           room_(std::move(room)),
-          watch_(std::move(watch)),
+          observer_(std::move(watch)),
           indexed_(indexed) {}
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
-        reply = metered_write(watch_, operation, indexed_, std::move(reply));
+        reply = metered_write(observer_, operation, indexed_, std::move(reply));
         room_->update(std::move(operation), options, holding(std::move(pass_), std::move(reply)));
     }
 
   private:
     Gate::Pass pass_;  // left after the room was given back
-    std::unique_ptr<shard::UpdateRoom> room_;
-    const std::shared_ptr<WorkWatch> watch_;
+    std::unique_ptr<shard::UpdatePermit> room_;
+    const std::shared_ptr<UsageObserver> observer_;
     const bool indexed_;
 };
 
-void LocalShard::reserve_room(std::size_t bytes, Deadline deadline,
-                              Reply<std::unique_ptr<shard::UpdateRoom>> reply) {
+void LocalShard::reserve_queue_permit(std::size_t bytes, Deadline deadline,
+                              Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
     auto pass = enter();
     if (!pass) {
         reply(stopping());
         return;
     }
-    Reply<std::unique_ptr<shard::UpdateRoom>> answer =
-        [pass = std::move(pass), watch = watch_, indexed = has_indexes_.load(),
-         reply = std::move(reply)](Result<std::unique_ptr<shard::UpdateRoom>> room) mutable {
+    Reply<std::unique_ptr<shard::UpdatePermit>> answer =
+        [pass = std::move(pass), watch = observer_, indexed = has_indexes_.load(),
+         reply = std::move(reply)](Result<std::unique_ptr<shard::UpdatePermit>> room) mutable {
             if (room.ok()) {
-                reply(std::unique_ptr<shard::UpdateRoom>(std::make_unique<Room>(
+                reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<QueuePermit>(
                     std::move(pass), std::move(*room), std::move(watch), indexed)));
             } else {
                 reply(std::move(room).error());
@@ -647,7 +647,7 @@ void LocalShard::reserve_room(std::size_t bytes, Deadline deadline,
         shard->reserve(bytes, deadline, std::move(answer));
         return;
     }
-    auto held = std::make_shared<Reply<std::unique_ptr<shard::UpdateRoom>>>(std::move(answer));
+    auto held = std::make_shared<Reply<std::unique_ptr<shard::UpdatePermit>>>(std::move(answer));
     auto posted = searchers_.post([this, held, bytes, deadline]() mutable {
         auto shard = open();
         if (shard.ok()) {
@@ -666,7 +666,7 @@ void LocalShard::metered(Executor& on, std::string_view name, std::uint64_t cost
                                                      const Request& asked) -> Result<T> {
         // A try that another copy takes over costs nothing here.
         QD_TRY(rates_.charge_read(cost));
-        MeteredShard by{watch_.get(), options.report.get(), {}, options_.id, [this] {
+        MeteredShard by{observer_.get(), options.report.get(), {}, options_.id, [this] {
                             const std::lock_guard lock(mutex_);
                             return options_.schema;
                         }};
@@ -680,10 +680,10 @@ void LocalShard::metered(Executor& on, std::string_view name, std::uint64_t cost
     read<T>(on, options, std::move(reply), Asking{std::move(request), std::move(charged)});
 }
 
-bool LocalShard::ends_soon(const model::QueryRequest& request) {
-    if (SystemClock::instance().now() < stalls_until_.load()) return false;
+bool LocalShard::is_short_query(const model::QueryRequest& request) {
+    if (SystemClock::instance().now() < stalled_until_.load()) return false;
     const auto* shard = opened_.load(std::memory_order_acquire);
-    return shard != nullptr && shard->is_short(request);
+    return shard != nullptr && shard->is_cheap(request);
 }
 
 void LocalShard::query(model::QueryRequest request, ReadOptions options,
@@ -691,14 +691,14 @@ void LocalShard::query(model::QueryRequest request, ReadOptions options,
     const auto cost = query_cost(request);
     const auto began = SystemClock::instance().now();
     const auto pass = gate_.enter();  // This lives until the end.
-    const bool stays = options.alone && pass && EventThread::here() && ends_soon(request);
-    auto& on = stays ? static_cast<Executor&>(at_once_) : searchers_;
+    const bool stays = options.may_run_inline && pass && EventThread::is_current() && is_short_query(request);
+    auto& on = stays ? static_cast<Executor&>(inline_budget_) : searchers_;
     metered(on, "query", cost, std::move(request), options, std::move(reply),
             [](const auto& shard, const auto& asked, const auto& how, auto& report) {
                 return shard.query(asked, how.deadline, how.room.get(), &report);
             });
     const auto now = SystemClock::instance().now();
-    if (stays && now - began > kStall) stalls_until_.store(now + kStallsFor);
+    if (stays && now - began > kStall) stalled_until_.store(now + kStallsFor);
 }
 
 /// Not metered: the query that follows is charged against the rate limit.
@@ -715,7 +715,7 @@ void LocalShard::retrieve(model::RetrieveRequest request, ReadOptions options,
     const auto cost = request.ids.size();
     metered(searchers_, "retrieve", cost, std::move(request), options, std::move(reply),
             [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.retrieve(asked, how.deadline, how.room.get(), how.hidden_too, &report);
+                return shard.retrieve(asked, how.deadline, how.room.get(), how.include_deferred, &report);
             });
 }
 
@@ -724,7 +724,7 @@ void LocalShard::scroll(model::ScrollRequest request, ReadOptions options,
     const auto cost = 1 + model::count_conditions(request.filter);
     metered(searchers_, "scroll", cost, std::move(request), options, std::move(reply),
             [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.scroll(asked, how.deadline, how.room.get(), how.hidden_too, &report);
+                return shard.scroll(asked, how.deadline, how.room.get(), how.include_deferred, &report);
             });
 }
 
@@ -733,7 +733,7 @@ void LocalShard::count(model::CountRequest request, ReadOptions options,
     const auto cost = 1 + model::count_conditions(request.filter);
     metered(searchers_, "count", cost, std::move(request), options, std::move(reply),
             [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.count(asked, how.deadline, how.hidden_too, &report);
+                return shard.count(asked, how.deadline, how.include_deferred, &report);
             });
 }
 
@@ -753,7 +753,7 @@ bool LocalShard::is_leased() const {
 }
 
 void LocalShard::info(ReadOptions options, Reply<shard::ShardInfo> reply) {
-    if (const auto known = *known_.read(); known && (options.stale_allowed || is_leased()))
+    if (const auto known = *cached_info_.read(); known && (options.stale_allowed || is_leased()))
         return reply(*known);
     read<shard::ShardInfo>(
         searchers_, options, std::move(reply),
@@ -776,13 +776,13 @@ void LocalShard::set_field_indexes(const std::map<model::JsonPath, model::FieldS
     const std::lock_guard lock(mutex_);
     options_.schema = fields;
     has_indexes_ = !fields.empty();
-    known_.lock()->reset();
+    cached_info_.lock()->reset();
     if (shard_) shard_->set_field_indexes(fields);
 }
 
 void LocalShard::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline /*deadline*/, Reply<OpSeq> reply) {
-    ask<OpSeq>(std::move(reply), [path, schema](shard::Shard& shard, auto answer) {
+    call_shard<OpSeq>(std::move(reply), [path, schema](shard::Shard& shard, auto answer) {
         shard.when_indexed(path, schema, std::move(answer));
     });
 }
@@ -793,7 +793,7 @@ void LocalShard::set_config(const model::CollectionConfig& config) {
     rates_.set(limits_of(config));
     const std::lock_guard lock(mutex_);
     options_.config = config;
-    known_.lock()->reset();
+    cached_info_.lock()->reset();
     if (shard_) shard_->set_config(config);
 }
 

@@ -28,37 +28,37 @@ Counter& closed_idle() {
 
 }  // namespace
 
-std::shared_ptr<OpenShards> OpenShards::make(Limits limits, Executor& closers) {
-    const std::shared_ptr<OpenShards> shards(new OpenShards(limits, closers));
-    shards->look_later();
+std::shared_ptr<OpenShardCache> OpenShardCache::make(Limits limits, Executor& closers) {
+    const std::shared_ptr<OpenShardCache> shards(new OpenShardCache(limits, closers));
+    shards->schedule_eviction();
     return shards;
 }
 
-Result<OpenShards::Place> OpenShards::enter(std::weak_ptr<ClosableShard> shard) {
-    turn_.fetch_add(1, std::memory_order_relaxed);
+Result<OpenShardCache::Registration> OpenShardCache::enter(std::weak_ptr<ClosableShard> shard) {
+    tick_.fetch_add(1, std::memory_order_relaxed);
     std::uint64_t number = 0;
     {
         const std::lock_guard lock(mutex_);
         number = next_++;
         entries_.push_back({number, std::move(shard)});
-        files_ += kFilesAtFirst;
+        files_ += kInitialFilesEstimate;
     }
     open_now().add(1);
-    Place place(shared_from_this(), number);
-    if (!load().within(eighths(7))) look_soon();
-    const auto deadline = Deadline::after(limits_.patience);
+    Registration place(shared_from_this(), number);
+    if (!load().within(limits_in_eighths(7))) evict_soon();
+    const auto deadline = Deadline::after(limits_.wait_timeout);
     while (true) {
-        close_down_to(eighths(8), number);
+        evict_down_to(limits_in_eighths(8), number);
         std::unique_lock lock(mutex_);
         if (files_ <= limits_.files_max || stopped_) return place;
         if (deadline.passed()) break;
-        left_.wait_for(lock, kRetryPause);
+        capacity_freed_.wait_for(lock, kRetryPause);
     }
     return Error{ErrorCode::kUnavailable, "no further shard can be open: all that are have work",
                  1};
 }
 
-void OpenShards::leave(std::uint64_t number) {
+void OpenShardCache::leave(std::uint64_t number) {
     {
         const std::lock_guard lock(mutex_);
         const auto entry = find(number);
@@ -66,39 +66,39 @@ void OpenShards::leave(std::uint64_t number) {
         entries_.erase(entry);
     }
     open_now().add(-1);
-    left_.notify_all();
+    capacity_freed_.notify_all();
 }
 
-std::vector<OpenShards::Entry>::iterator OpenShards::find(std::uint64_t number) {
+std::vector<OpenShardCache::Entry>::iterator OpenShardCache::find(std::uint64_t number) {
     const auto entry = std::lower_bound(
         entries_.begin(), entries_.end(), number,
         [](const Entry& one, std::uint64_t wanted) { return one.number < wanted; });
     return entry != entries_.end() && entry->number == number ? entry : entries_.end();
 }
 
-OpenShards::Load OpenShards::load() const {
+OpenShardCache::Load OpenShardCache::load() const {
     const std::lock_guard lock(mutex_);
     return {files_, entries_.size()};
 }
 
-std::size_t OpenShards::count() const { return load().shards; }
+std::size_t OpenShardCache::count() const { return load().shards; }
 
-bool OpenShards::has_room() const {
+bool OpenShardCache::has_room() const {
     const auto now = load();
-    return Load{now.files + kFilesAtFirst, now.shards + 1}.within(eighths(6));
+    return Load{now.files + kInitialFilesEstimate, now.shards + 1}.within(limits_in_eighths(6));
 }
 
-bool OpenShards::could_keep(std::size_t shards) const {
-    auto files = shards * kFilesAtFirst;
+bool OpenShardCache::could_keep_open(std::size_t shards) const {
+    auto files = shards * kInitialFilesEstimate;
     for (const auto& one : all()) {
-        if (one.shard->stays_open()) files += one.files;
+        if (one.shard->is_pinned_open()) files += one.files;
     }
     return files <= limits_.files_max;
 }
 
-std::vector<OpenShards::Held> OpenShards::all() const {
+std::vector<OpenShardCache::PinnedEntry> OpenShardCache::all() const {
     const std::lock_guard lock(mutex_);
-    std::vector<Held> shards;
+    std::vector<PinnedEntry> shards;
     shards.reserve(entries_.size());
     for (const auto& entry : entries_) {
         if (auto shard = entry.shard.lock())
@@ -107,7 +107,7 @@ std::vector<OpenShards::Held> OpenShards::all() const {
     return shards;
 }
 
-void OpenShards::close_down_to(const Load& most, std::uint64_t spared) {
+void OpenShardCache::evict_down_to(const Load& most, std::uint64_t spared) {
     if (load().within(most) || stopped()) return;
     std::vector<std::pair<std::uint64_t, std::shared_ptr<ClosableShard>>> by_last_use;
     for (auto& one : all()) {
@@ -124,7 +124,7 @@ void OpenShards::close_down_to(const Load& most, std::uint64_t spared) {
     }
 }
 
-void OpenShards::look() {
+void OpenShardCache::run_eviction() {
     for (auto& one : all()) {
         const auto files = one.shard->open_files();
         one.shard.reset();
@@ -135,44 +135,44 @@ void OpenShards::look() {
         files_ += files - entry->files;
         entry->files = files;
     }
-    if (!load().within(eighths(7))) close_down_to(eighths(6), 0);
+    if (!load().within(limits_in_eighths(7))) evict_down_to(limits_in_eighths(6), 0);
 }
 
-void OpenShards::look_soon() {
+void OpenShardCache::evict_soon() {
     {
         const std::lock_guard lock(mutex_);
-        if (looking_ || stopped_) return;
-        looking_ = true;
+        if (eviction_scheduled_ || stopped_) return;
+        eviction_scheduled_ = true;
     }
     const auto posted = closers_.post([weak = weak_from_this()] {
         const auto self = weak.lock();
         if (!self) return;
-        self->look();
+        self->run_eviction();
         const std::lock_guard lock(self->mutex_);
-        self->looking_ = false;
+        self->eviction_scheduled_ = false;
     });
     if (posted.ok()) return;
     const std::lock_guard lock(mutex_);
-    looking_ = false;
+    eviction_scheduled_ = false;
 }
 
-void OpenShards::look_later() {
+void OpenShardCache::schedule_eviction() {
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
     timer_ = Timer::instance().after(kLookEvery, [weak = weak_from_this()] {
         const auto self = weak.lock();
         if (!self) return;
-        self->look_soon();
-        self->look_later();
+        self->evict_soon();
+        self->schedule_eviction();
     });
 }
 
-bool OpenShards::stopped() const {
+bool OpenShardCache::stopped() const {
     const std::lock_guard lock(mutex_);
     return stopped_;
 }
 
-void OpenShards::stop() {
+void OpenShardCache::stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;
     Timer::instance().cancel(timer_);

@@ -8,17 +8,17 @@
 namespace qdrantd::collection {
 namespace {
 
-constexpr std::size_t kFiles = OpenShards::kFilesAtFirst;
+constexpr std::size_t kFiles = OpenShardCache::kInitialFilesEstimate;
 
 class FakeShard final : public ClosableShard, public std::enable_shared_from_this<FakeShard> {
   public:
-    Status open(OpenShards& shards) {
+    Status open(OpenShardCache& shards) {
         QD_ASSIGN(place_, shards.enter(weak_from_this()));
         is_open = true;
         use(shards);
         return {};
     }
-    void use(const OpenShards& shards) { last_used_ = shards.turn(); }
+    void use(const OpenShardCache& shards) { last_used_ = shards.tick(); }
     bool close_if_idle() override {
         if (at_work || !is_open) return false;
         is_open = false;
@@ -28,7 +28,7 @@ class FakeShard final : public ClosableShard, public std::enable_shared_from_thi
     [[nodiscard]] std::uint64_t last_used() const override { return last_used_; }
     [[nodiscard]] std::size_t open_files() override { return is_open ? files.load() : 0; }
 
-    [[nodiscard]] bool stays_open() const override { return at_work; }
+    [[nodiscard]] bool is_pinned_open() const override { return at_work; }
 
     std::atomic<bool> is_open = false;
     std::atomic<bool> at_work = false;
@@ -36,14 +36,14 @@ class FakeShard final : public ClosableShard, public std::enable_shared_from_thi
 
   private:
     std::atomic<std::uint64_t> last_used_ = 0;
-    OpenShards::Place place_;
+    OpenShardCache::Registration place_;
 };
 
 class OpenShardsTest : public ::testing::Test {
   protected:
     /// Room for `idle` shards, and for `most` where all are at work.
-    void limit(std::size_t idle, std::size_t most, Duration patience = Duration::zero()) {
-        shards_ = OpenShards::make({idle * kFiles, most * kFiles, 1000, patience}, closers_);
+    void limit(std::size_t idle, std::size_t most, Duration wait_timeout = Duration::zero()) {
+        shards_ = OpenShardCache::make({idle * kFiles, most * kFiles, 1000, wait_timeout}, closers_);
     }
     void open(std::size_t number) {
         for (std::size_t i = 0; i < number; ++i) {
@@ -61,7 +61,7 @@ class OpenShardsTest : public ::testing::Test {
 
     using Numbers = std::vector<std::size_t>;
     ManualExecutor closers_;
-    std::shared_ptr<OpenShards> shards_;
+    std::shared_ptr<OpenShardCache> shards_;
     std::vector<std::shared_ptr<FakeShard>> all_;
 };
 
@@ -124,17 +124,17 @@ TEST_F(OpenShardsTest, LargeShardsCountWithWhatTheyHold) {
     open(4);
     EXPECT_TRUE(shards_->has_room());
     all_[3]->files = 12 * kFiles;
-    shards_->look();
+    shards_->run_eviction();
     EXPECT_EQ(opened(), Numbers{3});  // the others were used longer ago
     EXPECT_FALSE(shards_->has_room());
-    EXPECT_TRUE(shards_->could_keep(20));
+    EXPECT_TRUE(shards_->could_keep_open(20));
     all_[3]->at_work = true;
-    EXPECT_TRUE(shards_->could_keep(8));
-    EXPECT_FALSE(shards_->could_keep(9));
+    EXPECT_TRUE(shards_->could_keep_open(8));
+    EXPECT_FALSE(shards_->could_keep_open(9));
 }
 
 TEST_F(OpenShardsTest, MemoryLimitsTheirNumber) {
-    shards_ = OpenShards::make({1000, 1000, 8, Duration::zero()}, closers_);
+    shards_ = OpenShardCache::make({1000, 1000, 8, Duration::zero()}, closers_);
     open(12);
     EXPECT_EQ(opened(), (Numbers{4, 5, 6, 7, 8, 9, 10, 11}));
 }

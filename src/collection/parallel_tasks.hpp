@@ -14,17 +14,17 @@
 
 namespace qdrantd::collection {
 
-class ParallelTasks {
+class BoundedTasks {
   public:
-    ParallelTasks(Executor& executor, std::size_t at_once)
-        : executor_(executor), at_once_(at_once) {}
-    ParallelTasks(const ParallelTasks&) = delete;
-    ParallelTasks& operator=(const ParallelTasks&) = delete;
-    ~ParallelTasks() { wait_until_running(0); }
+    BoundedTasks(Executor& executor, std::size_t at_once)
+        : executor_(executor), concurrency_(at_once) {}
+    BoundedTasks(const BoundedTasks&) = delete;
+    BoundedTasks& operator=(const BoundedTasks&) = delete;
+    ~BoundedTasks() { wait_until_running(0); }
 
     /// Waits for its turn. Where the executor refuses, the task runs here.
     void start(const std::function<Status()>& task) {
-        wait_until_running(at_once_ - 1);
+        wait_until_running(concurrency_ - 1);
         {
             const std::lock_guard lock(mutex_);
             ++running_;
@@ -53,7 +53,7 @@ class ParallelTasks {
     }
 
     Executor& executor_;
-    const std::size_t at_once_;
+    const std::size_t concurrency_;
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::size_t running_ = 0;

@@ -8,13 +8,13 @@
 namespace qdrantd::collection {
 namespace {
 
-TEST(ParallelTasks, RunsAllAndSomeAtATime) {
+TEST(BoundedTasks, RunsAllAndSomeAtATime) {
     ThreadPool pool({.name = "pool", .threads = 8});
     std::atomic<int> running{0};
     std::atomic<int> most{0};
     std::atomic<int> ran{0};
     {
-        ParallelTasks tasks(pool, 3);
+        BoundedTasks tasks(pool, 3);
         for (int i = 0; i < 100; ++i) {
             tasks.start([&] {
                 const int now = ++running;
@@ -33,10 +33,10 @@ TEST(ParallelTasks, RunsAllAndSomeAtATime) {
     pool.stop();
 }
 
-TEST(ParallelTasks, TellsTheFirstErrorAndRunsWhereNobodyElseDoes) {
+TEST(BoundedTasks, TellsTheFirstErrorAndRunsWhereNobodyElseDoes) {
     ThreadPool pool({.name = "pool", .threads = 1});
     pool.stop();
-    ParallelTasks tasks(pool, 2);
+    BoundedTasks tasks(pool, 2);
     int ran = 0;
     for (const char* message : {"", "one", "two"}) {
         tasks.start([&ran, message] {

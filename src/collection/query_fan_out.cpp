@@ -17,7 +17,7 @@ using ShardHits = std::vector<model::ScoredPoint>;
 
 /// A selector with a fallback may resolve to another key from one stage of a query to the next, so
 /// a stage over known points goes to the keys where they were found.
-Result<std::vector<ShardId>> shards_in_scope(const KeyedShards& keyed,
+Result<std::vector<ShardId>> shards_in_scope(const ShardMap& keyed,
                                              const model::ShardKeySelector& selector,
                                              const PointScope& scope) {
     if (!selector.fallback || !scope.only) return keyed.for_read(selector);
@@ -39,7 +39,7 @@ void query_target(const QueryTarget& target, model::QueryRequest request,
     if (auto* sample = std::get_if<model::SampleOrder>(&request.ranking))
         sample->seed = model::sample_seed(sample->seed, target.key);
     target.shard->query(std::move(request), options,
-                        with_key(target.key ? &*target.key : nullptr, std::move(reply)));
+                        tag_with_shard_key(target.key ? &*target.key : nullptr, std::move(reply)));
 }
 
 void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryRequest request,
@@ -47,7 +47,7 @@ void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryReques
     const auto searched = static_cast<std::size_t>(std::count_if(
         targets.begin(), targets.end(), [](const QueryTarget& one) { return one.searched; }));
     // Several shards are better searched in parallel than one by one on the calling thread.
-    options.alone = options.alone && searched == 1;
+    options.may_run_inline = options.may_run_inline && searched == 1;
     const auto offset = std::exchange(request.offset, 0);
     const auto limit = request.limit;
     // Each shard also returns the hits that the offset skips. The sum saturates, because clients
@@ -118,7 +118,7 @@ class TwoPhaseQuery : public std::enable_shared_from_this<TwoPhaseQuery> {
 }  // namespace
 
 Result<std::vector<QueryTarget>> query_targets(
-    const KeyedShards& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
+    const ShardMap& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
     const model::ShardKeySelector& selector, const PointScope& scope) {
     QD_ASSIGN(const auto ids, shards_in_scope(keyed, selector, scope));
     std::vector<QueryTarget> targets;
@@ -136,7 +136,7 @@ Result<std::vector<QueryTarget>> query_targets(
         if (const auto excluded = scope.excluded.find(target.key); excluded != scope.excluded.end())
             target.must_not.emplace_back(model::HasIdCondition{excluded->second});
         // During resharding a shard also holds points that belong to other shards.
-        if (auto own = keyed.own_points(id))
+        if (auto own = keyed.ownership_filter(id))
             target.must.emplace_back(model::SubFilter{std::move(own)});
     }
     return targets;

@@ -28,7 +28,7 @@ struct QueryTarget {
 
 /// The shards of the keys that `selector` names, each with its part of `scope`.
 Result<std::vector<QueryTarget>> query_targets(
-    const KeyedShards& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
+    const ShardMap& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
     const model::ShardKeySelector& selector, const PointScope& scope);
 
 /// Shards return payloads and vectors with their hits: read later, they might belong to a newer

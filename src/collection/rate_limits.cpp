@@ -104,7 +104,7 @@ Status TokenBucket::take(std::uint64_t tokens, TimePoint now, const char* what) 
                  seconds};
 }
 
-void RateLimits::Side::set(std::optional<std::uint64_t> per_minute, TimePoint now) {
+void RateLimits::Limiter::set(std::optional<std::uint64_t> per_minute, TimePoint now) {
     if (bucket && per_minute == bucket->per_minute()) return;
     bucket.reset();
     if (per_minute) bucket.emplace(*per_minute, now);
@@ -141,13 +141,13 @@ std::uint64_t query_cost(const model::QueryRequest& request) {
     return std::max<std::uint64_t>(vectors, 1) + model::count_conditions(request.filter);
 }
 
-std::optional<std::uint64_t> points_named(const model::UpdateOperation& operation) {
+std::optional<std::uint64_t> explicit_point_count(const model::UpdateOperation& operation) {
     const auto named = std::visit(Named{}, operation);
     if (!named) return std::nullopt;
     return std::max<std::uint64_t>(*named, 1);
 }
 
-const model::Filter* choosing_filter(const model::UpdateOperation& operation) {
+const model::Filter* selector_filter(const model::UpdateOperation& operation) {
     return std::visit(Chosen{}, operation);
 }
 

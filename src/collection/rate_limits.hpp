@@ -43,7 +43,7 @@ class RateLimits {
     Status charge_write(std::uint64_t tokens);
 
   private:
-    struct Side {
+    struct Limiter {
         std::optional<TokenBucket> bucket;
         void set(std::optional<std::uint64_t> per_minute, TimePoint now);
     };
@@ -52,16 +52,16 @@ class RateLimits {
     std::atomic<bool> reads_limited_{false};
     std::atomic<bool> writes_limited_{false};
     std::mutex mutex_;  // guards what follows
-    Side reads_;
-    Side writes_;
+    Limiter reads_;
+    Limiter writes_;
 };
 
 /// The read tokens of one query stage: those of its vectors, at least 1, plus its filter
 /// conditions.
 [[nodiscard]] std::uint64_t query_cost(const model::QueryRequest& request);
 /// Points that the operation names, at least 1; none where a filter chooses them.
-[[nodiscard]] std::optional<std::uint64_t> points_named(const model::UpdateOperation& operation);
-/// The filter that chooses the points, where points_named() is none.
-[[nodiscard]] const model::Filter* choosing_filter(const model::UpdateOperation& operation);
+[[nodiscard]] std::optional<std::uint64_t> explicit_point_count(const model::UpdateOperation& operation);
+/// The filter that chooses the points, where explicit_point_count() is none.
+[[nodiscard]] const model::Filter* selector_filter(const model::UpdateOperation& operation);
 
 }  // namespace qdrantd::collection

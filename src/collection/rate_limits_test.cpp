@@ -67,13 +67,13 @@ TEST(RateLimits, ChangesKeepABucketWhoseLimitStays) {
 
 TEST(RateLimits, WritesCostThePointsTheyName) {
     const std::vector<model::PointId> ids{model::PointId(1), model::PointId(2)};
-    EXPECT_EQ(points_named(model::DeletePoints{ids}), 2U);
-    EXPECT_EQ(points_named(model::DeleteVectors{{"v"}, ids, std::nullopt}), 2U);
-    EXPECT_EQ(points_named(model::UpsertPoints{}), 1U);
+    EXPECT_EQ(explicit_point_count(model::DeletePoints{ids}), 2U);
+    EXPECT_EQ(explicit_point_count(model::DeleteVectors{{"v"}, ids, std::nullopt}), 2U);
+    EXPECT_EQ(explicit_point_count(model::UpsertPoints{}), 1U);
     const model::UpdateOperation chosen = model::DeletePoints{model::Filter{}};
-    EXPECT_FALSE(points_named(chosen).has_value());
-    EXPECT_NE(choosing_filter(chosen), nullptr);
-    EXPECT_EQ(choosing_filter(model::UpdateOperation(model::DeletePoints{ids})), nullptr);
+    EXPECT_FALSE(explicit_point_count(chosen).has_value());
+    EXPECT_NE(selector_filter(chosen), nullptr);
+    EXPECT_EQ(selector_filter(model::UpdateOperation(model::DeletePoints{ids})), nullptr);
 }
 
 }  // namespace

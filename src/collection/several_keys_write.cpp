@@ -26,10 +26,10 @@ model::Filter named(std::vector<model::PointId> ids) {
 }
 
 struct Splitter {
-    StepsByName operator()(model::UpsertPoints& /*operation*/) const { return {}; }
-    StepsByName operator()(model::DeletePoints& /*operation*/) const { return {}; }
-    StepsByName operator()(model::UpdateVectors& operation) const {
-        StepsByName work;
+    PointUpdateSteps operator()(model::UpsertPoints& /*operation*/) const { return {}; }
+    PointUpdateSteps operator()(model::DeletePoints& /*operation*/) const { return {}; }
+    PointUpdateSteps operator()(model::UpdateVectors& operation) const {
+        PointUpdateSteps work;
         auto& points = operation.points;
         for (std::size_t begin = 0; begin < points.size(); begin += kChunkPoints) {
             model::UpdateVectors step{{}, operation.update_filter};
@@ -41,9 +41,9 @@ struct Splitter {
         }
         return work;
     }
-    StepsByName operator()(model::DeleteVectors& operation) const {
+    PointUpdateSteps operator()(model::DeleteVectors& operation) const {
         if (!operation.ids) return {};
-        StepsByName work;
+        PointUpdateSteps work;
         work.ids = *operation.ids;
         auto filter = named(*std::move(operation.ids));
         if (operation.filter) {
@@ -58,10 +58,10 @@ struct Splitter {
             model::DeleteVectors{std::move(operation.names), std::nullopt, std::move(filter)});
         return work;
     }
-    StepsByName operator()(auto& operation) const {
+    PointUpdateSteps operator()(auto& operation) const {
         const auto* ids = std::get_if<std::vector<model::PointId>>(&operation.selector);
         if (ids == nullptr) return {};
-        StepsByName work;
+        PointUpdateSteps work;
         work.ids = *ids;
         operation.selector = named(work.ids);
         work.steps.emplace_back(std::move(operation));
@@ -71,17 +71,17 @@ struct Splitter {
 
 }  // namespace
 
-StepsByName steps_by_name(model::UpdateOperation& operation) {
+PointUpdateSteps split_point_update(model::UpdateOperation& operation) {
     return std::visit(Splitter{}, operation);
 }
 
-void SeveralKeysWrite::start(Options options, Reply<model::UpdateResult> reply) {
-    const std::shared_ptr<SeveralKeysWrite> write(
-        new SeveralKeysWrite(std::move(options), std::move(reply)));
+void MultiKeyWrite::start(Options options, Reply<model::UpdateResult> reply) {
+    const std::shared_ptr<MultiKeyWrite> write(
+        new MultiKeyWrite(std::move(options), std::move(reply)));
     write->run_step();
 }
 
-void SeveralKeysWrite::run_step() {
+void MultiKeyWrite::run_step() {
     options_.write(std::move(options_.work.steps[next_++]),
                    [self = shared_from_this()](Result<model::UpdateResult> result) {
                        if (result.ok()) {
@@ -89,18 +89,18 @@ void SeveralKeysWrite::run_step() {
                        } else if (result.error().code != ErrorCode::kNotFound) {
                            return self->reply_(std::move(result));
                        }
-                       self->go_on();
+                       self->continue_on_executor();
                    });
 }
 
-void SeveralKeysWrite::go_on() {
-    if (next_ == options_.work.steps.size()) return look_for_points();
+void MultiKeyWrite::continue_on_executor() {
+    if (next_ == options_.work.steps.size()) return verify_points_exist();
     // Replies that come at once would make a deep stack.
     auto posted = options_.executor->post([self = shared_from_this()] { self->run_step(); });
     if (!posted.ok()) reply_(std::move(posted).error());
 }
 
-void SeveralKeysWrite::look_for_points() {
+void MultiKeyWrite::verify_points_exist() {
     auto result = merge_results(done_);
     if (!options_.wait || result.status == model::UpdateStatus::kWaitTimeout) return reply_(result);
     result.status = model::UpdateStatus::kCompleted;

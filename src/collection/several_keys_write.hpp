@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A change of named points under several shard keys. Each point needs to be under one of them: that
 // the others lack it neither ends the work there nor is a mistake; that all lack it is one.
-// How to use: steps_by_name() says whether an operation is such a change; then
-// SeveralKeysWrite::start(). Thread safety: replies come on any thread. Ownership: kept alive by
+// How to use: split_point_update() says whether an operation is such a change; then
+// MultiKeyWrite::start(). Thread safety: replies come on any thread. Ownership: kept alive by
 // its steps. Errors: those of the write; kNotFound for a point that is under none of the keys.
 #pragma once
 
@@ -16,17 +16,17 @@
 namespace qdrantd::collection {
 
 /// What does the same as one operation, without a part that a missing point ends early.
-struct StepsByName {
+struct PointUpdateSteps {
     std::vector<model::UpdateOperation> steps;  // none: no change of points that have to exist
     std::vector<model::PointId> ids;
 };
 /// `operation` is moved from where there are steps.
-StepsByName steps_by_name(model::UpdateOperation& operation);
+PointUpdateSteps split_point_update(model::UpdateOperation& operation);
 
-class SeveralKeysWrite : public std::enable_shared_from_this<SeveralKeysWrite> {
+class MultiKeyWrite : public std::enable_shared_from_this<MultiKeyWrite> {
   public:
     struct Options {
-        StepsByName work;
+        PointUpdateSteps work;
         bool wait = true;
         /// Under all of the keys.
         std::function<void(model::UpdateOperation, Reply<model::UpdateResult>)> write;
@@ -36,11 +36,11 @@ class SeveralKeysWrite : public std::enable_shared_from_this<SeveralKeysWrite> {
     static void start(Options options, Reply<model::UpdateResult> reply);
 
   private:
-    SeveralKeysWrite(Options options, Reply<model::UpdateResult> reply)
+    MultiKeyWrite(Options options, Reply<model::UpdateResult> reply)
         : options_(std::move(options)), reply_(std::move(reply)) {}
     void run_step();
-    void go_on();
-    void look_for_points();
+    void continue_on_executor();
+    void verify_points_exist();
 
     Options options_;
     Reply<model::UpdateResult> reply_;

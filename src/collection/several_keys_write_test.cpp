@@ -20,8 +20,8 @@ class SeveralKeysWriteTest : public ::testing::Test {
 
     Result<model::UpdateResult> run(model::UpdateOperation operation, bool wait = true) {
         auto promise = std::make_shared<std::promise<Result<model::UpdateResult>>>();
-        SeveralKeysWrite::start(
-            {steps_by_name(operation), wait,
+        MultiKeyWrite::start(
+            {split_point_update(operation), wait,
              [this](model::UpdateOperation step, auto reply) {
                  written_.push_back(std::move(step));
                  if (failure_) return reply(*failure_);
@@ -88,7 +88,7 @@ TEST_F(SeveralKeysWriteTest, OtherOperationsStayAsTheyAre) {
          {model::UpdateOperation(model::UpsertPoints{}),
           model::UpdateOperation(model::DeletePoints{Ids{model::PointId(1)}}),
           model::UpdateOperation(model::ClearPayload{model::Filter{}})}) {
-        EXPECT_TRUE(steps_by_name(operation).steps.empty());
+        EXPECT_TRUE(split_point_update(operation).steps.empty());
     }
 }
 

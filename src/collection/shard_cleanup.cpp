@@ -18,22 +18,22 @@ constexpr std::uint64_t kPage = 5000;
 void ShardCleanup::run(Options options, Reply<model::UpdateResult> reply) {
     const std::shared_ptr<ShardCleanup> cleanup(
         new ShardCleanup(std::move(options), std::move(reply)));
-    if (!cleanup->options_.how.wait)
-        cleanup->answer(model::UpdateResult{std::nullopt, model::UpdateStatus::kAcknowledged});
+    if (!cleanup->options_.write_options.wait)
+        cleanup->complete(model::UpdateResult{std::nullopt, model::UpdateStatus::kAcknowledged});
     cleanup->next(std::nullopt);
 }
 
 void ShardCleanup::next(std::optional<model::PointId> from) {
-    if (options_.how.deadline.passed())
-        answer(model::UpdateResult{last_operation_, model::UpdateStatus::kWaitTimeout});
+    if (options_.write_options.deadline.passed())
+        complete(model::UpdateResult{last_operation_, model::UpdateStatus::kWaitTimeout});
     model::ScrollRequest page;
     page.offset = from;
     page.limit = kPage;
     page.with_payload = {};
     ReadOptions all;
-    all.hidden_too = true;
+    all.include_deferred = true;
     options_.copy->scroll(std::move(page), all, [self = shared_from_this()](auto found) {
-        if (!found.ok()) return self->answer(std::move(found).error());
+        if (!found.ok()) return self->complete(std::move(found).error());
         std::vector<model::PointId> foreign;
         for (const auto& point : found->points) {
             if (!self->options_.belongs(point.id)) foreign.push_back(point.id);
@@ -43,24 +43,24 @@ void ShardCleanup::next(std::optional<model::PointId> from) {
 }
 
 void ShardCleanup::remove(std::vector<model::PointId> ids, std::optional<model::PointId> then) {
-    const auto go_on = [self = shared_from_this(), then] {
+    const auto continue_on_executor = [self = shared_from_this(), then] {
         if (then) return self->next(then);
-        self->answer(model::UpdateResult{self->last_operation_, model::UpdateStatus::kCompleted});
+        self->complete(model::UpdateResult{self->last_operation_, model::UpdateStatus::kCompleted});
     };
-    if (ids.empty()) return go_on();
+    if (ids.empty()) return continue_on_executor();
     log_info("collection", "cleaned_up", "points={}", ids.size());
-    WriteOptions how;
-    how.id = {replication::kMigrationOrigin, Random::entropy()};
-    how.routed_by = options_.how.routed_by;
-    options_.shard->update(model::DeletePoints{std::move(ids)}, how,
-                           [self = shared_from_this(), go_on](auto removed) {
-                               if (!removed.ok()) return self->answer(std::move(removed).error());
+    WriteOptions write_options;
+    write_options.id = {replication::kMigrationOrigin, Random::entropy()};
+    write_options.routing_version = options_.write_options.routing_version;
+    options_.shard->update(model::DeletePoints{std::move(ids)}, write_options,
+                           [self = shared_from_this(), continue_on_executor](auto removed) {
+                               if (!removed.ok()) return self->complete(std::move(removed).error());
                                self->last_operation_ = removed->operation_id;
-                               go_on();
+                               continue_on_executor();
                            });
 }
 
-void ShardCleanup::answer(Result<model::UpdateResult> result) {
+void ShardCleanup::complete(Result<model::UpdateResult> result) {
     if (auto reply = std::exchange(reply_, {})) return reply(std::move(result));
     if (!result.ok()) log_warn("collection", "cleanup", "error={:?}", describe(result.error()));
 }

@@ -20,7 +20,7 @@ class ShardCleanup : public std::enable_shared_from_this<ShardCleanup> {
         std::function<bool(const model::PointId&)> belongs;
         /// `wait`: answers at the end, or with kWaitTimeout once the deadline has passed, and goes
         /// on; else at once.
-        WriteOptions how;
+        WriteOptions write_options;
     };
     static void run(Options options, Reply<model::UpdateResult> reply);
 
@@ -30,7 +30,7 @@ class ShardCleanup : public std::enable_shared_from_this<ShardCleanup> {
 
     void next(std::optional<model::PointId> from);
     void remove(std::vector<model::PointId> ids, std::optional<model::PointId> then);
-    void answer(Result<model::UpdateResult> result);
+    void complete(Result<model::UpdateResult> result);
 
     const Options options_;
     Reply<model::UpdateResult> reply_;  // empty once answered

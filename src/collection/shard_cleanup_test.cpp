@@ -50,12 +50,12 @@ class ShardCleanupTest : public ::testing::Test {
         for (std::uint64_t id = 0; id < 12000; ++id)
             shard_->points.insert(model::PointId(id));
     }
-    Result<model::UpdateResult> run(WriteOptions how) {
-        std::optional<Result<model::UpdateResult>> answer;
+    Result<model::UpdateResult> run(WriteOptions write_options) {
+        std::optional<Result<model::UpdateResult>> complete;
         const auto even = [](const model::PointId& id) { return id.number() % 2 == 0; };
-        ShardCleanup::run({shard_, shard_, even, how},
-                          [&](auto result) { answer.emplace(std::move(result)); });
-        return *answer;
+        ShardCleanup::run({shard_, shard_, even, write_options},
+                          [&](auto result) { complete.emplace(std::move(result)); });
+        return *complete;
     }
     const std::shared_ptr<FakeShard> shard_ = std::make_shared<FakeShard>();
 };

@@ -5,7 +5,7 @@ namespace qdrantd::collection {
 
 namespace {
 
-class RoomWhenUsed final : public shard::UpdateRoom {
+class RoomWhenUsed final : public shard::UpdatePermit {
   public:
     explicit RoomWhenUsed(ShardClient& client) : client_(client) {}
     void update(model::UpdateOperation operation, WriteOptions options,
@@ -26,8 +26,8 @@ void ShardClient::term_statistics(model::QueryRequest /*request*/, ReadOptions /
 }
 
 void ShardClient::reserve(const model::UpdateOperation& /*operation*/, Deadline /*deadline*/,
-                          Reply<std::unique_ptr<shard::UpdateRoom>> reply) {
-    reply(std::unique_ptr<shard::UpdateRoom>(std::make_unique<RoomWhenUsed>(*this)));
+                          Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
+    reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<RoomWhenUsed>(*this)));
 }
 
 }  // namespace qdrantd::collection

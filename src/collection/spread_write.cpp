@@ -34,42 +34,42 @@ Result<model::UpdateResult> merge_parts(std::vector<Result<model::UpdateResult>>
 
 }  // namespace
 
-void SpreadWrite::run(Options options, Reply<model::UpdateResult> reply) {
-    const std::shared_ptr<SpreadWrite> write(new SpreadWrite(std::move(options), std::move(reply)));
+void MultiShardWrite::run(Options options, Reply<model::UpdateResult> reply) {
+    const std::shared_ptr<MultiShardWrite> write(new MultiShardWrite(std::move(options), std::move(reply)));
     write->reserve_next();
 }
 
-void SpreadWrite::reserve_next() {
+void MultiShardWrite::reserve_next() {
     trampoline_.run([this] {
-        if (rooms_.size() == options_.parts.size()) return queue_all();
-        const auto& part = options_.parts[rooms_.size()];
+        if (permits_.size() == options_.parts.size()) return queue_all();
+        const auto& part = options_.parts[permits_.size()];
         part.client->reserve(
-            part.operation, options_.how.deadline,
-            [self = shared_from_this()](Result<std::unique_ptr<shard::UpdateRoom>> room) {
+            part.operation, options_.write_options.deadline,
+            [self = shared_from_this()](Result<std::unique_ptr<shard::UpdatePermit>> room) {
                 if (self->take(std::move(room))) self->reserve_next();
             });
     });
 }
 
-bool SpreadWrite::take(Result<std::unique_ptr<shard::UpdateRoom>> room) {
+bool MultiShardWrite::take(Result<std::unique_ptr<shard::UpdatePermit>> room) {
     if (room.ok()) {
-        rooms_.push_back(std::move(*room));
+        permits_.push_back(std::move(*room));
         return true;
     }
-    rooms_.clear();
+    permits_.clear();
     reply_(std::move(room).error());
     return false;
 }
 
-void SpreadWrite::queue_all() {
+void MultiShardWrite::queue_all() {
     using Outcome = Result<model::UpdateResult>;
     auto gather = Gather<Outcome>::make(
-        rooms_.size(), [reply = std::move(reply_)](Result<std::vector<Outcome>> parts) mutable {
+        permits_.size(), [reply = std::move(reply_)](Result<std::vector<Outcome>> parts) mutable {
             reply(merge_parts(std::move(*parts)));
         });
-    for (std::size_t i = 0; i < rooms_.size(); ++i) {
-        const auto room = std::move(rooms_[i]);
-        room->update(std::move(options_.parts[i].operation), options_.how,
+    for (std::size_t i = 0; i < permits_.size(); ++i) {
+        const auto room = std::move(permits_[i]);
+        room->update(std::move(options_.parts[i].operation), options_.write_options,
                      [part = gather->part(i)](Outcome result) mutable {
                          part(Result<Outcome>(std::move(result)));
                      });

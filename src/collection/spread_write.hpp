@@ -3,7 +3,7 @@
 // the order of their numbers, before any part is queued. So a full queue here refuses or delays the
 // write as a whole. A shard of another peer grants room without asking it: what refuses there (a
 // full queue, a rate limit, a lost connection) comes when other parts may have been written.
-// How to use: SpreadWrite::run(). Thread safety: the replies may come on any thread. Ownership:
+// How to use: MultiShardWrite::run(). Thread safety: the replies may come on any thread. Ownership:
 // owns the parts until they are queued; keeps `clients` alive. Errors: those of the shards; where
 // room is refused nothing is written, where a part fails later the first failure, which counts the
 // parts that failed unless all did.
@@ -17,7 +17,7 @@
 
 namespace qdrantd::collection {
 
-class SpreadWrite : public std::enable_shared_from_this<SpreadWrite> {
+class MultiShardWrite : public std::enable_shared_from_this<MultiShardWrite> {
   public:
     struct Part {
         ShardClient* client = nullptr;
@@ -26,21 +26,21 @@ class SpreadWrite : public std::enable_shared_from_this<SpreadWrite> {
     struct Options {
         std::vector<Part> parts;              // in the order of the shards' numbers
         std::shared_ptr<const void> clients;  // keeps them
-        WriteOptions how;
+        WriteOptions write_options;
     };
     static void run(Options options, Reply<model::UpdateResult> reply);
 
   private:
-    SpreadWrite(Options options, Reply<model::UpdateResult> reply)
+    MultiShardWrite(Options options, Reply<model::UpdateResult> reply)
         : options_(std::move(options)), reply_(std::move(reply)) {}
     void reserve_next();
     /// False when it was refused and told.
-    bool take(Result<std::unique_ptr<shard::UpdateRoom>> room);
+    bool take(Result<std::unique_ptr<shard::UpdatePermit>> room);
     void queue_all();
 
     Options options_;
     Reply<model::UpdateResult> reply_;
-    std::vector<std::unique_ptr<shard::UpdateRoom>> rooms_;
+    std::vector<std::unique_ptr<shard::UpdatePermit>> permits_;
     Trampoline trampoline_;
 };
 

@@ -6,14 +6,14 @@
 namespace qdrantd::collection {
 namespace {
 
-using RoomReply = Reply<std::unique_ptr<shard::UpdateRoom>>;
+using RoomReply = Reply<std::unique_ptr<shard::UpdatePermit>>;
 
 /// Grants, keeps or refuses requests for room; counts what is queued and given back.
 class FakeShard final : public ShardClient {
   public:
     enum class Way { kGrant, kHold, kRefuse };
 
-    class Room final : public shard::UpdateRoom {
+    class Room final : public shard::UpdatePermit {
       public:
         explicit Room(FakeShard& shard) : shard_(shard) {}
         ~Room() override { --shard_.rooms; }
@@ -35,7 +35,7 @@ class FakeShard final : public ShardClient {
     }
     void grant(RoomReply reply) {
         ++rooms;
-        reply(std::unique_ptr<shard::UpdateRoom>(std::make_unique<Room>(*this)));
+        reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<Room>(*this)));
     }
     void update(model::UpdateOperation /*operation*/, WriteOptions /*options*/,
                 Reply<model::UpdateResult> reply) override {
@@ -65,11 +65,11 @@ class FakeShard final : public ShardClient {
 class SpreadWriteTest : public ::testing::Test {
   protected:
     void run() {
-        SpreadWrite::Options options;
+        MultiShardWrite::Options options;
         for (auto& shard : shards_)
             options.parts.push_back(
                 {&shard, model::DeletePoints{std::vector<model::PointId>{model::PointId(1)}}});
-        SpreadWrite::run(std::move(options), [this](Result<model::UpdateResult> result) {
+        MultiShardWrite::run(std::move(options), [this](Result<model::UpdateResult> result) {
             answer_.emplace(std::move(result));
         });
     }
@@ -147,7 +147,7 @@ TEST_F(SpreadWriteTest, WhereAllFailTheFirstFailureIsTheAnswer) {
 
 TEST_F(SpreadWriteTest, AClientWithoutQueueHasRoomWhenItIsUsed) {
     run();
-    std::unique_ptr<shard::UpdateRoom> room;
+    std::unique_ptr<shard::UpdatePermit> room;
     shards_[0].ShardClient::reserve(model::DeletePoints{}, Deadline::never(),
                                     [&](auto got) { room = std::move(*got); });
     const int before = shards_[0].updates;

@@ -25,22 +25,22 @@ std::uint64_t points_of(const model::UpdateOperation& operation) {
         return upsert->points.size();
     if (const auto* update = std::get_if<model::UpdateVectors>(&operation))
         return update->points.size();
-    return points_named(operation).value_or(0);
+    return explicit_point_count(operation).value_or(0);
 }
 
 }  // namespace
 
-Reply<model::UpdateResult> metered_write(const std::shared_ptr<WorkWatch>& watch,
+Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& watch,
                                          const model::UpdateOperation& operation, bool indexed,
                                          Reply<model::UpdateResult> reply) {
     if (watch == nullptr) return reply;
     // The operation is gone when the time is known, and too large to be kept.
     return [watch, kind = operation.index(), points = points_of(operation),
-            usage = shard::written_by(operation, indexed), began = SystemClock::instance().now(),
+            usage = shard::write_usage(operation, indexed), began = SystemClock::instance().now(),
             reply = std::move(reply)](Result<model::UpdateResult> result) mutable {
         if (result.ok()) watch->add(usage);
         const auto took = SystemClock::instance().now() - began;
-        if (took >= watch->slow_from()) {
+        if (took >= watch->slow_threshold()) {
             watch->slow({"points-update",
                          fmt::format(R"({{"{}":{{"points":{}}}}})", kWriteNames.at(kind), points),
                          took,

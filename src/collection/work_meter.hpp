@@ -25,7 +25,7 @@ namespace qdrantd::collection {
 
 /// Which shard works, and for whom.
 struct MeteredShard {
-    WorkWatch* watch = nullptr;           // may be null
+    UsageObserver* watch = nullptr;           // may be null
     model::StageReport* stage = nullptr;  // may be null
     std::optional<PeerId> peer;
     ShardId shard;
@@ -47,8 +47,8 @@ auto metered_read(const MeteredShard& by, std::string_view name, const Request& 
         std::chrono::duration_cast<std::chrono::microseconds>(took).count());
     if (by.watch != nullptr) {
         by.watch->add(report.usage());
-        if (took >= by.watch->slow_from()) {
-            SlowWork slow{name, model::request_json(request), took, {}};
+        if (took >= by.watch->slow_threshold()) {
+            SlowOperation slow{name, model::request_json(request), took, {}};
             if constexpr (requires { request.filter; }) {
                 if (request.filter)
                     slow.missing = model::missing_indexes(by.indexes(), *request.filter);
@@ -62,7 +62,7 @@ auto metered_read(const MeteredShard& by, std::string_view name, const Request& 
 
 /// `reply`, which also tells the watch how long the write took and what it wrote. `indexed`: there
 /// are payload indexes.
-Reply<model::UpdateResult> metered_write(const std::shared_ptr<WorkWatch>& watch,
+Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& watch,
                                          const model::UpdateOperation& operation, bool indexed,
                                          Reply<model::UpdateResult> reply);
 

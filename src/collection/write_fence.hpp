@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps writes out of a copy that were routed by keys that have changed since: then points of this
 // shard may be served by another one. How to use: enter() in front of each write and leave() when
-// it is answered; refuse_older() when the keys change; is_clear() once no older one is under way.
+// it is answered; reject_older() when the keys change; stale_writes_drained() once no older one is under way.
 // Thread safety: all methods. Units: versions of a collection's keys; 0 belongs to writes that are
 // let in always.
 #pragma once
@@ -20,9 +20,9 @@ class WriteFence {
   public:
     [[nodiscard]] Status enter(std::uint64_t version);
     void leave(std::uint64_t version);
-    void refuse_older(std::uint64_t version);
+    void reject_older(std::uint64_t version);
     /// Nothing that was routed before `version` is under way, nor will be.
-    [[nodiscard]] bool is_clear(std::uint64_t version) const;
+    [[nodiscard]] bool stale_writes_drained(std::uint64_t version) const;
 
   private:
     mutable std::mutex mutex_;
@@ -30,8 +30,8 @@ class WriteFence {
     std::map<std::uint64_t, std::size_t> open_;  // writes under way, by version
 };
 
-Error routed_too_early();
+Error stale_routing_error();
 /// Whether the write must be routed anew, by newer keys.
-bool is_routed_too_early(const Error& error);
+bool is_stale_routing(const Error& error);
 
 }  // namespace qdrantd::collection

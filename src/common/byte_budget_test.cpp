@@ -33,9 +33,9 @@ TEST(ByteBudget, GivesWhatIsLeftAndOneThatIsTooLargeAlone) {
 TEST(ByteBudget, WaitsForRoomUntilTheDeadline) {
     const auto budget = ByteBudget::make(100);
     auto held = budget->take(100);
-    EXPECT_FALSE(budget->take_by(1, Deadline::after(milliseconds(10))));
+    EXPECT_FALSE(budget->take_until(1, Deadline::after(milliseconds(10))));
     EXPECT_EQ(budget->used(), 100U);
-    std::thread waiter([&] { EXPECT_TRUE(budget->take_by(100, Deadline::never())); });
+    std::thread waiter([&] { EXPECT_TRUE(budget->take_until(100, Deadline::never())); });
     held.reset();
     waiter.join();
     EXPECT_EQ(budget->used(), 0U);
@@ -47,7 +47,7 @@ TEST(ByteBudget, WakesEverybodyInTurn) {
     for (std::size_t i = 0; i < 8; ++i) {
         threads.emplace_back([&, i] {
             for (int round = 0; round < 2000; ++round) {
-                const auto hold = budget->take_by(30 + 10 * i, Deadline::never());
+                const auto hold = budget->take_until(30 + 10 * i, Deadline::never());
                 EXPECT_LE(budget->used(), 100U);
             }
         });
@@ -57,16 +57,16 @@ TEST(ByteBudget, WakesEverybodyInTurn) {
     EXPECT_EQ(budget->used(), 0U);
 }
 
-TEST(AnswerRoom, LargeAnswersShareABoundOfTheirOwn) {
-    const AnswerRooms rooms(
-        {.one_bytes = 80, .all_bytes = 100, .small_bytes = 10, .smalls_bytes = 20});
+TEST(ResponseReservation, LargeAnswersShareABoundOfTheirOwn) {
+    const ResponseBudget rooms(
+        {.response_bytes_max = 80, .large_total_bytes_max = 100, .small_response_bytes_max = 10, .small_total_bytes_max = 20});
     const auto large = rooms.make();
     for (int i = 0; i < 8; ++i)
         EXPECT_TRUE(large->take(10).ok());
     EXPECT_EQ(large->bytes(), 80U);
     const auto over = large->take(1);
     EXPECT_EQ(over.error().code, ErrorCode::kBadRequest);
-    EXPECT_TRUE(large->refused());
+    EXPECT_TRUE(large->rejected());
 
     const auto other = rooms.make();
     EXPECT_TRUE(other->take(10).ok());
@@ -78,7 +78,7 @@ TEST(AnswerRoom, LargeAnswersShareABoundOfTheirOwn) {
     EXPECT_TRUE(small->take(10).ok());
     EXPECT_FALSE(rooms.make()->take(1).ok());
 
-    large->settle(50);
+    large->shrink_to(50);
     EXPECT_EQ(large->bytes(), 50U);
     EXPECT_TRUE(other->take(40).ok());
     EXPECT_EQ(other->bytes(), 50U);

@@ -132,9 +132,9 @@ TEST(Metrics, GroupsSamplesByNameAndLeavesEmptyFamiliesOut) {
 TEST(Metrics, AsksWatchedGaugesForTheirSum) {
     const auto length = [](std::uint64_t of) { return [of] { return of; }; };
     {
-        const WatchedGauge one("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(2));
-        const WatchedGauge more("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(3));
-        const WatchedGauge other("qdrantd_test_length", "Length.", {{"queue", "b"}}, length(7));
+        const CallbackGauge one("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(2));
+        const CallbackGauge more("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(3));
+        const CallbackGauge other("qdrantd_test_length", "Length.", {{"queue", "b"}}, length(7));
         const auto text = render_metrics();
         EXPECT_NE(text.find("qdrantd_test_length{queue=\"a\"} 5\n"), std::string::npos) << text;
         EXPECT_NE(text.find("qdrantd_test_length{queue=\"b\"} 7\n"), std::string::npos) << text;

@@ -42,7 +42,7 @@ TEST(Trampoline, RepliesFromOtherThreadsRunEveryStepOnce) {
 
 /// Returns whether a result of `bytes` was delivered on the calling thread.
 bool is_delivered_inline(std::size_t bytes, Executor& workers, int& delivered) {
-    const auto room = AnswerRooms().make();
+    const auto room = ResponseBudget().make();
     auto reply = offload_if_large<int>(
         room, workers, [&delivered](const Result<int>& result) { delivered = *result; });
     EXPECT_TRUE(room->take(bytes).ok());

@@ -9,7 +9,7 @@ namespace {
 std::atomic<bool> has_files{false};
 }  // namespace
 
-bool FileMemory::is_open() { return has_files.load(std::memory_order_relaxed); }
-void FileMemory::set_open(bool open) { has_files.store(open); }
+bool FileBackedHeap::is_open() { return has_files.load(std::memory_order_relaxed); }
+void FileBackedHeap::set_open(bool open) { has_files.store(open); }
 
 }  // namespace qdrantd

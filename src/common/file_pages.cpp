@@ -19,10 +19,10 @@
 namespace qdrantd {
 
 /// Read by the handler at any time: `begin` is written last, and is 0 while the place is free.
-struct CoveredPages::Range {
+struct MappingGuard::Range {
     std::atomic<std::uintptr_t> begin{0};
     std::atomic<std::uintptr_t> end{0};
-    std::atomic<std::size_t> folder{0};  // hashed
+    std::atomic<std::size_t> directory{0};  // hashed
     std::atomic<int> file{-1};           // of a heap
     std::atomic<bool> lost{false};
     std::atomic<bool> detached{false};
@@ -30,7 +30,7 @@ struct CoveredPages::Range {
 
 namespace {
 
-using Range = CoveredPages::Range;
+using Range = MappingGuard::Range;
 
 // A process may have 65,530 mappings (proc(5), max_map_count), or as many as its system allows.
 constexpr std::size_t kBlockRanges = 4096;
@@ -207,13 +207,13 @@ Range* take_range() {
     return range;
 }
 
-Range* cover(std::span<const std::byte> mapped, std::string_view folder, int file) {
+Range* cover(std::span<const std::byte> mapped, std::string_view directory, int file) {
     auto* const range = mapped.empty() ? nullptr : take_range();
     if (range == nullptr) return nullptr;
     const auto begin = reinterpret_cast<std::uintptr_t>(mapped.data());
     // The system maps whole pages.
     const auto end = (begin + mapped.size() + page_bytes - 1) / page_bytes * page_bytes;
-    range->folder.store(std::hash<std::string_view>()(folder));
+    range->directory.store(std::hash<std::string_view>()(directory));
     range->file.store(file);
     range->end.store(end);
     range->begin.store(begin, std::memory_order_release);
@@ -222,16 +222,16 @@ Range* cover(std::span<const std::byte> mapped, std::string_view folder, int fil
 
 }  // namespace
 
-CoveredPages::CoveredPages(std::span<const std::byte> mapped, std::string_view folder)
-    : range_(cover(mapped, folder, -1)) {}
+MappingGuard::MappingGuard(std::span<const std::byte> mapped, std::string_view directory)
+    : range_(cover(mapped, directory, -1)) {}
 
-CoveredPages CoveredPages::of_heap(std::span<const std::byte> mapped, int file) {
-    CoveredPages pages;
+MappingGuard MappingGuard::for_heap(std::span<const std::byte> mapped, int file) {
+    MappingGuard pages;
     pages.range_ = cover(mapped, {}, file);
     return pages;
 }
 
-CoveredPages::~CoveredPages() {
+MappingGuard::~MappingGuard() {
     if (range_ == nullptr) return;
     const auto begin = range_->begin.exchange(0);
     if (range_->detached.exchange(false)) {
@@ -245,15 +245,15 @@ CoveredPages::~CoveredPages() {
     free.ranges.push_back(range_);
 }
 
-Status check_file_pages(std::string_view folder) {
+Status check_mapped_pages(std::string_view directory) {
     if (lost_ranges.load() == 0) return {};
-    const auto wanted = std::hash<std::string_view>()(folder);
+    const auto wanted = std::hash<std::string_view>()(directory);
     const bool found = any_range([wanted](const Range& range, std::uintptr_t, std::uintptr_t) {
-        return range.lost.load() && range.folder.load() == wanted;
+        return range.lost.load() && range.directory.load() == wanted;
     });
     if (!found) return {};
     return Error{ErrorCode::kIo,
-                 "the disk did not give a page of a mapped file in " + std::string(folder)};
+                 "the disk did not give a page of a mapped file in " + std::string(directory)};
 }
 
 bool is_detached(std::span<const std::byte> mapped) {

@@ -80,23 +80,23 @@ void refuse_write(const std::byte* address) {
 TEST(FilePagesTest, APageThatIsNotToBeHadIsReadAsZerosAndCountsAsLost) {
     const MappedFile file;
     {
-        const CoveredPages cover(file.bytes(), "/data/a");
-        const CoveredPages other(std::span(file.bytes()).first(0), "/data/b");
+        const MappingGuard cover(file.bytes(), "/data/a");
+        const MappingGuard other(std::span(file.bytes()).first(0), "/data/b");
         EXPECT_EQ(file.at(5), 6);
         file.cut(4);
-        EXPECT_TRUE(check_file_pages("/data/a").ok());
+        EXPECT_TRUE(check_mapped_pages("/data/a").ok());
         EXPECT_EQ(file.at(5), 0);
         EXPECT_EQ(file.at(3), 4);
-        EXPECT_EQ(check_file_pages("/data/a").error().code, ErrorCode::kIo);
-        EXPECT_TRUE(check_file_pages("/data/b").ok());
+        EXPECT_EQ(check_mapped_pages("/data/a").error().code, ErrorCode::kIo);
+        EXPECT_TRUE(check_mapped_pages("/data/b").ok());
     }
     // Whoever maps it anew begins anew.
-    EXPECT_TRUE(check_file_pages("/data/a").ok());
+    EXPECT_TRUE(check_mapped_pages("/data/a").ok());
 }
 
 TEST(FilePagesTest, AWriteWithoutRoomGoesToMemory) {
     const MappedFile file;
-    const CoveredPages cover(file.bytes(), "/data/a");
+    const MappingGuard cover(file.bytes(), "/data/a");
     EXPECT_FALSE(is_detached(file.bytes()));
     refuse_write(&file.bytes()[2 * kPage + 7]);
     EXPECT_EQ(file.at(2), 3);
@@ -104,7 +104,7 @@ TEST(FilePagesTest, AWriteWithoutRoomGoesToMemory) {
     EXPECT_EQ(file.at(2), 99);
     EXPECT_EQ(file.in_file(2), 3);
     EXPECT_TRUE(is_detached(file.bytes().subspan(0, kPage)));
-    EXPECT_TRUE(check_file_pages("/data/a").ok());
+    EXPECT_TRUE(check_mapped_pages("/data/a").ok());
     // Another thread was told the same before the page was replaced.
     refuse_write(&file.bytes()[2 * kPage]);
     EXPECT_EQ(file.at(2), 99);
@@ -114,7 +114,7 @@ TEST(FilePagesTest, AWriteWithoutRoomGoesToMemory) {
 
 TEST(FilePagesTest, AHeapKeepsWhatThreadsWriteWhilePagesLeaveItsFile) {
     const MappedFile file;
-    const auto cover = CoveredPages::of_heap(file.bytes(), file.file());
+    const auto cover = MappingGuard::for_heap(file.bytes(), file.file());
     file.put(1, 1, 77);
     std::vector<std::thread> writers;
     for (std::size_t writer = 0; writer < 4; ++writer) {
@@ -139,21 +139,21 @@ TEST(FilePagesDeathTest, OtherBusErrorsEndTheProcessAsEver) {
     const auto touch_uncovered = [] {
         const MappedFile file;
         const MappedFile other;
-        const CoveredPages cover(other.bytes(), "/data/a");
+        const MappingGuard cover(other.bytes(), "/data/a");
         file.cut(1);
         std::_Exit(file.at(2));
     };
     EXPECT_EXIT(touch_uncovered(), ::testing::KilledBySignal(SIGBUS), "");
     const auto lose_heap = [] {
         const MappedFile file;
-        const auto cover = CoveredPages::of_heap(file.bytes(), file.file());
+        const auto cover = MappingGuard::for_heap(file.bytes(), file.file());
         file.cut(1);
         std::_Exit(file.at(2));
     };
     EXPECT_EXIT(lose_heap(), ::testing::KilledBySignal(SIGBUS), "did not give back memory");
     const auto be_sent_one = [] {
         const MappedFile file;
-        const CoveredPages cover(file.bytes(), "/data/a");
+        const MappingGuard cover(file.bytes(), "/data/a");
         std::raise(SIGBUS);
         std::_Exit(0);
     };

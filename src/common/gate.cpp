@@ -9,25 +9,25 @@ Gate::Pass::~Pass() {
     if (gate_) gate_->leave();
 }
 
-Gate::~Gate() { QD_ASSERT(inside_ == 0); }
+Gate::~Gate() { QD_ASSERT(in_flight_ == 0); }
 
 Gate::Pass Gate::enter() {
     const std::lock_guard lock(mutex_);
     if (closed_) return Pass();
-    ++inside_;
+    ++in_flight_;
     return Pass(this);
 }
 
 void Gate::leave() {
     const std::lock_guard lock(mutex_);
-    QD_ASSERT(inside_ > 0);
-    if (--inside_ == 0) empty_.notify_all();
+    QD_ASSERT(in_flight_ > 0);
+    if (--in_flight_ == 0) empty_.notify_all();
 }
 
 void Gate::close() {
     std::unique_lock lock(mutex_);
     closed_ = true;
-    empty_.wait(lock, [this] { return inside_ == 0; });
+    empty_.wait(lock, [this] { return in_flight_ == 0; });
 }
 
 bool Gate::closed() const {
@@ -37,7 +37,7 @@ bool Gate::closed() const {
 
 bool Gate::empty() const {
     const std::lock_guard lock(mutex_);
-    return inside_ == 0;
+    return in_flight_ == 0;
 }
 
 }  // namespace qdrantd

@@ -6,11 +6,11 @@
 namespace qdrantd {
 
 namespace {
-std::atomic<LowMemory> low_memory_mode{LowMemory::kDisabled};
+std::atomic<LowMemoryMode> low_memory_mode{LowMemoryMode::kDisabled};
 }  // namespace
 
-void set_low_memory(LowMemory mode) { low_memory_mode.store(mode); }
+void set_low_memory_mode(LowMemoryMode mode) { low_memory_mode.store(mode); }
 
-bool low_memory(LowMemory mode) { return low_memory_mode.load(std::memory_order_relaxed) >= mode; }
+bool is_low_memory_mode(LowMemoryMode mode) { return low_memory_mode.load(std::memory_order_relaxed) >= mode; }
 
 }  // namespace qdrantd

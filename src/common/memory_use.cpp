@@ -43,7 +43,7 @@ std::uint64_t available_memory() {
     const auto kibibytes = number_in("/proc/meminfo", "MemAvailable:");
     const auto of_machine =
         kibibytes ? *kibibytes * kKib : std::numeric_limits<std::uint64_t>::max();
-    return std::min(of_machine, group_limits().memory_unused.value_or(of_machine));
+    return std::min(of_machine, cgroup_limits().memory_available.value_or(of_machine));
 }
 
 std::uint64_t resident_memory() {
@@ -61,7 +61,7 @@ std::uint64_t memory_limit() {
     const auto pages = sysconf(_SC_PHYS_PAGES);
     const auto bytes = pages > 0 ? bytes_of_pages(static_cast<std::uint64_t>(pages)) : 0;
     if (bytes > 0) memory = bytes;
-    return std::min(memory, group_limits().memory.value_or(memory));
+    return std::min(memory, cgroup_limits().memory.value_or(memory));
 }
 
 std::uint64_t cached_bytes(std::span<const std::byte> mapped) {

@@ -13,7 +13,7 @@ namespace qdrantd {
 namespace {
 
 /// By the address of the gauge.
-using Watched = std::map<const WatchedGauge*, WatchedGauge::Read>;
+using Watched = std::map<const CallbackGauge*, CallbackGauge::Read>;
 using Value = std::variant<std::unique_ptr<Counter>, std::unique_ptr<Gauge>, Watched>;
 
 struct Family {
@@ -61,16 +61,16 @@ struct AddTo {
     std::string_view labels;
 
     void operator()(const std::unique_ptr<Counter>& one) const {
-        text.add_written(labels, one->value());
+        text.add_formatted(labels, one->value());
     }
     void operator()(const std::unique_ptr<Gauge>& one) const {
-        text.add_written(labels, one->value());
+        text.add_formatted(labels, one->value());
     }
     void operator()(const Watched& all) const {
         std::uint64_t sum = 0;
         for (const auto& [gauge, read] : all)
             sum += read();
-        text.add_written(labels, sum);
+        text.add_formatted(labels, sum);
     }
 };
 
@@ -84,7 +84,7 @@ Gauge& gauge(std::string_view name, std::string_view help, MetricLabels labels) 
     return find_metric<Gauge>(name, help, labels);
 }
 
-WatchedGauge::WatchedGauge(std::string_view name, std::string_view help, MetricLabels labels,
+CallbackGauge::CallbackGauge(std::string_view name, std::string_view help, MetricLabels labels,
                            Read read)
     : name_(name) {
     append_labels(labels_, labels);
@@ -92,7 +92,7 @@ WatchedGauge::WatchedGauge(std::string_view name, std::string_view help, MetricL
     find_or_make<Watched>(name, help, labels_).emplace(this, std::move(read));
 }
 
-WatchedGauge::~WatchedGauge() {
+CallbackGauge::~CallbackGauge() {
     const std::lock_guard lock(registry().mutex);
     auto& families = registry().families;
     const auto family = families.find(name_);

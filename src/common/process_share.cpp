@@ -42,44 +42,44 @@ void take_least(std::optional<T>& least, T found) {
     least = std::min(least.value_or(found), found);
 }
 
-void take_processors(GroupLimits& limits, std::int64_t quota, std::int64_t period) {
+void take_processors(CgroupLimits& limits, std::int64_t quota, std::int64_t period) {
     if (quota <= 0 || period <= 0) return;
-    take_least(limits.processors, static_cast<std::size_t>((quota + period - 1) / period));
+    take_least(limits.cpus, static_cast<std::size_t>((quota + period - 1) / period));
 }
 
-void take_memory(GroupLimits& limits, std::optional<std::uint64_t> allowed,
+void take_memory(CgroupLimits& limits, std::optional<std::uint64_t> allowed,
                  std::optional<std::uint64_t> used, std::uint64_t cached) {
     if (!allowed || *allowed == 0 || *allowed >= kNoLimit) return;
     take_least(limits.memory, *allowed);
     if (!used) return;
     const auto taken = *used - std::min(*used, cached);
-    take_least(limits.memory_unused, *allowed - std::min(*allowed, taken));
+    take_least(limits.memory_available, *allowed - std::min(*allowed, taken));
 }
 
-void read_v2(GroupLimits& limits, const std::string& folder) {
-    std::ifstream time(folder + "/cpu.max");
+void read_v2(CgroupLimits& limits, const std::string& directory) {
+    std::ifstream time(directory + "/cpu.max");
     std::int64_t quota = 0;
     std::int64_t period = 0;
     if (time >> quota >> period) take_processors(limits, quota, period);
-    const auto allowed = number_of(folder + "/memory.max");
+    const auto allowed = number_of(directory + "/memory.max");
     if (!allowed) return;
-    take_memory(limits, allowed, number_of(folder + "/memory.current"),
-                sum_of(folder + "/memory.stat", "active_file", "inactive_file"));
+    take_memory(limits, allowed, number_of(directory + "/memory.current"),
+                sum_of(directory + "/memory.stat", "active_file", "inactive_file"));
 }
 
-void read_v1_processors(GroupLimits& limits, const std::string& folder) {
-    std::ifstream quota_file(folder + "/cpu.cfs_quota_us");
-    std::ifstream period_file(folder + "/cpu.cfs_period_us");
+void read_v1_processors(CgroupLimits& limits, const std::string& directory) {
+    std::ifstream quota_file(directory + "/cpu.cfs_quota_us");
+    std::ifstream period_file(directory + "/cpu.cfs_period_us");
     std::int64_t quota = 0;
     std::int64_t period = 0;
     if (quota_file >> quota && period_file >> period) take_processors(limits, quota, period);
 }
 
-void read_v1_memory(GroupLimits& limits, const std::string& folder) {
-    const auto allowed = number_of(folder + "/memory.limit_in_bytes");
+void read_v1_memory(CgroupLimits& limits, const std::string& directory) {
+    const auto allowed = number_of(directory + "/memory.limit_in_bytes");
     if (!allowed) return;
-    take_memory(limits, allowed, number_of(folder + "/memory.usage_in_bytes"),
-                sum_of(folder + "/memory.stat", "total_active_file", "total_inactive_file"));
+    take_memory(limits, allowed, number_of(directory + "/memory.usage_in_bytes"),
+                sum_of(directory + "/memory.stat", "total_active_file", "total_inactive_file"));
 }
 
 /// `read(folder)` for the group and all above it. In a container the path may be that of the host,
@@ -112,8 +112,8 @@ std::size_t allowed_processors() {
 
 }  // namespace
 
-GroupLimits read_group_limits(std::string_view groups, const std::string& mounted) {
-    GroupLimits limits;
+CgroupLimits read_cgroup_limits(std::string_view groups, const std::string& mounted) {
+    CgroupLimits limits;
     std::istringstream lines{std::string(groups)};
     std::string line;
     // "<number>:<controllers, with commas>:<path>"; v2 has no controllers.
@@ -124,37 +124,37 @@ GroupLimits read_group_limits(std::string_view groups, const std::string& mounte
         const auto controllers = "," + line.substr(first + 1, second - first - 1) + ",";
         const auto path = line.substr(second + 1);
         if (controllers == ",,") {
-            const auto read = [&](const std::string& folder) { read_v2(limits, folder); };
+            const auto read = [&](const std::string& directory) { read_v2(limits, directory); };
             read_upwards(mounted, path, read);
         }
         if (controllers.find(",cpu,") != std::string::npos) {
-            const auto read = [&](const std::string& folder) {
-                read_v1_processors(limits, folder);
+            const auto read = [&](const std::string& directory) {
+                read_v1_processors(limits, directory);
             };
             read_upwards(mounted + "/cpu", path, read);
         }
         if (controllers.find(",memory,") != std::string::npos) {
-            const auto read = [&](const std::string& folder) { read_v1_memory(limits, folder); };
+            const auto read = [&](const std::string& directory) { read_v1_memory(limits, directory); };
             read_upwards(mounted + "/memory", path, read);
         }
     }
     return limits;
 }
 
-GroupLimits group_limits() {
+CgroupLimits cgroup_limits() {
     std::ifstream file("/proc/self/cgroup");
     std::ostringstream groups;
     groups << file.rdbuf();
-    return read_group_limits(groups.str());
+    return read_cgroup_limits(groups.str());
 }
 
-std::size_t usable_processors() {
+std::size_t available_cpus() {
     if (const char* given = std::getenv("QDRANT_NUM_CPUS")) {
         const auto count = std::strtoul(given, nullptr, 10);
         if (count > 0) return count;
     }
     const auto allowed = allowed_processors();
-    return std::max<std::size_t>(1, std::min(allowed, group_limits().processors.value_or(allowed)));
+    return std::max<std::size_t>(1, std::min(allowed, cgroup_limits().cpus.value_or(allowed)));
 }
 
 }  // namespace qdrantd

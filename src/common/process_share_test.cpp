@@ -19,18 +19,18 @@ constexpr std::uint64_t kGib = std::uint64_t{1} << 30U;
 /// Groups as the system shows them, in files of ours.
 class GroupLimitsTest : public ::testing::Test {
   protected:
-    void SetUp() override { std::filesystem::remove_all(folder_); }
-    void TearDown() override { std::filesystem::remove_all(folder_); }
+    void SetUp() override { std::filesystem::remove_all(directory_); }
+    void TearDown() override { std::filesystem::remove_all(directory_); }
     void say(const std::string& file, const std::string& text) const {
-        const std::filesystem::path path(folder_ + file);
+        const std::filesystem::path path(directory_ + file);
         std::filesystem::create_directories(path.parent_path());
         std::ofstream(path) << text;
     }
-    [[nodiscard]] GroupLimits read(const std::string& groups) const {
-        return read_group_limits(groups, folder_);
+    [[nodiscard]] CgroupLimits read(const std::string& groups) const {
+        return read_cgroup_limits(groups, directory_);
     }
 
-    const std::string folder_ = ::testing::TempDir() + "/process_share_test";
+    const std::string directory_ = ::testing::TempDir() + "/process_share_test";
 };
 
 TEST_F(GroupLimitsTest, TheLeastOfAllGroupsUpToTheRootCounts) {
@@ -42,9 +42,9 @@ TEST_F(GroupLimitsTest, TheLeastOfAllGroupsUpToTheRootCounts) {
     say("/system.slice/cpu.max", "250000 100000\n");
     say("/system.slice/memory.max", "max\n");
     const auto limits = read("0::/system.slice/qdrantd.service\n");
-    EXPECT_EQ(limits.processors, 3U);
+    EXPECT_EQ(limits.cpus, 3U);
     EXPECT_EQ(limits.memory, 4 * kGib);
-    EXPECT_EQ(limits.memory_unused, 2 * kGib);
+    EXPECT_EQ(limits.memory_available, 2 * kGib);
 }
 
 TEST_F(GroupLimitsTest, AContainerFindsItsOwnGroupAsTheRoot) {
@@ -52,7 +52,7 @@ TEST_F(GroupLimitsTest, AContainerFindsItsOwnGroupAsTheRoot) {
     say("/memory.max", "1073741824\n");
     for (const auto* groups : {"0::/\n", "0::/docker/0123\n", "0::/../0123\n"}) {
         const auto limits = read(groups);
-        EXPECT_EQ(limits.processors, 1U) << groups;
+        EXPECT_EQ(limits.cpus, 1U) << groups;
         EXPECT_EQ(limits.memory, kGib) << groups;
     }
 }
@@ -67,15 +67,15 @@ TEST_F(GroupLimitsTest, TheOlderKindOfGroupsIsReadToo) {
     say("/memory/memory.limit_in_bytes", "9223372036854771712\n");
     const auto limits =
         read("5:memory:/docker/0123\n4:cpu,cpuacct:/docker/0123\n3:cpuset:/other\n0::/\n");
-    EXPECT_EQ(limits.processors, 4U);
+    EXPECT_EQ(limits.cpus, 4U);
     EXPECT_EQ(limits.memory, 2 * kGib);
-    EXPECT_EQ(limits.memory_unused, kGib);
+    EXPECT_EQ(limits.memory_available, kGib);
 }
 
 TEST_F(GroupLimitsTest, WithoutGroupsThereIsNoLimit) {
     for (const auto* groups : {"", "nonsense\n", "0::/a/b\n"}) {
         const auto limits = read(groups);
-        EXPECT_FALSE(limits.processors || limits.memory || limits.memory_unused) << groups;
+        EXPECT_FALSE(limits.cpus || limits.memory || limits.memory_available) << groups;
     }
 }
 
@@ -88,9 +88,9 @@ TEST(ProcessShareTest, ProcessorsAreThoseItMayRunOnUnlessToldOtherwise) {
         if (CPU_ISSET(i, &before)) CPU_SET(i, &one);
     ::unsetenv("QDRANT_NUM_CPUS");
     ASSERT_EQ(::sched_setaffinity(0, sizeof one, &one), 0);
-    EXPECT_EQ(usable_processors(), 1U);
+    EXPECT_EQ(available_cpus(), 1U);
     ::setenv("QDRANT_NUM_CPUS", "7", 1);
-    EXPECT_EQ(usable_processors(), 7U);
+    EXPECT_EQ(available_cpus(), 7U);
     ::unsetenv("QDRANT_NUM_CPUS");
     ASSERT_EQ(::sched_setaffinity(0, sizeof before, &before), 0);
     EXPECT_LE(available_memory(), memory_limit());

@@ -25,7 +25,7 @@ std::string_view prefix_of(ErrorCode code) {
         case ErrorCode::kFormat:
         case ErrorCode::kValidation:
         case ErrorCode::kUnauthenticated:
-        case ErrorCode::kTokenRefused:
+        case ErrorCode::kTokenRejected:
         case ErrorCode::kStandalone:
             return "";
         case ErrorCode::kBadInput:
@@ -72,19 +72,19 @@ std::string told_of(const Error& error) {
     if (!may_name_files(error.code) || error.message.find('/') == std::string::npos) {
         return error.message;
     }
-    auto told = without_folders(error.message);
+    auto told = redact_paths(error.message);
     if (told != error.message) log_warn("api", "storage_error", "error={:?}", describe(error));
     return told;
 }
 
 }  // namespace
 
-std::string public_text(const Error& error) {
+std::string client_error_message(const Error& error) {
     if (error.code == ErrorCode::kStandalone) return "Qdrant is running in standalone mode";
     return std::string(prefix_of(error.code)) + told_of(error);
 }
 
-std::string without_folders(std::string_view text) {
+std::string redact_paths(std::string_view text) {
     std::string out;
     out.reserve(text.size());
     while (!text.empty()) {
@@ -98,7 +98,7 @@ std::string without_folders(std::string_view text) {
     return out;
 }
 
-std::string without_passwords(std::string_view text) {
+std::string redact_credentials(std::string_view text) {
     constexpr std::string_view kScheme = "://";
     std::string out;
     for (auto at = text.find(kScheme); at != std::string_view::npos; at = text.find(kScheme)) {

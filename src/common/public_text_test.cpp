@@ -7,10 +7,10 @@ namespace qdrantd {
 namespace {
 
 TEST(PublicText, UrlsLoseTheirPasswords) {
-    EXPECT_EQ(without_passwords("b of https://ann:a@b@one:6333/x to http://two/y@z?u=@"),
+    EXPECT_EQ(redact_credentials("b of https://ann:a@b@one:6333/x to http://two/y@z?u=@"),
               "b of https://one:6333/x to http://two/y@z?u=@");
-    EXPECT_EQ(without_passwords("ann@host, and no URL"), "ann@host, and no URL");
-    EXPECT_EQ(without_passwords("http://ann:secret@"), "http://");
+    EXPECT_EQ(redact_credentials("ann@host, and no URL"), "ann@host, and no URL");
+    EXPECT_EQ(redact_credentials("http://ann:secret@"), "http://");
 }
 
 }  // namespace

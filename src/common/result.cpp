@@ -47,7 +47,7 @@ std::string_view error_code_name(ErrorCode code) {
             return "cancelled";
         case ErrorCode::kPreconditionFailed:
             return "precondition failed";
-        case ErrorCode::kTokenRefused:
+        case ErrorCode::kTokenRejected:
             return "token_refused";
     }
     return "unknown";

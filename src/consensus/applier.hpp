@@ -30,7 +30,7 @@ Result<ConfContext> decode_conf_context(std::string_view bytes);
 struct AppliedBatch {
     raft::Index index = 0;
     meta::State state;
-    PlacedMembership membership;
+    IndexedMembership membership;
 
     std::vector<meta::Delta> deltas;
     std::vector<std::pair<meta::ProposalId, Result<bool>>> answers;

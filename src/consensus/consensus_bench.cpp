@@ -31,10 +31,10 @@ void propose_all(Consensus& peer, std::size_t count, std::uint64_t& counter) {
 
 void run(benchmark::State& state) {
     configure_log({.level = LogLevel::kError});
-    const auto folder = std::filesystem::temp_directory_path() /
+    const auto directory = std::filesystem::temp_directory_path() /
                         ("qdrantd_consensus_bench_" + std::to_string(Random::entropy()));
     {
-        LocalNetwork network(folder.string(), std::chrono::milliseconds(100));
+        LocalNetwork network(directory.string(), std::chrono::milliseconds(100));
         auto& first = network.found(PeerId(1));
         for (std::int64_t id = 2; id <= state.range(0); ++id) {
             const PeerId peer(static_cast<std::uint64_t>(id));
@@ -49,7 +49,7 @@ void run(benchmark::State& state) {
         }
         state.SetItemsProcessed(state.iterations() * state.range(1));
     }
-    std::filesystem::remove_all(folder);
+    std::filesystem::remove_all(directory);
 }
 
 BENCHMARK(run)

@@ -22,8 +22,8 @@ class ConsensusTest : public ::testing::Test {
   protected:
     ~ConsensusTest() override { install_fault_handler({}); }
 
-    TestFolder folder_{"consensus"};
-    LocalNetwork network_{folder_ / ""};
+    TestFolder directory_{"consensus"};
+    LocalNetwork network_{directory_ / ""};
 };
 
 template <typename T, typename Call>
@@ -53,7 +53,7 @@ TEST_F(ConsensusTest, AFounderWorksAloneAndRestarts) {
         EXPECT_EQ(*index, peer.published()->index);
         EXPECT_TRUE(network_.eventually([&] { return peer.status().leader == PeerId(1); }));
         const auto status = peer.hashed_status();
-        EXPECT_EQ(status.lane, ConsensusStatus::Lane::kWorking);
+        EXPECT_EQ(status.lane, ConsensusStatus::ThreadState::kWorking);
         EXPECT_EQ(status.identity.peer, PeerId(1));
         EXPECT_TRUE(status.is_voter);
         EXPECT_EQ(status.state_hash, peer.published()->state.hash());
@@ -63,7 +63,7 @@ TEST_F(ConsensusTest, AFounderWorksAloneAndRestarts) {
     auto& peer = network_.restart(PeerId(1), Restart{});
     EXPECT_EQ(peer.published()->state.cluster_keys().size(), 1U);
     EXPECT_TRUE(change(peer, meta::SetClusterKey{"b", "1"}).ok());
-    EXPECT_TRUE(network_.observer(PeerId(1)).told());
+    EXPECT_TRUE(network_.observer(PeerId(1)).notified());
 }
 
 TEST_F(ConsensusTest, ThreePeersAgreeAndOutliveOne) {
@@ -101,12 +101,12 @@ TEST_F(ConsensusTest, AStorageErrorRestartsTheLaneFromTheDisk) {
     ASSERT_FALSE(lost.ok());
     EXPECT_EQ(lost.error().code, ErrorCode::kInternal);
     const auto status = peer.status();
-    EXPECT_EQ(status.lane, ConsensusStatus::Lane::kStoppedWithError);
+    EXPECT_EQ(status.lane, ConsensusStatus::ThreadState::kStoppedWithError);
     EXPECT_NE(status.lane_error.find("attempt 1"), std::string::npos) << status.lane_error;
     EXPECT_FALSE(change(peer, meta::SetClusterKey{"c", "1"}).ok());
     EXPECT_EQ(peer.published()->state.cluster_keys().size(), 1U);  // reads go on
     ASSERT_TRUE(
-        network_.eventually([&] { return peer.status().lane == ConsensusStatus::Lane::kWorking; }));
+        network_.eventually([&] { return peer.status().lane == ConsensusStatus::ThreadState::kWorking; }));
     EXPECT_EQ(peer.status().lane_error, "");
     ASSERT_TRUE(change(peer, meta::SetClusterKey{"d", "1"}).ok());
     // The one whose answer was lost was in the log.
@@ -136,8 +136,8 @@ TEST_F(ConsensusTest, AFollowerShowsWhatAFailedWriteMadeDurable) {
     ASSERT_TRUE(change(leader, meta::SetClusterKey{"b", "1"}).ok());
     ASSERT_TRUE(network_.eventually([&] { return writes.load() >= 2; }));
     ASSERT_TRUE(network_.eventually(
-        [&] { return follower.status().lane == ConsensusStatus::Lane::kWorking; }));
-    const auto shows_it = [](const Published& now) {
+        [&] { return follower.status().lane == ConsensusStatus::ThreadState::kWorking; }));
+    const auto shows_it = [](const MetaSnapshot& now) {
         return now.state.cluster_keys().contains("b");
     };
     EXPECT_TRUE(network_.eventually([&] { return shows_it(*follower.published()); }));
@@ -157,14 +157,14 @@ TEST_F(ConsensusTest, AStoppedPeerAnswersEverybody) {
     EXPECT_EQ(change(peer, meta::SetClusterKey{"z", "1"}).error().code, ErrorCode::kInternal);
     EXPECT_FALSE(peer.receive({}));
     peer.stop();
-    EXPECT_EQ(peer.status().lane, ConsensusStatus::Lane::kStopped);
+    EXPECT_EQ(peer.status().lane, ConsensusStatus::ThreadState::kStopped);
     EXPECT_TRUE(peer.published());
 }
 
 TEST_F(ConsensusTest, AStartThatDoesNotFitTheStorageIsRefused) {
     network_.found(PeerId(1));
     network_.stop(PeerId(1));
-    EXPECT_EQ(network_.try_open(PeerId(1), Found{"http://again"}).error().code,
+    EXPECT_EQ(network_.try_open(PeerId(1), Bootstrap{"http://again"}).error().code,
               ErrorCode::kBadRequest);
     EXPECT_EQ(network_.try_open(PeerId(2), Restart{}).error().code, ErrorCode::kBadRequest);
     EXPECT_EQ(network_.try_open(PeerId(2), Reinit{"http://x"}).error().code,

@@ -25,7 +25,7 @@ constexpr std::uint64_t kPeerIdMax = (1ULL << 53) - 1;
 /// More rows than these are erased as a range, which costs every later reading a little.
 constexpr raft::Index kSingleErasures = 4096;
 
-Error damaged(std::string why) { return {ErrorCode::kChecksum, std::move(why)}; }
+Error corrupt(std::string why) { return {ErrorCode::kChecksum, std::move(why)}; }
 
 }  // namespace
 
@@ -39,9 +39,9 @@ Result<std::unique_ptr<DurableMeta>> DurableMeta::open(Opener opener, std::strin
         std::unique_ptr<DurableMeta>(new DurableMeta(std::move(opener), std::move(mark_path)));
     QD_TRY(meta->load_all());
     if (meta->stored_.identity.peer == PeerId{}) QD_TRY(meta->make_identity(wanted));
-    if (!meta->mark_path_.empty() && !meta->mark_) {
-        QD_ASSIGN(meta->mark_,
-                  StoreMark::create(meta->mark_path_, meta->stored_.store_number, meta->writes_));
+    if (!meta->watermark_path_.empty() && !meta->watermark_) {
+        QD_ASSIGN(meta->watermark_,
+                  StoreWatermark::create(meta->watermark_path_, meta->stored_.store_number, meta->writes_));
     }
     return meta;
 }
@@ -49,23 +49,23 @@ Result<std::unique_ptr<DurableMeta>> DurableMeta::open(Opener opener, std::strin
 Status DurableMeta::reopen() {
     QD_TRY(load_all());
     if (stored_.identity.peer != PeerId{}) return {};
-    return damaged("the metadata store has lost its identity");
+    return corrupt("the metadata store has lost its identity");
 }
 
 Status DurableMeta::load_all() {
     store_.reset();
-    mark_.reset();
-    QD_TRY(open_mark());
+    watermark_.reset();
+    QD_TRY(open_watermark());
     QD_ASSIGN(store_,
-              opener_(mark_ ? store::OpenMode::kMustExist : store::OpenMode::kOpenOrCreate));
+              opener_(watermark_ ? store::OpenMode::kMustExist : store::OpenMode::kOpenOrCreate));
     return load();
 }
 
-Status DurableMeta::open_mark() {
-    if (mark_path_.empty()) return {};
-    auto mark = StoreMark::open(mark_path_);
+Status DurableMeta::open_watermark() {
+    if (watermark_path_.empty()) return {};
+    auto mark = StoreWatermark::open(watermark_path_);
     if (mark.ok()) {
-        mark_ = std::move(*mark);
+        watermark_ = std::move(*mark);
         return {};
     }
     if (mark.error().code == ErrorCode::kNotFound) return {};
@@ -73,7 +73,7 @@ Status DurableMeta::open_mark() {
 }
 
 Status DurableMeta::make_identity(PeerId wanted) {
-    if (mark_) return damaged("the metadata store has lost its identity");
+    if (watermark_) return corrupt("the metadata store has lost its identity");
     Random random(Random::entropy());
     is_new_ = true;
     stored_.store_number = random.next();
@@ -84,7 +84,7 @@ Status DurableMeta::make_identity(PeerId wanted) {
 }
 
 template <typename T>
-Result<bool> DurableMeta::load_row(store::Family family, std::string_view key, T& out) {
+Result<bool> DurableMeta::load_row(store::ColumnFamily family, std::string_view key, T& out) {
     QD_ASSIGN(const auto row, store_->get(family, key));
     if (!row) return false;
     QD_ASSIGN(const auto payload, unseal(family, key, *row));
@@ -97,19 +97,19 @@ Status DurableMeta::load() {
     writes_ = 0;
     QD_TRY(load_row(kIdentityFamily, kIdentityKey, stored_));
     QD_TRY(load_row(kRaftFamily, kWritesKey, writes_));
-    if (mark_) {
-        if (mark_->store_number() != stored_.store_number) {
-            return damaged("the metadata store is not the one its mark belongs to");
+    if (watermark_) {
+        if (watermark_->store_number() != stored_.store_number) {
+            return corrupt("the metadata store is not the one its mark belongs to");
         }
-        if (writes_ < mark_->writes()) {
-            return damaged(fmt::format("the metadata store ends at write {}, but {} was durable",
-                                       writes_, mark_->writes()));
+        if (writes_ < watermark_->writes()) {
+            return corrupt(fmt::format("the metadata store ends at write {}, but {} was durable",
+                                       writes_, watermark_->writes()));
         }
     }
     QD_TRY(load_raft_rows());
     QD_TRY(load_log());
     QD_TRY(load_tables());
-    if (applied_ < base_.index) return damaged("the metadata log was cut beyond what is applied");
+    if (applied_ < base_.index) return corrupt("the metadata log was cut beyond what is applied");
     return {};
 }
 
@@ -120,11 +120,11 @@ Status DurableMeta::load_raft_rows() {
     if (is_member) hard_state_ = hard;
     membership_ = {};
     base_ = {};
-    book_ = {};
+    address_book_ = {};
     applied_ = 0;
     QD_TRY(load_row(kRaftFamily, kMembershipKey, membership_));
     QD_TRY(load_row(kRaftFamily, kBaseKey, base_));
-    QD_TRY(load_row(kRaftFamily, kBookKey, book_));
+    QD_TRY(load_row(kRaftFamily, kBookKey, address_book_));
     QD_TRY(load_row(kRaftFamily, kAppliedKey, applied_));
     return {};
 }
@@ -135,7 +135,7 @@ Status DurableMeta::load_log() {
     for (rows->seek(""); rows->valid(); rows->next()) {
         QD_ASSIGN(const auto index, index_of_log_key(rows->key()));
         if (index != last_index() + 1) {
-            return damaged(
+            return corrupt(
                 fmt::format("the metadata log has entry {} behind entry {}", index, last_index()));
         }
         QD_ASSIGN(const auto payload, unseal(kLogFamily, rows->key(), rows->value()));
@@ -157,7 +157,7 @@ Status DurableMeta::load_tables() {
     return rows->status();
 }
 
-void DurableMeta::put(store::WriteBatch& batch, store::Family family, std::string_view key,
+void DurableMeta::put(store::WriteBatch& batch, store::ColumnFamily family, std::string_view key,
                       std::string_view payload) const {
     batch.put(family, key, seal(family, key, payload));
 }
@@ -177,9 +177,9 @@ Status DurableMeta::write(const MetaWrite& change) {
     if (change.hard_state) put(batch, kRaftFamily, kHardStateKey, encode(*change.hard_state));
     if (change.membership) put(batch, kRaftFamily, kMembershipKey, encode(*change.membership));
     if (change.applied) put(batch, kRaftFamily, kAppliedKey, encode(*change.applied));
-    if (change.book && change.book->empty()) batch.erase(kRaftFamily, kBookKey);
-    if (change.book && !change.book->empty()) {
-        put(batch, kRaftFamily, kBookKey, encode(*change.book));
+    if (change.address_book && change.address_book->empty()) batch.erase(kRaftFamily, kBookKey);
+    if (change.address_book && !change.address_book->empty()) {
+        put(batch, kRaftFamily, kBookKey, encode(*change.address_book));
     }
     add_tables(batch, change);
     const bool promised =
@@ -238,12 +238,12 @@ Status DurableMeta::commit(store::WriteBatch& batch, bool sync, bool persist_mar
     put(batch, kRaftFamily, kWritesKey, encode(writes_ + 1));
     QD_TRY(store_->write(batch, sync ? store::Sync::kSync : store::Sync::kNoSync));
     ++writes_;
-    if (!sync || !mark_) return {};
-    const auto marked = mark_->advance(writes_);
+    if (!sync || !watermark_) return {};
+    const auto marked = watermark_->advance(writes_);
     if (persist_mark) {
         // A vote: not even a power loss may bring the store and its mark back without it.
         QD_TRY(marked);
-        return mark_->persist();
+        return watermark_->persist();
     }
     // The write is made. Without its mark, the loss of this one would go unnoticed, nothing worse.
     if (!marked.ok()) log_warn("consensus", "store_mark", "error={}", describe(marked.error()));
@@ -257,7 +257,7 @@ void DurableMeta::adopt(const MetaWrite& change) {
         membership_ = {};
         base_ = {};
         terms_.clear();
-        book_ = {};
+        address_book_ = {};
         applied_ = 0;
         state_ = {};
         snapshot_.reset();
@@ -274,7 +274,7 @@ void DurableMeta::adopt(const MetaWrite& change) {
     }
     if (change.hard_state) hard_state_ = change.hard_state;
     if (change.membership) membership_ = *change.membership;
-    if (change.book) book_ = *change.book;
+    if (change.address_book) address_book_ = *change.address_book;
     if (change.applied) applied_ = *change.applied;
     if (change.state != nullptr) state_ = *change.state;
     if (change.compact_to && *change.compact_to > base_.index) {
@@ -308,13 +308,13 @@ Result<std::vector<raft::Entry>> DurableMeta::entries(raft::Index low, raft::Ind
         raft::Entry entry;
         QD_ASSIGN(entry.index, index_of_log_key(rows->key()));
         QD_TRY(decode(payload, entry));
-        if (entry.index != low + found.size()) return damaged("the metadata log has a gap");
+        if (entry.index != low + found.size()) return corrupt("the metadata log has a gap");
         bytes += raft::entry_bytes(entry);
         if (bytes > max_bytes && !found.empty()) return found;
         found.push_back(std::move(entry));
     }
     QD_TRY(rows->status());
-    if (found.size() != high - low) return damaged("the metadata log has a gap");
+    if (found.size() != high - low) return corrupt("the metadata log has a gap");
     return found;
 }
 

@@ -31,9 +31,9 @@ struct MetaWrite {
     std::optional<raft::HardState> hard_state;
     std::optional<raft::Index> applied;
     const meta::State* state = nullptr;  // the tables at `applied`
-    std::optional<PlacedMembership> membership;
+    std::optional<IndexedMembership> membership;
     /// Addresses that a joining peer was told; empty removes them.
-    std::optional<AddressBook> book;
+    std::optional<AddressBook> address_book;
     /// Entries up to here are dropped. At most `applied`.
     std::optional<raft::Index> compact_to;
     /// The whole Raft state goes: what is left is an identity.
@@ -59,8 +59,8 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
 
     [[nodiscard]] const meta::State& state() const override { return state_; }
     [[nodiscard]] raft::Index applied() const { return applied_; }
-    [[nodiscard]] const PlacedMembership& membership() const { return membership_; }
-    [[nodiscard]] const AddressBook& book() const { return book_; }
+    [[nodiscard]] const IndexedMembership& membership() const { return membership_; }
+    [[nodiscard]] const AddressBook& address_book() const { return address_book_; }
     [[nodiscard]] raft::HardState hard_state() const {
         return hard_state_.value_or(raft::HardState{});
     }
@@ -77,17 +77,17 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
 
   private:
     DurableMeta(Opener opener, std::string mark_path)
-        : opener_(std::move(opener)), mark_path_(std::move(mark_path)) {}
+        : opener_(std::move(opener)), watermark_path_(std::move(mark_path)) {}
     Status load_all();
     Status load();
-    Status open_mark();
+    Status open_watermark();
     Status load_raft_rows();
     Status load_log();
     Status load_tables();
     Status make_identity(PeerId wanted);
     template <typename T>
-    Result<bool> load_row(store::Family family, std::string_view key, T& out);
-    void put(store::WriteBatch& batch, store::Family family, std::string_view key,
+    Result<bool> load_row(store::ColumnFamily family, std::string_view key, T& out);
+    void put(store::WriteBatch& batch, store::ColumnFamily family, std::string_view key,
              std::string_view payload) const;
     void add_log(store::WriteBatch& batch, const MetaWrite& change) const;
     void add_tables(store::WriteBatch& batch, const MetaWrite& change) const;
@@ -95,26 +95,26 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     void adopt(const MetaWrite& change);
 
     const Opener opener_;
-    const std::string mark_path_;
+    const std::string watermark_path_;
     std::function<void()> before_write_;
     std::unique_ptr<store::KvStore> store_;
-    std::unique_ptr<StoreMark> mark_;
+    std::unique_ptr<StoreWatermark> watermark_;
     bool is_new_ = false;
     std::uint64_t writes_ = 0;
 
     StoredIdentity stored_;
     std::optional<raft::HardState> hard_state_;
-    PlacedMembership membership_;
+    IndexedMembership membership_;
     LogBase base_;
     std::deque<raft::Term> terms_;  // of the entries behind base_
-    AddressBook book_;
+    AddressBook address_book_;
     raft::Index applied_ = 0;
     meta::State state_;
     mutable std::shared_ptr<const raft::Snapshot> snapshot_;  // the last one made
 };
 
 /// The database of a metadata store.
-Result<std::unique_ptr<store::KvStore>> open_families(const std::string& folder,
+Result<std::unique_ptr<store::KvStore>> open_meta_database(const std::string& directory,
                                                       store::SharedResources& shared,
                                                       store::OpenMode mode);
 

@@ -19,38 +19,38 @@ namespace qdrantd::consensus {
 
 class LocalNetwork {
   public:
-    explicit LocalNetwork(std::string folder, Duration tick = std::chrono::milliseconds(20))
-        : folder_(std::move(folder)) {
+    explicit LocalNetwork(std::string directory, Duration tick = std::chrono::milliseconds(20))
+        : directory_(std::move(directory)) {
         options_.tick = tick;
         options_.raft.election_ticks = 10;
     }
     ~LocalNetwork() {
-        for (auto& [id, place] : places_)
+        for (auto& [id, place] : endpoints_)
             place->close();
     }
 
     class Observer final : public MetaObserver {
       public:
-        void on_applied(std::shared_ptr<const Published> now, std::vector<meta::Delta>) override {
+        void on_applied(std::shared_ptr<const MetaSnapshot> now, std::vector<meta::Delta>) override {
             last_.set(std::move(now));
         }
-        void on_replaced(std::shared_ptr<const Published> now) override {
+        void on_replaced(std::shared_ptr<const MetaSnapshot> now) override {
             last_.set(std::move(now));
         }
-        [[nodiscard]] bool told() const { return last() != nullptr; }
+        [[nodiscard]] bool notified() const { return last() != nullptr; }
         /// What it was told of last; none at first.
-        [[nodiscard]] std::shared_ptr<const Published> last() const { return last_.get(); }
+        [[nodiscard]] std::shared_ptr<const MetaSnapshot> last() const { return last_.get(); }
 
       private:
-        PublishedCell last_{nullptr};
+        MetaSnapshotCell last_{nullptr};
     };
 
-    Consensus& found(PeerId peer) { return restart(peer, Found{uri_of(peer)}); }
+    Consensus& found(PeerId peer) { return restart(peer, Bootstrap{uri_of(peer)}); }
     bool join(PeerId peer, PeerId by) {
-        std::promise<Result<JoinAnswer>> answer;
+        std::promise<Result<JoinResult>> answer;
         auto future = answer.get_future();
         this->peer(by).admit({peer, uri_of(peer), false}, Deadline::after(std::chrono::seconds(30)),
-                             [&](Result<JoinAnswer> given) { answer.set_value(std::move(given)); });
+                             [&](Result<JoinResult> given) { answer.set_value(std::move(given)); });
         auto given = future.get();
         if (!given.ok()) return false;
         restart(peer, Join{std::move(*given), uri_of(peer)});
@@ -58,7 +58,7 @@ class LocalNetwork {
     }
     Consensus& restart(PeerId peer, const Start& start) {
         auto opened = try_open(peer, start);
-        auto& place = place_of(peer);
+        auto& place = endpoint_of(peer);
         const std::unique_lock lock(place.mutex);
         place.peer = std::move(opened).value();
         place.peer->start();
@@ -66,14 +66,14 @@ class LocalNetwork {
     }
     Result<std::unique_ptr<Consensus>> try_open(PeerId peer, const Start& start) {
         QD_ASSIGN(auto store,
-                  MetaStore::open(folder_ + "/" + std::to_string(peer.value), shared_, peer));
-        auto& place = place_of(peer);
+                  MetaStore::open(directory_ + "/" + std::to_string(peer.value), shared_, peer));
+        auto& place = endpoint_of(peer);
         return Consensus::open(std::move(store), start, options_, place, place.observer);
     }
-    void stop(PeerId peer) { place_of(peer).close(); }
+    void stop(PeerId peer) { endpoint_of(peer).close(); }
 
-    [[nodiscard]] Consensus& peer(PeerId peer) { return *place_of(peer).peer; }
-    [[nodiscard]] Observer& observer(PeerId peer) { return place_of(peer).observer; }
+    [[nodiscard]] Consensus& peer(PeerId peer) { return *endpoint_of(peer).peer; }
+    [[nodiscard]] Observer& observer(PeerId peer) { return endpoint_of(peer).observer; }
 
     template <typename Condition>
     bool eventually(Condition condition) {
@@ -86,8 +86,8 @@ class LocalNetwork {
     }
 
   private:
-    struct Place final : Transport {
-        explicit Place(LocalNetwork& owner) : network(owner) {}
+    struct Endpoint final : Transport {
+        explicit Endpoint(LocalNetwork& owner) : network(owner) {}
         void close() {
             std::unique_ptr<Consensus> gone;
             {
@@ -103,7 +103,7 @@ class LocalNetwork {
             const std::shared_lock lock(to->mutex);
             if (to->peer) to->peer->receive(std::move(message));
         }
-        void report_of(PeerId, Deadline, Reply<PeerReport> reply) override {
+        void request_report(PeerId, Deadline, Reply<PeerReport> reply) override {
             reply(Error{ErrorCode::kUnavailable, "no network"});
         }
         void wait_applied(PeerId, std::uint64_t, Deadline, Reply<std::uint64_t> reply) override {
@@ -120,23 +120,23 @@ class LocalNetwork {
     };
 
     static std::string uri_of(PeerId peer) { return "http://peer" + std::to_string(peer.value); }
-    Place* find(PeerId peer) {
-        const std::lock_guard lock(places_mutex_);
-        const auto found = places_.find(peer);
-        return found == places_.end() ? nullptr : found->second.get();
+    Endpoint* find(PeerId peer) {
+        const std::lock_guard lock(endpoints_mutex_);
+        const auto found = endpoints_.find(peer);
+        return found == endpoints_.end() ? nullptr : found->second.get();
     }
-    Place& place_of(PeerId peer) {
-        const std::lock_guard lock(places_mutex_);
-        auto& place = places_[peer];
-        if (!place) place = std::make_unique<Place>(*this);
+    Endpoint& endpoint_of(PeerId peer) {
+        const std::lock_guard lock(endpoints_mutex_);
+        auto& place = endpoints_[peer];
+        if (!place) place = std::make_unique<Endpoint>(*this);
         return *place;
     }
 
-    const std::string folder_;
+    const std::string directory_;
     ConsensusOptions options_;
     store::SharedResources shared_{store::SharedResources::Options{}};
-    std::mutex places_mutex_;
-    std::map<PeerId, std::unique_ptr<Place>> places_;
+    std::mutex endpoints_mutex_;
+    std::map<PeerId, std::unique_ptr<Endpoint>> endpoints_;
 };
 
 }  // namespace qdrantd::consensus

@@ -20,15 +20,15 @@ struct MembershipJob {
     bool force = false;    // kRemove
     Deadline deadline = Deadline::never();
     std::int64_t seconds = 0;
-    std::vector<Reply<JoinAnswer>> admitted;  // kAdmit
+    std::vector<Reply<JoinResult>> admitted;  // kAdmit
     Reply<bool> removed;                      // kRemove
 
-    bool fresh = false;          // this peer has seen all that was committed before the wish
+    bool passed_barrier = false;          // this peer has seen all that was committed before the wish
     bool proposed = false;       // at least one step
     bool added = false;          // kAdmit: it asked for the peer to be taken in
     bool clearing = false;       // a proposal to forget who had the address is under way
     bool announced = false;      // its proposal about the address is under way
-    std::uint64_t next_try = 0;  // tick
+    std::uint64_t retry_tick = 0;  // tick
 
     void fail(const Error& error) {
         for (auto& reply : admitted)

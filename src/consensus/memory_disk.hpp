@@ -19,35 +19,35 @@ class MemoryDisk final : public store::KvStore {
         };
     }
 
-    [[nodiscard]] Result<std::optional<std::string>> get(store::Family family,
+    [[nodiscard]] Result<std::optional<std::string>> get(store::ColumnFamily family,
                                                          std::string_view key) const override {
         return memory_->get(family, key);
     }
     [[nodiscard]] Result<std::vector<std::optional<std::string>>> get_many(
-        store::Family family, const std::vector<std::string>& keys) const override {
+        store::ColumnFamily family, const std::vector<std::string>& keys) const override {
         return memory_->get_many(family, keys);
     }
     Status write(store::WriteBatch& batch, store::Sync sync) override {
         return memory_->write(batch, sync);
     }
-    Status sync_log() override { return memory_->sync_log(); }
+    Status sync_wal() override { return memory_->sync_wal(); }
     Status flush() override { return memory_->flush(); }
     [[nodiscard]] std::uint64_t unflushed_bytes() const override {
         return memory_->unflushed_bytes();
     }
-    [[nodiscard]] std::unique_ptr<store::Iterator> iterate(store::Family family, std::string lower,
+    [[nodiscard]] std::unique_ptr<store::Iterator> iterate(store::ColumnFamily family, std::string lower,
                                                            std::string upper) const override {
         return memory_->iterate(family, std::move(lower), std::move(upper));
     }
-    Status reclaim(store::Family, std::string_view, std::string_view) override { return {}; }
-    Status copy_to(const std::string& path) override { return memory_->copy_to(path); }
+    Status reclaim(store::ColumnFamily, std::string_view, std::string_view) override { return {}; }
+    Status create_checkpoint(const std::string& path) override { return memory_->create_checkpoint(path); }
     [[nodiscard]] std::uint64_t disk_bytes() const override { return memory_->disk_bytes(); }
     [[nodiscard]] std::size_t open_files() const override { return memory_->open_files(); }
-    [[nodiscard]] std::uint64_t estimated_bytes(store::Family family) const override {
+    [[nodiscard]] std::uint64_t estimated_bytes(store::ColumnFamily family) const override {
         return memory_->estimated_bytes(family);
     }
-    [[nodiscard]] store::FamilyUse use_of(store::Family family) const override {
-        return memory_->use_of(family);
+    [[nodiscard]] store::ColumnFamilyUsage family_usage(store::ColumnFamily family) const override {
+        return memory_->family_usage(family);
     }
 
   private:

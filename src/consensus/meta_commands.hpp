@@ -14,7 +14,7 @@
 
 namespace qdrantd::consensus {
 
-inline model::CollectionConfig some_config(std::uint32_t size) {
+inline model::CollectionConfig make_test_config(std::uint32_t size) {
     model::CollectionConfig made;
     made.params.vectors.single = true;
     made.params.vectors.by_name[""] = {.size = size, .distance = model::Distance::kDot};
@@ -25,9 +25,9 @@ inline meta::Change random_change(Random& random) {
     const auto name = [&] { return std::string(1, static_cast<char>('a' + random.below(5))); };
     switch (random.below(6)) {
         case 0:
-            return meta::CreateCollection{name(), some_config(4), {{ShardId(0), {PeerId(1)}}}};
+            return meta::CreateCollection{name(), make_test_config(4), {{ShardId(0), {PeerId(1)}}}};
         case 1:
-            return meta::SetCollectionConfig{name(), 1 + random.below(3), some_config(8)};
+            return meta::SetCollectionConfig{name(), 1 + random.below(3), make_test_config(8)};
         case 2:
             return meta::RemoveCollection{name()};
         case 3:

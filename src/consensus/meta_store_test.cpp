@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 class MetaStoreTest : public ::testing::Test {
   protected:
     Result<std::unique_ptr<MetaStore>> open(PeerId wanted = {}) {
-        return MetaStore::open(folder_ / "meta", shared_, wanted);
+        return MetaStore::open(directory_ / "meta", shared_, wanted);
     }
     std::unique_ptr<DurableMeta> reopened(std::unique_ptr<DurableMeta> before = nullptr) {
         before.reset();
@@ -32,7 +32,7 @@ class MetaStoreTest : public ::testing::Test {
         return std::unique_ptr<DurableMeta>(static_cast<DurableMeta*>(opened->release()));
     }
 
-    TestFolder folder_{"meta_store"};
+    TestFolder directory_{"meta_store"};
     store::SharedResources shared_{store::SharedResources::Options{}};
 };
 
@@ -51,10 +51,10 @@ TEST_F(MetaStoreTest, DrawsAnIdentityOnceAndHonoursAWantedOneOnlyThen) {
     ASSERT_TRUE(again.ok());
     EXPECT_EQ((*again)->identity().peer, drawn);
     EXPECT_FALSE((*again)->is_new());
-    auto other = MetaStore::open(folder_ / "other", shared_, PeerId(5));
+    auto other = MetaStore::open(directory_ / "other", shared_, PeerId(5));
     ASSERT_TRUE(other.ok());
     EXPECT_EQ((*other)->identity().peer, PeerId(5));
-    EXPECT_FALSE(MetaStore::open(folder_ / "third", shared_, PeerId(1ULL << 53)).ok());
+    EXPECT_FALSE(MetaStore::open(directory_ / "third", shared_, PeerId(1ULL << 53)).ok());
 }
 
 std::vector<raft::Entry> entries(raft::Index from, raft::Index to, raft::Term term) {
@@ -69,7 +69,7 @@ void expect_same(const DurableMeta& a, const DurableMeta& b) {
     EXPECT_EQ(a.has_raft_state(), b.has_raft_state());
     EXPECT_EQ(a.hard_state(), b.hard_state());
     EXPECT_EQ(a.membership(), b.membership());
-    EXPECT_EQ(a.book(), b.book());
+    EXPECT_EQ(a.address_book(), b.address_book());
     EXPECT_EQ(a.applied(), b.applied());
     EXPECT_EQ(a.state().hash(), b.state().hash());
     ASSERT_EQ(a.first_index(), b.first_index());
@@ -96,7 +96,7 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
     begin.base = LogBase{1, 1};
     begin.applied = 1;
     begin.state = &state;
-    begin.membership = PlacedMembership{1, {{PeerId(3)}, {}}};
+    begin.membership = IndexedMembership{1, {{PeerId(3)}, {}}};
     begin.hard_state = hard;
     ASSERT_TRUE(meta->write(begin).ok());
     for (int step = 0; step < 2000 && !::testing::Test::HasFailure(); ++step) {
@@ -121,7 +121,7 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
             change.state = &state;
             if (random.chance(0.2)) {
                 change.membership =
-                    PlacedMembership{hard.commit, {{PeerId(3), PeerId(4 + random.below(3))}, {}}};
+                    IndexedMembership{hard.commit, {{PeerId(3), PeerId(4 + random.below(3))}, {}}};
             }
         }
         if (random.chance(0.1)) {
@@ -140,11 +140,11 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
             ASSERT_TRUE(decoded.ok());
             state = *decoded;
             change.state = &state;
-            change.membership = PlacedMembership{hard.commit, {{PeerId(3)}, {PeerId(9)}}};
+            change.membership = IndexedMembership{hard.commit, {{PeerId(3)}, {PeerId(9)}}};
             change.hard_state = hard;
-            change.book = AddressBook{};
+            change.address_book = AddressBook{};
         }
-        if (random.chance(0.05)) change.book = AddressBook{{PeerId(1), "http://a/"}};
+        if (random.chance(0.05)) change.address_book = AddressBook{{PeerId(1), "http://a/"}};
         if (random.chance(0.05)) change.identity = Identity{PeerId(3), 8, "http://b/"};
         ASSERT_TRUE(meta->write(change).ok());
         if (random.chance(0.05)) {
@@ -177,21 +177,21 @@ TEST(DurableMeta, EveryDamagedRowIsFound) {
     {
         auto meta = *DurableMeta::open(MemoryDisk::opener(memory), "", PeerId(3));
         auto state = meta->state();
-        state.apply({{1, 1}, meta::CreateCollection{"c", some_config(4), {}}});
+        state.apply({{1, 1}, meta::CreateCollection{"c", make_test_config(4), {}}});
         state.apply({{1, 2}, meta::SetClusterKey{"k", "1"}});
         MetaWrite begin;
         begin.base = LogBase{1, 1};
         begin.applied = 1;
         begin.state = &state;
-        begin.membership = PlacedMembership{1, {{PeerId(3)}, {}}};
+        begin.membership = IndexedMembership{1, {{PeerId(3)}, {}}};
         begin.hard_state = raft::HardState{1, PeerId(3), 1, false};
-        begin.book = AddressBook{{PeerId(1), "http://a/"}};
+        begin.address_book = AddressBook{{PeerId(1), "http://a/"}};
         const auto log = entries(2, 4, 1);
         begin.entries = &log;
         ASSERT_TRUE(meta->write(begin).ok());
     }
     std::size_t rows = 0;
-    for (store::Family family = 0; family < kFamilies; ++family) {
+    for (store::ColumnFamily family = 0; family < kFamilies; ++family) {
         std::vector<std::pair<std::string, std::string>> found;
         const auto all = memory->iterate(family, "", "");
         for (all->seek(""); all->valid(); all->next())
@@ -227,8 +227,8 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
             ASSERT_TRUE(meta->write(vote).ok());
         }
     }
-    const auto meta = folder_ / "meta";
-    const auto copy = folder_ / "copy";
+    const auto meta = directory_ / "meta";
+    const auto copy = directory_ / "copy";
     fs::copy(meta, copy, fs::copy_options::recursive);
     for (const auto& file : fs::directory_iterator(meta)) {
         if (file.path().extension() != ".log") continue;
@@ -243,10 +243,10 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
     EXPECT_EQ(lost.error().code, ErrorCode::kChecksum) << describe(lost.error());
     {
         // Another store does not pass for it.
-        auto foreign = MetaStore::open(folder_ / "foreign", shared_, {});
+        auto foreign = MetaStore::open(directory_ / "foreign", shared_, {});
         ASSERT_TRUE(foreign.ok());
     }
-    fs::rename(folder_ / "foreign", meta);
+    fs::rename(directory_ / "foreign", meta);
     EXPECT_EQ(open().error().code, ErrorCode::kChecksum);
     fs::remove_all(meta);
     fs::rename(copy, meta);
@@ -258,7 +258,7 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
 
 TEST_F(MetaStoreTest, ADamagedMarkIsRefusedAndAMissingOneIsWrittenAgain) {
     { ASSERT_NE(reopened(), nullptr); }
-    const auto mark = folder_ / "meta.mark";
+    const auto mark = directory_ / "meta.mark";
     const auto whole = *store::read_file(mark);
     fs::remove(mark);
     { ASSERT_NE(reopened(), nullptr); }
@@ -281,7 +281,7 @@ std::string hex_of(const std::string& name, std::string_view bytes) {
 }
 
 TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
-    const auto sealed = [](store::Family family, std::string_view key, const std::string& payload) {
+    const auto sealed = [](store::ColumnFamily family, std::string_view key, const std::string& payload) {
         return seal(family, key, payload);
     };
     std::string text;
@@ -296,7 +296,7 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
                                         encode(raft::HardState{4, PeerId(7), 258, true})));
     text += hex_of("membership",
                    sealed(kRaftFamily, "membership",
-                          encode(PlacedMembership{200, {{PeerId(7), PeerId(8)}, {PeerId(9)}}})));
+                          encode(IndexedMembership{200, {{PeerId(7), PeerId(8)}, {PeerId(9)}}})));
     text += hex_of("base", sealed(kRaftFamily, "base", encode(LogBase{128, 3})));
     text += hex_of("book", sealed(kRaftFamily, "book", encode(AddressBook{{PeerId(7), "u"}})));
     text += hex_of("applied", sealed(kRaftFamily, "applied", encode(std::uint64_t{250})));
@@ -305,7 +305,7 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
     state.apply({{}, meta::AdmitPeer{PeerId(8), "v"}});
     state.apply({{}, meta::PeerStarted{PeerId(7), replication::ProcessStart(70)}});
     state.apply({{}, meta::RemovePeer{PeerId(8)}});
-    state.apply({{}, meta::CreateCollection{"c", some_config(4), {{ShardId(0), {PeerId(7)}}}}});
+    state.apply({{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {PeerId(7)}}}}});
     state.apply({{}, meta::ChangeAliases{{meta::PutAlias{"a", "c"}}}});
     state.apply({{5, 6}, meta::SetClusterKey{"k", "1"}});
     for (const auto& row : state.rows_since({}))

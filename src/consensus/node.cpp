@@ -25,13 +25,13 @@ Status fault(std::string_view name) {
 
 }  // namespace
 
-Node::Node(NodeParts parts, const ConsensusOptions& options, std::uint64_t seed)
-    : parts_(parts),
+Node::Node(NodeDependencies parts, const ConsensusOptions& options, std::uint64_t seed)
+    : deps_(parts),
       options_(options),
       self_(parts.store.identity().peer),
       proposals_(Random(seed).next(), options.proposals_max) {}
 
-Result<std::unique_ptr<Node>> Node::create(NodeParts parts, const ConsensusOptions& options,
+Result<std::unique_ptr<Node>> Node::create(NodeDependencies parts, const ConsensusOptions& options,
                                            std::uint64_t seed) {
     auto node = std::unique_ptr<Node>(new Node(parts, options, seed));
     auto config = options.raft;
@@ -55,8 +55,8 @@ void Node::tick() {
     raft_->tick();
     proposals_.tick(kProposeAgainTicks);
     proposals_.expire(now_);
-    expire(reads_to_ask_);
-    for (auto& [id, waiters] : reads_asked_)
+    expire(unsent_reads_);
+    for (auto& [id, waiters] : pending_reads_)
         expire(waiters);
     std::erase_if(step_downs_, [this](StepDown& waiter) {
         if (!passed(waiter.deadline, now_)) return false;
@@ -70,7 +70,7 @@ void Node::tick() {
         return true;
     });
     expire_jobs();
-    jobs_due_ = ask_again_ = true;
+    jobs_due_ = retry_reads_ = true;
     promote_learner();
     if (std::erase_if(departing_,
                       [this](const auto& item) { return item.second.second <= ticks_; }) > 0) {
@@ -94,19 +94,19 @@ void Node::report_unreachable(PeerId peer) {
     raft_->report_snapshot(peer, false);  // one on its way went the same way
 }
 
-void Node::report_reached(PeerId peer) {
-    gone_.erase(peer);
-    raft_->report_reached(peer);
+void Node::report_reachable(PeerId peer) {
+    down_peers_.erase(peer);
+    raft_->report_reachable(peer);
 }
 
-void Node::report_gone(PeerId peer) {
-    gone_.insert(peer);
-    raft_->report_gone(peer);
+void Node::report_peer_down(PeerId peer) {
+    down_peers_.insert(peer);
+    raft_->report_peer_down(peer);
 }
 
 void Node::receive(const raft::Message& message) {
     if (message.kind == raft::MessageKind::kSnapshot && !message.snapshot) {
-        answer_snapshot_request(message);
+        handle_snapshot_request(message);
         return;
     }
     const auto done = raft_->step(message);
@@ -126,18 +126,18 @@ void Node::announce(std::string uri, Deadline deadline, Reply<bool> reply) {
 }
 
 void Node::barrier(Deadline deadline, Reply<std::uint64_t> reply) {
-    if (too_many(reads_to_ask_.size() + applied_waiters_.size())) {
+    if (exceeds_limit(unsent_reads_.size() + applied_waiters_.size())) {
         reply(Error{ErrorCode::kInternal, "too many reads are waiting"});
         return;
     }
-    reads_to_ask_.push_back({deadline, seconds_until(deadline, now_), std::move(reply)});
-    ask_again_ = true;
+    unsent_reads_.push_back({deadline, seconds_until(deadline, now_), std::move(reply)});
+    retry_reads_ = true;
 }
 
 void Node::wait_applied(raft::Index index, Deadline deadline, Reply<std::uint64_t> reply) {
-    if (parts_.store.applied() >= index) {
-        reply(parts_.store.applied());
-    } else if (too_many(applied_waiters_.size())) {
+    if (deps_.store.applied() >= index) {
+        reply(deps_.store.applied());
+    } else if (exceeds_limit(applied_waiters_.size())) {
         reply(Error{ErrorCode::kInternal, "too many reads are waiting"});
     } else {
         applied_waiters_.push_back({index, {deadline, 0, std::move(reply)}});
@@ -150,7 +150,7 @@ void Node::step_down(Deadline deadline, Reply<bool> reply) {
     raft::Index best = 0;
     for (const auto& [peer, progress] : status.peers) {
         if (peer == self_ || !status.conf.is_voter(peer) || !progress.recently_active ||
-            gone_.contains(peer))
+            down_peers_.contains(peer))
             continue;
         if (target != PeerId{} && progress.match <= best) continue;
         target = peer;
@@ -163,24 +163,24 @@ void Node::step_down(Deadline deadline, Reply<bool> reply) {
     step_downs_.push_back({deadline, std::move(reply)});
 }
 
-void Node::ask_snapshot() {
+void Node::request_snapshot() {
     if (soft_.leader == raft::kNoPeer || soft_.leader == self_) return;
     raft::Message request;
     request.kind = raft::MessageKind::kSnapshot;
     request.from = self_;
     request.to = soft_.leader;
     request.term = raft_->status().hard_state.term;
-    parts_.transport.send(std::move(request));
+    deps_.transport.send(std::move(request));
 }
 
 /// A snapshot message without a snapshot is a request; the core knows none of them. What goes back
 /// is a leader's ordinary message, which the peer ignores if it has all that.
-void Node::answer_snapshot_request(const raft::Message& message) {
+void Node::handle_snapshot_request(const raft::Message& message) {
     const auto status = raft_->status();
     if (status.role != raft::Role::kLeader || !status.conf.contains(message.from)) return;
-    auto& last = snapshots_asked_[message.from];
+    auto& last = snapshot_requests_[message.from];
     if (last != 0 && ticks_ - last < options_.raft.election_ticks) return;
-    auto snapshot = parts_.store.snapshot();
+    auto snapshot = deps_.store.snapshot();
     if (!snapshot.ok()) return;
     last = std::max<std::uint64_t>(ticks_, 1);
     raft::Message answer;
@@ -189,13 +189,13 @@ void Node::answer_snapshot_request(const raft::Message& message) {
     answer.to = message.from;
     answer.term = status.hard_state.term;
     answer.snapshot = std::move(*snapshot);
-    parts_.transport.send(std::move(answer));
+    deps_.transport.send(std::move(answer));
 }
 
-Status Node::carry_out() {
+Status Node::process_ready() {
     start_work();
     while (raft_->has_ready()) {
-        QD_TRY(carry_out_one());
+        QD_TRY(process_one_ready());
         start_work();
     }
     return {};
@@ -204,30 +204,30 @@ Status Node::carry_out() {
 void Node::start_work() {
     if (jobs_due_) run_jobs();
     if (soft_.leader == raft::kNoPeer) return;
-    proposals_.hand_over([this](const std::string& command) { return raft_->propose(command); });
-    ask_reads();
+    proposals_.submit_due([this](const std::string& command) { return raft_->propose(command); });
+    request_read_indexes();
 }
 
 /// All that wait share one question to the leader.
-void Node::ask_reads() {
-    if (reads_to_ask_.empty() || !ask_again_) return;
-    ask_again_ = false;
+void Node::request_read_indexes() {
+    if (unsent_reads_.empty() || !retry_reads_) return;
+    retry_reads_ = false;
     const auto id = raft_->read_index();
-    if (id.ok()) reads_asked_[*id] = std::exchange(reads_to_ask_, {});
+    if (id.ok()) pending_reads_[*id] = std::exchange(unsent_reads_, {});
 }
 
-Status Node::carry_out_one() {
+Status Node::process_one_ready() {
     QD_ASSIGN(auto ready, raft_->ready());
     progress_ = true;
     send_all(std::move(ready.messages));
     AppliedBatch batch{
-        parts_.store.applied(), state(), parts_.store.membership(), {}, {}, {}, false};
+        deps_.store.applied(), state(), deps_.store.membership(), {}, {}, {}, false};
     QD_TRY(apply_all(ready, batch));
     QD_TRY(write(ready, batch));
     send_all(std::move(ready.messages_after_sync));
     publish(ready, std::move(batch));
-    take_reads(ready);
-    if (ready.soft_state) take_soft_state(*ready.soft_state);
+    handle_read_states(ready);
+    if (ready.soft_state) handle_soft_state(*ready.soft_state);
     raft_->advance();
     return compact();
 }
@@ -247,7 +247,7 @@ Status Node::apply_all(const raft::Ready& ready, AppliedBatch& batch) const {
 /// Everything that this step makes durable is one batch. What application changed is synced, too,
 /// so that nobody is told of a change that a power loss would take back here.
 Status Node::write(const raft::Ready& ready, const AppliedBatch& batch) {
-    auto& store = parts_.store;
+    auto& store = deps_.store;
     MetaWrite write;
     if (ready.snapshot) write.base = LogBase{ready.snapshot->index, ready.snapshot->term};
     if (!ready.entries.empty()) write.entries = &ready.entries;
@@ -262,8 +262,8 @@ Status Node::write(const raft::Ready& ready, const AppliedBatch& batch) {
         write.identity = store.identity();
         write.identity->uri = address->second;
     }
-    if (ready.hard_state && !ready.hard_state->joining && !store.book().empty()) {
-        write.book = AddressBook{};
+    if (ready.hard_state && !ready.hard_state->joining && !store.address_book().empty()) {
+        write.address_book = AddressBook{};
     }
     write.sync = ready.must_sync || ready.snapshot || !batch.deltas.empty() || write.identity;
     if (!ready.hard_state && write.entries == nullptr && !write.applied) return {};
@@ -274,34 +274,34 @@ Status Node::write(const raft::Ready& ready, const AppliedBatch& batch) {
 
 void Node::publish(const raft::Ready& ready, AppliedBatch batch) {
     if (!ready.snapshot && ready.committed.empty()) return;
-    auto now = std::make_shared<const Published>(Published{batch.index, std::move(batch.state)});
-    parts_.published.set(now);
+    auto now = std::make_shared<const MetaSnapshot>(MetaSnapshot{batch.index, std::move(batch.state)});
+    deps_.published.set(now);
     if (ready.snapshot) {
         history_since_ = ticks_;
-        parts_.observer.on_replaced(now);
-        proposals_.forget_handed();  // some may be part of it
+        deps_.observer.on_replaced(now);
+        proposals_.mark_all_due();  // some may be part of it
     } else {
         // Also where nothing changed: somebody may wait until this entry is seen.
-        parts_.observer.on_applied(now, std::move(batch.deltas));
+        deps_.observer.on_applied(now, std::move(batch.deltas));
     }
     if (now->state.removed_peers().contains(self_) || batch.left.contains(self_)) {
-        removed_ = removed_ || knows_removal();
+        removed_ = removed_ || is_own_removal_known();
     }
-    note_left(batch);
+    record_removed_peers(batch);
     set_addresses();
     for (const auto& [id, answer] : batch.answers)
         proposals_.applied(id, answer);
-    answer_applied();
+    notify_applied_waiters();
     jobs_due_ = true;
 }
 
 /// False where what was read is the removal of this peer's former self.
-bool Node::knows_removal() const {
-    return !parts_.store.hard_state().joining && !raft_->status().conf.contains(self_);
+bool Node::is_own_removal_known() const {
+    return !deps_.store.hard_state().joining && !raft_->status().conf.contains(self_);
 }
 
-void Node::answer_applied() {
-    const auto applied = parts_.store.applied();
+void Node::notify_applied_waiters() {
+    const auto applied = deps_.store.applied();
     std::erase_if(applied_waiters_, [applied](AppliedWaiter& waiting) {
         if (waiting.index > applied) return false;
         waiting.waiter.reply(applied);
@@ -309,32 +309,32 @@ void Node::answer_applied() {
     });
 }
 
-void Node::take_reads(const raft::Ready& ready) {
+void Node::handle_read_states(const raft::Ready& ready) {
     for (const auto& read : ready.reads) {
-        auto found = reads_asked_.extract(read.id);
+        auto found = pending_reads_.extract(read.id);
         if (found.empty()) continue;
         for (auto& waiter : found.mapped())
             applied_waiters_.push_back({read.index, std::move(waiter)});
     }
-    if (!ready.reads.empty()) answer_applied();
+    if (!ready.reads.empty()) notify_applied_waiters();
     for (const auto& id : ready.lost_reads) {
-        auto found = reads_asked_.extract(id);
+        auto found = pending_reads_.extract(id);
         if (found.empty()) continue;
         for (auto& waiter : found.mapped())
-            reads_to_ask_.push_back(std::move(waiter));
+            unsent_reads_.push_back(std::move(waiter));
     }
 }
 
-void Node::take_soft_state(const raft::SoftState& soft) {
+void Node::handle_soft_state(const raft::SoftState& soft) {
     const bool other_leader = soft.leader != soft_.leader;
     soft_ = soft;
     if (!other_leader) return;
     log_info("consensus", "leader", "peer={} leader={} term={}", self_.value, soft.leader.value,
              raft_->status().hard_state.term);
-    proposals_.forget_handed();
-    jobs_due_ = ask_again_ = true;
+    proposals_.mark_all_due();
+    jobs_due_ = retry_reads_ = true;
     for (auto& job : jobs_)
-        job->next_try = 0;
+        job->retry_tick = 0;
     // Only when another one leads can the others do without this peer.
     if (soft.role == raft::Role::kLeader || soft.leader == raft::kNoPeer) return;
     for (auto& waiter : std::exchange(step_downs_, {}))
@@ -345,26 +345,26 @@ void Node::take_soft_state(const raft::SoftState& soft) {
 /// snapshot.
 Status Node::compact() {
     const auto keep = options_.compact_entries;
-    const auto& store = parts_.store;
+    const auto& store = deps_.store;
     const auto kept = store.applied() + 1 - std::min(store.first_index(), store.applied() + 1);
     if (keep == 0 || kept < keep) return {};
     MetaWrite write;
     write.compact_to = store.applied() - keep / 2;
     write.sync = false;
     log_debug("consensus", "compacted", "to={}", *write.compact_to);
-    return parts_.store.write(write);
+    return deps_.store.write(write);
 }
 
 void Node::send_all(std::vector<raft::Message> messages) {
     for (auto& message : messages)
-        parts_.transport.send(std::move(message));
+        deps_.transport.send(std::move(message));
 }
 
 void Node::fail_all(const Error& error) {
     proposals_.fail_all(error);
-    for (auto& waiter : std::exchange(reads_to_ask_, {}))
+    for (auto& waiter : std::exchange(unsent_reads_, {}))
         waiter.reply(error);
-    for (auto& [id, waiters] : std::exchange(reads_asked_, {})) {
+    for (auto& [id, waiters] : std::exchange(pending_reads_, {})) {
         for (auto& waiter : waiters)
             waiter.reply(error);
     }
@@ -378,10 +378,10 @@ void Node::fail_all(const Error& error) {
 
 void Node::describe(ConsensusStatus& status) const {
     const auto raft = raft_->status();
-    status.identity = parts_.store.identity();
+    status.identity = deps_.store.identity();
     status.term = raft.hard_state.term;
     status.commit = raft.hard_state.commit;
-    status.applied = parts_.store.applied();
+    status.applied = deps_.store.applied();
     status.pending = raft.hard_state.commit - std::min(raft.hard_state.commit, status.applied);
     status.leader = raft.leader;
     status.role = raft.role;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// One peer's consensus, step by step: inputs go in, carry_out() does what follows from them, in the
+// One peer's consensus, step by step: inputs go in, process_ready() does what follows from them, in the
 // order that raft/ready.hpp demands. No thread, no clock and no chance of its own: the same seed
 // and inputs give the same outputs, so that tests drive several of them by hand.
-// How to use: create(); then for ever set_time(), tick() by the clock, inputs, carry_out(). Several
-// inputs before one carry_out() share its sync. After an error of carry_out() or when removed():
+// How to use: create(); then for ever set_time(), tick() by the clock, inputs, process_ready(). Several
+// inputs before one process_ready() share its sync. After an error of process_ready() or when removed():
 // fail_all() and destroy it; after an error DurableMeta::reopen() and create another.
-// Thread safety: none. Ownership: borrows everything in NodeParts for life.
-// Errors: carry_out() gives those of the store, and kFormat for an entry that cannot be applied.
+// Thread safety: none. Ownership: borrows everything in NodeDependencies for life.
+// Errors: process_ready() gives those of the store, and kFormat for an entry that cannot be applied.
 #pragma once
 
 #include <map>
@@ -26,36 +26,36 @@
 
 namespace qdrantd::consensus {
 
-struct NodeParts {
+struct NodeDependencies {
     DurableMeta& store;
     Transport& transport;
     MetaObserver& observer;
-    PublishedCell& published;
+    MetaSnapshotCell& published;
 };
 
 class Node {
   public:
     /// REQUIRES: the store has Raft state. `seed` must differ at each start.
-    static Result<std::unique_ptr<Node>> create(NodeParts parts, const ConsensusOptions& options,
+    static Result<std::unique_ptr<Node>> create(NodeDependencies parts, const ConsensusOptions& options,
                                                 std::uint64_t seed);
 
     void set_time(TimePoint now) { now_ = now; }
     void tick();
     void receive(const raft::Message& message);
     void report_unreachable(PeerId peer);
-    void report_reached(PeerId peer);
-    void report_gone(PeerId peer);
+    void report_reachable(PeerId peer);
+    void report_peer_down(PeerId peer);
 
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply);
     void barrier(Deadline deadline, Reply<std::uint64_t> reply);
     void wait_applied(raft::Index index, Deadline deadline, Reply<std::uint64_t> reply);
-    void admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply);
+    void admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply);
     void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply);
     void announce(std::string uri, Deadline deadline, Reply<bool> reply);
     void step_down(Deadline deadline, Reply<bool> reply);
-    void ask_snapshot();
+    void request_snapshot();
 
-    Status carry_out();
+    Status process_ready();
     void fail_all(const Error& error);
 
     /// This peer has applied its own removal.
@@ -80,22 +80,22 @@ class Node {
         Reply<bool> reply;
     };
 
-    Node(NodeParts parts, const ConsensusOptions& options, std::uint64_t seed);
+    Node(NodeDependencies parts, const ConsensusOptions& options, std::uint64_t seed);
 
     // node.cpp
     void start_work();
-    void ask_reads();
-    Status carry_out_one();
+    void request_read_indexes();
+    Status process_one_ready();
     Status apply_all(const raft::Ready& ready, AppliedBatch& batch) const;
     Status write(const raft::Ready& ready, const AppliedBatch& batch);
     void publish(const raft::Ready& ready, AppliedBatch batch);
-    [[nodiscard]] bool knows_removal() const;
-    void take_reads(const raft::Ready& ready);
-    void take_soft_state(const raft::SoftState& soft);
-    void answer_applied();
+    [[nodiscard]] bool is_own_removal_known() const;
+    void handle_read_states(const raft::Ready& ready);
+    void handle_soft_state(const raft::SoftState& soft);
+    void notify_applied_waiters();
     Status compact();
     void send_all(std::vector<raft::Message> messages);
-    void answer_snapshot_request(const raft::Message& message);
+    void handle_snapshot_request(const raft::Message& message);
     template <typename Waiters>
     void expire(Waiters& waiters);
 
@@ -110,15 +110,15 @@ class Node {
     bool change_membership(MembershipJob& job, const raft::ConfChange& change);
     void expire_jobs();
     void promote_learner();
-    void note_left(const AppliedBatch& batch);
-    [[nodiscard]] std::uint64_t free_at(PeerId peer) const;
+    void record_removed_peers(const AppliedBatch& batch);
+    [[nodiscard]] std::uint64_t rejoin_allowed_at(PeerId peer) const;
     void set_addresses();
 
-    [[nodiscard]] const meta::State& state() const { return parts_.store.state(); }
-    [[nodiscard]] const raft::ConfState& members() const { return parts_.store.membership().conf; }
-    [[nodiscard]] bool too_many(std::size_t count) const { return count >= options_.proposals_max; }
+    [[nodiscard]] const meta::State& state() const { return deps_.store.state(); }
+    [[nodiscard]] const raft::ConfState& members() const { return deps_.store.membership().conf; }
+    [[nodiscard]] bool exceeds_limit(std::size_t count) const { return count >= options_.proposals_max; }
 
-    const NodeParts parts_;
+    const NodeDependencies deps_;
     const ConsensusOptions options_;
     const PeerId self_;
     EventLog events_;
@@ -130,22 +130,22 @@ class Node {
     bool progress_ = false;
 
     Proposals proposals_;
-    std::vector<ReadWaiter> reads_to_ask_;
-    bool ask_again_ = true;
-    std::map<raft::ReadId, std::vector<ReadWaiter>> reads_asked_;
+    std::vector<ReadWaiter> unsent_reads_;
+    bool retry_reads_ = true;
+    std::map<raft::ReadId, std::vector<ReadWaiter>> pending_reads_;
     std::vector<AppliedWaiter> applied_waiters_;
     std::vector<StepDown> step_downs_;
-    std::set<PeerId> gone_;  // whose ports refuse connections
+    std::set<PeerId> down_peers_;  // whose ports refuse connections
 
     std::vector<std::shared_ptr<MembershipJob>> jobs_;
     bool jobs_due_ = false;
     /// Ticks at which the removal of a member was seen here, and since when removals are seen.
-    std::map<PeerId, std::uint64_t> left_at_;
+    std::map<PeerId, std::uint64_t> removed_at_;
     std::uint64_t history_since_ = 0;
     /// Peers that left, whom the transport still knows for a while: they are told so.
     std::map<PeerId, std::pair<std::string, std::uint64_t>> departing_;
     std::map<PeerId, std::string> addresses_;
-    std::map<PeerId, std::uint64_t> snapshots_asked_;
+    std::map<PeerId, std::uint64_t> snapshot_requests_;
 };
 
 }  // namespace qdrantd::consensus

@@ -13,7 +13,7 @@ struct NodeCluster::Peer final : Transport, MetaObserver {
     NodeCluster* cluster = nullptr;
     std::shared_ptr<store::MemoryStore> memory = std::make_shared<store::MemoryStore>(kFamilies);
     std::unique_ptr<DurableMeta> store;
-    std::unique_ptr<PublishedCell> published;
+    std::unique_ptr<MetaSnapshotCell> published;
     std::unique_ptr<Node> node;
     std::optional<Error> failure;
     std::map<PeerId, std::string> addresses;
@@ -26,7 +26,7 @@ struct NodeCluster::Peer final : Transport, MetaObserver {
         cluster->watch(message);
         if (addresses.contains(message.to)) cluster->network_.push_back(std::move(message));
     }
-    void report_of(PeerId, Deadline, Reply<PeerReport> reply) override {
+    void request_report(PeerId, Deadline, Reply<PeerReport> reply) override {
         reply(Error{ErrorCode::kUnavailable, "no network"});
     }
     void wait_applied(PeerId, std::uint64_t, Deadline, Reply<std::uint64_t> reply) override {
@@ -35,13 +35,13 @@ struct NodeCluster::Peer final : Transport, MetaObserver {
     std::map<std::string, SendFailure> send_failures() const override { return {}; }
 
     // MetaObserver
-    void on_applied(std::shared_ptr<const Published> now,
+    void on_applied(std::shared_ptr<const MetaSnapshot> now,
                     std::vector<meta::Delta> /*deltas*/) override {
         EXPECT_GT(now->index, told);
         EXPECT_EQ(published->get(), now);
         told = now->index;
     }
-    void on_replaced(std::shared_ptr<const Published> now) override {
+    void on_replaced(std::shared_ptr<const MetaSnapshot> now) override {
         EXPECT_GT(now->index, told);
         told = now->index;
         ++replacements;
@@ -95,29 +95,29 @@ bool NodeCluster::begin(Peer& peer, const Start& start) {
     if (const auto prepared = prepare_start(*peer.store, start); !prepared.ok())
         return fail(prepared.error());
     peer.told = peer.store->applied();
-    peer.published = std::make_unique<PublishedCell>(
-        std::make_shared<const Published>(Published{peer.store->applied(), peer.store->state()}));
+    peer.published = std::make_unique<MetaSnapshotCell>(
+        std::make_shared<const MetaSnapshot>(MetaSnapshot{peer.store->applied(), peer.store->state()}));
     auto node = Node::create({*peer.store, peer, peer, *peer.published}, options, random_.next());
     if (!node.ok()) return fail(node.error());
     peer.node = std::move(*node);
     peer.node->set_time(now_);
-    carry_out(peer);
+    process_ready(peer);
     return true;
 }
 
 void NodeCluster::found(PeerId peer) {
     ASSERT_TRUE(open_store(at(peer)));
-    ASSERT_TRUE(begin(at(peer), Found{uri_of(peer)}));
+    ASSERT_TRUE(begin(at(peer), Bootstrap{uri_of(peer)}));
 }
 
-bool NodeCluster::join(PeerId peer, const JoinAnswer& answer, const std::string& uri) {
+bool NodeCluster::join(PeerId peer, const JoinResult& answer, const std::string& uri) {
     return open_store(at(peer)) && begin(at(peer), Join{answer, uri.empty() ? uri_of(peer) : uri});
 }
 
 bool NodeCluster::admit_and_join(PeerId peer, PeerId by) {
-    auto result = std::make_shared<std::optional<Result<JoinAnswer>>>();
+    auto result = std::make_shared<std::optional<Result<JoinResult>>>();
     node(by).admit({peer, uri_of(peer), false}, in_ticks(100),
-                   [result](Result<JoinAnswer> answer) { *result = std::move(answer); });
+                   [result](Result<JoinResult> answer) { *result = std::move(answer); });
     if (!run_until([&] { return result->has_value(); }, 120) || !(*result)->ok()) {
         if (result->has_value()) at(peer).failure = (*result)->error();
         return false;
@@ -148,7 +148,7 @@ void NodeCluster::tick() {
         if (!peer->node) continue;
         peer->node->set_time(now_);
         peer->node->tick();
-        carry_out(*peer);
+        process_ready(*peer);
     }
     deliver();
 }
@@ -159,26 +159,26 @@ void NodeCluster::deliver() {
         auto messages = std::exchange(network_, {});
         std::set<PeerId> touched;
         while (!messages.empty()) {
-            const auto place = random_.chance(disorder) ? random_.below(messages.size()) : 0;
+            const auto place = random_.chance(reordering) ? random_.below(messages.size()) : 0;
             const auto chosen = messages.begin() + static_cast<std::ptrdiff_t>(place);
             auto message = std::move(*chosen);
             messages.erase(chosen);
             if (random_.chance(loss) || (cut && cut(message))) continue;
-            if (random_.chance(repetition)) network_.push_back(message);
+            if (random_.chance(duplication)) network_.push_back(message);
             auto& to = at(message.to);
             if (!to.node) continue;
             to.node->receive(message);
             touched.insert(message.to);
-            if (random_.chance(0.5)) carry_out(to);
+            if (random_.chance(0.5)) process_ready(to);
         }
         for (const auto id : touched)
-            carry_out(at(id));
+            process_ready(at(id));
     }
 }
 
-void NodeCluster::carry_out(Peer& peer) {
+void NodeCluster::process_ready(Peer& peer) {
     if (!peer.node) return;
-    const auto done = peer.node->carry_out();
+    const auto done = peer.node->process_ready();
     if (!done.ok()) {
         peer.failure = done.error();
         crash(peer.id);
@@ -231,7 +231,7 @@ std::size_t NodeCluster::propose(PeerId by, meta::Change change, int ticks) {
         EXPECT_FALSE(answers_[number].has_value()) << "answered twice";
         answers_[number] = std::move(answer);
     });
-    carry_out(at(by));
+    process_ready(at(by));
     return number;
 }
 
@@ -289,7 +289,7 @@ std::set<PeerId> NodeCluster::up() const {
 Node& NodeCluster::node(PeerId peer) { return *at(peer).node; }
 DurableMeta& NodeCluster::store(PeerId peer) { return *at(peer).store; }
 store::MemoryStore& NodeCluster::disk(PeerId peer) { return *at(peer).memory; }
-std::shared_ptr<const Published> NodeCluster::published(PeerId peer) const {
+std::shared_ptr<const MetaSnapshot> NodeCluster::published(PeerId peer) const {
     return at(peer).published->get();
 }
 std::size_t NodeCluster::replacements(PeerId peer) const { return at(peer).replacements; }
@@ -299,7 +299,7 @@ const std::optional<Error>& NodeCluster::failure(PeerId peer) const {
     return place == peers_.end() ? none : place->second->failure;
 }
 
-bool NodeCluster::settled() const {
+bool NodeCluster::converged() const {
     const auto who = leader();
     if (who == PeerId{}) return false;
     const auto status = peers_.at(who)->node->raft_status();

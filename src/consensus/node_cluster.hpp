@@ -33,7 +33,7 @@ class NodeCluster {
 
     void found(PeerId peer);
     /// Opens the store anew and joins; false when that failed.
-    bool join(PeerId peer, const JoinAnswer& answer, const std::string& uri = "");
+    bool join(PeerId peer, const JoinResult& answer, const std::string& uri = "");
     /// Asks `by` until it has answered; then the peer joins. False when refused or too slow.
     bool admit_and_join(PeerId peer, PeerId by);
     void crash(PeerId peer);
@@ -64,24 +64,24 @@ class NodeCluster {
     DurableMeta& store(PeerId peer);
     store::MemoryStore& disk(PeerId peer);
     [[nodiscard]] std::set<PeerId> up() const;
-    [[nodiscard]] std::shared_ptr<const Published> published(PeerId peer) const;
+    [[nodiscard]] std::shared_ptr<const MetaSnapshot> published(PeerId peer) const;
     [[nodiscard]] std::size_t replacements(PeerId peer) const;
     /// What stopped the peer's lane.
     [[nodiscard]] const std::optional<Error>& failure(PeerId peer) const;
     /// All that are up have applied the same and agree on a leader.
-    [[nodiscard]] bool settled() const;
+    [[nodiscard]] bool converged() const;
     static std::string uri_of(PeerId peer);
     Deadline in_ticks(int ticks) const { return Deadline::at(now_ + tick_ * ticks); }
 
     /// Of messages: lost, delivered twice, delivered out of order.
     double loss = 0;
-    double repetition = 0;
-    double disorder = 0;
+    double duplication = 0;
+    double reordering = 0;
     std::function<bool(const raft::Message&)> cut;  // true: never arrives
     ConsensusOptions options;
 
   private:
-    void carry_out(Peer& peer);
+    void process_ready(Peer& peer);
     void deliver();
     void watch(const raft::Message& message);
     void check(Peer& peer);

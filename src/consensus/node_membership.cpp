@@ -17,8 +17,8 @@ constexpr std::uint64_t kDepartingTicks = 50;
 
 }  // namespace
 
-void Node::admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply) {
-    if (too_many(jobs_.size())) {
+void Node::admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) {
+    if (exceeds_limit(jobs_.size())) {
         reply(Error{ErrorCode::kInternal, "too many membership changes are waiting"});
         return;
     }
@@ -42,11 +42,11 @@ void Node::admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply
     // One that becomes a member meanwhile was taken in by another member, and is not to start over.
     job->added = !members().contains(job->peer);
     jobs_.push_back(job);
-    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->fresh = index.ok(); });
+    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
 }
 
 void Node::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) {
-    if (too_many(jobs_.size())) {
+    if (exceeds_limit(jobs_.size())) {
         reply(Error{ErrorCode::kInternal, "too many membership changes are waiting"});
         return;
     }
@@ -58,7 +58,7 @@ void Node::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> r
     job->seconds = seconds_until(deadline, now_);
     job->removed = std::move(reply);
     jobs_.push_back(job);
-    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->fresh = index.ok(); });
+    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
 }
 
 void Node::run_jobs() {
@@ -66,7 +66,7 @@ void Node::run_jobs() {
     // By index: replies and barriers may bring further jobs.
     for (std::size_t i = 0; i < jobs_.size();) {
         const auto job = jobs_[i];
-        if (job->fresh && run(*job)) {
+        if (job->passed_barrier && run(*job)) {
             jobs_.erase(jobs_.begin() + static_cast<std::ptrdiff_t>(i));
         } else {
             ++i;
@@ -106,7 +106,7 @@ bool Node::run_admission(MembershipJob& job) {
         return true;
     }
     if (!member) {
-        if (ticks_ < free_at(job.peer)) return false;
+        if (ticks_ < rejoin_allowed_at(job.peer)) return false;
         if (change_membership(job,
                               {raft::ConfChangeKind::kAddLearner, job.peer,
                                encode(ConfContext{.membership_only = false, .uri = job.uri})})) {
@@ -121,8 +121,8 @@ bool Node::run_admission(MembershipJob& job) {
         propose(meta::PutPeer{job.peer, job.uri}, job.deadline, [](const Result<bool>&) {});
         return false;
     }
-    JoinAnswer answer;
-    answer.cluster_id = parts_.store.identity().cluster_id;
+    JoinResult answer;
+    answer.cluster_id = deps_.store.identity().cluster_id;
     answer.founder = soft_.leader != raft::kNoPeer ? soft_.leader : members().voters.front();
     answer.uris = state().peers();
     for (auto& reply : job.admitted)
@@ -175,7 +175,7 @@ bool Node::run_removal(MembershipJob& job) {
         return false;
     }
     // What is in the log and not applied yet may give it shards.
-    if (!job.force && raft_->status().last_index > parts_.store.applied()) return false;
+    if (!job.force && raft_->status().last_index > deps_.store.applied()) return false;
     const raft::ConfChange change{raft::ConfChangeKind::kRemove, job.peer,
                                   encode(ConfContext{.membership_only = false, .uri = ""})};
     if (const auto allowed = raft::apply_conf_change(members(), change); !allowed.ok()) {
@@ -189,14 +189,14 @@ bool Node::run_removal(MembershipJob& job) {
 }
 
 bool Node::change_membership(MembershipJob& job, const raft::ConfChange& change) {
-    if (ticks_ < job.next_try || soft_.leader == raft::kNoPeer) return false;
+    if (ticks_ < job.retry_tick || soft_.leader == raft::kNoPeer) return false;
     const auto proposed = raft_->propose_conf_change(change);
     if (proposed.ok()) {
         job.proposed = true;
-        job.next_try = ticks_ + kAgainTicks;
+        job.retry_tick = ticks_ + kAgainTicks;
         log_debug("consensus", "membership_proposed", "{}", raft::describe(change));
     } else {
-        job.next_try = ticks_ + 1;
+        job.retry_tick = ticks_ + 1;
         log_debug("consensus", "membership_waits", "change={} error={}", raft::describe(change),
                   qdrantd::describe(proposed.error()));
     }
@@ -221,15 +221,15 @@ void Node::promote_learner() {
     }
 }
 
-void Node::note_left(const AppliedBatch& batch) {
+void Node::record_removed_peers(const AppliedBatch& batch) {
     if (batch.membership_changed) {
         log_info("consensus", "members", "peer={} index={} {}", self_.value, batch.membership.index,
                  raft::describe(batch.membership.conf));
         for (auto& job : jobs_)
-            job->next_try = 0;
+            job->retry_tick = 0;
     }
     for (const auto peer : batch.left) {
-        left_at_[peer] = ticks_;
+        removed_at_[peer] = ticks_;
         const auto known = addresses_.find(peer);
         if (known != addresses_.end()) departing_[peer] = {known->second, ticks_ + kDepartingTicks};
     }
@@ -237,10 +237,10 @@ void Node::note_left(const AppliedBatch& batch) {
 
 /// From which tick on the id may be a member's again: messages to its former self, and leaders of
 /// its time, are gone by then.
-std::uint64_t Node::free_at(PeerId peer) const {
+std::uint64_t Node::rejoin_allowed_at(PeerId peer) const {
     const auto pause = 2 * options_.raft.election_ticks;
-    const auto seen = left_at_.find(peer);
-    if (seen != left_at_.end()) return seen->second + pause;
+    const auto seen = removed_at_.find(peer);
+    if (seen != removed_at_.end()) return seen->second + pause;
     const bool was_member =
         state().removed_peers().contains(peer) || state().peers().contains(peer);
     return was_member ? history_since_ + pause : 0;
@@ -248,16 +248,16 @@ std::uint64_t Node::free_at(PeerId peer) const {
 
 void Node::set_addresses() {
     auto addresses = state().peers();
-    addresses.try_emplace(self_, parts_.store.identity().uri);
+    addresses.try_emplace(self_, deps_.store.identity().uri);
     // A joining peer hears from leaders that its tables do not know yet.
-    for (const auto& [peer, uri] : parts_.store.book()) {
+    for (const auto& [peer, uri] : deps_.store.address_book()) {
         if (!state().removed_peers().contains(peer)) addresses.try_emplace(peer, uri);
     }
     for (const auto& [peer, place] : departing_)
         addresses.try_emplace(peer, place.first);
     if (addresses == addresses_) return;
     addresses_ = std::move(addresses);
-    parts_.transport.set_peers(addresses_);
+    deps_.transport.set_peers(addresses_);
 }
 
 }  // namespace qdrantd::consensus

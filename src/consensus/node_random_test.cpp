@@ -21,8 +21,8 @@ class History {
         form();
         if (::testing::Test::HasFailure()) return;
         cluster_.loss = random_.chance(0.5) ? random_.unit() * 0.2 : 0;
-        cluster_.repetition = random_.chance(0.5) ? random_.unit() * 0.3 : 0;
-        cluster_.disorder = random_.chance(0.5) ? random_.unit() * 0.5 : 0;
+        cluster_.duplication = random_.chance(0.5) ? random_.unit() * 0.3 : 0;
+        cluster_.reordering = random_.chance(0.5) ? random_.unit() * 0.5 : 0;
         for (int step = 0; step < 250 && !::testing::Test::HasFailure(); ++step) {
             one_step();
             for (auto ticks = random_.below(4); ticks > 0; --ticks)
@@ -42,7 +42,7 @@ class History {
             members_.insert(PeerId(id));
         }
         members_.insert(PeerId(1));
-        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.settled(); }));
+        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
     }
 
     void one_step() {
@@ -72,7 +72,7 @@ class History {
                 cluster_.cut = {};
                 break;
             case 4:
-                if (!up.empty()) cluster_.node(some(up)).ask_snapshot();
+                if (!up.empty()) cluster_.node(some(up)).request_snapshot();
                 break;
             default: {
                 const auto peer = some(members_);
@@ -94,14 +94,14 @@ class History {
     }
 
     void heal() {
-        cluster_.loss = cluster_.repetition = cluster_.disorder = 0;
+        cluster_.loss = cluster_.duplication = cluster_.reordering = 0;
         cluster_.cut = {};
         ASSERT_TRUE(cluster_.run_until([this] {
             for (const auto peer : members_) {
                 // A write that was to fail may still do so.
                 if (!cluster_.is_up(peer)) restart(peer);
             }
-            return cluster_.up().size() == members_.size() && cluster_.settled();
+            return cluster_.up().size() == members_.size() && cluster_.converged();
         }));
         const auto& state = cluster_.published(cluster_.leader())->state;
         std::size_t answered = 0;
@@ -174,7 +174,7 @@ std::uint64_t run_with_crash_at(std::uint64_t seed, std::uint64_t n) {
     }
     EXPECT_TRUE(cluster.run_until([&] {
         revive();
-        return cluster.up().size() == 3 && cluster.settled();
+        return cluster.up().size() == 3 && cluster.converged();
     })) << "crash at point "
         << n;
     install_fault_handler({});

@@ -32,14 +32,14 @@ class NodeTest : public ::testing::Test {
         for (std::uint64_t id = 2; id <= static_cast<std::uint64_t>(peers); ++id) {
             ASSERT_TRUE(cluster_.admit_and_join(PeerId(id), kOne)) << error_of(PeerId(id));
         }
-        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.settled(); }));
+        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
     }
     [[nodiscard]] std::string error_of(PeerId peer) const {
         const auto& failure = cluster_.failure(peer);
         return failure ? describe(*failure) : "";
     }
     void expect_settled() {
-        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.settled(); }));
+        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
         const auto who = cluster_.leader();
         for (const auto peer : cluster_.up()) {
             EXPECT_EQ(cluster_.published(peer)->state.hash(),
@@ -159,7 +159,7 @@ TEST_F(NodeTest, APeerAsksForASnapshotAndIgnoresWhatItHas) {
     expect_settled();
     const auto peer = follower();
     const auto before = cluster_.replacements(peer);
-    cluster_.node(peer).ask_snapshot();
+    cluster_.node(peer).request_snapshot();
     cluster_.run(5);
     EXPECT_EQ(cluster_.replacements(peer), before);
     // One that hears no appends gets ahead by it.
@@ -170,7 +170,7 @@ TEST_F(NodeTest, APeerAsksForASnapshotAndIgnoresWhatItHas) {
     cluster_.run(3);
     EXPECT_FALSE(cluster_.answer(number).has_value());
     cluster_.cut = {};
-    cluster_.node(peer).ask_snapshot();
+    cluster_.node(peer).request_snapshot();
     expect_settled();
 }
 
@@ -214,7 +214,7 @@ TEST_F(NodeTest, ADeadPeerIsRemovedAndComesBackWithAnEmptyDisk) {
 TEST_F(NodeTest, AMemberThatLostItsDiskIsTakenInAnewUnderItsId) {
     form(3);
     ASSERT_TRUE(
-        cluster_.change(kOne, meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kThree}}}})
+        cluster_.change(kOne, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kThree}}}})
             .ok());
     cluster_.crash(kThree);
     cluster_.wipe(kThree);
@@ -230,7 +230,7 @@ TEST_F(NodeTest, RemovalIsRefusedWhileThereAreShardsUnlessForced) {
     ASSERT_TRUE(
         cluster_
             .change(kOne,
-                    meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kThree, kTwo}}}})
+                    meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kThree, kTwo}}}})
             .ok());
     const auto refused = cluster_.remove(kTwo, kThree);
     EXPECT_EQ(refused.error(),
@@ -243,14 +243,14 @@ TEST_F(NodeTest, RemovalIsRefusedWhileThereAreShardsUnlessForced) {
 TEST_F(NodeTest, AnAddressIsTakenOverOnlyFromAPeerWithoutShards) {
     form(2);
     ASSERT_TRUE(
-        cluster_.change(kOne, meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kTwo}}}})
+        cluster_.change(kOne, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kTwo}}}})
             .ok());
-    std::optional<Result<JoinAnswer>> answer;
+    std::optional<Result<JoinResult>> answer;
     const auto ask = [&] {
         answer.reset();
         cluster_.node(kOne).admit({kThree, NodeCluster::uri_of(kTwo), false},
                                   cluster_.in_ticks(100),
-                                  [&](Result<JoinAnswer> given) { answer = std::move(given); });
+                                  [&](Result<JoinResult> given) { answer = std::move(given); });
         return cluster_.run_until([&] { return answer.has_value(); }, 120);
     };
     ASSERT_TRUE(ask());
@@ -268,9 +268,9 @@ TEST_F(NodeTest, AnAddressIsTakenOverOnlyFromAPeerWithoutShards) {
 
 TEST_F(NodeTest, AMemberTellsItsNewAddress) {
     form(3);
-    std::optional<Result<JoinAnswer>> answer;
+    std::optional<Result<JoinResult>> answer;
     cluster_.node(kTwo).admit({kThree, "http://moved", true}, cluster_.in_ticks(100),
-                              [&](Result<JoinAnswer> given) { answer = std::move(given); });
+                              [&](Result<JoinResult> given) { answer = std::move(given); });
     ASSERT_TRUE(cluster_.run_until([&] { return answer.has_value(); }, 120));
     ASSERT_TRUE(answer->ok()) << describe(answer->error());
     EXPECT_EQ((*answer)->uris.at(kThree), "http://moved");
@@ -279,7 +279,7 @@ TEST_F(NodeTest, AMemberTellsItsNewAddress) {
     // A stranger with a log of its own is not one of us.
     answer.reset();
     cluster_.node(kTwo).admit({kFour, "http://four", true}, cluster_.in_ticks(100),
-                              [&](Result<JoinAnswer> given) { answer = std::move(given); });
+                              [&](Result<JoinResult> given) { answer = std::move(given); });
     ASSERT_TRUE(cluster_.run_until([&] { return answer.has_value(); }, 120));
     EXPECT_EQ(answer->error().code, ErrorCode::kBadRequest);
     std::optional<Result<bool>> announced;
@@ -294,7 +294,7 @@ TEST_F(NodeTest, ReinitMakesASurvivorTheOnlyVoterAndOthersJoinItAnew) {
     form(3);
     ASSERT_TRUE(
         cluster_
-            .change(kOne, meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kOne, kTwo}}}})
+            .change(kOne, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kOne, kTwo}}}})
             .ok());
     expect_settled();
     const auto old_cluster = cluster_.store(kTwo).identity().cluster_id;
@@ -320,14 +320,14 @@ TEST_F(NodeTest, ReinitMakesASurvivorTheOnlyVoterAndOthersJoinItAnew) {
 
 TEST_F(NodeTest, AProposalThatReachesTheLogTwiceIsAppliedOnce) {
     form(3);
-    cluster_.repetition = 0.5;
-    cluster_.disorder = 0.3;
+    cluster_.duplication = 0.5;
+    cluster_.reordering = 0.3;
     const auto peer = follower();
     std::vector<std::size_t> numbers;
     for (int i = 0; i < 30; ++i) {
         const auto name = "c" + std::to_string(i);
         numbers.push_back(cluster_.propose(
-            peer, meta::CreateCollection{name, some_config(4), {{ShardId(0), {kOne}}}}));
+            peer, meta::CreateCollection{name, make_test_config(4), {{ShardId(0), {kOne}}}}));
         cluster_.tick();
     }
     cluster_.run(20);
@@ -343,7 +343,7 @@ TEST_F(NodeTest, EqualChangesUnderWayShareOneProposal) {
     cluster_.found(kOne);
     const auto before = cluster_.published(kOne)->index;
     std::vector<Result<bool>> answers;
-    const auto create = meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kOne}}}};
+    const auto create = meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kOne}}}};
     for (int i = 0; i < 3; ++i) {
         cluster_.node(kOne).propose(create, cluster_.in_ticks(10),
                                     [&](const Result<bool>& answer) { answers.push_back(answer); });
@@ -377,7 +377,7 @@ TEST_F(NodeTest, AnEntryOfAnUnknownKindStopsApplicationAndIsNeverSkipped) {
     const auto at = cluster_.published(kTwo)->index;
     cluster_.crash(kTwo);
     // What a newer build would have written.
-    auto bytes = meta::encode({{9, 9}, meta::Nothing{}});
+    auto bytes = meta::encode({{9, 9}, meta::NoOp{}});
     bytes.back() = 99;
     {
         auto& store = cluster_.store(kOne);

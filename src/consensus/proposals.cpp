@@ -43,7 +43,7 @@ void Proposals::add(meta::Change change, Deadline deadline, std::int64_t seconds
     const bool is_key = std::holds_alternative<meta::SetClusterKey>(change);
     if (!is_key && !pending_.empty()) {
         auto& last = pending_.rbegin()->second;
-        if (!last.handed && last.content == content) {
+        if (!last.submitted && last.content == content) {
             last.waiters.push_back({deadline, seconds, std::move(reply)});
             return;
         }
@@ -57,23 +57,23 @@ void Proposals::add(meta::Change change, Deadline deadline, std::int64_t seconds
     pending_.emplace(id, std::move(fresh));
 }
 
-void Proposals::hand_over(const Propose& propose) {
+void Proposals::submit_due(const Propose& propose) {
     for (auto at = pending_.begin(); at != pending_.end();) {
         const auto place = at++;
         auto& pending = place->second;
         if (!pending.due) continue;
-        const auto handed = propose(pending.command);
-        if (handed.ok()) {
+        const auto submitted = propose(pending.command);
+        if (submitted.ok()) {
             pending.due = false;
-            pending.handed = true;
+            pending.submitted = true;
             pending.age = 0;
-        } else if (handed.error().code != ErrorCode::kUnavailable) {
-            answer(place, handed.error());
+        } else if (submitted.error().code != ErrorCode::kUnavailable) {
+            answer(place, submitted.error());
         }
     }
 }
 
-void Proposals::forget_handed() {
+void Proposals::mark_all_due() {
     for (auto& [id, pending] : pending_)
         pending.due = true;
 }
@@ -98,7 +98,7 @@ void Proposals::expire(TimePoint now) {
         const auto late = std::stable_partition(pending.waiters.begin(), pending.waiters.end(),
                                                 [&](const Waiter& w) { return !passed(w); });
         for (auto waiter = late; waiter != pending.waiters.end(); ++waiter) {
-            waiter->reply(pending.handed ? not_committed_error(waiter->seconds)
+            waiter->reply(pending.submitted ? not_committed_error(waiter->seconds)
                                          : no_leader_error(waiter->seconds));
             --waiters_;
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proposals under way and those who wait for them. A proposal is handed to the leader again, under
 // the same id, until it is applied here or nobody waits any more; meta applies an id once.
-// How to use: add(); hand_over() whenever a leader may take them; applied() for each applied
+// How to use: add(); submit_due() whenever a leader may take them; applied() for each applied
 // command; expire() by the clock. Thread safety: none. Ownership: owns the replies.
 // Errors: texts of the cluster's spec, §3.2. Units: ages in ticks.
 #pragma once
@@ -32,11 +32,11 @@ class Proposals {
     /// each write of one takes its place in the order. Answers at once when there are too many.
     void add(meta::Change change, Deadline deadline, std::int64_t seconds, Reply<bool> reply);
 
-    /// Calls `propose` for each one that is due: new, sent before forget_handed(), or old.
+    /// Calls `propose` for each one that is due: new, sent before mark_all_due(), or old.
     using Propose = std::function<Status(const std::string& command)>;
-    void hand_over(const Propose& propose);
+    void submit_due(const Propose& propose);
     /// The leader changed: all are due again.
-    void forget_handed();
+    void mark_all_due();
     /// One tick passed; a proposal of `again` ticks is due again.
     void tick(std::uint32_t again);
 
@@ -56,7 +56,7 @@ class Proposals {
         std::string command;
         std::vector<Waiter> waiters;
         bool due = true;
-        bool handed = false;  // at least once
+        bool submitted = false;  // at least once
         std::uint32_t age = 0;
     };
     using Table = std::map<meta::ProposalId, Pending>;  // in the order of add()

@@ -13,9 +13,9 @@ class ProposalsTest : public ::testing::Test {
                        [this](const Result<bool>& result) { answers_ += result.ok() ? 1 : 0; });
     }
     /// The commands that the leader gets, in their order.
-    std::vector<meta::Command> hand_over() {
+    std::vector<meta::Command> submit_due() {
         std::vector<meta::Command> commands;
-        proposals_.hand_over([&](const std::string& command) -> Status {
+        proposals_.submit_due([&](const std::string& command) -> Status {
             commands.push_back(meta::decode_command(command).value());
             return {};
         });
@@ -30,7 +30,7 @@ TEST_F(ProposalsTest, EachWriteOfAKeyTakesItsPlace) {
     const std::vector<std::string> values = {"1", "2", "1", "1"};
     for (const auto& value : values)
         add(meta::SetClusterKey{"k", value});
-    const auto commands = hand_over();
+    const auto commands = submit_due();
     ASSERT_EQ(commands.size(), values.size());
     for (std::size_t i = 0; i < values.size(); ++i) {
         EXPECT_EQ(commands[i].change, meta::Change(meta::SetClusterKey{"k", values[i]}));
@@ -46,7 +46,7 @@ TEST_F(ProposalsTest, OnlyTheNewestIsShared) {
     add(second);
     add(second);
     add(first);
-    const auto commands = hand_over();
+    const auto commands = submit_due();
     ASSERT_EQ(commands.size(), 3U);
     EXPECT_EQ(commands[0].change, first);
     EXPECT_EQ(commands[1].change, second);

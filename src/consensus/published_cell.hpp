@@ -10,22 +10,22 @@
 
 namespace qdrantd::consensus {
 
-class PublishedCell {
+class MetaSnapshotCell {
   public:
-    explicit PublishedCell(std::shared_ptr<const Published> first) : now_(std::move(first)) {}
+    explicit MetaSnapshotCell(std::shared_ptr<const MetaSnapshot> first) : now_(std::move(first)) {}
 
-    [[nodiscard]] std::shared_ptr<const Published> get() const {
+    [[nodiscard]] std::shared_ptr<const MetaSnapshot> get() const {
         const std::lock_guard lock(mutex_);
         return now_;
     }
-    void set(std::shared_ptr<const Published> now) {
+    void set(std::shared_ptr<const MetaSnapshot> now) {
         const std::lock_guard lock(mutex_);
         now_.swap(now);
     }
 
   private:
     mutable std::mutex mutex_;
-    std::shared_ptr<const Published> now_;
+    std::shared_ptr<const MetaSnapshot> now_;
 };
 
 }  // namespace qdrantd::consensus

@@ -16,15 +16,15 @@
 namespace qdrantd::consensus {
 
 // Families of the store, in its order. On disk: do not renumber.
-inline constexpr store::Family kIdentityFamily = 0;
-inline constexpr store::Family kLogFamily = 1;
-inline constexpr store::Family kRaftFamily = 2;
-inline constexpr store::Family kTablesFamily = 3;
+inline constexpr store::ColumnFamily kIdentityFamily = 0;
+inline constexpr store::ColumnFamily kLogFamily = 1;
+inline constexpr store::ColumnFamily kRaftFamily = 2;
+inline constexpr store::ColumnFamily kTablesFamily = 3;
 inline constexpr std::size_t kFamilies = 4;
 
-std::string seal(store::Family family, std::string_view key, std::string_view payload);
+std::string seal(store::ColumnFamily family, std::string_view key, std::string_view payload);
 /// A view into `bytes`.
-Result<std::string_view> unseal(store::Family family, std::string_view key, std::string_view bytes);
+Result<std::string_view> unseal(store::ColumnFamily family, std::string_view key, std::string_view bytes);
 
 std::string log_key(raft::Index index);
 Result<raft::Index> index_of_log_key(std::string_view key);
@@ -37,10 +37,10 @@ struct StoredIdentity {
 };
 
 /// A membership and the index of the entry that brought it.
-struct PlacedMembership {
+struct IndexedMembership {
     raft::Index index = 0;
     raft::ConfState conf;
-    bool operator==(const PlacedMembership&) const = default;
+    bool operator==(const IndexedMembership&) const = default;
 };
 
 /// The place behind which the log begins.
@@ -55,7 +55,7 @@ using AddressBook = std::map<PeerId, std::string>;
 std::string encode(const StoredIdentity& value);
 std::string encode(const raft::Entry& value);  // without its index, which is the key
 std::string encode(const raft::HardState& value);
-std::string encode(const PlacedMembership& value);
+std::string encode(const IndexedMembership& value);
 std::string encode(const LogBase& value);
 std::string encode(const AddressBook& value);
 std::string encode(std::uint64_t value);
@@ -63,7 +63,7 @@ std::string encode(std::uint64_t value);
 Status decode(std::string_view bytes, StoredIdentity& out);
 Status decode(std::string_view bytes, raft::Entry& out);
 Status decode(std::string_view bytes, raft::HardState& out);
-Status decode(std::string_view bytes, PlacedMembership& out);
+Status decode(std::string_view bytes, IndexedMembership& out);
 Status decode(std::string_view bytes, LogBase& out);
 Status decode(std::string_view bytes, AddressBook& out);
 Status decode(std::string_view bytes, std::uint64_t& out);

@@ -19,13 +19,13 @@ std::string_view role_name(raft::Role role) {
     return "Follower";
 }
 
-std::string_view lane_name(ConsensusStatus::Lane lane) {
+std::string_view thread_state_name(ConsensusStatus::ThreadState lane) {
     switch (lane) {
-        case ConsensusStatus::Lane::kWorking:
+        case ConsensusStatus::ThreadState::kWorking:
             return "working";
-        case ConsensusStatus::Lane::kStopped:
+        case ConsensusStatus::ThreadState::kStopped:
             return "stopped";
-        case ConsensusStatus::Lane::kStoppedWithError:
+        case ConsensusStatus::ThreadState::kStoppedWithError:
             return "stopped_with_err";
     }
     return "stopped";
@@ -40,11 +40,11 @@ PeerReport make_report(const ConsensusStatus& status, std::string version) {
     report.applied = status.applied;
     if (status.role) report.role = role_name(*status.role);
     report.is_voter = status.is_voter;
-    report.lane = lane_name(status.lane);
+    report.lane = thread_state_name(status.lane);
     report.lane_error = status.lane_error;
     report.last_update_unix_ms = status.last_update_unix_ms;
     report.state_hash = status.state_hash;
-    report.metadata_level = meta::kMetadataLevel;
+    report.metadata_level = meta::kCurrentFeatureVersion;
     return report;
 }
 

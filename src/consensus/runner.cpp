@@ -50,7 +50,7 @@ Runner::Runner(std::unique_ptr<DurableMeta> store, ConsensusOptions options, Tra
     : options_(options),
       transport_(transport),
       observer_(observer),
-      published_(std::make_shared<const Published>(Published{store->applied(), store->state()})),
+      published_(std::make_shared<const MetaSnapshot>(MetaSnapshot{store->applied(), store->state()})),
       store_(std::move(store)) {}
 
 Runner::~Runner() { stop(); }
@@ -58,13 +58,13 @@ Runner::~Runner() { stop(); }
 Status Runner::make_node() {
     QD_ASSIGN(node_, Node::create({*store_, transport_, observer_, published_}, options_,
                                   Random::entropy()));
-    status_.lane = ConsensusStatus::Lane::kWorking;
+    status_.lane = ConsensusStatus::ThreadState::kWorking;
     status_.last_update_unix_ms = the_clock().wall_micros() / 1000;
     if (node_->removed()) {
-        end_lane(ConsensusStatus::Lane::kStopped,
+        stop_with_state(ConsensusStatus::ThreadState::kStopped,
                  {ErrorCode::kInternal, "this peer was removed from the cluster"});
     }
-    show();
+    publish_status();
     return {};
 }
 
@@ -72,7 +72,7 @@ void Runner::start() {
     const std::lock_guard lock(thread_mutex_);
     if (thread_.joinable()) return;
     next_tick_ = healthy_since_ = the_clock().now();
-    warn_unheard_at_ = next_tick_ + options_.tick * kUnheardTicks;
+    warn_no_contact_at_ = next_tick_ + options_.tick * kUnheardTicks;
     thread_ = std::thread([this] { run(); });
 }
 
@@ -94,7 +94,7 @@ void Runner::stop() {
     const Error why{ErrorCode::kInternal, "the consensus of this peer has stopped"};
     for (auto& task : rest.tasks)
         task(nullptr, why);
-    if (node_) end_lane(ConsensusStatus::Lane::kStopped, why);
+    if (node_) stop_with_state(ConsensusStatus::ThreadState::kStopped, why);
 }
 
 bool Runner::post_task(Task& task) {
@@ -142,9 +142,9 @@ void Runner::step_down(Deadline deadline, Reply<bool> reply) {
     });
 }
 
-void Runner::admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply) {
-    post<JoinAnswer>(std::move(reply), [request = std::move(request), deadline](
-                                           Node& node, Reply<JoinAnswer> answer) mutable {
+void Runner::admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) {
+    post<JoinResult>(std::move(reply), [request = std::move(request), deadline](
+                                           Node& node, Reply<JoinResult> answer) mutable {
         node.admit(std::move(request), deadline, std::move(answer));
     });
 }
@@ -171,9 +171,9 @@ void Runner::wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uin
                         });
 }
 
-void Runner::ask_snapshot() {
+void Runner::request_snapshot() {
     Task task = [](Node* node, const Error&) {
-        if (node != nullptr) node->ask_snapshot();
+        if (node != nullptr) node->request_snapshot();
     };
     post_task(task);  // lost when the inbox is full, as when there is no leader
 }
@@ -185,16 +185,16 @@ void Runner::report_unreachable(PeerId peer) {
     post_task(task);  // only a hint
 }
 
-void Runner::report_reached(PeerId peer) {
+void Runner::report_reachable(PeerId peer) {
     Task task = [peer](Node* node, const Error&) {
-        if (node != nullptr) node->report_reached(peer);
+        if (node != nullptr) node->report_reachable(peer);
     };
     post_task(task);  // the next heartbeat says the same
 }
 
-void Runner::report_gone(PeerId peer) {
+void Runner::report_peer_down(PeerId peer) {
     Task task = [peer](Node* node, const Error&) {
-        if (node != nullptr) node->report_gone(peer);
+        if (node != nullptr) node->report_peer_down(peer);
     };
     post_task(task);  // an election comes later then
 }
@@ -223,8 +223,8 @@ void Runner::run() {
     const Error why{ErrorCode::kInternal, "the consensus of this peer is stopping"};
     for (auto& task : taken.tasks)
         task(nullptr, why);
-    if (node_) end_lane(ConsensusStatus::Lane::kStopped, why);
-    show();
+    if (node_) stop_with_state(ConsensusStatus::ThreadState::kStopped, why);
+    publish_status();
 }
 
 TimePoint Runner::next_wake() const { return node_ ? next_tick_ : retry_at_; }
@@ -253,22 +253,22 @@ void Runner::work(Inbox& taken) {
         run_ticks(now);
         for (const auto& message : taken.messages)
             node_->receive(message);
-        watch_joining(now, !taken.messages.empty());
+        check_join_progress(now, !taken.messages.empty());
     }
     for (auto& task : taken.tasks)
-        task(node_.get(), refusal_);
+        task(node_.get(), rejection_);
     if (!node_) return;
-    const auto done = node_->carry_out();
+    const auto done = node_->process_ready();
     if (!done.ok()) {
         fail(done.error());
     } else if (node_->removed()) {
         log_warn("consensus", "removed", "peer={}", store_->identity().peer.value);
-        end_lane(ConsensusStatus::Lane::kStopped,
+        stop_with_state(ConsensusStatus::ThreadState::kStopped,
                  {ErrorCode::kInternal, "this peer was removed from the cluster"});
     } else if (attempt_ > 0 && now - healthy_since_ >= kHealthyTime) {
         attempt_ = 0;
     }
-    show();
+    publish_status();
 }
 
 void Runner::run_ticks(TimePoint now) {
@@ -280,14 +280,14 @@ void Runner::run_ticks(TimePoint now) {
 }
 
 /// Others reach a new peer only by the address that it gave; nothing else shows a wrong one.
-void Runner::watch_joining(TimePoint now, bool heard) {
-    if (heard || !store_->hard_state().joining) warn_unheard_at_ = TimePoint::max();
-    if (now < warn_unheard_at_) return;
+void Runner::check_join_progress(TimePoint now, bool heard) {
+    if (heard || !store_->hard_state().joining) warn_no_contact_at_ = TimePoint::max();
+    if (now < warn_no_contact_at_) return;
     const auto wait = options_.tick * kUnheardTicks;
     log_warn("consensus", "no member has sent this joining peer anything; is its address right?",
              "uri={} seconds={}", store_->identity().uri,
              std::chrono::ceil<std::chrono::seconds>(wait).count());
-    warn_unheard_at_ = now + wait;
+    warn_no_contact_at_ = now + wait;
 }
 
 void Runner::fail(const Error& error) {
@@ -299,7 +299,7 @@ void Runner::fail(const Error& error) {
         const auto factor = std::int64_t{1} << std::min<std::uint32_t>(attempt_ - 1, 16);
         retry_at = the_clock().now() + std::min<Duration>(kFirstPause * factor, kLongestPause);
     }
-    end_lane(ConsensusStatus::Lane::kStoppedWithError,
+    stop_with_state(ConsensusStatus::ThreadState::kStoppedWithError,
              {ErrorCode::kInternal, "consensus has stopped: " + error.message}, retry_at);
 }
 
@@ -307,16 +307,16 @@ void Runner::restart(TimePoint now) {
     retry_at_ = TimePoint::max();
     auto ready = store_->reopen();
     if (ready.ok()) {
-        show_recovered();
+        publish_recovered_state();
         auto node =
             Node::create({*store_, transport_, observer_, published_}, options_, Random::entropy());
         if (node.ok()) {
             node_ = std::move(*node);
             next_tick_ = healthy_since_ = now;
-            refusal_ = {};
+            rejection_ = {};
             log_info("consensus", "lane_restarted", "attempt={}", attempt_);
             const std::lock_guard lock(status_mutex_);
-            status_.lane = ConsensusStatus::Lane::kWorking;
+            status_.lane = ConsensusStatus::ThreadState::kWorking;
             status_.lane_error.clear();
             status_retry_at_ = TimePoint::max();
             return;
@@ -327,23 +327,23 @@ void Runner::restart(TimePoint now) {
 }
 
 /// A write that was reported as failed may be durable all the same, and no later entry tells of it.
-void Runner::show_recovered() {
+void Runner::publish_recovered_state() {
     if (store_->applied() <= published_.get()->index) return;
     const auto now =
-        std::make_shared<const Published>(Published{store_->applied(), store_->state()});
+        std::make_shared<const MetaSnapshot>(MetaSnapshot{store_->applied(), store_->state()});
     published_.set(now);
     observer_.on_replaced(now);
 }
 
-void Runner::end_lane(ConsensusStatus::Lane lane, const Error& why, TimePoint retry_at) {
-    refusal_ = why;
+void Runner::stop_with_state(ConsensusStatus::ThreadState lane, const Error& why, TimePoint retry_at) {
+    rejection_ = why;
     retry_at_ = retry_at;
     {
         const std::lock_guard lock(status_mutex_);
         status_.lane = lane;
         status_.leader = {};
         status_.role.reset();
-        status_.lane_error = lane == ConsensusStatus::Lane::kStoppedWithError ? why.message : "";
+        status_.lane_error = lane == ConsensusStatus::ThreadState::kStoppedWithError ? why.message : "";
         status_retry_at_ = retry_at;
         status_attempt_ = attempt_;
     }
@@ -352,7 +352,7 @@ void Runner::end_lane(ConsensusStatus::Lane lane, const Error& why, TimePoint re
     node_.reset();
 }
 
-void Runner::show() {
+void Runner::publish_status() {
     const std::lock_guard lock(status_mutex_);
     if (!node_) {
         status_.identity = store_->identity();
@@ -362,7 +362,7 @@ void Runner::show() {
     if (node_->take_progress()) status_.last_update_unix_ms = the_clock().wall_micros() / 1000;
 }
 
-ConsensusStatus Runner::status_at(const std::shared_ptr<const Published>& now) const {
+ConsensusStatus Runner::status_at(const std::shared_ptr<const MetaSnapshot>& now) const {
     ConsensusStatus status;
     {
         const std::lock_guard lock(status_mutex_);

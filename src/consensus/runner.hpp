@@ -23,7 +23,7 @@ class Runner final : public Consensus {
     /// Once, before start().
     Status make_node();
 
-    [[nodiscard]] std::shared_ptr<const Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const MetaSnapshot> published() const override {
         return published_.get();
     }
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override;
@@ -35,12 +35,12 @@ class Runner final : public Consensus {
     [[nodiscard]] ConsensusStatus hashed_status() const override;
     bool receive(raft::Message message) override;
     void report_unreachable(PeerId peer) override;
-    void report_reached(PeerId peer) override;
-    void report_gone(PeerId peer) override;
-    void admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply) override;
+    void report_reachable(PeerId peer) override;
+    void report_peer_down(PeerId peer) override;
+    void admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) override;
     void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) override;
     void announce(std::string uri, Deadline deadline, Reply<bool> reply) override;
-    void ask_snapshot() override;
+    void request_snapshot() override;
     void wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uint64_t> reply) override;
 
   private:
@@ -61,29 +61,29 @@ class Runner final : public Consensus {
     bool wait_for_input(Inbox& taken);
     void work(Inbox& taken);
     void run_ticks(TimePoint now);
-    void watch_joining(TimePoint now, bool heard);
+    void check_join_progress(TimePoint now, bool heard);
     void restart(TimePoint now);
-    void show_recovered();
+    void publish_recovered_state();
     void fail(const Error& error);
-    void end_lane(ConsensusStatus::Lane lane, const Error& why,
+    void stop_with_state(ConsensusStatus::ThreadState lane, const Error& why,
                   TimePoint retry_at = TimePoint::max());
-    void show();
-    [[nodiscard]] ConsensusStatus status_at(const std::shared_ptr<const Published>& now) const;
+    void publish_status();
+    [[nodiscard]] ConsensusStatus status_at(const std::shared_ptr<const MetaSnapshot>& now) const;
     [[nodiscard]] TimePoint next_wake() const;
 
     const ConsensusOptions options_;
     Transport& transport_;
     MetaObserver& observer_;
-    PublishedCell published_;
+    MetaSnapshotCell published_;
 
     // Of the lane.
     const std::unique_ptr<DurableMeta> store_;
     std::unique_ptr<Node> node_;
-    Error refusal_;  // why there is no node
+    Error rejection_;  // why there is no node
     TimePoint next_tick_{};
     TimePoint retry_at_ = TimePoint::max();
     TimePoint healthy_since_{};
-    TimePoint warn_unheard_at_ = TimePoint::max();
+    TimePoint warn_no_contact_at_ = TimePoint::max();
     std::uint32_t attempt_ = 0;
 
     std::mutex inbox_mutex_;
@@ -94,7 +94,7 @@ class Runner final : public Consensus {
     ConsensusStatus status_;
     TimePoint status_retry_at_ = TimePoint::max();
     std::uint32_t status_attempt_ = 0;
-    mutable std::shared_ptr<const Published> hashed_;
+    mutable std::shared_ptr<const MetaSnapshot> hashed_;
     mutable std::uint64_t hash_ = 0;
 
     std::mutex thread_mutex_;

@@ -19,7 +19,7 @@ class StandaloneMeta final : public MetaLog {
     StandaloneMeta(std::unique_ptr<DurableMeta> store, MetaObserver& observer)
         : observer_(observer), store_(std::move(store)), published_(make_published()) {}
 
-    [[nodiscard]] std::shared_ptr<const Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const MetaSnapshot> published() const override {
         const std::lock_guard lock(published_mutex_);
         return published_;
     }
@@ -35,8 +35,8 @@ class StandaloneMeta final : public MetaLog {
     }
 
   private:
-    [[nodiscard]] std::shared_ptr<const Published> make_published() const {
-        return std::make_shared<const Published>(Published{store_->applied(), store_->state()});
+    [[nodiscard]] std::shared_ptr<const MetaSnapshot> make_published() const {
+        return std::make_shared<const MetaSnapshot>(MetaSnapshot{store_->applied(), store_->state()});
     }
 
     Result<bool> run(meta::Change change, Deadline deadline) {
@@ -76,7 +76,7 @@ class StandaloneMeta final : public MetaLog {
     std::string failure_;
 
     mutable std::mutex published_mutex_;  // taken after mutex_
-    std::shared_ptr<const Published> published_;
+    std::shared_ptr<const MetaSnapshot> published_;
 };
 
 }  // namespace

@@ -14,11 +14,11 @@ namespace {
 
 class Observer final : public MetaObserver {
   public:
-    void on_applied(std::shared_ptr<const Published> now,
+    void on_applied(std::shared_ptr<const MetaSnapshot> now,
                     std::vector<meta::Delta> deltas) override {
         seen.emplace_back(now->index, std::move(deltas));
     }
-    void on_replaced(std::shared_ptr<const Published>) override { ADD_FAILURE() << "replaced"; }
+    void on_replaced(std::shared_ptr<const MetaSnapshot>) override { ADD_FAILURE() << "replaced"; }
 
     std::vector<std::pair<std::uint64_t, std::vector<meta::Delta>>> seen;
 };
@@ -31,15 +31,15 @@ Result<bool> propose(MetaLog& log, meta::Change change) {
 }
 
 TEST(StandaloneMeta, AppliesPublishesTellsAndKeeps) {
-    const TestFolder folder("standalone");
+    const TestFolder directory("standalone");
     store::SharedResources shared{store::SharedResources::Options{}};
     Observer observer;
     std::uint64_t hash = 0;
     {
-        auto log = make_standalone_meta(*MetaStore::open(folder / "meta", shared, {}), observer);
+        auto log = make_standalone_meta(*MetaStore::open(directory / "meta", shared, {}), observer);
         ASSERT_TRUE(log.ok()) << describe(log.error());
-        EXPECT_TRUE(*propose(**log, meta::CreateCollection{"c", some_config(4), {}}));
-        EXPECT_EQ(propose(**log, meta::CreateCollection{"c", some_config(4), {}}).error().code,
+        EXPECT_TRUE(*propose(**log, meta::CreateCollection{"c", make_test_config(4), {}}));
+        EXPECT_EQ(propose(**log, meta::CreateCollection{"c", make_test_config(4), {}}).error().code,
                   ErrorCode::kAlreadyExists);
         EXPECT_TRUE(*propose(**log, meta::SetClusterKey{"k", "1"}));
         EXPECT_FALSE(*propose(**log, meta::RemoveCollection{"d"}));
@@ -52,7 +52,7 @@ TEST(StandaloneMeta, AppliesPublishesTellsAndKeeps) {
         EXPECT_EQ(observer.seen[1].first, 2U);
         hash = (*log)->published()->state.hash();
     }
-    auto log = make_standalone_meta(*MetaStore::open(folder / "meta", shared, {}), observer);
+    auto log = make_standalone_meta(*MetaStore::open(directory / "meta", shared, {}), observer);
     ASSERT_TRUE(log.ok()) << describe(log.error());
     EXPECT_EQ((*log)->published()->index, 2U);
     EXPECT_EQ((*log)->published()->state.hash(), hash);
@@ -82,9 +82,9 @@ class LeavingTest : public ::testing::Test {
   protected:
     LeavingTest() {
         meta::State state;
-        state.apply({{}, meta::CreateCollection{"c", some_config(4), {{ShardId(0), {kSelf}}}}});
+        state.apply({{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kSelf}}}}});
         EXPECT_TRUE(store_->write({.state = &state}).ok());
-        EXPECT_TRUE(prepare_start(*store_, Found{"http://a/"}).ok());
+        EXPECT_TRUE(prepare_start(*store_, Bootstrap{"http://a/"}).ok());
     }
     /// Logs `change`; `commit` tells how far the peer knows the log to be committed.
     void log(const meta::Change& change, raft::Index commit) {
@@ -128,13 +128,13 @@ TEST_F(LeavingTest, ItFoundsAClusterAgain) {
     EXPECT_FALSE(store_->has_raft_state());
     EXPECT_EQ(store_->identity(), (Identity{kSelf, 0, ""}));
     ASSERT_TRUE(leave_cluster(*store_).ok()) << "nothing to do";
-    ASSERT_TRUE(prepare_start(*store_, Found{"http://b/"}).ok());
+    ASSERT_TRUE(prepare_start(*store_, Bootstrap{"http://b/"}).ok());
     EXPECT_EQ(store_->state().peers().at(kSelf), "http://b/");
     EXPECT_NE(store_->state().collection("c"), nullptr);
 }
 
 TEST_F(LeavingTest, AMemberAmongOthersStays) {
-    const PlacedMembership both{1, {{kSelf, PeerId(2)}, {}}};
+    const IndexedMembership both{1, {{kSelf, PeerId(2)}, {}}};
     ASSERT_TRUE(store_->write({.membership = both}).ok());
     const auto refused = leave_cluster(*store_);
     EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
@@ -142,7 +142,7 @@ TEST_F(LeavingTest, AMemberAmongOthersStays) {
 }
 
 TEST_F(LeavingTest, AShardElsewhereIsNotForgotten) {
-    log(meta::CreateCollection{"d", some_config(4), {{ShardId(3), {PeerId(9)}}}}, 2);
+    log(meta::CreateCollection{"d", make_test_config(4), {{ShardId(3), {PeerId(9)}}}}, 2);
     const auto refused = leave_cluster(*store_);
     ASSERT_FALSE(refused.ok());
     EXPECT_NE(refused.error().message.find("shard 3 of collection `d`"), std::string::npos);

@@ -22,18 +22,18 @@ Status begin(DurableMeta& store, const std::string& uri, LogBase base, const met
     write.base = base;
     write.applied = base.index;
     write.state = &state;
-    write.membership = PlacedMembership{base.index, {{self}, {}}};
+    write.membership = IndexedMembership{base.index, {{self}, {}}};
     write.hard_state = raft::HardState{base.term, raft::kNoPeer, base.index, false};
-    write.book = AddressBook{};
+    write.address_book = AddressBook{};
     return store.write(write);
 }
 
-Status found(DurableMeta& store, const Found& how) {
+Status found(DurableMeta& store, const Bootstrap& how) {
     if (store.has_raft_state()) {
         return Error{ErrorCode::kBadRequest, "this peer is a member of a cluster already"};
     }
     auto state = store.state();
-    state.become_founded(store.identity().peer, how.uri);
+    state.found_cluster(store.identity().peer, how.uri);
     return begin(store, how.uri, {1, 1}, state);
 }
 
@@ -42,7 +42,7 @@ Status join(DurableMeta& store, const Join& how) {
     write.forget_raft = true;
     write.identity = Identity{store.identity().peer, how.answer.cluster_id, how.uri};
     write.hard_state = raft::HardState{0, raft::kNoPeer, 0, true};
-    write.book = how.answer.uris;
+    write.address_book = how.answer.uris;
     return store.write(write);
 }
 
@@ -115,7 +115,7 @@ Status leave_cluster(DurableMeta& store) {
     QD_TRY(apply_logged(store, store.last_index(), batch));
     QD_TRY(check_only_member(batch, self));
     QD_TRY(check_has_all_shards(batch.state, self));
-    batch.state.become_alone(self);
+    batch.state.become_standalone(self);
     MetaWrite write;
     write.forget_raft = true;
     write.identity = Identity{self, 0, ""};
@@ -128,7 +128,7 @@ Status leave_cluster(DurableMeta& store) {
 }
 
 Status prepare_start(DurableMeta& store, const Start& start) {
-    if (const auto* how = std::get_if<Found>(&start)) return found(store, *how);
+    if (const auto* how = std::get_if<Bootstrap>(&start)) return found(store, *how);
     if (const auto* how = std::get_if<Join>(&start)) return join(store, *how);
     if (!store.has_raft_state()) {
         return Error{ErrorCode::kBadRequest, "this peer is not a member of a cluster"};

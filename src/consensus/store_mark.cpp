@@ -6,23 +6,23 @@ namespace qdrantd::consensus {
 namespace {
 
 // Turn, store number, writes.
-constexpr store::MarkFile::Layout kLayout{.version = 1, .count = 3, .turn = 0};
+constexpr store::WatermarkFile::Layout kLayout{.version = 1, .count = 3, .counter_index = 0};
 
 }  // namespace
 
-Result<std::unique_ptr<StoreMark>> StoreMark::create(const std::string& path,
+Result<std::unique_ptr<StoreWatermark>> StoreWatermark::create(const std::string& path,
                                                      std::uint64_t store_number,
                                                      std::uint64_t writes) {
-    QD_ASSIGN(auto file, store::MarkFile::create(path, kLayout, {0, store_number, writes}));
-    return std::unique_ptr<StoreMark>(new StoreMark(std::move(file)));
+    QD_ASSIGN(auto file, store::WatermarkFile::create(path, kLayout, {0, store_number, writes}));
+    return std::unique_ptr<StoreWatermark>(new StoreWatermark(std::move(file)));
 }
 
-Result<std::unique_ptr<StoreMark>> StoreMark::open(const std::string& path) {
-    QD_ASSIGN(auto file, store::MarkFile::open(path, kLayout));
-    return std::unique_ptr<StoreMark>(new StoreMark(std::move(file)));
+Result<std::unique_ptr<StoreWatermark>> StoreWatermark::open(const std::string& path) {
+    QD_ASSIGN(auto file, store::WatermarkFile::open(path, kLayout));
+    return std::unique_ptr<StoreWatermark>(new StoreWatermark(std::move(file)));
 }
 
-Status StoreMark::advance(std::uint64_t writes) {
+Status StoreWatermark::advance(std::uint64_t writes) {
     return file_->write({0, store_number(), writes});
 }
 

@@ -4,7 +4,7 @@
 // back with less than the mark may have forgotten a vote and must not be used.
 // How to use: create() for a new store, advance() after each synced write; persist() where even a
 // power loss must not age the mark. Format: docs/formats/meta-store.md. Thread safety: none.
-// Ownership: owns its file. Errors: those of store::MarkFile.
+// Ownership: owns its file. Errors: those of store::WatermarkFile.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +16,12 @@
 
 namespace qdrantd::consensus {
 
-class StoreMark {
+class StoreWatermark {
   public:
-    static Result<std::unique_ptr<StoreMark>> create(const std::string& path,
+    static Result<std::unique_ptr<StoreWatermark>> create(const std::string& path,
                                                      std::uint64_t store_number,
                                                      std::uint64_t writes);
-    static Result<std::unique_ptr<StoreMark>> open(const std::string& path);
+    static Result<std::unique_ptr<StoreWatermark>> open(const std::string& path);
 
     /// Which store it speaks of.
     [[nodiscard]] std::uint64_t store_number() const { return file_->numbers()[1]; }
@@ -30,9 +30,9 @@ class StoreMark {
     Status persist() { return file_->persist(); }
 
   private:
-    explicit StoreMark(std::unique_ptr<store::MarkFile> file) : file_(std::move(file)) {}
+    explicit StoreWatermark(std::unique_ptr<store::WatermarkFile> file) : file_(std::move(file)) {}
 
-    std::unique_ptr<store::MarkFile> file_;
+    std::unique_ptr<store::WatermarkFile> file_;
 };
 
 }  // namespace qdrantd::consensus

@@ -8,7 +8,7 @@
 
 namespace qdrantd {
 
-Status open_file_memory(const std::string& /*folder*/) {
+Status open_file_backed_heap(const std::string& /*folder*/) {
     return Error{ErrorCode::kUnsupported, "this build has the allocator of a sanitizer"};
 }
 
@@ -132,17 +132,17 @@ int make_arena(unsigned& arena) {
     return ::mallctl("arenas.create", &arena, &length, static_cast<void*>(&chosen), kPointerBytes);
 }
 
-int nameless_file(const std::string& folder) {
-    const int file = ::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+int nameless_file(const std::string& directory) {
+    const int file = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     if (file >= 0 || (errno != EOPNOTSUPP && errno != EISDIR && errno != ENOENT)) return file;
-    auto path = folder + "/memory-XXXXXX";
+    auto path = directory + "/memory-XXXXXX";
     const int named = ::mkostemp(path.data(), O_CLOEXEC);
     if (named >= 0) ::unlink(path.c_str());
     return named;
 }
 
 void* allocate(std::size_t size) noexcept {
-    if (FileMemory::wanted()) {
+    if (FileBackedHeap::wanted()) {
         const int flags = flags_of_arena.load(std::memory_order_relaxed);
         // Where the files have no room, RAM may.
         if (void* const found = flags != 0 ? ::mallocx(size, flags) : nullptr; found != nullptr)
@@ -153,13 +153,13 @@ void* allocate(std::size_t size) noexcept {
 
 }  // namespace
 
-Status open_file_memory(const std::string& folder) {
+Status open_file_backed_heap(const std::string& directory) {
     const auto failed = [](const char* what) {
         return Error{ErrorCode::kIo,
                      fmt::format("memory in files: {}: {}", what, std::strerror(errno))};
     };
     if (range.base != nullptr) return {};
-    const int file = nameless_file(folder);
+    const int file = nameless_file(directory);
     if (file < 0) return failed("no file in the storage folder");
     void* const base =
         ::mmap(nullptr, kRange, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -171,8 +171,8 @@ Status open_file_memory(const std::string& folder) {
     range.file = file;
     range.base = static_cast<std::byte*>(base);
     // As long as the process lives: it is never destroyed.
-    alignas(CoveredPages) static std::byte room[sizeof(CoveredPages)];
-    new (room) CoveredPages(CoveredPages::of_heap({range.base, kRange}, file));
+    alignas(MappingGuard) static std::byte room[sizeof(MappingGuard)];
+    new (room) MappingGuard(MappingGuard::for_heap({range.base, kRange}, file));
     unsigned arena = 0;
     if (const int error = make_arena(arena); error != 0) {
         errno = error;
@@ -180,7 +180,7 @@ Status open_file_memory(const std::string& folder) {
     }
     // Threads keep nothing of it for themselves, or ordinary pieces would come to lie there.
     flags_of_arena.store(static_cast<int>(MALLOCX_ARENA(arena)) | MALLOCX_TCACHE_NONE);
-    FileMemory::set_open(true);
+    FileBackedHeap::set_open(true);
     return {};
 }
 

@@ -12,7 +12,7 @@ namespace qdrantd {
 audit::Options to_audit_options(const AuditSettings& settings) {
     const auto output = settings.output;
     audit::Options options;
-    options.folder = settings.dir;
+    options.directory = settings.dir;
     options.rotation = settings.rotation;
     options.files_max = settings.max_log_files;
     options.trust_forwarded = settings.trust_forwarded_headers;

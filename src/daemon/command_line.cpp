@@ -21,10 +21,10 @@ constexpr int kBadCommandLine = 2;
 constexpr int kBadSnapshotFlag = 101;
 
 /// `PATH:NAME`, cut at the last colon. Nothing where it is no such pair.
-std::optional<RestoreFlags::One> parse_snapshot_flag(const std::string& text) {
+std::optional<RestoreFlags::CollectionSnapshot> parse_snapshot_flag(const std::string& text) {
     const auto colon = text.rfind(':');
     if (colon == std::string::npos) return std::nullopt;
-    RestoreFlags::One one{text.substr(0, colon), text.substr(colon + 1)};
+    RestoreFlags::CollectionSnapshot one{text.substr(0, colon), text.substr(colon + 1)};
     if (one.path.empty() || one.collection.empty() ||
         one.collection.find_first_of("/\\") != std::string::npos) {
         return std::nullopt;

@@ -15,11 +15,11 @@ namespace qdrantd {
 
 /// What is restored before the server takes requests.
 struct RestoreFlags {
-    struct One {
+    struct CollectionSnapshot {
         std::string path, collection;
-        bool operator==(const One&) const = default;
+        bool operator==(const CollectionSnapshot&) const = default;
     };
-    std::vector<One> collections;
+    std::vector<CollectionSnapshot> collections;
     std::string storage;  // path of a full snapshot; wins over `collections`
     bool force = false;   // replaces what is there
     bool operator==(const RestoreFlags&) const = default;

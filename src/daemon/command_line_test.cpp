@@ -85,7 +85,7 @@ TEST(CommandLineTest, SnapshotsAreSplitAtTheLastColon) {
     const auto parsed = parse_command_line(
         {"--snapshot", "a:b.snapshot:c", "--collection-snapshot", "/x/y:z", "-f"}, {});
     EXPECT_FALSE(parsed.exit_status);
-    const std::vector<RestoreFlags::One> wanted{{"a:b.snapshot", "c"}, {"/x/y", "z"}};
+    const std::vector<RestoreFlags::CollectionSnapshot> wanted{{"a:b.snapshot", "c"}, {"/x/y", "z"}};
     EXPECT_EQ(parsed.options.restore.collections, wanted);
     EXPECT_TRUE(parsed.options.restore.force);
     EXPECT_EQ(parse_command_line({"--storage-snapshot", "/a"}, {}).options.restore.storage, "/a");

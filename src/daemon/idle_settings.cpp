@@ -38,7 +38,7 @@ constexpr std::array kIdleSettings{
 
 }  // namespace
 
-std::optional<std::string_view> why_idle(std::string_view key, const ConfigValue& value) {
+std::optional<std::string_view> reason_ignored(std::string_view key, const ConfigValue& value) {
     const auto* found =
         std::find_if(kIdleSettings.begin(), kIdleSettings.end(), [key](const auto& idle) {
             return idle.key.ends_with('.') ? key.starts_with(idle.key) : key == idle.key;

@@ -12,6 +12,6 @@ namespace qdrantd {
 
 /// Why the setting has no effect; empty where its value asks for nothing, none where nobody knows
 /// it.
-std::optional<std::string_view> why_idle(std::string_view key, const ConfigValue& value);
+std::optional<std::string_view> reason_ignored(std::string_view key, const ConfigValue& value);
 
 }  // namespace qdrantd

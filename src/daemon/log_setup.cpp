@@ -86,7 +86,7 @@ LogOptions to_log_options(const LoggerSettings& settings, bool terminal) {
     return options;
 }
 
-void begin_log(const LoggerSettings& settings, bool terminal) {
+void setup_log(const LoggerSettings& settings, bool terminal) {
     set_log_file_buffer(settings.on_disk.buffer_size_bytes);
     configure_log(to_log_options(settings, terminal));
 }

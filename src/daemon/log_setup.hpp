@@ -28,7 +28,7 @@ std::optional<LogLevels> parse_log_levels(std::string_view directives);
 /// `terminal` tells whether stdout is one. REQUIRES: settings came from load_settings().
 LogOptions to_log_options(const LoggerSettings& settings, bool terminal);
 /// Sets the log of this process up, at first or anew.
-void begin_log(const LoggerSettings& settings, bool terminal);
+void setup_log(const LoggerSettings& settings, bool terminal);
 
 /// The lines printed before the first log record: name, versions, where the REST API listens.
 /// Colours on a terminal only.

@@ -33,5 +33,5 @@ int main(int argc, char** argv) {
         return 1;
     }
     qdrantd::metrics::set_allocator_reader(qdrantd::allocator_statistics);
-    return qdrantd::serve(*loaded, qdrantd::open_file_memory, qdrantd::build_commit());
+    return qdrantd::serve(*loaded, qdrantd::open_file_backed_heap, qdrantd::build_commit());
 }

@@ -40,26 +40,26 @@ std::size_t raise_open_files_limit() {
     const auto files = static_cast<std::size_t>(limit.rlim_cur);
     if (files < kFewFiles) {
         log_warn("daemon", "few_open_files", "limit={} connections={}", files,
-                 connections_within(files, files));
+                 connection_limit(files, files));
     }
     return files;
 }
 
-std::size_t connections_within(std::size_t open_files, std::size_t wanted) {
+std::size_t connection_limit(std::size_t open_files, std::size_t wanted) {
     return std::min(wanted, std::max<std::size_t>(1, open_files / 2));
 }
 
-collection::OpenShards::Limits shards_within(std::size_t open_files, std::size_t connections,
-                                             std::uint64_t memory_bytes, bool copies) {
-    constexpr auto least = kShardsMin * collection::OpenShards::kFilesAtFirst;
+collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files, std::size_t connections,
+                                             std::uint64_t memory_bytes, bool replicas) {
+    constexpr auto least = kShardsMin * collection::OpenShardCache::kInitialFilesEstimate;
     // Some for metadata, pipes, the log, and files that are open for a moment.
     const auto others = 32 + open_files / 32;
     const auto without = [&](std::size_t taken) {
         return std::max(open_files - std::min(open_files, taken), least);
     };
-    collection::OpenShards::Limits limits;
+    collection::OpenShardCache::Limits limits;
     limits.files = without(connections + others) / 4 * 3;
-    limits.files_max = without(copies ? others : connections + others);
+    limits.files_max = without(replicas ? others : connections + others);
     limits.shards = std::max<std::size_t>(memory_bytes / 8 / kShardBytes, kShardsMin);
     return limits;
 }

@@ -15,11 +15,11 @@ namespace qdrantd {
 std::size_t raise_open_files_limit();
 
 /// `wanted` connections, or fewer where the descriptors are few.
-std::size_t connections_within(std::size_t open_files, std::size_t wanted);
+std::size_t connection_limit(std::size_t open_files, std::size_t wanted);
 
 /// What open shards may hold beside so many connections, and of `memory_bytes`, those of the
-/// machine. `copies`: some stay open whatever comes, and connections have what those leave.
-collection::OpenShards::Limits shards_within(std::size_t open_files, std::size_t connections,
-                                             std::uint64_t memory_bytes, bool copies);
+/// machine. `replicas`: some stay open whatever comes, and connections have what those leave.
+collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files, std::size_t connections,
+                                             std::uint64_t memory_bytes, bool replicas);
 
 }  // namespace qdrantd

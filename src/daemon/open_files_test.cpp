@@ -22,20 +22,20 @@ TEST(OpenFiles, TheSoftLimitIsRaisedToTheHardOne) {
 }
 
 TEST(OpenFiles, ConnectionsLeaveHalfOfThemToShards) {
-    EXPECT_EQ(connections_within(1024, 25'000), 512U);
-    EXPECT_EQ(connections_within(1'048'576, 25'000), 25'000U);
-    EXPECT_EQ(connections_within(1, 25'000), 1U);
+    EXPECT_EQ(connection_limit(1024, 25'000), 512U);
+    EXPECT_EQ(connection_limit(1'048'576, 25'000), 25'000U);
+    EXPECT_EQ(connection_limit(1, 25'000), 1U);
 }
 
 TEST(OpenFiles, ShardsHaveWhatConnectionsLeave) {
     constexpr std::uint64_t kMemory = 8UL << 30;
-    const auto few = shards_within(1024, 512, kMemory, false);
+    const auto few = open_shard_limits(1024, 512, kMemory, false);
     EXPECT_EQ(few.files_max, 448U);
     EXPECT_EQ(few.files, 336U);
     EXPECT_EQ(few.shards, 2621U);
     // Copies stay open, and may take those of connections.
-    EXPECT_EQ(shards_within(1024, 512, kMemory, true).files_max, 960U);
-    const auto none = shards_within(64, 32, 0, false);
+    EXPECT_EQ(open_shard_limits(1024, 512, kMemory, true).files_max, 960U);
+    const auto none = open_shard_limits(64, 32, 0, false);
     EXPECT_GT(none.files, 0U);
     EXPECT_GT(none.shards, 0U);
 }

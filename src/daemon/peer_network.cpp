@@ -82,18 +82,18 @@ PeerNetwork::PeerNetwork(const Settings& settings,
     const auto& cluster = settings_.cluster;
     p2p::ChannelsOptions options;
     options.dial = dial_options();
-    options.dial.composed_uri = !cluster.uri.has_value();
+    options.dial.uri_is_inferred = !cluster.uri.has_value();
     options.queue_messages = std::max<std::size_t>(1, cluster.consensus.max_message_queue_size);
     options.call_timeout = std::chrono::milliseconds(cluster.grpc_timeout_ms);
     options.seed = Random::entropy();
     options.unreachable = [this](PeerId peer) {
         if (auto* consensus = consensus_.load()) consensus->report_unreachable(peer);
     };
-    options.gone = [this](PeerId peer) {
-        if (auto* consensus = consensus_.load()) consensus->report_gone(peer);
+    options.on_connection_refused = [this](PeerId peer) {
+        if (auto* consensus = consensus_.load()) consensus->report_peer_down(peer);
     };
-    options.reached = [this](PeerId peer) {
-        if (auto* consensus = consensus_.load()) consensus->report_reached(peer);
+    options.on_connected = [this](PeerId peer) {
+        if (auto* consensus = consensus_.load()) consensus->report_reachable(peer);
     };
     channels_ = p2p::Channels::make(std::move(options));
 }
@@ -104,14 +104,14 @@ p2p::DialOptions PeerNetwork::dial_options() const {
     p2p::DialOptions options;
     options.certificates = certificates_;
     options.connection_timeout = std::chrono::milliseconds(settings_.cluster.connection_timeout_ms);
-    const auto keys = keys_of(settings_.service);
+    const auto keys = api_keys(settings_.service);
     options.api_key = keys.api_key.empty() ? keys.alt_api_key : keys.api_key;
     return options;
 }
 
 cluster::ClusterOptions PeerNetwork::cluster_options() {
     cluster::ClusterOptions options;
-    options.wanted_peer = PeerId(settings_.cluster.peer_id.value_or(0));
+    options.requested_peer_id = PeerId(settings_.cluster.peer_id.value_or(0));
     options.version = std::string(kApiVersion);
     options.calls = &channels_->peer_calls();
     options.open_consensus = [this](std::unique_ptr<consensus::MetaStore> store,
@@ -148,9 +148,9 @@ Result<consensus::Start> PeerNetwork::join(const consensus::Identity& self) {
     return consensus::Start(consensus::Join{*std::move(answer), std::move(uri)});
 }
 
-Result<consensus::Start> PeerNetwork::start_of(const consensus::MetaStore& store) {
+Result<consensus::Start> PeerNetwork::consensus_start(const consensus::MetaStore& store) {
     const auto& self = store.identity();
-    const StoredFacts stored{store.has_raft_state(), self.uri, store.state().collections().size()};
+    const StoredPeerState stored{store.has_raft_state(), self.uri, store.state().collections().size()};
     QD_ASSIGN(plan_, plan_start(settings_.cluster, stored));
     if (certificates_) {
         const bool joining = plan_.kind == StartPlan::Kind::kJoin;
@@ -158,12 +158,12 @@ Result<consensus::Start> PeerNetwork::start_of(const consensus::MetaStore& store
         QD_TRY(check_own_certificate(settings_, *certificates_, uri, joining));
     }
     switch (plan_.kind) {
-        case StartPlan::Kind::kFound:
-            return consensus::Start(consensus::Found{plan_.uri});
+        case StartPlan::Kind::kBootstrap:
+            return consensus::Start(consensus::Bootstrap{plan_.uri});
         case StartPlan::Kind::kJoin:
             return join(self);
         case StartPlan::Kind::kRestart:
-            if (p2p::runs_elsewhere(self, dial_options(), kOwnAddressWait, stop_)) {
+            if (p2p::is_duplicate_running(self, dial_options(), kOwnAddressWait, stop_)) {
                 return Error{ErrorCode::kPreconditionFailed,
                              fmt::format("Peer {} is running already, at {}: this storage folder "
                                          "is a copy of its own. Start a new peer with an empty "
@@ -179,9 +179,9 @@ Result<consensus::Start> PeerNetwork::start_of(const consensus::MetaStore& store
 
 Result<cluster::ClusterOptions::Opened> PeerNetwork::open_consensus(
     std::unique_ptr<consensus::MetaStore> store, consensus::MetaObserver& observer) {
-    auto start = start_of(*store);
+    auto start = consensus_start(*store);
     if (!start.ok()) {
-        exit_status_ = kCannotStart;
+        exit_status_ = kStartFailureExitCode;
         return start.error();
     }
     QD_ASSIGN(auto opened,
@@ -199,8 +199,8 @@ Status PeerNetwork::serve(cluster::Node& node) {
     options.certificates = certificates_;
     options.host = settings_.cluster.p2p_host.value_or(settings_.service.host);
     options.port = settings_.cluster.p2p_port;
-    auto authenticator = std::make_shared<const access::Authenticator>(keys_of(settings_.service));
-    if (authenticator->guards() && settings_.service.enforce_internal_auth.value_or(true))
+    auto authenticator = std::make_shared<const access::Authenticator>(api_keys(settings_.service));
+    if (authenticator->is_enabled() && settings_.service.enforce_internal_auth.value_or(true))
         options.authenticator = std::move(authenticator);
     const auto identity = consensus.status().identity;
     options.self = identity.peer;
@@ -212,17 +212,17 @@ Status PeerNetwork::serve(cluster::Node& node) {
         error.message += " (cluster.p2p.port, cluster.p2p.host)";
         return error;
     }
-    door_ = *std::move(door);
+    peer_server_ = *std::move(door);
     // Dials the others, who dial back at once.
     auto self = identity;
     if (plan_.announce) self.uri = plan_.uri;
     if (auto uri = p2p::PeerUri::parse(self.uri); !settings_.cluster.uri && uri.ok()) {
-        uri->port = door_->port();
+        uri->port = peer_server_->port();
         self.uri = uri->text();
     }
     channels_->set_identity(self);
     log_info("daemon", "peer", "id={} cluster={} p2p_port={} leader_expected_within_ms={}",
-             identity.peer.value, identity.cluster_id, door_->port(),
+             identity.peer.value, identity.cluster_id, peer_server_->port(),
              kElectionTicks * settings_.cluster.consensus.tick_period_ms);
     return {};
 }
@@ -290,13 +290,13 @@ Status PeerNetwork::announce() {
         if (!sleep_until(round, stop_))
             return Error{ErrorCode::kCancelled, "the start was stopped"};
         if (timeout.passed() && (found.empty() || election_timeout.passed())) {
-            exit_status_ = kCannotStart;
+            exit_status_ = kStartFailureExitCode;
             return told;
         }
     }
 }
 
-void PeerNetwork::stop_leading() {
+void PeerNetwork::transfer_leadership() {
     auto* consensus = consensus_.load();
     if (consensus == nullptr) return;
     const auto deadline = Deadline::after(kHandover);
@@ -307,7 +307,7 @@ void PeerNetwork::stop_leading() {
 
 void PeerNetwork::stop() {
     locator_ = {};  // requests the stop and joins
-    if (door_) door_->stop();
+    if (peer_server_) peer_server_->stop();
     channels_->stop();
     consensus_ = nullptr;
 }

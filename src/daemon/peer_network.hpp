@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // What makes this process a peer of a cluster: how it starts, its connections to other peers and
 // the door that it opens for them. How to use: hand cluster_options() to Node::open(), serve() the
-// opened node, announce() a changed address; stop_leading(), stop the node, stop().
+// opened node, announce() a changed address; transfer_leadership(), stop the node, stop().
 // Thread safety: none; called from main. Ownership: owns connections and door; borrows the node
 // from serve() to stop().
 // Errors: a start that the settings or the other peers make impossible ends the process with
-// kCannotStart; exit_status() says which status an error is to have.
+// kStartFailureExitCode; exit_status() says which status an error is to have.
 #pragma once
 
 #include <atomic>
@@ -28,7 +28,7 @@ namespace qdrantd {
 class PeerNetwork {
   public:
     /// As the public program ends when consensus cannot be started; tools look for it.
-    static constexpr int kCannotStart = 101;
+    static constexpr int kStartFailureExitCode = 101;
 
     /// REQUIRES: cluster mode is on. `certificates`: used where peers speak TLS.
     /// Joining and announcing end with kCancelled once `stop` is requested.
@@ -49,14 +49,14 @@ class PeerNetwork {
     [[nodiscard]] int exit_status() const { return exit_status_; }
 
     /// Hands leadership over, if this peer has it and another can take it.
-    void stop_leading();
+    void transfer_leadership();
     /// REQUIRES: the node is stopped, or was never opened.
     void stop();
 
   private:
     Result<cluster::ClusterOptions::Opened> open_consensus(
         std::unique_ptr<consensus::MetaStore> store, consensus::MetaObserver& observer);
-    Result<consensus::Start> start_of(const consensus::MetaStore& store);
+    Result<consensus::Start> consensus_start(const consensus::MetaStore& store);
     Result<consensus::Start> join(const consensus::Identity& self);
     [[nodiscard]] p2p::DialOptions dial_options() const;
     /// Returns the members that respond, and redirects the connections to where they were found.
@@ -71,7 +71,7 @@ class PeerNetwork {
     const p2p::SinglePoller poller_;
     std::unique_ptr<p2p::Channels> channels_;
     std::unique_ptr<p2p::PeerHandler> handler_;
-    std::unique_ptr<p2p::Server> door_;
+    std::unique_ptr<p2p::Server> peer_server_;
     /// The node's, from serve() to stop(); told of lost messages on the connections' thread.
     std::atomic<consensus::Consensus*> consensus_ = nullptr;
     std::jthread locator_;

@@ -34,7 +34,7 @@ Status take_format(std::string_view name, const std::optional<std::string>& from
 
 }  // namespace
 
-Result<LoggerSettings> changed_settings(LoggerSettings settings, const rest::LogConfig& wanted) {
+Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& wanted) {
     QD_TRY(take_level("log_level", wanted.log_level, settings.log_level));
     QD_TRY(take_format("format", wanted.format, settings.format));
     if (wanted.color) {
@@ -59,7 +59,7 @@ Result<LoggerSettings> changed_settings(LoggerSettings settings, const rest::Log
     return settings;
 }
 
-rest::LogConfig RunningLog::config() const {
+rest::LogConfig RuntimeLogControl::config() const {
     const std::lock_guard lock(mutex_);
     constexpr std::array<const char*, 3> kColors{"auto", "true", "false"};
     const auto& file = settings_.on_disk;
@@ -70,10 +70,10 @@ rest::LogConfig RunningLog::config() const {
              file.buffer_size_bytes}};
 }
 
-Status RunningLog::change(const rest::LogConfig& wanted) {
+Status RuntimeLogControl::change(const rest::LogConfig& wanted) {
     const std::lock_guard lock(mutex_);
-    QD_ASSIGN(settings_, changed_settings(settings_, wanted));
-    begin_log(settings_, terminal_);
+    QD_ASSIGN(settings_, apply_log_config(settings_, wanted));
+    setup_log(settings_, terminal_);
     log_info("daemon", "log_changed", "level={:?}", settings_.log_level);
     return {};
 }

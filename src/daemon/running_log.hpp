@@ -11,10 +11,10 @@
 
 namespace qdrantd {
 
-class RunningLog final : public rest::LogControl {
+class RuntimeLogControl final : public rest::LogControl {
   public:
     /// `terminal` tells whether stdout is one.
-    RunningLog(LoggerSettings settings, bool terminal)
+    RuntimeLogControl(LoggerSettings settings, bool terminal)
         : settings_(std::move(settings)), terminal_(terminal) {}
 
     [[nodiscard]] rest::LogConfig config() const override;
@@ -27,6 +27,6 @@ class RunningLog final : public rest::LogControl {
 };
 
 /// What is set in `wanted` replaces the same in `settings`.
-Result<LoggerSettings> changed_settings(LoggerSettings settings, const rest::LogConfig& wanted);
+Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& wanted);
 
 }  // namespace qdrantd

@@ -6,14 +6,14 @@
 namespace qdrantd {
 namespace {
 
-TEST(RunningLog, AChangeReplacesWhatItNames) {
+TEST(RuntimeLogControl, AChangeReplacesWhatItNames) {
     LoggerSettings settings;
     settings.on_disk.log_file = "x.log";
     rest::LogConfig wanted;
     wanted.log_level = "warn,qdrantd::rest=debug";
     wanted.on_disk.enabled = true;
     wanted.on_disk.format = "json";
-    const auto changed = changed_settings(settings, wanted);
+    const auto changed = apply_log_config(settings, wanted);
     ASSERT_TRUE(changed.ok()) << describe(changed.error());
     EXPECT_EQ(changed->log_level, "warn,qdrantd::rest=debug");
     EXPECT_EQ(changed->format, LogFormat::kText);
@@ -21,9 +21,9 @@ TEST(RunningLog, AChangeReplacesWhatItNames) {
     EXPECT_TRUE(changed->on_disk.enabled);
 }
 
-TEST(RunningLog, WordsThatAreNoneChangeNothing) {
+TEST(RuntimeLogControl, WordsThatAreNoneChangeNothing) {
     const auto refused = [](const rest::LogConfig& wanted) {
-        const auto changed = changed_settings({}, wanted);
+        const auto changed = apply_log_config({}, wanted);
         return changed.ok() ? std::string() : changed.error().message;
     };
     rest::LogConfig level, format, color, file;

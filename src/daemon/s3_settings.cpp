@@ -21,9 +21,9 @@ void read_optional_url(SettingsReader& in, const std::string& key, std::string& 
     std::optional<std::string> url;
     in.read(key, url);
     if (!url) return;
-    const auto scheme = scheme_of(*url);
+    const auto scheme = url_scheme(*url);
     if (scheme != "https" && scheme != "http")
-        in.mistake(key, "must begin with https:// or http://");
+        in.add_error(key, "must begin with https:// or http://");
     out = *url;
 }
 
@@ -35,25 +35,25 @@ void check_s3_credentials(SettingsReader& in, const std::string& section,
     const bool has_file = !target.credentials_file.empty();
     const bool has_identity = identity != cluster::S3WebIdentity{};
     if (int{has_keys} + int{has_file} + int{has_identity} > 1) {
-        in.mistake(section + ".bucket",
+        in.add_error(section + ".bucket",
                    "has several sources of credentials; set only one of access_key, "
                    "credentials_file and web_identity");
     } else if (has_identity) {
         if (identity.token_file.empty())
-            in.mistake(section + ".web_identity.token_file", "is required for web identity");
+            in.add_error(section + ".web_identity.token_file", "is required for web identity");
         if (identity.sts_endpoint.empty()) {
-            in.mistake(
+            in.add_error(
                 section + ".web_identity.sts_endpoint",
                 "is required for web identity, for example https://sts.REGION.amazonaws.com");
         }
     } else if (!has_file && (keys.access_key.empty() || keys.secret_key.empty())) {
-        in.mistake(section + ".access_key",
+        in.add_error(section + ".access_key",
                    fmt::format("needed, with {0}.secret_key, unless {0}.credentials_file or "
                                "{0}.web_identity is set",
                                section));
     }
     if (!has_file && target.profile != cluster::S3Target{}.profile)
-        in.mistake(section + ".profile", fmt::format("requires {}.credentials_file", section));
+        in.add_error(section + ".profile", fmt::format("requires {}.credentials_file", section));
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ std::optional<cluster::S3Target> read_s3_target(SettingsReader& in, const std::s
     in.read(section + ".region", target.region);
     read_optional_url(in, section + ".endpoint", target.endpoint);
     in.read(section + ".prefix", target.prefix);
-    in.read_word(section + ".addressing_style", target.addressing,
+    in.read_enum(section + ".addressing_style", target.addressing,
                  {{"path", S3Addressing::kPath}, {"virtual", S3Addressing::kVirtual}});
     read_optional_text(in, section + ".access_key", target.credentials.access_key);
     read_optional_text(in, section + ".secret_key", target.credentials.secret_key);
@@ -82,10 +82,10 @@ std::optional<cluster::S3Target> read_s3_target(SettingsReader& in, const std::s
     if (!bucket) return std::nullopt;
 
     target.bucket = *bucket;
-    if (bucket->empty()) in.mistake(section + ".bucket", "must not be empty");
+    if (bucket->empty()) in.add_error(section + ".bucket", "must not be empty");
     // HTTP clients resolve `..` in a path, so objects would be written outside the prefix.
     if (("/" + target.prefix + "/").find("/../") != std::string::npos)
-        in.mistake(section + ".prefix", "must not contain the path segment '..'");
+        in.add_error(section + ".prefix", "must not contain the path segment '..'");
     check_s3_credentials(in, section, target);
     return target;
 }

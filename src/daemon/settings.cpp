@@ -40,27 +40,27 @@ void read_logger(SettingsReader& in, LoggerSettings& out) {
         out.log_level = *level;
         level_key = "logger.log_level";
     }
-    in.read_word("logger.format", out.format,
+    in.read_enum("logger.format", out.format,
                  {{"text", LogFormat::kText}, {"json", LogFormat::kJson}});
-    in.read_word(
+    in.read_enum(
         "logger.color", out.color,
         {{"auto", ColorMode::kAuto}, {"true", ColorMode::kAlways}, {"false", ColorMode::kNever}});
     in.read("logger.on_disk.enabled", out.on_disk.enabled);
     in.read("logger.on_disk.log_file", out.on_disk.log_file);
     in.read("logger.on_disk.log_level", out.on_disk.log_level);
-    in.read_word("logger.on_disk.format", out.on_disk.format,
+    in.read_enum("logger.on_disk.format", out.on_disk.format,
                  {{"text", LogFormat::kText}, {"json", LogFormat::kJson}});
     in.read("logger.on_disk.buffer_size_bytes", out.on_disk.buffer_size_bytes);
     const auto check_level = [&in](std::string_view key, const std::string& text) {
         if (parse_log_levels(text)) return;
-        in.mistake(
+        in.add_error(
             key,
             fmt::format("expected a level such as INFO or debug,target=trace, found '{}'", text));
     };
     check_level(level_key, out.log_level);
     check_level("logger.on_disk.log_level", out.on_disk.log_level);
     if (out.on_disk.enabled && out.on_disk.log_file.value_or("").empty()) {
-        in.mistake("logger.on_disk.log_file", "needed when logger.on_disk.enabled is true");
+        in.add_error("logger.on_disk.log_file", "needed when logger.on_disk.enabled is true");
     }
 }
 
@@ -120,7 +120,7 @@ void read_collection_defaults(SettingsReader& in, StorageSettings& out) {
     in.read("storage.collection.shard_number_per_node", out.collection.shard_number_per_node, 1U,
             kNoLimit32);
     in.read("storage.collection.vectors.on_disk", out.collection.vectors_on_disk);
-    in.read_word<model::Memory>(
+    in.read_enum<model::Memory>(
         "storage.collection.vectors.memory", out.collection.vectors_memory,
         {{"cold", model::Memory::kCold}, {"cached", model::Memory::kCached}});
     constexpr std::string_view kQuantization = "storage.collection.quantization";
@@ -131,13 +131,13 @@ void read_collection_defaults(SettingsReader& in, StorageSettings& out) {
         if (decoded.ok()) {
             out.collection.quantization = *std::move(decoded);
         } else {
-            in.mistake(kQuantization, decoded.error().message);
+            in.add_error(kQuantization, decoded.error().message);
         }
     }
     constexpr std::string_view kStrictMode = "storage.collection.strict_mode";
     in.read_object(kStrictMode, out.collection.strict_mode_json);
     const auto limits = model::parse_strict_mode(out.collection.strict_mode_json);
-    if (!limits.ok()) in.mistake(kStrictMode, limits.error().message);
+    if (!limits.ok()) in.add_error(kStrictMode, limits.error().message);
 }
 
 /// Who asks for a bucket must not find snapshots on the disk alone.
@@ -146,7 +146,7 @@ void read_snapshots_storage(SettingsReader& in) {
     std::string storage = "local";
     in.read(kKey, storage);
     if (storage == "local") return;
-    in.mistake(kKey,
+    in.add_error(kKey,
                "this version keeps snapshots in storage.snapshots_path; `backups` write to "
                "buckets");
 }
@@ -156,10 +156,10 @@ void read_storage(SettingsReader& in, StorageSettings& out) {
     in.read("storage.snapshots_path", out.snapshots_path);
     read_snapshots_storage(in);
     in.read("storage.temp_path", out.temp_path);
-    if (out.storage_path.empty()) in.mistake("storage.storage_path", "must not be empty");
-    if (out.snapshots_path.empty()) in.mistake("storage.snapshots_path", "must not be empty");
+    if (out.storage_path.empty()) in.add_error("storage.storage_path", "must not be empty");
+    if (out.snapshots_path.empty()) in.add_error("storage.snapshots_path", "must not be empty");
     in.read("storage.on_disk_payload", out.on_disk_payload);
-    in.read_word<model::Memory>(
+    in.read_enum<model::Memory>(
         "storage.payload.memory", out.payload_memory,
         {{"cold", model::Memory::kCold}, {"cached", model::Memory::kCached}});
     in.read("storage.update_concurrency", out.update_concurrency, 1U, kNoLimit32);
@@ -168,26 +168,26 @@ void read_storage(SettingsReader& in, StorageSettings& out) {
     in.read("storage.recovery_mode", out.recovery_mode);
     if (out.recovery_mode && out.recovery_mode->empty()) out.recovery_mode.reset();
     using Method = meta::TransferMethod;
-    in.read_word<Method>("storage.shard_transfer_method", out.shard_transfer_method,
+    in.read_enum<Method>("storage.shard_transfer_method", out.shard_transfer_method,
                          {{"stream_records", Method::kStreamRecords},
                           {"snapshot", Method::kSnapshot},
                           {"wal_delta", Method::kWalDelta}});
-    in.read_word("storage.node_type", out.node_type,
+    in.read_enum("storage.node_type", out.node_type,
                  {{"Normal", NodeType::kNormal},
                   {"Listener", NodeType::kListener},
                   {"Witness", NodeType::kWitness}});
     in.read("storage.max_collections", out.max_collections);
-    in.read_word("storage.low_memory_mode", out.low_memory_mode,
-                 {{"disabled", LowMemory::kDisabled},
-                  {"no_resident", LowMemory::kNoResident},
-                  {"no_populate", LowMemory::kNoPopulate}});
+    in.read_enum("storage.low_memory_mode", out.low_memory_mode,
+                 {{"disabled", LowMemoryMode::kDisabled},
+                  {"no_resident", LowMemoryMode::kNoResident},
+                  {"no_populate", LowMemoryMode::kNoPopulate}});
     in.read("storage.quotas.enabled", out.quotas.enabled);
     in.read("storage.quotas.max_resident_memory_percent", out.quotas.max_resident_memory_percent,
             1U, 100U);
     in.read("storage.quotas.max_disk_usage_percent", out.quotas.max_disk_usage_percent, 1U, 100U);
     in.read("storage.quotas.release_margin_percent", out.quotas.release_margin_percent, 0U, 100U);
     in.read("storage.wal.wal_capacity_mb", out.wal_capacity_mb, 1U, kNoLimit32);
-    in.read_word("storage.durability", out.durability,
+    in.read_enum("storage.durability", out.durability,
                  {{"disk", DurabilityMode::kDisk},
                   {"interval", DurabilityMode::kInterval},
                   {"os", DurabilityMode::kOs}});
@@ -220,7 +220,7 @@ void note_weak_keys(SettingsReader& in, const ServiceSettings& service) {
 
 void read_service(SettingsReader& in, ServiceSettings& out) {
     in.read("service.host", out.host);
-    if (out.host.empty()) in.mistake("service.host", "must not be empty");
+    if (out.host.empty()) in.add_error("service.host", "must not be empty");
     in.read("service.http_port", out.http_port);
     in.read("service.grpc_port", out.grpc_port);
     in.read("service.metrics_port", out.metrics_port);
@@ -258,7 +258,7 @@ void read_service(SettingsReader& in, ServiceSettings& out) {
                       kDigits.find(prefix->front()) != std::string_view::npos);
     // Readers of metrics would refuse the whole page.
     if (bad)
-        in.mistake("service.metrics_prefix",
+        in.add_error("service.metrics_prefix",
                    "may have letters, digits and underscores, and no digit in front");
 }
 
@@ -268,7 +268,7 @@ void read_cluster(SettingsReader& in, ClusterSettings& out) {
     in.read("cluster.grpc_timeout_ms", out.grpc_timeout_ms, kAtLeastOne, kNoLimit);
     in.read("cluster.connection_timeout_ms", out.connection_timeout_ms, kAtLeastOne, kNoLimit);
     in.read("cluster.p2p.host", out.p2p_host);
-    if (out.p2p_host && out.p2p_host->empty()) in.mistake("cluster.p2p.host", "must not be empty");
+    if (out.p2p_host && out.p2p_host->empty()) in.add_error("cluster.p2p.host", "must not be empty");
     in.read("cluster.p2p.port", out.p2p_port);
     in.read("cluster.p2p.connection_pool_size", out.p2p_connection_pool_size, 1U, kNoLimit32);
     in.read("cluster.p2p.enable_tls", out.p2p_enable_tls);
@@ -281,18 +281,18 @@ void read_cluster(SettingsReader& in, ClusterSettings& out) {
             kAtLeastOne, kNoLimit);
     in.read("cluster.consensus.compact_wal_entries", out.consensus.compact_wal_entries);
     in.read("cluster.replication.log_tail_mb", out.log_tail_mb, 0U, 1U << 20);
-    in.read_word("cluster.replication.without_majority", out.without_majority,
-                 {{"stand_in", WithoutMajority::kStandIn}, {"refuse", WithoutMajority::kRefuse}});
+    in.read_enum("cluster.replication.without_majority", out.without_majority,
+                 {{"stand_in", NoQuorumPolicy::kDegradedPrimary}, {"refuse", NoQuorumPolicy::kReject}});
     in.read("cluster.replication.copy_bytes_per_sec", out.copy_bytes_per_sec);
     if (out.copy_bytes_per_sec != 0 && out.copy_bytes_per_sec < kLeastCopyRate) {
-        in.mistake("cluster.replication.copy_bytes_per_sec",
+        in.add_error("cluster.replication.copy_bytes_per_sec",
                    fmt::format("expected 0 or at least {}, found {}", kLeastCopyRate,
                                out.copy_bytes_per_sec));
     }
     in.read("cluster.zone", out.zone);
     if (out.zone && out.zone->empty()) out.zone.reset();
-    if (out.zone && !cluster::is_zone(*out.zone)) {
-        in.mistake("cluster.zone",
+    if (out.zone && !cluster::is_valid_zone(*out.zone)) {
+        in.add_error("cluster.zone",
                    fmt::format("expected up to {} letters, digits, '-', '_' or '.', "
                                "found '{}'",
                                cluster::kZoneLengthMax, *out.zone));
@@ -313,12 +313,12 @@ void read_tls(SettingsReader& in, Settings& settings) {
     const auto& service = settings.service;
     constexpr std::string_view kVerify = "service.verify_https_client_certificate";
     if (service.verify_https_client_certificate && !service.enable_tls)
-        in.mistake(kVerify, "needs service.enable_tls: true");
+        in.add_error(kVerify, "needs service.enable_tls: true");
     for (const auto& [asked, key] :
          {std::pair(service.verify_https_client_certificate, kVerify),
           std::pair(settings.cluster.p2p_enable_tls, std::string_view("cluster.p2p.enable_tls"))}) {
         if (asked && !tls.ca_cert)
-            in.mistake(key, "needs tls.ca_cert, whose owner signs the certificates of others");
+            in.add_error(key, "needs tls.ca_cert, whose owner signs the certificates of others");
     }
 }
 
@@ -334,35 +334,35 @@ void read_inference(SettingsReader& in, InferenceSettings& out) {
 }
 
 void read_backups(SettingsReader& in, BackupSettings& out) {
-    in.read("backups.folder", out.folder);
+    in.read("backups.folder", out.directory);
     out.s3 = read_s3_target(in, "backups.s3");
     in.read("backups.keep", out.keep);
     in.read("backups.verify", out.verify);
     std::optional<std::string> schedule;
     in.read("backups.schedule", schedule);
     const bool to_s3 = out.s3.has_value();
-    if (out.folder && !std::filesystem::path(*out.folder).is_absolute())
-        in.mistake("backups.folder", "must be an absolute path, which all peers see");
-    if (out.folder && to_s3)
-        in.mistake("backups.folder", "stands beside backups.s3.bucket; a backup has one target");
+    if (out.directory && !std::filesystem::path(*out.directory).is_absolute())
+        in.add_error("backups.folder", "must be an absolute path, which all peers see");
+    if (out.directory && to_s3)
+        in.add_error("backups.folder", "stands beside backups.s3.bucket; a backup has one target");
     if (!schedule || schedule->empty()) return;
     auto parsed = cluster::parse_schedule(*schedule);
-    if (!parsed.ok()) return in.mistake("backups.schedule", parsed.error().message);
+    if (!parsed.ok()) return in.add_error("backups.schedule", parsed.error().message);
     out.schedule = *parsed;
-    if (!out.folder && !to_s3)
-        in.mistake("backups.schedule", "needs a target: backups.folder or backups.s3.bucket");
+    if (!out.directory && !to_s3)
+        in.add_error("backups.schedule", "needs a target: backups.folder or backups.s3.bucket");
 }
 
 void read_audit(SettingsReader& in, AuditSettings& out) {
     in.read("audit.enabled", out.enabled);
     in.read("audit.dir", out.dir);
-    if (out.dir.empty()) in.mistake("audit.dir", "must not be empty");
-    in.read_word("audit.rotation", out.rotation,
+    if (out.dir.empty()) in.add_error("audit.dir", "must not be empty");
+    in.read_enum("audit.rotation", out.rotation,
                  {{"daily", audit::Rotation::kDaily}, {"hourly", audit::Rotation::kHourly}});
     in.read("audit.max_log_files", out.max_log_files, 1U, kNoLimit32);
     in.read("audit.trust_forwarded_headers", out.trust_forwarded_headers);
     in.read("audit.log_api", out.log_api);
-    in.read_word("audit.output", out.output,
+    in.read_enum("audit.output", out.output,
                  {{"file", AuditOutput::kFile},
                   {"stdout", AuditOutput::kStdout},
                   {"stderr", AuditOutput::kStderr},
@@ -374,7 +374,7 @@ void read_audit(SettingsReader& in, AuditSettings& out) {
 void note_open_peers(SettingsReader& in, const Settings& settings) {
     if (!settings.cluster.enabled) return;
     const auto& service = settings.service;
-    const auto keys = keys_of(service);
+    const auto keys = api_keys(service);
     const bool full = !keys.api_key.empty() || !keys.alt_api_key.empty();
     const auto note = [&in](std::string text) { in.notes().push_back({false, std::move(text)}); };
     if (!service.enforce_internal_auth.value_or(true)) {
@@ -400,7 +400,7 @@ Settings read_all(SettingsReader& in) {
     read_tls(in, settings);
     note_open_peers(in, settings);
     if (settings.storage.node_type == NodeType::kWitness && !settings.cluster.enabled)
-        in.mistake("storage.node_type", "Witness needs cluster.enabled: true");
+        in.add_error("storage.node_type", "Witness needs cluster.enabled: true");
     read_inference(in, settings.inference);
     read_backups(in, settings.backups);
     in.read("telemetry_disabled", settings.telemetry_disabled);
@@ -416,7 +416,7 @@ void apply_flags(const CommandLine& flags, Settings& settings, SettingsReader& i
     const auto uri_of = [&in, &cluster](std::string_view flag, const std::string& text) {
         auto parsed = parse_peer_uri(text, cluster.p2p_enable_tls);
         if (parsed.ok()) return std::optional(*std::move(parsed));
-        in.mistakes().push_back(fmt::format("{}: {}", flag, parsed.error().message));
+        in.errors().push_back(fmt::format("{}: {}", flag, parsed.error().message));
         return std::optional<std::string>();
     };
     if (flags.uri) cluster.uri = uri_of("--uri", *flags.uri);
@@ -456,7 +456,7 @@ class FileLayers {
             if (file.ok()) {
                 tree_.merge(*file);
             } else {
-                mistakes_.push_back(file.error().message);
+                errors_.push_back(file.error().message);
             }
             return true;
         }
@@ -464,17 +464,17 @@ class FileLayers {
     }
 
     ConfigTree& tree() { return tree_; }
-    std::vector<std::string>& mistakes() { return mistakes_; }
+    std::vector<std::string>& errors() { return errors_; }
 
   private:
     const std::filesystem::path directory_;
     ConfigTree tree_;
-    std::vector<std::string> mistakes_;
+    std::vector<std::string> errors_;
 };
 
 }  // namespace
 
-access::Keys keys_of(const ServiceSettings& service) {
+access::Keys api_keys(const ServiceSettings& service) {
     return {service.api_key.value_or(""), service.alt_api_key.value_or(""),
             service.read_only_api_key.value_or(""), service.jwt_rbac.value_or(false)};
 }
@@ -482,7 +482,7 @@ access::Keys keys_of(const ServiceSettings& service) {
 Result<LoadedSettings> load_settings(const CommandLine& command_line,
                                      const Environment& environment,
                                      const std::filesystem::path& directory) {
-    std::vector<SettingsNote> notes;
+    std::vector<SettingsDiagnostic> notes;
     FileLayers layers(directory);
     const auto* run_mode = find_variable(environment, "RUN_MODE");
     const auto mode_file =
@@ -501,17 +501,17 @@ Result<LoadedSettings> load_settings(const CommandLine& command_line,
     loaded.settings = read_all(reader);
     apply_flags(command_line, loaded.settings, reader);
 
-    auto mistakes = std::move(layers.mistakes());
-    mistakes.insert(mistakes.end(), reader.mistakes().begin(), reader.mistakes().end());
-    if (!mistakes.empty()) {
+    auto errors = std::move(layers.errors());
+    errors.insert(errors.end(), reader.errors().begin(), reader.errors().end());
+    if (!errors.empty()) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("the configuration has {} mistake{}:\n  {}", mistakes.size(),
-                                 mistakes.size() == 1 ? "" : "s", fmt::join(mistakes, "\n  "))};
+                     fmt::format("the configuration has {} mistake{}:\n  {}", errors.size(),
+                                 errors.size() == 1 ? "" : "s", fmt::join(errors, "\n  "))};
     }
     const std::set<std::string, std::less<>> known(reader.known().begin(), reader.known().end());
     for (const auto& [key, value] : layers.tree().values()) {
         if (known.contains(key)) continue;
-        if (const auto why = why_idle(key, value)) {
+        if (const auto why = reason_ignored(key, value)) {
             if (!why->empty()) {
                 notes.push_back(
                     {false, fmt::format("{} has no effect: {} ({})", key, *why, value.origin)});

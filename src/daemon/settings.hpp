@@ -39,7 +39,7 @@ enum class ColorMode : std::uint8_t { kAuto, kAlways, kNever };
 enum class DurabilityMode : std::uint8_t { kDisk, kInterval, kOs };
 enum class NodeType : std::uint8_t { kNormal, kListener, kWitness };
 /// Whether the copy that is left of a shard takes writes alone.
-enum class WithoutMajority : std::uint8_t { kStandIn, kRefuse };
+enum class NoQuorumPolicy : std::uint8_t { kDegradedPrimary, kReject };
 
 struct LogFileSettings {
     bool enabled = false;
@@ -129,7 +129,7 @@ struct StorageSettings {
     std::optional<meta::TransferMethod> shard_transfer_method;
     NodeType node_type = NodeType::kNormal;
     std::optional<std::uint64_t> max_collections;
-    LowMemory low_memory_mode = LowMemory::kDisabled;
+    LowMemoryMode low_memory_mode = LowMemoryMode::kDisabled;
     model::QuotaConfig quotas;  // of the cluster, where none were set yet
     std::uint32_t wal_capacity_mb = 32;
     DurabilityMode durability = DurabilityMode::kDisk;  // ours
@@ -210,7 +210,7 @@ struct ClusterSettings {
     ConsensusSettings consensus;
     std::uint32_t log_tail_mb = 64;  // ours; of `cluster.replication.log_tail_mb`
     /// Ours; of `cluster.replication.without_majority`.
-    WithoutMajority without_majority = WithoutMajority::kStandIn;
+    NoQuorumPolicy without_majority = NoQuorumPolicy::kDegradedPrimary;
     std::optional<bool> resharding_enabled;  // unset: yes
     std::uint64_t copy_bytes_per_sec = 0;    // ours; of `cluster.replication`; 0: no limit
     std::optional<std::string> zone;         // ours
@@ -232,7 +232,7 @@ struct InferenceSettings {
 
 /// Of the whole cluster (ours). Without a target there are none.
 struct BackupSettings {
-    std::optional<std::string> folder;  // that all peers see
+    std::optional<std::string> directory;  // that all peers see
     std::optional<cluster::S3Target> s3;
     std::optional<cluster::BackupSchedule> schedule;
     std::uint32_t keep = 0;  // 0: all
@@ -267,19 +267,19 @@ struct Settings {
     bool operator==(const Settings&) const = default;
 };
 
-access::Keys keys_of(const ServiceSettings& service);
+access::Keys api_keys(const ServiceSettings& service);
 
 /// A line about the configuration that is logged once the log is set up.
-struct SettingsNote {
+struct SettingsDiagnostic {
     bool error = false;  // ERROR instead of WARN
     std::string text;
     bool plain = false;  // INFO instead: nobody needs to do anything
-    bool operator==(const SettingsNote&) const = default;
+    bool operator==(const SettingsDiagnostic&) const = default;
 };
 
 struct LoadedSettings {
     Settings settings;
-    std::vector<SettingsNote> notes;
+    std::vector<SettingsDiagnostic> notes;
 };
 
 /// Joins all sources; relative paths start at `directory`. A value out of its range gives a note

@@ -81,12 +81,12 @@ const ConfigValue* SettingsReader::scalar(std::string_view key, std::string_view
         const auto below = std::string(key) + ".";
         const auto it = tree_.values().lower_bound(below);
         if (it != tree_.values().end() && it->first.starts_with(below)) {
-            mistake(it->second, key, fmt::format("expected {}, found keys below it", expected));
+            add_error(it->second, key, fmt::format("expected {}, found keys below it", expected));
         }
         return nullptr;
     }
     if (value->kind == ConfigValue::Kind::kScalar) return value;
-    mistake(*value, key,
+    add_error(*value, key,
             fmt::format("expected {}, found {}", expected,
                         value->kind == ConfigValue::Kind::kList ? "a list" : "null"));
     return nullptr;
@@ -97,7 +97,7 @@ void SettingsReader::read(std::string_view key, bool& out) {
     if (value == nullptr) return;
     const auto word = to_bool(value->text);
     if (!word) {
-        mistake(*value, key, fmt::format("expected true or false, found '{}'", value->text));
+        add_error(*value, key, fmt::format("expected true or false, found '{}'", value->text));
         return;
     }
     out = *word;
@@ -113,7 +113,7 @@ void SettingsReader::read(std::string_view key, double& out, double lowest, doub
     if (value == nullptr) return;
     const auto number = to_number<double>(value->text);
     if (!number || !std::isfinite(*number)) {
-        mistake(*value, key, fmt::format("expected a number, found '{}'", value->text));
+        add_error(*value, key, fmt::format("expected a number, found '{}'", value->text));
         return;
     }
     out = nearest(*value, key, *number, lowest, highest);
@@ -122,7 +122,7 @@ void SettingsReader::read(std::string_view key, double& out, double lowest, doub
 void SettingsReader::read_object(std::string_view key, std::string& out) {
     known_.emplace_back(key);
     if (const auto* value = tree_.find(key)) {
-        if (value->kind != ConfigValue::Kind::kNull) mistake(*value, key, "expected a map");
+        if (value->kind != ConfigValue::Kind::kNull) add_error(*value, key, "expected a map");
         return;
     }
     const auto above = std::string(key) + ".";
@@ -131,7 +131,7 @@ void SettingsReader::read_object(std::string_view key, std::string& out) {
         if (!name.starts_with(above)) continue;
         known_.push_back(name);
         if (value.kind == ConfigValue::Kind::kList) {
-            mistake(value, name, "expected a single value");
+            add_error(value, name, "expected a single value");
         } else if (value.kind == ConfigValue::Kind::kScalar) {
             leaves.emplace_back(name.substr(above.size()), &value);
         }
@@ -139,40 +139,40 @@ void SettingsReader::read_object(std::string_view key, std::string& out) {
     if (!leaves.empty()) out = json_of(leaves);
 }
 
-std::optional<std::int64_t> SettingsReader::whole_number(const ConfigValue& value,
+std::optional<std::int64_t> SettingsReader::parse_integer(const ConfigValue& value,
                                                          std::string_view key, std::int64_t lowest,
                                                          std::int64_t highest) {
     const auto number = to_whole_number<std::int64_t>(value.text);
     if (number && *number >= lowest && *number <= highest) return number;
-    mistake(
+    add_error(
         value, key,
         fmt::format("expected an integer from {} to {}, found '{}'", lowest, highest, value.text));
     return std::nullopt;
 }
 
-std::optional<std::uint64_t> SettingsReader::whole_number(const ConfigValue& value,
+std::optional<std::uint64_t> SettingsReader::parse_integer(const ConfigValue& value,
                                                           std::string_view key,
                                                           std::uint64_t lowest,
                                                           std::uint64_t highest) {
     const auto number = to_whole_number<std::uint64_t>(value.text);
     if (number && *number >= lowest && *number <= highest) return number;
-    mistake(
+    add_error(
         value, key,
         fmt::format("expected an integer from {} to {}, found '{}'", lowest, highest, value.text));
     return std::nullopt;
 }
 
-void SettingsReader::mistake(const ConfigValue& value, std::string_view key,
+void SettingsReader::add_error(const ConfigValue& value, std::string_view key,
                              const std::string& text) {
-    mistakes_.push_back(fmt::format("{}: {} ({})", key, text, value.origin));
+    errors_.push_back(fmt::format("{}: {} ({})", key, text, value.origin));
 }
 
-void SettingsReader::mistake(std::string_view key, const std::string& text) {
+void SettingsReader::add_error(std::string_view key, const std::string& text) {
     const auto* value = tree_.find(key);
     if (value != nullptr) {
-        mistake(*value, key, text);
+        add_error(*value, key, text);
     } else {
-        mistakes_.push_back(fmt::format("{}: {}", key, text));
+        errors_.push_back(fmt::format("{}: {}", key, text));
     }
 }
 

@@ -40,7 +40,7 @@ class SettingsReader {
         const auto* value = scalar(key, "an integer");
         if (value == nullptr) return;
         using Wide = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
-        const auto number = whole_number(*value, key, Wide{std::numeric_limits<T>::min()},
+        const auto number = parse_integer(*value, key, Wide{std::numeric_limits<T>::min()},
                                          Wide{std::numeric_limits<T>::max()});
         if (number)
             out = static_cast<T>(nearest(*value, key, *number, Wide{lowest}, Wide{highest}));
@@ -56,14 +56,14 @@ class SettingsReader {
             return;
         }
         T inner = out.value_or(T{});
-        const auto mistakes = mistakes_.size();
+        const auto errors = errors_.size();
         read(key, inner, range...);
-        if (value != nullptr && mistakes_.size() == mistakes) out = std::move(inner);
+        if (value != nullptr && errors_.size() == errors) out = std::move(inner);
     }
 
     /// One of a few words, case-sensitive.
     template <typename E>
-    void read_word(std::string_view key, E& out,
+    void read_enum(std::string_view key, E& out,
                    std::initializer_list<std::pair<std::string_view, E>> words) {
         const auto* value = scalar(key, "a word");
         if (value == nullptr) return;
@@ -75,12 +75,12 @@ class SettingsReader {
             }
             allowed += fmt::format("{}{}", allowed.empty() ? "" : ", ", word);
         }
-        mistake(*value, key, fmt::format("expected one of {}, found '{}'", allowed, value->text));
+        add_error(*value, key, fmt::format("expected one of {}, found '{}'", allowed, value->text));
     }
 
     /// Null means "not set".
     template <typename E>
-    void read_word(std::string_view key, std::optional<E>& out,
+    void read_enum(std::string_view key, std::optional<E>& out,
                    std::initializer_list<std::pair<std::string_view, E>> words) {
         const auto* value = tree_.find(key);
         if (value != nullptr && value->kind == ConfigValue::Kind::kNull) {
@@ -89,9 +89,9 @@ class SettingsReader {
             return;
         }
         E word{};
-        const auto mistakes = mistakes_.size();
-        read_word(key, word, words);
-        if (value != nullptr && mistakes_.size() == mistakes) out = word;
+        const auto errors = errors_.size();
+        read_enum(key, word, words);
+        if (value != nullptr && errors_.size() == errors) out = word;
     }
 
     /// Everything below a key, as a JSON object; stays empty where nothing is given. Numbers,
@@ -99,20 +99,20 @@ class SettingsReader {
     void read_object(std::string_view key, std::string& out);
 
     /// Adds a mistake about a key that has, or should have, a value.
-    void mistake(std::string_view key, const std::string& text);
+    void add_error(std::string_view key, const std::string& text);
 
     [[nodiscard]] const ConfigTree& tree() const { return tree_; }
-    std::vector<std::string>& mistakes() { return mistakes_; }
-    std::vector<SettingsNote>& notes() { return notes_; }
+    std::vector<std::string>& errors() { return errors_; }
+    std::vector<SettingsDiagnostic>& notes() { return notes_; }
     [[nodiscard]] const std::vector<std::string>& known() const { return known_; }
 
   private:
     /// The scalar at a key; null when there is none, or when something else stands there, which is
     /// a mistake.
     const ConfigValue* scalar(std::string_view key, std::string_view expected);
-    std::optional<std::int64_t> whole_number(const ConfigValue& value, std::string_view key,
+    std::optional<std::int64_t> parse_integer(const ConfigValue& value, std::string_view key,
                                              std::int64_t lowest, std::int64_t highest);
-    std::optional<std::uint64_t> whole_number(const ConfigValue& value, std::string_view key,
+    std::optional<std::uint64_t> parse_integer(const ConfigValue& value, std::string_view key,
                                               std::uint64_t lowest, std::uint64_t highest);
     template <typename T>
     T nearest(const ConfigValue& value, std::string_view key, T number, T lowest, T highest) {
@@ -123,11 +123,11 @@ class SettingsReader {
                                 number < lowest ? "below" : "above", taken, value.origin)});
         return taken;
     }
-    void mistake(const ConfigValue& value, std::string_view key, const std::string& text);
+    void add_error(const ConfigValue& value, std::string_view key, const std::string& text);
 
     const ConfigTree& tree_;
-    std::vector<std::string> mistakes_;
-    std::vector<SettingsNote> notes_;
+    std::vector<std::string> errors_;
+    std::vector<SettingsDiagnostic> notes_;
     std::vector<std::string> known_;
 };
 

@@ -45,8 +45,8 @@ class SettingsTest : public ::testing::Test {
     std::filesystem::path directory_;
 };
 
-bool mentions(const std::vector<SettingsNote>& notes, std::string_view text, bool error = false) {
-    return std::any_of(notes.begin(), notes.end(), [&](const SettingsNote& note) {
+bool mentions(const std::vector<SettingsDiagnostic>& notes, std::string_view text, bool error = false) {
+    return std::any_of(notes.begin(), notes.end(), [&](const SettingsDiagnostic& note) {
         return note.error == error && note.text.find(text) != std::string::npos;
     });
 }
@@ -260,15 +260,15 @@ TEST_F(SettingsTest, LimitsReachTheNode) {
                 {"QDRANT__STORAGE__PERFORMANCE__MAX_OPTIMIZATION_RUNTIME_THREADS", "1"},
                 {"QDRANT__STORAGE__PERFORMANCE__MAX_CONCURRENT_SHARD_LOADS", "2"},
                 {"QDRANT__STORAGE__OPTIMIZERS_OVERWRITE__MAX_OPTIMIZATION_THREADS", "0"}});
-    EXPECT_EQ(settings.storage.low_memory_mode, LowMemory::kNoPopulate);
+    EXPECT_EQ(settings.storage.low_memory_mode, LowMemoryMode::kNoPopulate);
     const auto options = to_node_options(settings, 8);
     EXPECT_EQ(options.quotas, (model::QuotaConfig{true, std::nullopt, 90, std::nullopt}));
     EXPECT_EQ(options.updates_max, 3U);
     EXPECT_EQ(options.background_threads, 1U);
-    EXPECT_EQ(options.shards_opened_at_once, 2U);
+    EXPECT_EQ(options.shard_open_concurrency, 2U);
     model::OptimizersConfig optimizers;
     options.optimizers.apply_to(optimizers);
-    EXPECT_TRUE(optimizers.switched_off());
+    EXPECT_TRUE(optimizers.is_disabled());
     EXPECT_EQ(optimizers.indexing_threshold, 10000U);
 }
 
@@ -427,9 +427,9 @@ TEST_F(SettingsTest, BackupsHaveOneTarget) {
                                   {"QDRANT__BACKUPS__SCHEDULE", "6h"},
                                   {"QDRANT__BACKUPS__KEEP", "3"}});
     const auto options = to_node_options(settings, 2).backups;
-    EXPECT_EQ(options.folder, "/mnt/backups");
+    EXPECT_EQ(options.directory, "/mnt/backups");
     EXPECT_FALSE(options.s3);
-    EXPECT_EQ(options.schedule->every, std::chrono::hours(6));
+    EXPECT_EQ(options.schedule->period, std::chrono::hours(6));
     EXPECT_EQ(options.keep, 3U);
     EXPECT_NE(refused({{"QDRANT__BACKUPS__FOLDER", "/a"}, {"QDRANT__BACKUPS__S3__BUCKET", "b"}})
                   .find("a backup has one target"),

@@ -29,7 +29,7 @@ void remove_start_marker() {
     if (error) log_warn("daemon", "start_marker", "path={} error={:?}", path, error.message());
 }
 
-void make_start_marker() {
+void create_start_marker() {
     const auto path = marker_path();
     if (!std::ofstream(path))
         log_warn("daemon", "start_marker", "path={} error={:?}", path,

@@ -8,6 +8,6 @@ namespace qdrantd {
 
 /// Of a start that was before.
 void remove_start_marker();
-void make_start_marker();
+void create_start_marker();
 
 }  // namespace qdrantd

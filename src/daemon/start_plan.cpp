@@ -13,7 +13,7 @@ Error without_uri() {
 
 }  // namespace
 
-Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredFacts& stored) {
+Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredPeerState& stored) {
     using Kind = StartPlan::Kind;
     const auto uri = settings.uri.value_or("");
     if (stored.has_raft_state && !settings.reinit) {
@@ -22,7 +22,7 @@ Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredFacts&
     }
     if (settings.bootstrap.empty()) {
         if (uri.empty()) return without_uri();
-        return StartPlan{stored.has_raft_state ? Kind::kReinit : Kind::kFound, uri, false, {}};
+        return StartPlan{stored.has_raft_state ? Kind::kReinit : Kind::kBootstrap, uri, false, {}};
     }
     // A cluster has its own collections, and the names may be the same.
     if (!stored.has_raft_state && stored.collections > 0) {

@@ -16,7 +16,7 @@
 namespace qdrantd {
 
 /// What the disk tells.
-struct StoredFacts {
+struct StoredPeerState {
     bool has_raft_state = false;
     std::string uri;              // as last announced; empty: never
     std::size_t collections = 0;  // that this process had alone
@@ -24,7 +24,7 @@ struct StoredFacts {
 
 struct StartPlan {
     enum class Kind : std::uint8_t {
-        kFound,    // the first peer of a new cluster
+        kBootstrap,    // the first peer of a new cluster
         kJoin,     // ask a member to be taken in; also what --reinit with --bootstrap does
         kRestart,  // go on as the member that the disk tells of
         kReinit,   // the only voter of a cluster that knows only this peer
@@ -37,6 +37,6 @@ struct StartPlan {
     bool operator==(const StartPlan&) const = default;
 };
 
-Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredFacts& stored);
+Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredPeerState& stored);
 
 }  // namespace qdrantd

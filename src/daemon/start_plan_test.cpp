@@ -22,25 +22,25 @@ ClusterSettings settings(std::string uri, std::vector<std::string> bootstrap, bo
     return made;
 }
 
-StartPlan planned(const ClusterSettings& wanted, const StoredFacts& stored) {
+StartPlan planned(const ClusterSettings& wanted, const StoredPeerState& stored) {
     const auto plan = plan_start(wanted, stored);
     EXPECT_TRUE(plan.ok()) << plan.error().message;
     return plan.ok() ? *plan : StartPlan{};
 }
 
-const StoredFacts kEmpty;
-const StoredFacts kMember{true, kMine, 0};
-const StoredFacts kAlone{false, "", 3};
+const StoredPeerState kEmpty;
+const StoredPeerState kMember{true, kMine, 0};
+const StoredPeerState kAlone{false, "", 3};
 
 TEST(StartPlanTest, FirstPeerNeedsItsUri) {
-    EXPECT_EQ(planned(settings(kMine, {}), kEmpty), (StartPlan{Kind::kFound, kMine, false, {}}));
+    EXPECT_EQ(planned(settings(kMine, {}), kEmpty), (StartPlan{Kind::kBootstrap, kMine, false, {}}));
     const auto refused = plan_start(settings("", {}), kEmpty);
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.error().message, "First peer should specify its uri.");
 }
 
 TEST(StartPlanTest, StandaloneDataFoundsAClusterAndDoesNotJoinOne) {
-    EXPECT_EQ(planned(settings(kMine, {}), kAlone).kind, Kind::kFound);
+    EXPECT_EQ(planned(settings(kMine, {}), kAlone).kind, Kind::kBootstrap);
     const auto refused = plan_start(settings(kMine, kOthers), kAlone);
     ASSERT_FALSE(refused.ok());
     EXPECT_NE(refused.error().message.find("holds 3 collections of a standalone server"),

@@ -42,7 +42,7 @@ StopSignals::~StopSignals() {
 
 void StopSignals::wait() {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return came_; });
+    changed_.wait(lock, [this] { return received_; });
 }
 
 void StopSignals::run() {
@@ -56,7 +56,7 @@ void StopSignals::run() {
     source_.request_stop();
     {
         const std::lock_guard lock(mutex_);
-        came_ = true;
+        received_ = true;
     }
     changed_.notify_all();
     sigwait(&signals, &number);

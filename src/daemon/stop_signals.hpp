@@ -32,7 +32,7 @@ class StopSignals {
     std::stop_source source_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    bool came_ = false;
+    bool received_ = false;
     std::thread thread_;
 };
 

@@ -26,10 +26,10 @@ Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& set
     net::CertificateOptions options;
     options.certificate = {"tls.cert", tls.cert};
     options.key = {"tls.key", tls.key};
-    if (of_clients || of_peers) options.authorities = {"tls.ca_cert", tls.ca_cert.value_or("")};
-    options.demand_of_clients = of_clients;
+    if (of_clients || of_peers) options.ca_certificates = {"tls.ca_cert", tls.ca_cert.value_or("")};
+    options.require_client_certificate = of_clients;
     QD_ASSIGN(auto certificates, net::Certificates::load(std::move(options)));
-    if (tls.cert_ttl_sec) certificates->renew_every(std::chrono::seconds(*tls.cert_ttl_sec));
+    if (tls.cert_ttl_sec) certificates->reload_every(std::chrono::seconds(*tls.cert_ttl_sec));
     return certificates;
 }
 
@@ -47,17 +47,17 @@ Status check_own_certificate(const Settings& settings, const net::Certificates& 
     return {};
 }
 
-net::Trust to_trust(const Settings& settings) {
-    net::Trust trust;
+net::TlsClientConfig to_tls_client_config(const Settings& settings) {
+    net::TlsClientConfig trust;
     std::error_code ignored;
     const auto& path = settings.tls.ca_cert;
     // By default it is named, and need not be there.
-    if (path && std::filesystem::exists(*path, ignored)) trust.authorities = *path;
+    if (path && std::filesystem::exists(*path, ignored)) trust.ca_certificates = *path;
     return trust;
 }
 
-net::Trust to_download_trust(const Settings& settings) {
-    auto trust = to_trust(settings);
+net::TlsClientConfig to_download_tls_config(const Settings& settings) {
+    auto trust = to_tls_client_config(settings);
     if (!settings.service.verify_https_client_certificate) return trust;
     trust.certificate = settings.tls.cert;
     trust.key = settings.tls.key;

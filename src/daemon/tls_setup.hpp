@@ -24,8 +24,8 @@ Status check_own_certificate(const Settings& settings, const net::Certificates& 
                              const std::string& uri, bool joining);
 
 /// For calls to other servers.
-net::Trust to_trust(const Settings& settings);
+net::TlsClientConfig to_tls_client_config(const Settings& settings);
 /// For downloads, whose servers may be of the same owner.
-net::Trust to_download_trust(const Settings& settings);
+net::TlsClientConfig to_download_tls_config(const Settings& settings);
 
 }  // namespace qdrantd

@@ -32,10 +32,10 @@ namespace qdrantd {
 namespace {
 
 /// Background CPUs by the optimizer budget: n, or all but n, at least one.
-std::size_t background_threads(std::int32_t budget, std::size_t processors) {
+std::size_t background_threads(std::int32_t budget, std::size_t cpus) {
     if (budget > 0) return static_cast<std::size_t>(budget);
     const auto spared = static_cast<std::size_t>(-static_cast<std::int64_t>(budget));
-    return processors > spared ? processors - spared : 1;
+    return cpus > spared ? cpus - spared : 1;
 }
 
 shard::Durability to_durability(DurabilityMode mode) {
@@ -98,15 +98,15 @@ model::OptimizersConfigDiff to_diff(const OptimizersOverwrite& overwrite) {
     return diff;
 }
 
-rest::ClusterShown to_cluster_shown(const ClusterSettings& cluster) {
-    rest::ClusterShown shown;
-    shown.grpc_timeout_ms = cluster.grpc_timeout_ms;
-    shown.connection_pool_size = cluster.p2p_connection_pool_size;
-    shown.max_message_queue_size = cluster.consensus.max_message_queue_size;
-    shown.tick_period_ms = cluster.consensus.tick_period_ms;
-    shown.bootstrap_timeout_sec = cluster.consensus.bootstrap_timeout_sec;
-    shown.resharding_enabled = cluster.resharding_enabled.value_or(true);
-    return shown;
+rest::ReportedClusterSettings to_cluster_shown(const ClusterSettings& cluster) {
+    rest::ReportedClusterSettings reported;
+    reported.grpc_timeout_ms = cluster.grpc_timeout_ms;
+    reported.connection_pool_size = cluster.p2p_connection_pool_size;
+    reported.max_message_queue_size = cluster.consensus.max_message_queue_size;
+    reported.tick_period_ms = cluster.consensus.tick_period_ms;
+    reported.bootstrap_timeout_sec = cluster.consensus.bootstrap_timeout_sec;
+    reported.resharding_enabled = cluster.resharding_enabled.value_or(true);
+    return reported;
 }
 
 std::chrono::seconds read_timeout(const Settings& settings) {
@@ -119,10 +119,10 @@ std::size_t share_of(std::uint64_t memory, std::uint64_t part, std::size_t plent
 }
 
 /// So that all that is received, decoded and answered at once leaves room for the data.
-AnswerRoom::Limits answers_within(std::uint64_t memory, AnswerRoom::Limits limits) {
-    limits.all_bytes = share_of(memory, 8, limits.all_bytes);
-    limits.one_bytes = std::min(limits.one_bytes, limits.all_bytes);
-    limits.smalls_bytes = share_of(memory, 16, limits.smalls_bytes);
+ResponseReservation::Limits answers_within(std::uint64_t memory, ResponseReservation::Limits limits) {
+    limits.large_total_bytes_max = share_of(memory, 8, limits.large_total_bytes_max);
+    limits.response_bytes_max = std::min(limits.response_bytes_max, limits.large_total_bytes_max);
+    limits.small_total_bytes_max = share_of(memory, 16, limits.small_total_bytes_max);
     return limits;
 }
 
@@ -155,25 +155,25 @@ cluster::SnapshotOptions to_snapshot_options(const Settings& settings) {
     options.path = settings.storage.snapshots_path;
     options.temp_path = settings.storage.temp_path.value_or(std::string());
     options.url_recovery = settings.service.enable_snapshot_url_recovery;
-    const auto trust = to_download_trust(settings);
+    const auto trust = to_download_tls_config(settings);
     options.fetch = [trust](const std::string& url, const std::string& api_key,
-                            const std::string& path, const std::function<Status()>& keep_going) {
+                            const std::string& path, const std::function<Status()>& check_cancelled) {
         net::DownloadOptions download;
         download.api_key = api_key;
         download.trust = trust;
-        download.answer_timeout = kArchiveMade;
-        download.keep_going = keep_going;
+        download.response_timeout = kArchiveMade;
+        download.check_cancelled = check_cancelled;
         return net::download(url, path, download);
     };
-    options.ask = [trust](const std::string& url, const std::string& api_key,
+    options.post_json = [trust](const std::string& url, const std::string& api_key,
                           const std::string& json, const std::string& path,
-                          const std::function<Status()>& keep_going) {
+                          const std::function<Status()>& check_cancelled) {
         net::DownloadOptions download;
         download.api_key = api_key;
         download.trust = trust;
         download.json = json;
-        download.answer_timeout = kArchiveMade;
-        download.keep_going = keep_going;
+        download.response_timeout = kArchiveMade;
+        download.check_cancelled = check_cancelled;
         return net::download_if_newer(url, path, download);
     };
     return options;
@@ -188,24 +188,24 @@ cluster::InferenceOptions to_inference(const Settings& settings) {
     options.timeout = std::chrono::seconds(std::min(inference.timeout_sec, kTimeoutMaxSec));
     options.token = inference.token.value_or("");
     options.concurrent_requests_max = inference.max_concurrent_requests;
-    options.trust = to_trust(settings);
+    options.trust = to_tls_client_config(settings);
     return options;
 }
 
 cluster::BackupOptions to_backups(const Settings& settings) {
     const auto& backups = settings.backups;
     cluster::BackupOptions options;
-    options.folder = backups.folder.value_or("");
+    options.directory = backups.directory.value_or("");
     options.s3 = backups.s3;
-    if (options.s3) options.s3->trust = to_trust(settings);
+    if (options.s3) options.s3->trust = to_tls_client_config(settings);
     options.schedule = backups.schedule;
     options.keep = backups.keep;
     options.verify = backups.verify;
     return options;
 }
 
-cluster::StartSnapshots to_start_snapshots(const RestoreFlags& restore) {
-    cluster::StartSnapshots snapshots;
+cluster::StartupSnapshots to_start_snapshots(const RestoreFlags& restore) {
+    cluster::StartupSnapshots snapshots;
     for (const auto& one : restore.collections)
         snapshots.collections.push_back({one.path, one.collection});
     snapshots.storage = restore.storage;
@@ -251,7 +251,7 @@ Status check_ports(const ServiceSettings& service) {
 
 /// Who chose a port has it, or an error. Where nobody did, another server on this machine may have
 /// the usual one: REST alone serves then.
-Status start_grpc(rpc::Server& server, const ServiceSettings& service) {
+Status start_grpc(grpc_api::Server& server, const ServiceSettings& service) {
     auto started = server.start();
     if (started.ok()) {
         log_info("daemon", fmt::format("Qdrant gRPC listening on {}", server.port()), "");
@@ -270,7 +270,7 @@ constexpr int kNoAuditLog = 101;
 struct Doors {
     rest::Server& rest;
     rest::Server* metrics;
-    rpc::Server* grpc;
+    grpc_api::Server* grpc;
 };
 
 /// From the door for other peers, by which consensus comes to life, to the door for clients.
@@ -286,7 +286,7 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
     }
     if (!restore.collections.empty() || !restore.storage.empty()) {
         failure = kRestoreFailed;
-        const std::stop_callback ending(stop, [&node] { node.end_snapshots(); });
+        const std::stop_callback ending(stop, [&node] { node.cancel_snapshots(); });
         QD_TRY(node.restore(to_start_snapshots(restore)));
     }
     // gRPC listens before /readyz can report the server as ready. If its port was also given to
@@ -310,35 +310,35 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
 
 }  // namespace
 
-rest::Options to_server_options(const Settings& settings, std::size_t processors) {
+rest::Options to_server_options(const Settings& settings, std::size_t cpus) {
     const auto& service = settings.service;
     rest::Options options;
-    options.authenticator = std::make_shared<access::Authenticator>(keys_of(service));
+    options.authenticator = std::make_shared<access::Authenticator>(api_keys(service));
     options.cluster = to_cluster_shown(settings.cluster);
-    options.shown = {service.jwt_rbac, service.hide_jwt_dashboard, settings.storage.max_collections,
+    options.reported = {service.jwt_rbac, service.hide_jwt_dashboard, settings.storage.max_collections,
                      settings.storage.storage_path, settings.storage.recovery_mode.has_value()};
     options.host = service.host;
     options.port = service.http_port;
     const std::size_t workers = service.max_workers.value_or(0);
     // They search as well, where that is short.
-    options.threads = workers != 0 ? workers : std::max<std::size_t>(1, processors);
+    options.threads = workers != 0 ? workers : std::max<std::size_t>(1, cpus);
     options.max_request_bytes = service.max_request_size_mb << 20;
     options.keep_alive_timeout = std::chrono::seconds(service.http_keep_alive_timeout_sec);
-    options.head_timeout = std::chrono::seconds(service.http_client_request_timeout_sec);
+    options.header_timeout = std::chrono::seconds(service.http_client_request_timeout_sec);
     options.disconnect_timeout = std::chrono::seconds(service.http_client_disconnect_timeout_sec);
     options.enable_cors = service.enable_cors;
     options.read_timeout = read_timeout(settings);
     options.hardware_reporting = service.hardware_reporting.value_or(false);
     options.metrics_prefix = service.metrics_prefix.value_or("");
-    options.enable_page = service.enable_static_content;
-    options.page_folder = service.static_content_dir;
+    options.enable_web_ui = service.enable_static_content;
+    options.web_ui_dir = service.static_content_dir;
     const auto memory = memory_limit();
     // One request of the size that is allowed always has room.
     options.max_buffered_bytes = std::max(share_of(memory, 8, options.max_buffered_bytes),
                                           std::size_t{options.max_request_bytes});
     options.max_parsing_bytes = share_of(memory, 8, options.max_parsing_bytes);
     options.max_decoded_bytes = share_of(memory, 4, options.max_decoded_bytes);
-    options.answers = answers_within(memory, options.answers);
+    options.response_budget = answers_within(memory, options.response_budget);
     return options;
 }
 
@@ -353,10 +353,10 @@ rest::Options to_metrics_options(const rest::Options& of_clients, std::uint16_t 
     return options;
 }
 
-rpc::Options to_grpc_options(const Settings& settings) {
+grpc_api::Options to_grpc_options(const Settings& settings) {
     const auto& service = settings.service;
-    rpc::Options options;
-    options.authenticator = std::make_shared<access::Authenticator>(keys_of(service));
+    grpc_api::Options options;
+    options.authenticator = std::make_shared<access::Authenticator>(api_keys(service));
     options.host = service.host;
     options.port = service.grpc_port.value_or(0);
     options.read_timeout = read_timeout(settings);
@@ -365,7 +365,7 @@ rpc::Options to_grpc_options(const Settings& settings) {
     options.max_request_bytes =
         grpc_request_limit(service, share_of(memory, 8, options.max_request_bytes));
     options.max_decoded_bytes = share_of(memory, 4, options.max_decoded_bytes);
-    options.answers = answers_within(memory, options.answers);
+    options.response_budget = answers_within(memory, options.response_budget);
     return options;
 }
 
@@ -379,17 +379,17 @@ cluster::PlacementSettings to_placement(const ClusterSettings& cluster) {
     return placement;
 }
 
-cluster::NodeOptions to_node_options(const Settings& settings, std::size_t processors) {
+cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus) {
     const auto& storage = settings.storage;
     cluster::NodeOptions options;
     options.storage_path = storage.storage_path;
     options.snapshots = to_snapshot_options(settings);
     const std::size_t searchers = storage.performance.max_search_threads;
-    options.search_threads = searchers != 0 ? searchers : processors;
+    options.search_threads = searchers != 0 ? searchers : cpus;
     // More than open shards at once, for those may wait for others to finish their writes.
-    options.write_threads = std::max<std::size_t>(6, processors);
+    options.write_threads = std::max<std::size_t>(6, cpus);
     options.background_threads =
-        background_threads(storage.performance.optimizer_cpu_budget, processors);
+        background_threads(storage.performance.optimizer_cpu_budget, cpus);
     if (const std::size_t most = storage.performance.max_optimization_runtime_threads; most != 0)
         options.background_threads = std::min(options.background_threads, most);
     options.max_collections = static_cast<std::uint32_t>(storage.max_collections.value_or(0));
@@ -404,7 +404,7 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t proce
     options.resharding = settings.cluster.resharding_enabled.value_or(true);
     options.log_tail_bytes =
         settings.cluster.enabled ? std::uint64_t{settings.cluster.log_tail_mb} << 20 : 0;
-    options.stand_ins = settings.cluster.without_majority == WithoutMajority::kStandIn;
+    options.degraded_primaries = settings.cluster.without_majority == NoQuorumPolicy::kDegradedPrimary;
     options.write_buffer_bytes =
         std::clamp<std::uint64_t>(memory_limit() / 64, 64UL << 20, 512UL << 20);
     options.update_bytes_max = std::min<std::uint64_t>(memory_limit() / 4, 1UL << 30);
@@ -416,7 +416,7 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t proce
     options.quotas = storage.quotas;
     options.optimizers = to_diff(storage.optimizers_overwrite);
     options.updates_max = storage.performance.update_rate_limit.value_or(0);
-    options.shards_opened_at_once = storage.performance.max_concurrent_shard_loads.value_or(4);
+    options.shard_open_concurrency = storage.performance.max_concurrent_shard_loads.value_or(4);
     options.inference = to_inference(settings);
     options.backups = to_backups(settings);
     options.recovery_mode = storage.recovery_mode;
@@ -426,13 +426,13 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t proce
     return options;
 }
 
-int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder),
+int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const std::string& directory),
           const std::string& commit) {
     const auto& settings = loaded.settings;
     const bool terminal = isatty(STDOUT_FILENO) == 1;
     std::fputs(banner(settings.service, terminal).c_str(), stdout);
     std::fflush(stdout);
-    begin_log(settings.logger, terminal);
+    setup_log(settings.logger, terminal);
     for (const auto& note : loaded.notes) {
         const auto level = note.plain ? LogLevel::kInfo : LogLevel::kWarn;
         log_at(note.error ? LogLevel::kError : level, "daemon", note.text, "");
@@ -452,19 +452,19 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
         .set(recovery ? 1 : 0);
     if (recovery)
         log_warn("daemon", fmt::format("Qdrant is loaded in recovery mode: {}", *recovery), "");
-    set_low_memory(settings.storage.low_memory_mode);
+    set_low_memory_mode(settings.storage.low_memory_mode);
     const auto certificates = load_certificates(settings);
     if (!certificates.ok()) return end_start(certificates.error(), 1);
-    const auto processors = usable_processors();
+    const auto cpus = available_cpus();
     const auto open_files = raise_open_files_limit();
-    auto server_options = to_server_options(settings, processors);
+    auto server_options = to_server_options(settings, cpus);
     if (settings.service.enable_tls) server_options.certificates = *certificates;
-    server_options.max_connections = connections_within(open_files, server_options.max_connections);
-    auto options = to_node_options(settings, processors);
-    options.open_shards = shards_within(open_files, server_options.max_connections, memory_limit(),
+    server_options.max_connections = connection_limit(open_files, server_options.max_connections);
+    auto options = to_node_options(settings, cpus);
+    options.open_shards = open_shard_limits(open_files, server_options.max_connections, memory_limit(),
                                         settings.cluster.enabled);
-    server_options.shown.search_threads = options.search_threads;
-    options.opened = make_start_marker;
+    server_options.reported.search_threads = options.search_threads;
+    options.opened = create_start_marker;
     options.audit = *audit;
     if (const auto free = check_ports(settings.service); !free.ok())
         return end_start(free.error(), 1);
@@ -476,7 +476,7 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
     auto node = cluster::Node::open(options);
     if (!node.ok()) return end_start(node.error(), network ? network->exit_status() : 1);
     // Before the first shard is opened.
-    if (const auto opened = open_file_memory(options.storage_path); !opened.ok())
+    if (const auto opened = open_file_backed_heap(options.storage_path); !opened.ok())
         log_warn("daemon", "payload indexes stay in memory", "error={:?}", opened.error().message);
     auto grpc_options = to_grpc_options(settings);
     grpc_options.served = server_options.served;
@@ -494,14 +494,14 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
     server_options.audit = *audit;
     server_options.audit_search = &(*node)->audit();
     server_options.audit_configured = settings.audit.enabled.has_value();
-    server_options.log = std::make_shared<RunningLog>(settings.logger, terminal);
+    server_options.log = std::make_shared<RuntimeLogControl>(settings.logger, terminal);
     rest::Server server(std::move(server_options), (*node)->points(), (*node)->queries(),
                         (*node)->collections(), (*node)->cluster(), &(*node)->snapshots(),
                         &(*node)->health(), &(*node)->backups(), &(*node)->costs());
     // A process alone has none for its peers.
     std::optional<p2p::SinglePoller> poller;
     if (settings.service.grpc_port && !network) poller.emplace();
-    std::optional<rpc::Server> grpc;
+    std::optional<grpc_api::Server> grpc;
     if (settings.service.grpc_port) {
         grpc.emplace(std::move(grpc_options), (*node)->points(), (*node)->queries(),
                      (*node)->collections(), (*node)->snapshots(), (*node)->cluster());
@@ -511,9 +511,9 @@ int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::st
     const auto started = start_all(network, **node, doors, settings, signals.stop(), failure);
     if (started.ok()) {
         signals.wait();
-        (*node)->end_snapshots();
-        (*node)->hand_over();
-        if (network) network->stop_leading();
+        (*node)->cancel_snapshots();
+        (*node)->transfer_leadership();
+        if (network) network->transfer_leadership();
         server.part();
     }
     // gRPC tells its clients to leave at once, and lets running calls end.

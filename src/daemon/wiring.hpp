@@ -12,18 +12,18 @@
 
 namespace qdrantd {
 
-/// What the node is told; `processors` is the number of CPUs to plan for, at least 1.
-cluster::NodeOptions to_node_options(const Settings& settings, std::size_t processors);
+/// What the node is told; `cpus` is the number of CPUs to plan for, at least 1.
+cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus);
 /// The same for the doors for clients.
-rest::Options to_server_options(const Settings& settings, std::size_t processors);
+rest::Options to_server_options(const Settings& settings, std::size_t cpus);
 /// Of the port that serves metrics alone, to anybody: see service.metrics_port.
 rest::Options to_metrics_options(const rest::Options& of_clients, std::uint16_t port);
-rpc::Options to_grpc_options(const Settings& settings);
+grpc_api::Options to_grpc_options(const Settings& settings);
 
 /// Serves until SIGTERM, SIGINT or SIGQUIT. Returns the exit status, 0
-/// also where a signal ended the start. `open_file_memory`: see allocation.hpp. `commit`: see
+/// also where a signal ended the start. `open_file_backed_heap`: see allocation.hpp. `commit`: see
 /// build_commit.hpp.
-int serve(const LoadedSettings& loaded, Status (*open_file_memory)(const std::string& folder),
+int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const std::string& directory),
           const std::string& commit);
 
 }  // namespace qdrantd

@@ -17,10 +17,10 @@
 namespace qdrantd::engine {
 
 /// Which of two points with equal keys comes first.
-enum class Ties : std::uint8_t { kLargerId, kSmallerId };
+enum class TieBreak : std::uint8_t { kLargerId, kSmallerId };
 
 template <typename Key>
-class BestMatches {
+class FilteredTopK {
   public:
     struct Entry {
         Slot slot = kNoSlot;
@@ -28,15 +28,15 @@ class BestMatches {
     };
 
     /// `filter` may be null.
-    BestMatches(const Segment::Impl& segment, const ReadView& view, PointFilter* filter,
-                std::size_t limit, DeadlineCheck& deadline, Ties ties = Ties::kLargerId)
+    FilteredTopK(const Segment::Impl& segment, const ReadView& view, PointFilter* filter,
+                std::size_t limit, DeadlineCheck& deadline, TieBreak ties = TieBreak::kLargerId)
         : segment_(segment),
           view_(view),
           filter_(filter),
           limit_(limit),
           deadline_(deadline),
           ties_(ties),
-          unchecked_(filter != nullptr && !filter->settled()) {}
+          unchecked_(filter != nullptr && !filter->is_exact()) {}
 
     /// Whether small keys stop to count before take().
     [[nodiscard]] bool bounded() const { return !unchecked_; }
@@ -47,16 +47,16 @@ class BestMatches {
     }
     [[nodiscard]] std::size_t limit() const { return limit_; }
     /// False for a slot that does not count, whatever its key.
-    [[nodiscard]] bool takes(Slot slot) const {
+    [[nodiscard]] bool is_eligible(Slot slot) const {
         // The filter first: what it asks is in the cache, the columns of slots are not.
         return slot < view_.slots() && (filter_ == nullptr || filter_->may_match(slot)) &&
-               view_.sees(segment_.columns, slot);
+               view_.is_visible(segment_.columns, slot);
     }
     /// Each slot once.
     void offer(Slot slot, Key key) {
         if (limit_ == 0) return;
         if (!unchecked_ && best_.size() == limit_ && key < best_.front().key) return;
-        if (!takes(slot)) return;
+        if (!is_eligible(slot)) return;
         if (unchecked_) {
             all_.push_back({slot, key});
         } else {
@@ -74,7 +74,7 @@ class BestMatches {
     Status scan(const KeyOf& key_of, std::size_t cost, Slot begin, Slot end) {
         if (limit_ == 0) return {};
         const auto one = [&](Slot slot) -> Status {
-            if (!takes(slot)) return deadline_.step();
+            if (!is_eligible(slot)) return deadline_.step();
             if (const std::optional<Key> key = key_of(slot)) offer(slot, *key);
             return deadline_.step(cost);
         };
@@ -99,15 +99,15 @@ class BestMatches {
 
   private:
     /// Payloads read at once, growing from the first to the last.
-    static constexpr std::size_t kCheckedFirst = 32;
-    static constexpr std::size_t kCheckedMax = 512;
+    static constexpr std::size_t kPayloadBatchMin = 32;
+    static constexpr std::size_t kPayloadBatchMax = 512;
 
     [[nodiscard]] auto better() const {
         return [this](const Entry& a, const Entry& b) {
             if (a.key != b.key) return a.key > b.key;
             const auto& left = segment_.columns.id[a.slot];
             const auto& right = segment_.columns.id[b.slot];
-            return ties_ == Ties::kLargerId ? left > right : left < right;
+            return ties_ == TieBreak::kLargerId ? left > right : left < right;
         };
     }
     void push(Entry entry) {
@@ -143,10 +143,10 @@ class BestMatches {
         std::make_heap(all_.begin(), all_.end(), worse);
         std::vector<Entry> part;
         // Where matches are so rare, the rest is read in the order of the store, which costs less.
-        const auto budget = std::max(kCheckedMax, all_.size() / 16);
+        const auto budget = std::max(kPayloadBatchMax, all_.size() / 16);
         std::size_t spent = 0;
-        for (auto turn = kCheckedFirst; !all_.empty() && spent < budget;
-             turn = std::min(turn * 2, kCheckedMax)) {
+        for (auto turn = kPayloadBatchMin; !all_.empty() && spent < budget;
+             turn = std::min(turn * 2, kPayloadBatchMax)) {
             if (best_.size() == limit_) return {};
             part.clear();
             while (part.size() < turn && !all_.empty()) {
@@ -160,8 +160,8 @@ class BestMatches {
         if (best_.size() == limit_) return {};
         std::sort(all_.begin(), all_.end(),
                   [](const Entry& a, const Entry& b) { return a.slot < b.slot; });
-        for (std::size_t at = 0; at < all_.size(); at += kCheckedMax) {
-            const auto end = std::min(at + kCheckedMax, all_.size());
+        for (std::size_t at = 0; at < all_.size(); at += kPayloadBatchMax) {
+            const auto end = std::min(at + kPayloadBatchMax, all_.size());
             part.assign(all_.begin() + static_cast<std::ptrdiff_t>(at),
                         all_.begin() + static_cast<std::ptrdiff_t>(end));
             QD_TRY(check(part));
@@ -174,7 +174,7 @@ class BestMatches {
     PointFilter* const filter_;
     const std::size_t limit_;
     DeadlineCheck& deadline_;
-    const Ties ties_;
+    const TieBreak ties_;
     const bool unchecked_;     // payloads, or what else the filter asks for
     std::vector<Entry> all_;   // that may match
     std::vector<Entry> best_;  // a heap, the worst in front

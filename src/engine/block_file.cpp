@@ -32,12 +32,12 @@ class Descriptor {
     int fd_;
 };
 
-Error damaged(const std::string& name, const std::string& what) {
+Error corrupt(const std::string& name, const std::string& what) {
     return {ErrorCode::kChecksum, "file " + name + " is damaged: " + what};
 }
 
-Status missing(const std::string& name) { return damaged(name, "it is missing"); }
-Status shortened(const std::string& name) { return damaged(name, "it is shorter than it was"); }
+Status missing(const std::string& name) { return corrupt(name, "it is missing"); }
+Status shortened(const std::string& name) { return corrupt(name, "it is shorter than it was"); }
 
 /// Reads up to `target.size()` bytes; fewer only at the end of the file.
 Result<std::size_t> read_at(int fd, const std::string& path, std::uint64_t offset,
@@ -61,7 +61,7 @@ std::size_t block_count(std::uint64_t bytes) {
 Status with_open(const std::string& path, const SegmentManifest::File& file,
                  const std::function<Status(int)>& work) {
     if (file.checksums.size() != block_count(file.bytes)) {
-        return damaged(file.name, "its list of checksums has a wrong length");
+        return corrupt(file.name, "its list of checksums has a wrong length");
     }
     const Descriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (fd.get() >= 0) return work(fd.get());
@@ -84,7 +84,7 @@ Status read_block(const std::string& path, const SegmentManifest::File& file, st
     QD_ASSIGN(const auto got, read_at(fd, path, block * kBlockBytes, target));
     if (got != target.size()) return shortened(file.name);
     if (checksum64(target) != file.checksums[block]) {
-        return damaged(file.name, "block " + std::to_string(block) + " fails its checksum");
+        return corrupt(file.name, "block " + std::to_string(block) + " fails its checksum");
     }
     return {};
 }
@@ -128,9 +128,9 @@ void extend_checksums(SegmentManifest::File& file, std::span<const std::byte> co
     }
 }
 
-Status check_length(const std::string& folder, const SegmentManifest::File& file) {
+Status check_length(const std::string& directory, const SegmentManifest::File& file) {
     std::error_code error;
-    const auto bytes = std::filesystem::file_size(folder + "/" + file.name, error);
+    const auto bytes = std::filesystem::file_size(directory + "/" + file.name, error);
     if (error == std::errc::no_such_file_or_directory) return missing(file.name);
     if (error) return Error{ErrorCode::kIo, "cannot look at " + file.name + ": " + error.message()};
     return bytes < file.bytes ? shortened(file.name) : Status();
@@ -151,8 +151,8 @@ Status read_verified_block(const std::string& path, const SegmentManifest::File&
     return with_open(path, file, [&](int fd) { return read_block(path, file, block, fd, target); });
 }
 
-Result<SegmentManifest::File> cover_file(const std::string& folder, const std::string& name) {
-    const auto path = folder + "/" + name;
+Result<SegmentManifest::File> checksum_file(const std::string& directory, const std::string& name) {
+    const auto path = directory + "/" + name;
     const Descriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (fd.get() < 0) return store::file_error(errno, "cannot open", path);
     SegmentManifest::File file;
@@ -168,12 +168,12 @@ Result<SegmentManifest::File> cover_file(const std::string& folder, const std::s
     return file;
 }
 
-Status verify_file(const std::string& folder, const SegmentManifest::File& file,
-                   const std::function<Status()>& keep_going) {
-    const auto path = folder + "/" + file.name;
+Status verify_file(const std::string& directory, const SegmentManifest::File& file,
+                   const std::function<Status()>& check_cancelled) {
+    const auto path = directory + "/" + file.name;
     std::vector<std::byte> block(kBlockBytes);
     return each_block(path, file, [&](std::size_t which, int fd) -> Status {
-        if (keep_going) QD_TRY(keep_going());
+        if (check_cancelled) QD_TRY(check_cancelled());
         return read_block(path, file, which, fd, std::span(block).first(block_bytes(file, which)));
     });
 }

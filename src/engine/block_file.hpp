@@ -25,7 +25,7 @@ Status write_at(int file, const std::string& path, std::uint64_t offset,
 Status write_durably(const std::string& path, std::uint64_t offset,
                      std::span<const std::byte> bytes);
 /// Whether the file is there, and as long as its covered part: costs no reading.
-Status check_length(const std::string& folder, const SegmentManifest::File& file);
+Status check_length(const std::string& directory, const SegmentManifest::File& file);
 /// Extends `file` to cover `content`, of which the first file.bytes are covered already.
 void extend_checksums(SegmentManifest::File& file, std::span<const std::byte> content);
 /// Reads the covered part into `target`, which has file.bytes bytes, and verifies it.
@@ -35,9 +35,9 @@ Status read_verified(const std::string& path, const SegmentManifest::File& file,
 Status read_verified_block(const std::string& path, const SegmentManifest::File& file,
                            std::size_t block, std::span<std::byte> target);
 /// Covers a whole file that somebody else wrote.
-Result<SegmentManifest::File> cover_file(const std::string& folder, const std::string& name);
+Result<SegmentManifest::File> checksum_file(const std::string& directory, const std::string& name);
 /// As read_verified, without keeping the content.
-Status verify_file(const std::string& folder, const SegmentManifest::File& file,
-                   const std::function<Status()>& keep_going = {});
+Status verify_file(const std::string& directory, const SegmentManifest::File& file,
+                   const std::function<Status()>& check_cancelled = {});
 
 }  // namespace qdrantd::engine

@@ -21,18 +21,18 @@ namespace {
 class BlockFileTest : public ::testing::Test {
   protected:
     void SetUp() override {
-        folder_ = ::testing::TempDir() + "/block_file_" +
+        directory_ = ::testing::TempDir() + "/block_file_" +
                   ::testing::UnitTest::GetInstance()->current_test_info()->name();
-        ASSERT_TRUE(store::remove_tree(folder_).ok());
-        ASSERT_TRUE(store::make_folder(folder_).ok());
+        ASSERT_TRUE(store::remove_tree(directory_).ok());
+        ASSERT_TRUE(store::create_directories_durably(directory_).ok());
         Random random(1);
         content_.resize(2 * kBlockBytes + 777);
         for (auto& byte : content_)
             byte = static_cast<std::byte>(random.below(256));
     }
-    void TearDown() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
+    void TearDown() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
 
-    [[nodiscard]] std::string path() const { return folder_ + "/f"; }
+    [[nodiscard]] std::string path() const { return directory_ + "/f"; }
     [[nodiscard]] std::span<const std::byte> content(std::size_t n) const {
         return std::span(content_).first(n);
     }
@@ -52,7 +52,7 @@ class BlockFileTest : public ::testing::Test {
         file.put(byte);
     }
 
-    std::string folder_;
+    std::string directory_;
     std::vector<std::byte> content_;
 };
 
@@ -65,8 +65,8 @@ TEST_F(BlockFileTest, GrowsBitByBitAndReadsBack) {
         EXPECT_EQ(file.bytes, n);
         ASSERT_TRUE(read(file).ok());
     }
-    EXPECT_EQ(cover_file(folder_, "f").value(), file);
-    EXPECT_TRUE(verify_file(folder_, file).ok());
+    EXPECT_EQ(checksum_file(directory_, "f").value(), file);
+    EXPECT_TRUE(verify_file(directory_, file).ok());
     // An older manifest still holds after the file has grown.
     SegmentManifest::File older{"f", 0, {}};
     extend_checksums(older, content(5000));
@@ -82,7 +82,7 @@ TEST_F(BlockFileTest, FindsDamage) {
          {std::uint64_t{0}, std::uint64_t{kBlockBytes}, std::uint64_t{content_.size() - 1}}) {
         flip(at);
         EXPECT_EQ(read(file).error().code, ErrorCode::kChecksum) << at;
-        EXPECT_EQ(verify_file(folder_, file).error().code, ErrorCode::kChecksum) << at;
+        EXPECT_EQ(verify_file(directory_, file).error().code, ErrorCode::kChecksum) << at;
         flip(at);
     }
     ASSERT_TRUE(read(file).ok());

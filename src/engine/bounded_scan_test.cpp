@@ -39,7 +39,7 @@ model::DenseVector varied(Random& random, std::uint32_t numbers) {
 class BoundedScanTest : public ::testing::TestWithParam<ScanCase> {};
 
 TEST_P(BoundedScanTest, AnswersAreThoseOfTheRowsToTheBit) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     const auto [distance, size, quantized] = GetParam();
@@ -78,7 +78,7 @@ TEST_P(BoundedScanTest, AnswersAreThoseOfTheRowsToTheBit) {
         return all;
     };
     const auto by_rows = answers();
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(answers(), by_rows);
 }
 

@@ -14,24 +14,24 @@
 namespace qdrantd::engine {
 namespace {
 
-using index::CodePages;
+using index::QuantizedPages;
 
 constexpr std::size_t kPagesPerFile = 32;
 // Then each page has a checksum of its own in the manifest.
-static_assert(CodePages::kBytes == kBlockBytes);
+static_assert(QuantizedPages::kBytes == kBlockBytes);
 
 }  // namespace
 
-class CodeFiles::Saved final : public index::SavedCodePages {
+class QuantizedFiles::Saved final : public index::SavedQuantizedPages {
   public:
-    Saved(std::string folder, std::vector<SegmentManifest::File> files)
-        : folder_(std::move(folder)), files_(std::move(files)) {}
+    Saved(std::string directory, std::vector<SegmentManifest::File> files)
+        : directory_(std::move(directory)), files_(std::move(files)) {}
 
     [[nodiscard]] std::size_t count() const override { return files_.size() * kPagesPerFile; }
     [[nodiscard]] bool read(std::size_t number, std::span<std::byte> page) const override {
         const auto& file = files_[number / kPagesPerFile];
         const auto read =
-            read_verified_block(folder_ + "/" + file.name, file, number % kPagesPerFile, page);
+            read_verified_block(directory_ + "/" + file.name, file, number % kPagesPerFile, page);
         if (!read.ok() && !damaged_.exchange(true)) {
             log_warn("engine", "codes_dropped", "file={} reason=\"{}\"; they are made anew",
                      file.name, describe(read.error()));
@@ -41,31 +41,31 @@ class CodeFiles::Saved final : public index::SavedCodePages {
     [[nodiscard]] bool is_damaged() const { return damaged_.load(); }
 
   private:
-    const std::string folder_;
+    const std::string directory_;
     const std::vector<SegmentManifest::File> files_;
     mutable std::atomic<bool> damaged_{false};
 };
 
-CodeFiles::CodeFiles(std::string folder, std::uint32_t number)
-    : folder_(std::move(folder)), prefix_("codes-" + std::to_string(number) + "-") {}
+QuantizedFiles::QuantizedFiles(std::string directory, std::uint32_t number)
+    : directory_(std::move(directory)), prefix_("codes-" + std::to_string(number) + "-") {}
 
-std::shared_ptr<const index::SavedCodePages> CodeFiles::load(const SegmentManifest& manifest) {
+std::shared_ptr<const index::SavedQuantizedPages> QuantizedFiles::load(const SegmentManifest& manifest) {
     for (const auto& file : manifest.files) {
-        if (file.name.starts_with(prefix_) && file.bytes == kPagesPerFile * CodePages::kBytes)
+        if (file.name.starts_with(prefix_) && file.bytes == kPagesPerFile * QuantizedPages::kBytes)
             files_.push_back(file);
     }
-    if (!files_.empty()) loaded_ = std::make_shared<Saved>(folder_, files_);
+    if (!files_.empty()) loaded_ = std::make_shared<Saved>(directory_, files_);
     return loaded_;
 }
 
-Result<SegmentManifest::File> CodeFiles::write(const CodePages& pages, std::size_t first) {
+Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages, std::size_t first) {
     SegmentManifest::File file;
     // Never a name that a manifest still in force may use.
     do {
         file.name = prefix_ + std::to_string(++last_number_);
-    } while (store::file_exists(folder_ + "/" + file.name));
-    const auto path = folder_ + "/" + file.name;
-    std::vector<std::byte> page(CodePages::kBytes);
+    } while (store::file_exists(directory_ + "/" + file.name));
+    const auto path = directory_ + "/" + file.name;
+    std::vector<std::byte> page(QuantizedPages::kBytes);
     for (std::size_t i = 0; i < kPagesPerFile; ++i) {
         pages.write(first + i, page);
         if (auto written = write_durably(path, file.bytes, page); !written.ok()) {
@@ -78,16 +78,16 @@ Result<SegmentManifest::File> CodeFiles::write(const CodePages& pages, std::size
     return file;
 }
 
-Status CodeFiles::save(const CodePages& pages, Slot floor) {
+Status QuantizedFiles::save(const QuantizedPages& pages, Slot indexed_end) {
     if (loaded_ != nullptr && loaded_->is_damaged()) files_.clear();
     loaded_.reset();
-    const auto whole = pages.whole(floor) / kPagesPerFile;
+    const auto whole = pages.whole(indexed_end) / kPagesPerFile;
     if (whole == 0) {
         files_.clear();
         return {};
     }
     if (!files_.empty()) {
-        std::vector<std::byte> first(CodePages::kBytes);
+        std::vector<std::byte> first(QuantizedPages::kBytes);
         pages.write(0, first);
         // Rows are coded in another way now.
         if (checksum64(first) != files_.front().checksums.front()) files_.clear();
@@ -99,7 +99,7 @@ Status CodeFiles::save(const CodePages& pages, Slot floor) {
     return {};
 }
 
-void CodeFiles::list(SegmentManifest& manifest) const {
+void QuantizedFiles::list(SegmentManifest& manifest) const {
     manifest.files.insert(manifest.files.end(), files_.begin(), files_.end());
 }
 

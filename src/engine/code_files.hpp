@@ -15,23 +15,23 @@
 
 namespace qdrantd::engine {
 
-class CodeFiles {
+class QuantizedFiles {
   public:
     /// `number`: of the vector, in file names.
-    CodeFiles(std::string folder, std::uint32_t number);
+    QuantizedFiles(std::string directory, std::uint32_t number);
 
     /// Null: the manifest has none.
-    std::shared_ptr<const index::SavedCodePages> load(const SegmentManifest& manifest);
-    /// Codes of slots below `floor`.
-    Status save(const index::CodePages& pages, Slot floor);
+    std::shared_ptr<const index::SavedQuantizedPages> load(const SegmentManifest& manifest);
+    /// Codes of slots below `indexed_end`.
+    Status save(const index::QuantizedPages& pages, Slot indexed_end);
     void list(SegmentManifest& manifest) const;
-    void forget() { files_.clear(); }
+    void invalidate() { files_.clear(); }
 
   private:
     class Saved;
-    Result<SegmentManifest::File> write(const index::CodePages& pages, std::size_t first);
+    Result<SegmentManifest::File> write(const index::QuantizedPages& pages, std::size_t first);
 
-    const std::string folder_;
+    const std::string directory_;
     const std::string prefix_;
     std::uint64_t last_number_ = 0;
     std::vector<SegmentManifest::File> files_;

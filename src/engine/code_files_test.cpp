@@ -35,7 +35,7 @@ class CodeFilesTest : public ::testing::Test {
                 number = static_cast<float>(random.unit() - 0.5);
             s_.put(PointId(id), std::move(vector));
         }
-        s_.link_all();
+        s_.index_all();
         s_.checkpoint(true);
     }
 
@@ -52,7 +52,7 @@ class CodeFilesTest : public ::testing::Test {
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         while (s_->load_some().value()) {
         }
-        s_.link_all();
+        s_.index_all();
     }
 
     /// By codes alone.
@@ -76,7 +76,7 @@ class CodeFilesTest : public ::testing::Test {
 };
 
 TEST_F(CodeFilesTest, SpareAStartTheCoding) {
-    Random random(seed_of_run());
+    Random random(run_seed());
     put(random, 0, 600);
     EXPECT_TRUE(code_files().empty()) << "few rows are coded in a moment";
     put(random, 600, 1100);
@@ -88,7 +88,7 @@ TEST_F(CodeFilesTest, SpareAStartTheCoding) {
     s_.checkpoint(true);
     EXPECT_EQ(code_files(), saved) << "written once";
 
-    const auto path = s_.folder() + "/" + saved.front();
+    const auto path = s_.directory() + "/" + saved.front();
     std::fstream(path, std::ios::in | std::ios::out | std::ios::binary).seekp(5 << 20).put('x');
     reopen();
     EXPECT_EQ(answers(), before);
@@ -98,7 +98,7 @@ TEST_F(CodeFilesTest, SpareAStartTheCoding) {
     EXPECT_NE(renewed, saved);
     EXPECT_FALSE(store::file_exists(path));
 
-    std::filesystem::remove(s_.folder() + "/" + renewed.front());
+    std::filesystem::remove(s_.directory() + "/" + renewed.front());
     reopen();
     // The way to code rows was in that file, too.
     EXPECT_NE(answers(), "");

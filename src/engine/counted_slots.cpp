@@ -3,24 +3,24 @@
 
 namespace qdrantd::engine {
 
-index::CountedSlots slots_in_view(const Segment::Impl& segment, const ReadView& view) {
-    index::CountedSlots counted;
+index::SlotSelection slots_in_view(const Segment::Impl& segment, const ReadView& view) {
+    index::SlotSelection counted;
     counted.end = view.slots();
     // Those that are not listed here have left the index, or are about to.
-    const auto ended = *segment.ended_slots.read();
-    for (const auto slot : ended) {
-        if (slot < counted.end && !view.sees(segment.columns, slot)) counted.hidden.add(slot);
+    const auto tombstoned = *segment.tombstoned_slots.read();
+    for (const auto slot : tombstoned) {
+        if (slot < counted.end && !view.is_visible(segment.columns, slot)) counted.deferred.add(slot);
     }
     return counted;
 }
 
-Result<index::CountedSlots> slots_in_view(const Segment::Impl& segment, const ReadView& view,
+Result<index::SlotSelection> slots_in_view(const Segment::Impl& segment, const ReadView& view,
                                           const std::optional<model::Filter>& filter,
                                           DeadlineCheck& deadline) {
     auto counted = slots_in_view(segment, view);
     if (!filter || filter->empty()) return counted;
     PointFilter points(segment, view, *filter, deadline);
-    if (points.settled()) {
+    if (points.is_exact()) {
         counted.among = in_view(points.candidates()->slots, counted);
     } else {
         auto& among = counted.among.emplace();
@@ -29,8 +29,8 @@ Result<index::CountedSlots> slots_in_view(const Segment::Impl& segment, const Re
     return counted;
 }
 
-Roaring in_view(Roaring slots, const index::CountedSlots& view) {
-    slots -= view.hidden;
+Roaring in_view(Roaring slots, const index::SlotSelection& view) {
+    slots -= view.deferred;
     auto newer = slots.begin();
     newer.equalorlarger(view.end);
     std::vector<Slot> unseen;

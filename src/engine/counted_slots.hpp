@@ -11,14 +11,14 @@
 
 namespace qdrantd::engine {
 
-index::CountedSlots slots_in_view(const Segment::Impl& segment, const ReadView& view);
+index::SlotSelection slots_in_view(const Segment::Impl& segment, const ReadView& view);
 
 /// Of all points, or of those that match. An empty filter is none.
-Result<index::CountedSlots> slots_in_view(const Segment::Impl& segment, const ReadView& view,
+Result<index::SlotSelection> slots_in_view(const Segment::Impl& segment, const ReadView& view,
                                           const std::optional<model::Filter>& filter,
                                           DeadlineCheck& deadline);
 
 /// Those of `slots` that the view sees.
-Roaring in_view(Roaring slots, const index::CountedSlots& view);
+Roaring in_view(Roaring slots, const index::SlotSelection& view);
 
 }  // namespace qdrantd::engine

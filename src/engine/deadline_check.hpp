@@ -22,7 +22,7 @@ class DeadlineCheck {
         : deadline_(deadline),
           operation_(operation),
           begin_(SystemClock::instance().now()),
-          report_(report == nullptr ? &unread_ : report) {}
+          report_(report == nullptr ? &discarded_report_ : report) {}
     DeadlineCheck(const DeadlineCheck&) = delete;
     DeadlineCheck& operator=(const DeadlineCheck&) = delete;
 
@@ -31,13 +31,13 @@ class DeadlineCheck {
     Status step(std::size_t steps = 1) {
         left_ -= std::min(left_, steps);
         if (left_ > 0) return {};
-        left_ = kStepsPerLook;
-        return look();
+        left_ = kStepsPerCheck;
+        return check_now();
     }
     [[nodiscard]] const Deadline& deadline() const { return deadline_; }
     [[nodiscard]] model::ReadReport& report() const { return *report_; }
     [[nodiscard]] bool passed() const noexcept { return deadline_.passed(); }
-    [[nodiscard]] Status look() const {
+    [[nodiscard]] Status check_now() const {
         if (!deadline_.passed()) return {};
         const auto spent = SystemClock::instance().now() - begin_;
         const auto seconds = std::chrono::ceil<std::chrono::seconds>(spent).count();
@@ -47,14 +47,14 @@ class DeadlineCheck {
     }
 
   private:
-    static constexpr std::size_t kStepsPerLook = 1024;
+    static constexpr std::size_t kStepsPerCheck = 1024;
 
     const Deadline deadline_;
     const char* const operation_;
     const TimePoint begin_;
-    model::ReadReport unread_;
+    model::ReadReport discarded_report_;
     model::ReadReport* const report_;
-    std::size_t left_ = kStepsPerLook;
+    std::size_t left_ = kStepsPerCheck;
 };
 
 }  // namespace qdrantd::engine

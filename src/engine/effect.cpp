@@ -48,23 +48,23 @@ class Decoder {
   public:
     explicit Decoder(std::string_view bytes) : in_(bytes) {}
 
-    Result<Effect> effect() {
+    Result<Mutation> mutation() {
         ByteReader head(in_);
         const auto version = head.u8();
         const auto kind = head.u8();
         if (!head.ok()) return malformed("truncated");
         if (version != kVersion) return malformed("unknown version " + std::to_string(version));
         in_.remove_prefix(2);
-        QD_ASSIGN(auto effect, body(static_cast<Kind>(kind)));
+        QD_ASSIGN(auto mutation, body(static_cast<Kind>(kind)));
         if (!in_.empty()) return malformed("bytes behind the end");
-        return effect;
+        return mutation;
     }
 
   private:
-    Result<Effect> body(Kind kind) {
+    Result<Mutation> body(Kind kind) {
         switch (kind) {
             case Kind::kNone:
-                return Effect(NoEffect{});
+                return Mutation(NoOp{});
             case Kind::kPutPoints:
                 return put_points();
             case Kind::kPutVectors:
@@ -72,7 +72,7 @@ class Decoder {
             case Kind::kRemovePoints: {
                 RemovePoints remove;
                 QD_ASSIGN(remove.ids, ids());
-                return Effect(std::move(remove));
+                return Mutation(std::move(remove));
             }
             case Kind::kPatchPayload:
                 return patch();
@@ -80,7 +80,7 @@ class Decoder {
         return malformed("unknown kind " + std::to_string(static_cast<unsigned>(kind)));
     }
 
-    Result<Effect> put_points() {
+    Result<Mutation> put_points() {
         PutPoints put;
         QD_ASSIGN(const auto count, varint());
         for (std::uint64_t i = 0; i < count; ++i) {
@@ -91,10 +91,10 @@ class Decoder {
             point.payload = model::Payload::trusted(std::string(json));
             put.points.push_back(std::move(point));
         }
-        return Effect(std::move(put));
+        return Mutation(std::move(put));
     }
 
-    Result<Effect> put_vectors() {
+    Result<Mutation> put_vectors() {
         PutVectors put;
         QD_ASSIGN(const auto count, varint());
         for (std::uint64_t i = 0; i < count; ++i) {
@@ -103,10 +103,10 @@ class Decoder {
             QD_ASSIGN(point.vectors, vectors());
             put.points.push_back(std::move(point));
         }
-        return Effect(std::move(put));
+        return Mutation(std::move(put));
     }
 
-    Result<Effect> patch() {
+    Result<Mutation> patch() {
         PatchPayload patch;
         ByteReader r(in_);
         const auto kind = r.u8();
@@ -127,7 +127,7 @@ class Decoder {
         if (patch.kind == PatchPayload::Kind::kMergeAt && patch.keys.size() != 1) {
             return malformed("a merge at a path needs one path");
         }
-        return Effect(std::move(patch));
+        return Mutation(std::move(patch));
     }
 
     Result<std::vector<model::PointId>> ids() {
@@ -183,7 +183,7 @@ struct Encoder {
 
     void kind(Kind k) const { ByteWriter(out).u8(static_cast<std::uint8_t>(k)); }
 
-    void operator()(const NoEffect&) const { kind(Kind::kNone); }
+    void operator()(const NoOp&) const { kind(Kind::kNone); }
     void operator()(const PutPoints& put) const {
         kind(Kind::kPutPoints);
         ByteWriter(out).varint(put.points.size());
@@ -219,16 +219,16 @@ struct Encoder {
 
 }  // namespace
 
-void encode_effect(const Effect& effect, std::string& out) {
+void encode_mutation(const Mutation& mutation, std::string& out) {
     ByteWriter(out).u8(kVersion);
-    std::visit(Encoder{out}, effect);
+    std::visit(Encoder{out}, mutation);
 }
 
-Result<Effect> decode_effect(std::string_view bytes) { return Decoder(bytes).effect(); }
+Result<Mutation> decode_mutation(std::string_view bytes) { return Decoder(bytes).mutation(); }
 
-std::size_t slots_taken(const Effect& effect) {
-    if (const auto* points = std::get_if<PutPoints>(&effect)) return points->points.size();
-    if (const auto* vectors = std::get_if<PutVectors>(&effect)) return vectors->points.size();
+std::size_t slots_needed(const Mutation& mutation) {
+    if (const auto* points = std::get_if<PutPoints>(&mutation)) return points->points.size();
+    if (const auto* vectors = std::get_if<PutVectors>(&mutation)) return vectors->points.size();
     return 0;
 }
 

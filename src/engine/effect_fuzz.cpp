@@ -11,15 +11,15 @@
 namespace qdrantd::engine {
 
 QD_FUZZ_TARGET(effect_fuzz) {
-    if (const auto effect = decode_effect(input); effect.ok()) {
+    if (const auto mutation = decode_mutation(input); mutation.ok()) {
         std::string bytes;
-        encode_effect(*effect, bytes);
-        const auto again = decode_effect(bytes);
+        encode_mutation(*mutation, bytes);
+        const auto again = decode_mutation(bytes);
         QD_HOLDS(again.ok());
         std::string same;
-        if (again.ok()) encode_effect(*again, same);
+        if (again.ok()) encode_mutation(*again, same);
         QD_HOLDS(same == bytes);
-        static_cast<void>(slots_taken(*effect));
+        static_cast<void>(slots_needed(*mutation));
     }
     std::string sealed(input);
     ByteWriter(sealed).u64(checksum64(input));

@@ -20,7 +20,7 @@ model::PointId uuid() {
 
 model::Payload payload(const char* json) { return model::Payload::trusted(json); }
 
-std::vector<std::pair<std::string, Effect>> examples() {
+std::vector<std::pair<std::string, Mutation>> examples() {
     PutPoints put;
     put.points.push_back(
         {model::PointId(7), {{"", model::DenseVector{1.0F, -2.5F}}}, payload(R"({"a":1})")});
@@ -39,14 +39,14 @@ std::vector<std::pair<std::string, Effect>> examples() {
     remove.kind = PatchPayload::Kind::kRemoveKeys;
     remove.ids = {model::PointId(1)};
     remove.keys = {model::JsonPath::parse("x").value(), model::JsonPath::parse("y.z").value()};
-    return {{"none", NoEffect{}},     {"put_points", put},
+    return {{"none", NoOp{}},     {"put_points", put},
             {"put_vectors", vectors}, {"remove_points", RemovePoints{{model::PointId(3), uuid()}}},
             {"merge_at", merge_at},   {"remove_keys", remove}};
 }
 
-std::string encoded(const Effect& effect) {
+std::string encoded(const Mutation& mutation) {
     std::string out;
-    encode_effect(effect, out);
+    encode_mutation(mutation, out);
     return out;
 }
 
@@ -65,15 +65,15 @@ void expect_golden(const std::string& file, const std::string& text) {
     EXPECT_EQ(store::read_file(path).value(), text);
 }
 
-TEST(Effect, DecodesWhatItEncoded) {
-    for (const auto& [name, effect] : examples()) {
-        const auto bytes = encoded(effect);
-        const auto back = decode_effect(bytes);
+TEST(Mutation, DecodesWhatItEncoded) {
+    for (const auto& [name, mutation] : examples()) {
+        const auto bytes = encoded(mutation);
+        const auto back = decode_mutation(bytes);
         ASSERT_TRUE(back.ok()) << name << ": " << describe(back.error());
-        EXPECT_EQ(back->index(), effect.index());
+        EXPECT_EQ(back->index(), mutation.index());
         EXPECT_EQ(encoded(*back), bytes) << name;
     }
-    const auto back = decode_effect(encoded(examples()[1].second)).value();
+    const auto back = decode_mutation(encoded(examples()[1].second)).value();
     const auto& put = std::get<PutPoints>(back);
     ASSERT_EQ(put.points.size(), 2U);
     EXPECT_EQ(put.points[0].payload.json(), R"({"a":1})");
@@ -81,43 +81,43 @@ TEST(Effect, DecodesWhatItEncoded) {
               (model::DenseVector{1.0F, -2.5F}));
     EXPECT_EQ(put.points[1].id, uuid());
     EXPECT_EQ(std::get<model::SparseVector>(put.points[1].vectors[0].value).indices[1], 70000U);
-    EXPECT_EQ(slots_taken(back), 2U);
-    EXPECT_EQ(slots_taken(examples()[2].second), 1U);
-    EXPECT_EQ(slots_taken(examples()[3].second), 0U);
+    EXPECT_EQ(slots_needed(back), 2U);
+    EXPECT_EQ(slots_needed(examples()[2].second), 1U);
+    EXPECT_EQ(slots_needed(examples()[3].second), 0U);
 }
 
-TEST(Effect, BytesMatchTheGoldenFile) {
+TEST(Mutation, BytesMatchTheGoldenFile) {
     std::string text;
-    for (const auto& [name, effect] : examples())
-        text += hex_of(name, encoded(effect));
+    for (const auto& [name, mutation] : examples())
+        text += hex_of(name, encoded(mutation));
     expect_golden("effect.txt", text);
 }
 
-TEST(Effect, RefusesEveryTruncation) {
-    for (const auto& [name, effect] : examples()) {
-        const auto bytes = encoded(effect);
+TEST(Mutation, RefusesEveryTruncation) {
+    for (const auto& [name, mutation] : examples()) {
+        const auto bytes = encoded(mutation);
         for (std::size_t n = 0; n < bytes.size(); ++n) {
-            const auto cut = decode_effect(bytes.substr(0, n));
+            const auto cut = decode_mutation(bytes.substr(0, n));
             ASSERT_FALSE(cut.ok()) << name << " cut to " << n;
             EXPECT_EQ(cut.error().code, ErrorCode::kFormat) << name << " cut to " << n;
         }
-        EXPECT_FALSE(decode_effect(bytes + "x").ok()) << name;
+        EXPECT_FALSE(decode_mutation(bytes + "x").ok()) << name;
     }
 }
 
-TEST(Effect, RefusesUnknownVersionsKindsAndHugeCounts) {
-    EXPECT_FALSE(decode_effect(std::string("\x02\x00", 2)).ok());
-    EXPECT_FALSE(decode_effect(std::string("\x01\x05", 2)).ok());
+TEST(Mutation, RefusesUnknownVersionsKindsAndHugeCounts) {
+    EXPECT_FALSE(decode_mutation(std::string("\x02\x00", 2)).ok());
+    EXPECT_FALSE(decode_mutation(std::string("\x01\x05", 2)).ok());
     // A vector that claims 2^60 floats must be refused before memory is taken for it.
     std::string bytes("\x01\x01\x01", 3);
     model::PointId(1).append_key(bytes);
     bytes += std::string("\x01\x00\x00", 3);
     bytes += "\x80\x80\x80\x80\x80\x80\x80\x80\x10";
-    EXPECT_EQ(decode_effect(bytes).error().code, ErrorCode::kFormat);
+    EXPECT_EQ(decode_mutation(bytes).error().code, ErrorCode::kFormat);
     // So does a list that claims 2^60 points.
     std::string list("\x01\x03", 2);
     list += "\x80\x80\x80\x80\x80\x80\x80\x80\x10";
-    EXPECT_EQ(decode_effect(list).error().code, ErrorCode::kFormat);
+    EXPECT_EQ(decode_mutation(list).error().code, ErrorCode::kFormat);
 }
 
 SegmentManifest example_manifest() {

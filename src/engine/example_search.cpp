@@ -35,7 +35,7 @@ class ExampleSearch {
     using Found = Result<std::optional<std::vector<RankedSlot>>>;
 
     ExampleSearch(const Segment::Impl& segment, const ReadView& view,
-                  const model::QueryRequest& request, const VectorField& field,
+                  const model::QueryRequest& request, const DenseColumn& field,
                   const RankingScore& score, std::size_t limit, DeadlineCheck& deadline)
         : segment_(segment),
           view_(view),
@@ -58,7 +58,7 @@ class ExampleSearch {
         QD_ASSIGN(auto settled, best_above(*bound));
         if (settled) return settled;
 
-        index::Guide guide{[this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
+        index::CustomScorer guide{[this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
         for (const auto& known : scores_)
             guide.seeds.push_back(known.first);
         nearest_.limit = std::max(4 * limit_, kGuidedPointsMin);
@@ -71,7 +71,7 @@ class ExampleSearch {
   private:
     static Found scan_instead() { return std::optional<std::vector<RankedSlot>>(); }
 
-    SegmentSearch search_near(const model::DenseVector& anchor) const {
+    DenseSearch search_near(const model::DenseVector& anchor) const {
         return {segment_,           view_, nearest_, field_, anchor, deadline_.deadline(),
                 &deadline_.report()};
     }
@@ -112,7 +112,7 @@ class ExampleSearch {
 
     /// The best points so far, or nothing if a point that scores `bound` would be among them.
     Found best_above(float bound) const {
-        BestMatches<float> best(segment_, view_, nullptr, limit_, deadline_);
+        FilteredTopK<float> best(segment_, view_, nullptr, limit_, deadline_);
         for (const auto& [slot, points] : scores_) {
             if (!threshold_ || points > *threshold_) best.offer(slot, points);
         }
@@ -128,7 +128,7 @@ class ExampleSearch {
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const VectorField& field_;
+    const DenseColumn& field_;
     const RankingScore& score_;
     const std::size_t limit_;
     const std::optional<float> threshold_;
@@ -141,14 +141,14 @@ class ExampleSearch {
 
 Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
     const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const VectorField& field, const RankingScore& score, std::size_t limit,
+    const DenseColumn& field, const RankingScore& score, std::size_t limit,
     DeadlineCheck& deadline) {
     const auto given = anchors_of(request.ranking);
     if (given.empty() || limit == 0 || request.params.exact)
         return std::optional<std::vector<RankedSlot>>();
     std::vector<model::DenseVector> anchors;
     for (const auto* value : given) {
-        QD_ASSIGN(auto anchor, dense_given(*value, field.dimension()));
+        QD_ASSIGN(auto anchor, to_dense_query(*value, field.dimension()));
         anchors.push_back(std::move(anchor));
     }
     return ExampleSearch(segment, view, request, field, score, limit, deadline).run(anchors);

@@ -5,7 +5,7 @@
 // the positive side of the negative examples. The nearest neighbours of the anchors are therefore
 // scored first, and they settle the query if no farther point could score higher. Otherwise the
 // graph is searched by RankingScore::guide(), starting from those neighbours.
-// Thread safety: none; one call per query. Errors: those of SegmentSearch.
+// Thread safety: none; one call per query. Errors: those of DenseSearch.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ namespace qdrantd::engine {
 /// on the positive side. `score` is that of request.ranking.
 Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
     const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const VectorField& field, const RankingScore& score, std::size_t limit,
+    const DenseColumn& field, const RankingScore& score, std::size_t limit,
     DeadlineCheck& deadline);
 
 }  // namespace qdrantd::engine

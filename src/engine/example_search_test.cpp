@@ -14,11 +14,11 @@ constexpr int kExampleQueries = 20;
 
 class ExampleQueries {
   public:
-    ExampleQueries() : segment_(config()), random_(seed_of_run()) {
+    ExampleQueries() : segment_(config()), random_(run_seed()) {
         for (int i = 0; i < 30; ++i)
             centres_.push_back(noise(2));
         add_points(0, kExamplePoints);
-        segment_.link_all();
+        segment_.index_all();
         add_points(kExamplePoints, kExamplePoints + 200);  // these are not indexed
     }
 
@@ -95,7 +95,7 @@ class ExampleQueries {
 };
 
 TEST(ExampleSearch, FindsWhatAScanFindsAndScoresFewPoints) {
-    SCOPED_TRACE(replay_command(seed_of_run()));
+    SCOPED_TRACE(replay_command(run_seed()));
     ExampleQueries queries;
     const auto best_score = [&]() -> model::Ranking {
         return model::ExampleScore{queries.examples(3), queries.examples(2), false};

@@ -12,28 +12,28 @@ namespace {
 
 class DenseSimilarity final : public RawSimilarity {
   public:
-    DenseSimilarity(const model::DenseVector& given, const VectorField& field)
+    DenseSimilarity(const model::DenseVector& given, const DenseColumn& field)
         : row_(given, field.rows()) {}
     [[nodiscard]] float of(Slot slot) const noexcept override { return row_.raw(slot); }
 
   private:
-    const QueryRow row_;
+    const DenseQuery row_;
 };
 
 class SparseSimilarity final : public RawSimilarity {
   public:
-    SparseSimilarity(model::SparseVector given, const SparseField& field)
+    SparseSimilarity(model::SparseVector given, const SparseVectorColumn& field)
         : given_(std::move(given)), query_({given_.indices, given_.values}), field_(field) {}
     [[nodiscard]] float of(Slot slot) const noexcept override {
         float product = 0;
         query_.dot(field_.row(slot), product);
-        return vec::finite_raw(product);
+        return vec::clamp_similarity(product);
     }
 
   private:
     const model::SparseVector given_;
     const index::SparseQuery query_;
-    const SparseField& field_;
+    const SparseVectorColumn& field_;
 };
 
 Error no_conversion(const char* kind) {
@@ -58,7 +58,7 @@ Error unknown_vector(const std::string& name) {
     return {ErrorCode::kBadInput, "Not existing vector name error: " + name};
 }
 
-Result<model::DenseVector> dense_given(const model::VectorValue& given, std::uint32_t dimension) {
+Result<model::DenseVector> to_dense_query(const model::VectorValue& given, std::uint32_t dimension) {
     if (std::holds_alternative<model::SparseVector>(given)) return no_conversion("sparse");
     if (std::holds_alternative<model::MultiVector>(given)) return no_conversion("multi");
     const auto* dense = std::get_if<model::DenseVector>(&given);
@@ -67,17 +67,17 @@ Result<model::DenseVector> dense_given(const model::VectorValue& given, std::uin
     return *dense;
 }
 
-Result<model::MultiVector> multi_given(const model::VectorValue& given, std::uint32_t dimension) {
+Result<model::MultiVector> to_multi_query(const model::VectorValue& given, std::uint32_t dimension) {
     if (std::holds_alternative<model::SparseVector>(given)) return no_conversion("sparse");
     if (const auto* multi = std::get_if<model::MultiVector>(&given)) {
         QD_TRY(check_dimension(multi->dimension, dimension));
         return *multi;
     }
-    QD_ASSIGN(auto row, dense_given(given, dimension));
+    QD_ASSIGN(auto row, to_dense_query(given, dimension));
     return model::MultiVector{dimension, std::move(row)};
 }
 
-Result<model::SparseVector> sparse_given(const model::VectorValue& given) {
+Result<model::SparseVector> to_sparse_query(const model::VectorValue& given) {
     const auto* sparse = std::get_if<model::SparseVector>(&given);
     if (sparse != nullptr) return *sparse;
     if (std::holds_alternative<model::PendingVector>(given)) return unmade();
@@ -85,12 +85,12 @@ Result<model::SparseVector> sparse_given(const model::VectorValue& given) {
 }
 
 std::unique_ptr<RawSimilarity> dense_similarity(const model::DenseVector& given,
-                                                const VectorField& field) {
+                                                const DenseColumn& field) {
     return std::make_unique<DenseSimilarity>(given, field);
 }
 
 std::unique_ptr<RawSimilarity> sparse_similarity(model::SparseVector weighted,
-                                                 const SparseField& field) {
+                                                 const SparseVectorColumn& field) {
     return std::make_unique<SparseSimilarity>(std::move(weighted), field);
 }
 

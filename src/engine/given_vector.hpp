@@ -18,15 +18,15 @@ namespace qdrantd::engine {
 
 Error unknown_vector(const std::string& name);
 
-Result<model::DenseVector> dense_given(const model::VectorValue& given, std::uint32_t dimension);
+Result<model::DenseVector> to_dense_query(const model::VectorValue& given, std::uint32_t dimension);
 /// A dense vector is one row.
-Result<model::MultiVector> multi_given(const model::VectorValue& given, std::uint32_t dimension);
-Result<model::SparseVector> sparse_given(const model::VectorValue& given);
+Result<model::MultiVector> to_multi_query(const model::VectorValue& given, std::uint32_t dimension);
+Result<model::SparseVector> to_sparse_query(const model::VectorValue& given);
 
 std::unique_ptr<RawSimilarity> dense_similarity(const model::DenseVector& given,
-                                                const VectorField& field);
+                                                const DenseColumn& field);
 /// 0 for points that share no dimension.
 std::unique_ptr<RawSimilarity> sparse_similarity(model::SparseVector weighted,
-                                                 const SparseField& field);
+                                                 const SparseVectorColumn& field);
 
 }  // namespace qdrantd::engine

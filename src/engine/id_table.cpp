@@ -9,7 +9,7 @@
 
 namespace qdrantd::engine {
 
-std::size_t IdTable::home(const model::PointId& id) const {
+std::size_t IdTable::home_bucket(const model::PointId& id) const {
     // The hash ring uses the upper part of the same hash, so one shard's ids share it; the finisher
     // of splitmix64 spreads what is left over all bits.
     auto h = id.stable_hash();
@@ -20,7 +20,7 @@ std::size_t IdTable::home(const model::PointId& id) const {
 
 Slot IdTable::find(const model::PointId& id) const {
     if (cells_.empty()) return kNoSlot;
-    for (auto at = home(id);; at = (at + 1) & (cells_.size() - 1)) {
+    for (auto at = home_bucket(id);; at = (at + 1) & (cells_.size() - 1)) {
         const auto slot = cells_[at];
         if (slot == kEmpty) return kNoSlot;
         if (slot != kErased && columns_.id[slot] == id) return slot;
@@ -35,7 +35,7 @@ void IdTable::put(Slot slot) {
     reserve(1);
     const auto& id = columns_.id[slot];
     std::size_t target = cells_.size();
-    for (auto at = home(id);; at = (at + 1) & (cells_.size() - 1)) {
+    for (auto at = home_bucket(id);; at = (at + 1) & (cells_.size() - 1)) {
         const auto present = cells_[at];
         if (present == kErased) {
             if (target == cells_.size()) target = at;
@@ -58,7 +58,7 @@ void IdTable::put(Slot slot) {
 
 void IdTable::erase(const model::PointId& id) {
     if (cells_.empty()) return;
-    for (auto at = home(id);; at = (at + 1) & (cells_.size() - 1)) {
+    for (auto at = home_bucket(id);; at = (at + 1) & (cells_.size() - 1)) {
         const auto slot = cells_[at];
         if (slot == kEmpty) return;
         if (slot != kErased && columns_.id[slot] == id) {
@@ -78,7 +78,7 @@ void IdTable::rebuild(std::size_t wanted) {
 }
 
 void IdTable::put_new(std::span<const Slot> slots) {
-    std::array<std::size_t, kFetchedAhead> homes;
+    std::array<std::size_t, kPrefetchedCells> homes;
     for (std::size_t next = 0; next < slots.size() + homes.size(); ++next) {
         auto& place = homes[next % homes.size()];
         if (next >= homes.size()) {
@@ -87,7 +87,7 @@ void IdTable::put_new(std::span<const Slot> slots) {
             cells_[place] = slots[next - homes.size()];
         }
         if (next >= slots.size()) continue;
-        place = home(columns_.id[slots[next]]);
+        place = home_bucket(columns_.id[slots[next]]);
         prefetch(&cells_[place]);
     }
     size_ += slots.size();

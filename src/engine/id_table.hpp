@@ -31,9 +31,9 @@ class IdTable {
     static constexpr Slot kEmpty = kNoSlot;
     static constexpr Slot kErased = kNoSlot - 1;
     /// Cells that are on their way from memory at a time.
-    static constexpr std::size_t kFetchedAhead = 16;
+    static constexpr std::size_t kPrefetchedCells = 16;
 
-    [[nodiscard]] std::size_t home(const model::PointId& id) const;
+    [[nodiscard]] std::size_t home_bucket(const model::PointId& id) const;
     void rebuild(std::size_t wanted);
 
     const SlotColumns& columns_;

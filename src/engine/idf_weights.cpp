@@ -7,7 +7,7 @@
 namespace qdrantd::engine {
 
 Result<IdfWeights> IdfWeights::of(const Segment::Impl& segment, const ReadView& view,
-                                  const SparseField& field, const model::QueryRequest& request,
+                                  const SparseVectorColumn& field, const model::QueryRequest& request,
                                   DeadlineCheck& deadline) {
     IdfWeights weights(field);
     if (request.statistics) {

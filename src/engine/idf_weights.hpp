@@ -17,7 +17,7 @@ class IdfWeights {
   public:
     /// Uses the statistics of `request` if it has any, and then borrows them.
     static Result<IdfWeights> of(const Segment::Impl& segment, const ReadView& view,
-                                 const SparseField& field, const model::QueryRequest& request,
+                                 const SparseVectorColumn& field, const model::QueryRequest& request,
                                  DeadlineCheck& deadline);
     /// As it is where the name does not ask for weights.
     [[nodiscard]] model::SparseVector weigh(model::SparseVector query) const;
@@ -25,11 +25,11 @@ class IdfWeights {
     [[nodiscard]] model::TermStatistics statistics(std::vector<std::uint32_t> dimensions) const;
 
   private:
-    explicit IdfWeights(const SparseField& field) : field_(&field), points_(field.live()) {}
+    explicit IdfWeights(const SparseVectorColumn& field) : field_(&field), points_(field.live()) {}
 
     [[nodiscard]] std::uint64_t frequency_of(std::uint32_t dimension) const;
 
-    const SparseField* field_;
+    const SparseVectorColumn* field_;
     const model::TermStatistics* given_ = nullptr;
     std::uint64_t points_;                          // that have the vector
     std::optional<index::DimensionCounts> corpus_;  // none: all points

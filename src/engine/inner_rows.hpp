@@ -18,7 +18,7 @@
 
 namespace qdrantd::engine {
 
-class InnerRows {
+class InnerVectors {
   public:
     /// The rows of a slot, one after the other; empty where it has none.
     using RowsOf = std::function<std::span<const std::byte>(Slot)>;
@@ -27,7 +27,7 @@ class InnerRows {
         std::size_t count = 0;
     };
 
-    InnerRows(const vec::RowCodec& codec, RowsOf rows_of);
+    InnerVectors(const vec::VectorCodec& codec, RowsOf rows_of);
 
     /// Numbers the rows of further slots below `end`, until there are `wanted` rows.
     void number(Slot end, std::uint64_t wanted);
@@ -35,23 +35,23 @@ class InnerRows {
     [[nodiscard]] Slot left(Slot end) const;
 
     /// By their numbers.
-    [[nodiscard]] const vec::VectorRows& rows() const { return rows_; }
+    [[nodiscard]] const vec::VectorStorage& rows() const { return rows_; }
     [[nodiscard]] Slot count() const { return count_.load(std::memory_order_acquire); }
     /// Whose row it is. REQUIRES: row < count().
     [[nodiscard]] Slot slot_of(Slot row) const noexcept { return slots_[row]; }
-    /// REQUIRES: the slot's rows have numbers, as those of all slots below one of whole_below().
+    /// REQUIRES: the slot's rows have numbers, as those of all slots below one of complete_below().
     [[nodiscard]] Range of(Slot slot) const noexcept {
         return {starts_[slot], starts_[slot + 1] - starts_[slot]};
     }
     /// All slots below it have only rows below `row`.
-    [[nodiscard]] Slot whole_below(Slot row) const noexcept;
+    [[nodiscard]] Slot complete_below(Slot row) const noexcept;
     /// Memory it takes.
     [[nodiscard]] std::size_t bytes() const;
 
   private:
     const RowsOf rows_of_;
-    const std::size_t row_bytes_;
-    vec::VectorRows rows_;
+    const std::size_t encoded_bytes_;
+    vec::VectorStorage rows_;
     ChunkedColumn<Slot> slots_;   // of the rows
     ChunkedColumn<Slot> starts_;  // first rows of the slots, and of the next one to come
     std::atomic<Slot> count_{0};

@@ -19,7 +19,7 @@ constexpr std::size_t kKeptMax = 128;
 /// Or a byte for each slot.
 constexpr std::size_t kBytesMax = std::size_t{8} << 20;
 
-bool is_short(const model::Filter& filter) {
+bool is_cheap(const model::Filter& filter) {
     if (filter.must.size() + filter.should.size() + filter.must_not.size() > kConditionsMax ||
         filter.min_should) {
         return false;
@@ -35,8 +35,8 @@ bool is_short(const model::Filter& filter) {
 
 }  // namespace
 
-const std::vector<std::uint64_t>& FoundCandidates::bits() const {
-    std::call_once(is_made_, [this] {
+const std::vector<std::uint64_t>& FilterCandidates::bits() const {
+    std::call_once(bits_once_, [this] {
         constexpr std::uint32_t kAtOnce = 1024;
         std::vector<std::uint64_t> made(end_ / 64 + 1, 0);
         std::array<Slot, kAtOnce> some;
@@ -51,45 +51,45 @@ const std::vector<std::uint64_t>& FoundCandidates::bits() const {
     return bits_;
 }
 
-KeptCandidates::Found KeptCandidates::find(const std::string& key, const ReadView& view,
+FilterCache::Found FilterCache::find(const std::string& key, const ReadView& view,
                                            std::uint64_t& changes) {
     const std::lock_guard lock(mutex_);
     changes = changes_;
-    const auto at = std::find_if(kept_.begin(), kept_.end(), [&](const Kept& one) {
+    const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const CacheEntry& one) {
         return one.seq == view.seq().value && one.slots == view.slots() && one.filter == key;
     });
-    if (at == kept_.end()) return nullptr;
-    std::rotate(kept_.begin(), at, at + 1);
-    return kept_.front().found;
+    if (at == entries_.end()) return nullptr;
+    std::rotate(entries_.begin(), at, at + 1);
+    return entries_.front().found;
 }
 
-void KeptCandidates::forget() {
+void FilterCache::invalidate() {
     const std::lock_guard lock(mutex_);
     ++changes_;
-    kept_.clear();
+    entries_.clear();
 }
 
-void KeptCandidates::keep(Kept one, std::uint64_t changes) {
+void FilterCache::keep(CacheEntry one, std::uint64_t changes) {
     const std::lock_guard lock(mutex_);
     if (changes != changes_) return;
     // Older states are not asked for any more.
-    const auto last = std::remove_if(kept_.begin(), kept_.end(),
-                                     [&](const Kept& old) { return old.seq < one.seq; });
-    kept_.erase(last, kept_.end());
-    kept_.insert(kept_.begin(), std::move(one));
-    const auto most = std::max<std::size_t>(kBytesMax, kept_.front().slots);
+    const auto last = std::remove_if(entries_.begin(), entries_.end(),
+                                     [&](const CacheEntry& old) { return old.seq < one.seq; });
+    entries_.erase(last, entries_.end());
+    entries_.insert(entries_.begin(), std::move(one));
+    const auto most = std::max<std::size_t>(kBytesMax, entries_.front().slots);
     std::size_t bytes = 0;
     std::size_t count = 0;
-    while (count < kept_.size() && count < kKeptMax && bytes + kept_[count].bytes <= most)
-        bytes += kept_[count++].bytes;
-    kept_.erase(kept_.begin() + static_cast<std::ptrdiff_t>(count), kept_.end());
+    while (count < entries_.size() && count < kKeptMax && bytes + entries_[count].bytes <= most)
+        bytes += entries_[count++].bytes;
+    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(count), entries_.end());
 }
 
-KeptCandidates::Found KeptCandidates::of(
+FilterCache::Found FilterCache::of(
     const model::Filter& filter, const ReadView& view,
     const std::function<std::optional<index::Candidates>()>& ask) {
     std::string key;
-    if (is_short(filter)) {
+    if (is_cheap(filter)) {
         model::append_wire(model::CountRequest{filter, true}, key);
         if (key.size() > kKeyBytesMax) key.clear();
     }
@@ -99,7 +99,7 @@ KeptCandidates::Found KeptCandidates::of(
     }
     auto asked = ask();
     if (!asked) return nullptr;
-    auto found = std::make_shared<const FoundCandidates>(*std::move(asked), view.slots());
+    auto found = std::make_shared<const FilterCandidates>(*std::move(asked), view.slots());
     if (!key.empty() && found->slots.cardinality() >= kPointsLeast) {
         const auto bytes = found->slots.getSizeInBytes(false) + view.slots() / 8 + key.size();
         keep({std::move(key), view.seq().value, view.slots(), found, bytes}, changes);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What payload indexes said to the filters of late, as long as nothing was written since: people
 // and programs ask with the same few filters over and over. How to use: of() in place of asking the
-// index; forget() whenever that has changed. Thread safety: all methods. Ownership: shares what it
+// index; invalidate() whenever that has changed. Thread safety: all methods. Ownership: shares what it
 // gives.
 #pragma once
 
@@ -24,23 +24,23 @@ namespace qdrantd::engine {
 
 /// What the indexes say, for those who look at all of them, and as bits for those who ask about
 /// thousands of others.
-class FoundCandidates : public index::Candidates {
+class FilterCandidates : public index::Candidates {
   public:
     /// Slots from `end` on are of no interest.
-    FoundCandidates(index::Candidates found, Slot end)
+    FilterCandidates(index::Candidates found, Slot end)
         : index::Candidates(std::move(found)), end_(end) {}
     /// One for each slot below `end`, 64 in a number; made when first asked for.
     [[nodiscard]] const std::vector<std::uint64_t>& bits() const;
 
   private:
     const Slot end_;
-    mutable std::once_flag is_made_;
+    mutable std::once_flag bits_once_;
     mutable std::vector<std::uint64_t> bits_;
 };
 
-class KeptCandidates {
+class FilterCache {
   public:
-    using Found = std::shared_ptr<const FoundCandidates>;
+    using Found = std::shared_ptr<const FilterCandidates>;
 
     /// What `ask` says of the filter, now or earlier for an equal view. Null where indexes cannot
     /// narrow the filter.
@@ -48,10 +48,10 @@ class KeptCandidates {
              const std::function<std::optional<index::Candidates>()>& ask);
     /// After every change of the indexes: payloads may change, and fields come, go and get other
     /// meanings, without a new state for readers.
-    void forget();
+    void invalidate();
 
   private:
-    struct Kept {
+    struct CacheEntry {
         std::string filter;
         std::uint64_t seq;
         Slot slots;
@@ -61,11 +61,11 @@ class KeptCandidates {
     /// `changes`: as of now, for keep().
     Found find(const std::string& key, const ReadView& view, std::uint64_t& changes);
     /// Unless the indexes have changed since they were asked.
-    void keep(Kept one, std::uint64_t changes);
+    void keep(CacheEntry one, std::uint64_t changes);
 
     std::mutex mutex_;
-    std::vector<Kept> kept_;     // used last in front
-    std::uint64_t changes_ = 0;  // calls of forget()
+    std::vector<CacheEntry> entries_;     // used last in front
+    std::uint64_t changes_ = 0;  // calls of invalidate()
 };
 
 }  // namespace qdrantd::engine

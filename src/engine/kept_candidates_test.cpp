@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kAll = 4000;
 
-TEST(KeptCandidates, AreThoseOfNowAfterEveryWrite) {
+TEST(FilterCache, AreThoseOfNowAfterEveryWrite) {
     SegmentFixture segment(config_of(4, model::Distance::kDot));
     ASSERT_TRUE(segment->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
     PutPoints put;
@@ -35,25 +35,25 @@ TEST(KeptCandidates, AreThoseOfNowAfterEveryWrite) {
     EXPECT_EQ(found(), kAll / 2 - 2);
 }
 
-TEST(FoundCandidates, AreTheSameAsBits) {
+TEST(FilterCandidates, AreTheSameAsBits) {
     constexpr Slot kEnd = 200'000;
     index::Candidates found;
     found.slots.addRange(70, 130);
     for (Slot slot = 1000; slot < 2 * kEnd; slot += 37)
         found.slots.add(slot);
-    const FoundCandidates both(found, kEnd);
+    const FilterCandidates both(found, kEnd);
     ASSERT_GE(both.bits().size() * 64, kEnd);
     for (Slot slot = 0; slot < kEnd; ++slot)
         ASSERT_EQ((both.bits()[slot / 64] >> (slot % 64)) & 1, found.slots.contains(slot)) << slot;
-    EXPECT_EQ(FoundCandidates({}, 0).bits().size(), 1U);
+    EXPECT_EQ(FilterCandidates({}, 0).bits().size(), 1U);
 }
 
-TEST(KeptCandidates, AskTheIndexOnceForAViewAndNeverMixFilters) {
+TEST(FilterCache, AskTheIndexOnceForAViewAndNeverMixFilters) {
     SegmentFixture segment(config_of(4, model::Distance::kDot));
     segment.put(model::PointId(std::uint64_t{1}), {1, 0, 0, 0});
     ViewTracker views;
     views.publish({OpSeq(1), 2000, 2000});
-    KeptCandidates kept;
+    FilterCache kept;
     int asked = 0;
     const auto ask = [&]() -> std::optional<index::Candidates> {
         ++asked;
@@ -82,7 +82,7 @@ PutPoints points_with(std::uint64_t from, std::uint64_t until, const std::string
     return put;
 }
 
-TEST(KeptCandidates, AreThoseOfTheIndexThatThereIs) {
+TEST(FilterCache, AreThoseOfTheIndexThatThereIs) {
     SegmentFixture segment(config_of(16, model::Distance::kDot));
     segment.apply(points_with(0, 1000, R"({"t":"Running shoes"})"));
     model::Filter filter;
@@ -102,14 +102,14 @@ TEST(KeptCandidates, AreThoseOfTheIndexThatThereIs) {
     EXPECT_EQ(unindexed, never_indexed->count({filter, true}, Deadline::never()).value());
 }
 
-TEST(KeptCandidates, FollowPayloadsThatChangeWhileNewPointsAreHidden) {
+TEST(FilterCache, FollowPayloadsThatChangeWhileNewPointsAreHidden) {
     auto config = config_of(16, model::Distance::kDot);
     config.optimizers.indexing_threshold = 1;
     config.optimizers.prevent_unoptimized = true;
     SegmentFixture segment(config);
     ASSERT_TRUE(segment->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
     segment.apply(points_with(0, 1000, R"({"n":1})"));
-    segment.link_all();
+    segment.index_all();
     segment.apply(points_with(1000, 1100, R"({"n":1})"));
     const auto filter = below_filter("n", 2);
     // The threshold admits 16 of the new points.

@@ -12,16 +12,16 @@ SegmentManifest::Vector kept_vector(const std::string& name, std::uint32_t numbe
     SegmentManifest::Vector self;
     self.name = name;
     self.file_number = number;
-    self.kind = SegmentManifest::Kind::kKept;
+    self.kind = SegmentManifest::Kind::kUnconfigured;
     return self;
 }
 
 }  // namespace
 
-KeptField::KeptField(const std::string& name, std::uint32_t number, const std::string& folder)
-    : RecordField(kept_vector(name, number), {folder, number}) {}
+UnconfiguredColumn::UnconfiguredColumn(const std::string& name, std::uint32_t number, const std::string& directory)
+    : VariableLengthColumn(kept_vector(name, number), {directory, number}) {}
 
-model::VectorValue KeptField::value(Slot slot) const {
+model::VectorValue UnconfiguredColumn::value(Slot slot) const {
     const auto bytes = record(slot);
     std::string_view in(reinterpret_cast<const char*>(bytes.data()), bytes.size());
     auto value = take_vector(in);
@@ -29,13 +29,13 @@ model::VectorValue KeptField::value(Slot slot) const {
     return value.ok() ? *std::move(value) : model::VectorValue();
 }
 
-std::size_t KeptField::record_bytes(const model::VectorValue& value) const {
+std::size_t UnconfiguredColumn::record_bytes(const model::VectorValue& value) const {
     std::string bytes;
     append_vector(value, bytes);
     return bytes.size();
 }
 
-void KeptField::encode(const model::VectorValue& value, std::span<std::byte> record) const {
+void UnconfiguredColumn::encode(const model::VectorValue& value, std::span<std::byte> record) const {
     std::string bytes;
     append_vector(value, bytes);
     std::memcpy(record.data(), bytes.data(), record.size());

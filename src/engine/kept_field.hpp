@@ -10,9 +10,9 @@
 
 namespace qdrantd::engine {
 
-class KeptField final : public RecordField {
+class UnconfiguredColumn final : public VariableLengthColumn {
   public:
-    KeptField(const std::string& name, std::uint32_t number, const std::string& folder);
+    UnconfiguredColumn(const std::string& name, std::uint32_t number, const std::string& directory);
 
     [[nodiscard]] bool fits(const model::VectorValue& /*value*/) const override { return true; }
     [[nodiscard]] model::VectorValue value(Slot slot) const override;

@@ -74,7 +74,7 @@ Result<std::span<std::byte>> MappedChunks::chunk(std::size_t index, std::size_t 
     chunks_mapped.fetch_add(1);
     if (index >= chunks_.size()) chunks_.resize(index + 1);
     const std::span bytes(static_cast<std::byte*>(memory), size);
-    chunks_[index] = {bytes, CoveredPages(bytes, prefix_.substr(0, prefix_.rfind('/')))};
+    chunks_[index] = {bytes, MappingGuard(bytes, prefix_.substr(0, prefix_.rfind('/')))};
     return bytes;
 }
 

@@ -35,7 +35,7 @@ class MappedChunks final : public vec::ChunkSource {
   private:
     struct Chunk {
         std::span<std::byte> memory;  // empty: nobody asked for it
-        CoveredPages cover = {};
+        MappingGuard cover = {};
     };
     const std::string prefix_;
     bool lost_ = false;  // of the one checkpointer

@@ -13,61 +13,61 @@ namespace {
 
 constexpr std::size_t kCacheLine = 64;
 
-SegmentManifest::Vector multi_vector(const MultiField::Options& options) {
+SegmentManifest::Vector multi_vector(const MultiVectorColumn::Options& options) {
     SegmentManifest::Vector self;
     self.name = options.name;
     self.file_number = options.number;
     self.kind = SegmentManifest::Kind::kMulti;
     self.dimension = options.params.size;
     self.datatype = options.params.datatype.value_or(model::Datatype::kFloat32);
-    if (model::plain_name(options.name) != options.name) self.distance = options.params.distance;
+    if (model::configured_name(options.name) != options.name) self.distance = options.params.distance;
     return self;
 }
 
 }  // namespace
 
-MultiField::MultiField(const Options& options, const VectorGraphs::Tuning& tuning)
-    : RecordField(multi_vector(options),
-                  {options.folder, options.number, kCacheLine, stays_on_disk(options.params)}),
+MultiVectorColumn::MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning)
+    : VariableLengthColumn(multi_vector(options),
+                  {options.directory, options.number, kCacheLine, stays_on_disk(options.params)}),
       codec_(options.params.size, options.params.distance,
              options.params.datatype.value_or(model::Datatype::kFloat32)),
       inner_(codec_, [this](Slot slot) { return rows(slot); }),
-      graphs_({options.number, options.folder, stays_on_disk(options.params)}, inner_.rows(),
+      graphs_({options.number, options.directory, stays_on_disk(options.params)}, inner_.rows(),
               tuning) {}
 
-bool MultiField::fits(const model::VectorValue& value) const {
+bool MultiVectorColumn::fits(const model::VectorValue& value) const {
     const auto* multi = std::get_if<model::MultiVector>(&value);
     return multi != nullptr && multi->dimension == codec_.dimension() &&
            multi->values.size() % codec_.dimension() == 0;
 }
 
-model::VectorValue MultiField::value(Slot slot) const {
+model::VectorValue MultiVectorColumn::value(Slot slot) const {
     const auto all = rows(slot);
     const std::size_t dimension = codec_.dimension();
-    const auto count = all.size() / codec_.row_bytes();
+    const auto count = all.size() / codec_.encoded_bytes();
     model::MultiVector out{codec_.dimension(), std::vector<float>(count * dimension)};
     for (std::size_t i = 0; i < count; ++i)
-        codec_.decode(all.data() + i * codec_.row_bytes(), out.values.data() + i * dimension);
+        codec_.decode(all.data() + i * codec_.encoded_bytes(), out.values.data() + i * dimension);
     return out;
 }
 
-std::size_t MultiField::record_bytes(const model::VectorValue& value) const {
+std::size_t MultiVectorColumn::record_bytes(const model::VectorValue& value) const {
     const auto& multi = std::get<model::MultiVector>(value);
-    return multi.values.size() / codec_.dimension() * codec_.row_bytes();
+    return multi.values.size() / codec_.dimension() * codec_.encoded_bytes();
 }
 
-void MultiField::encode(const model::VectorValue& value, std::span<std::byte> record) const {
+void MultiVectorColumn::encode(const model::VectorValue& value, std::span<std::byte> record) const {
     const auto& multi = std::get<model::MultiVector>(value);
     const std::size_t dimension = codec_.dimension();
     for (std::size_t i = 0; i * dimension < multi.values.size(); ++i)
-        codec_.encode(multi.values.data() + i * dimension, record.data() + i * codec_.row_bytes());
+        codec_.encode(multi.values.data() + i * dimension, record.data() + i * codec_.encoded_bytes());
 }
 
-void MultiField::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(VectorGraphs::Tuning::of(config, std::string(model::plain_name(name()))));
+void MultiVectorColumn::configure(const model::CollectionConfig& config) {
+    graphs_.set_tuning(GraphManager::Tuning::of(config, std::string(model::configured_name(name()))));
 }
 
-std::size_t MultiField::link(std::size_t limit, Slot end,
+std::size_t MultiVectorColumn::index_pending(std::size_t limit, Slot end,
                              const std::function<bool(Slot)>& reachable) {
     const bool wanted = index_wanted();
     if (wanted && limit > 0) inner_.number(end, graphs_.next() + limit);
@@ -75,42 +75,42 @@ std::size_t MultiField::link(std::size_t limit, Slot end,
         const auto slot = inner_.slot_of(row);
         return has(slot) && reachable(slot);
     };
-    return graphs_.link(limit, inner_.count(), counts, wanted);
+    return graphs_.index_pending(limit, inner_.count(), counts, wanted);
 }
 
-std::size_t MultiField::pending(Slot end) const {
+std::size_t MultiVectorColumn::pending(Slot end) const {
     const bool wanted = index_wanted();
     return graphs_.pending(inner_.count(), wanted) + (wanted ? inner_.left(end) : 0);
 }
 
-Slot MultiField::served_until() const {
+Slot MultiVectorColumn::indexed_until() const {
     constexpr std::uint64_t kRowsOfPoint = 16;  // spec data.md §3.12
     const auto graph = this->graph();
     if (graph == nullptr || !tuning().defers(float_bytes())) return kNoSlot;
-    return tuning().served_until(floor_of(*graph),
+    return tuning().indexed_until(indexed_end_of(*graph),
                                  codec_.dimension() * sizeof(float) * kRowsOfPoint);
 }
 
-std::uint64_t MultiField::indexed() const {
+std::uint64_t MultiVectorColumn::indexed() const {
     const auto graph = graphs_.serving();
     if (graph == nullptr || !graph->options().linked) return 0;
-    return std::min<std::uint64_t>(live(), floor_of(*graph));
+    return std::min<std::uint64_t>(live(), indexed_end_of(*graph));
 }
 
-std::uint64_t MultiField::unindexed(Slot end) const {
+std::uint64_t MultiVectorColumn::unindexed(Slot end) const {
     const auto graph = graphs_.serving();
     if (graph == nullptr || pending(end) == 0) return 0;
-    const auto floor = floor_of(*graph);
+    const auto indexed_end = indexed_end_of(*graph);
     // Behind the last one only new codes are due, for all.
-    return floor < end ? end - floor : live();
+    return indexed_end < end ? end - indexed_end : live();
 }
 
-std::size_t MultiField::bytes() const {
-    return RecordField::bytes() + inner_.bytes() + graphs_.bytes();
+std::size_t MultiVectorColumn::bytes() const {
+    return VariableLengthColumn::bytes() + inner_.bytes() + graphs_.bytes();
 }
 
-Status MultiField::load(const SegmentManifest& manifest) {
-    QD_TRY(RecordField::load(manifest));
+Status MultiVectorColumn::load(const SegmentManifest& manifest) {
+    QD_TRY(VariableLengthColumn::load(manifest));
     const auto* saved = manifest.find_vector(name());
     if (saved == nullptr || saved->graph_file.empty()) return {};
     inner_.number(manifest.slots, saved->graph_covers);
@@ -118,7 +118,7 @@ Status MultiField::load(const SegmentManifest& manifest) {
     return {};
 }
 
-MaxSim::MaxSim(const model::MultiVector& given, const MultiField& field) : field_(field) {
+MaxSim::MaxSim(const model::MultiVector& given, const MultiVectorColumn& field) : field_(field) {
     const std::size_t dimension = field.codec().dimension();
     given_.reserve(given.values.size() / dimension);
     for (std::size_t at = 0; at < given.values.size(); at += dimension)
@@ -130,7 +130,7 @@ float MaxSim::of(Slot slot) const noexcept {
     constexpr std::size_t kBatch = 32;
     constexpr std::size_t kGroup = 64;
     const auto all = field_.rows(slot);
-    const auto row_bytes = field_.codec().row_bytes();
+    const auto encoded_bytes = field_.codec().encoded_bytes();
     std::array<const std::byte*, kBatch> rows;
     std::array<float, kBatch> raw;
     std::array<float, kGroup> best;
@@ -140,10 +140,10 @@ float MaxSim::of(Slot slot) const noexcept {
         best.fill(-FLT_MAX);
         for (std::size_t at = 0; at < all.size();) {
             std::size_t count = 0;
-            for (; count < kBatch && at < all.size(); at += row_bytes)
+            for (; count < kBatch && at < all.size(); at += encoded_bytes)
                 rows[count++] = all.data() + at;
             for (std::size_t i = 0; i < group; ++i) {
-                given_[first + i].raw_many(rows.data(), count, raw.data());
+                given_[first + i].score_batch(rows.data(), count, raw.data());
                 for (std::size_t k = 0; k < count; ++k)
                     best[i] = std::max(best[i], raw[k]);
             }
@@ -151,11 +151,11 @@ float MaxSim::of(Slot slot) const noexcept {
         for (std::size_t i = 0; i < group; ++i)
             sum += best[i];
     }
-    return vec::finite_raw(sum);
+    return vec::clamp_similarity(sum);
 }
 
 std::size_t MaxSim::cost() const noexcept {
-    const auto rows = field_.vector_bytes() / field_.codec().row_bytes();
+    const auto rows = field_.vector_bytes() / field_.codec().encoded_bytes();
     const auto each = 1 + rows / std::max<std::uint64_t>(field_.live(), 1);
     return 1 + given_.size() * each / 8;
 }

@@ -17,41 +17,41 @@
 
 namespace qdrantd::engine {
 
-class MultiField final : public RecordField {
+class MultiVectorColumn final : public VariableLengthColumn {
   public:
     struct Options {
         std::string name;  // as stored
         std::uint32_t number = 0;
-        std::string folder;
+        std::string directory;
         model::VectorParams params;
     };
-    MultiField(const Options& options, const VectorGraphs::Tuning& tuning);
+    MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning);
 
-    [[nodiscard]] const vec::RowCodec& codec() const { return codec_; }
+    [[nodiscard]] const vec::VectorCodec& codec() const { return codec_; }
     /// One after the other.
     [[nodiscard]] std::span<const std::byte> rows(Slot slot) const noexcept { return record(slot); }
     [[nodiscard]] bool fits(const model::VectorValue& value) const override;
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
 
     // --- index ---
-    /// See VectorGraphs; nodes are the numbers of inner rows.
+    /// See GraphManager; nodes are the numbers of inner rows.
     [[nodiscard]] std::shared_ptr<VectorGraph> graph() const { return graphs_.serving(); }
-    [[nodiscard]] VectorGraphs::Tuning tuning() const { return graphs_.tuning(); }
-    [[nodiscard]] const InnerRows& inner() const { return inner_; }
+    [[nodiscard]] GraphManager::Tuning tuning() const { return graphs_.tuning(); }
+    [[nodiscard]] const InnerVectors& inner() const { return inner_; }
     /// What live points have, as floats.
     [[nodiscard]] std::uint64_t float_bytes() const {
-        return vector_bytes() / codec_.row_bytes() * codec_.dimension() * sizeof(float);
+        return vector_bytes() / codec_.encoded_bytes() * codec_.dimension() * sizeof(float);
     }
     /// All points in slots below it have their rows in `graph`, or need none.
-    [[nodiscard]] Slot floor_of(const VectorGraph& graph) const {
-        return inner_.whole_below(graph.floor());
+    [[nodiscard]] Slot indexed_end_of(const VectorGraph& graph) const {
+        return inner_.complete_below(graph.indexed_end());
     }
     void configure(const model::CollectionConfig& config) override;
-    std::size_t link(std::size_t limit, Slot end,
+    std::size_t index_pending(std::size_t limit, Slot end,
                      const std::function<bool(Slot)>& reachable) override;
     /// Rows, or slots whose rows were not looked at.
     [[nodiscard]] std::size_t pending(Slot end) const override;
-    [[nodiscard]] Slot served_until() const override;
+    [[nodiscard]] Slot indexed_until() const override;
     [[nodiscard]] std::uint64_t indexed() const override;
     [[nodiscard]] std::uint64_t unindexed(Slot end) const override;
     [[nodiscard]] std::size_t bytes() const override;
@@ -64,7 +64,7 @@ class MultiField final : public RecordField {
   protected:
     [[nodiscard]] std::size_t record_bytes(const model::VectorValue& value) const override;
     void encode(const model::VectorValue& value, std::span<std::byte> record) const override;
-    [[nodiscard]] bool leaves_memory() const override {
+    [[nodiscard]] bool offloads_to_disk() const override {
         return graphs_.tuning().quantization.has_value();
     }
     void list_graph(SegmentManifest::Vector& self, SegmentManifest& manifest) const override {
@@ -74,9 +74,9 @@ class MultiField final : public RecordField {
   private:
     [[nodiscard]] bool index_wanted() const { return tuning().wants_index(float_bytes()); }
 
-    const vec::RowCodec codec_;
-    InnerRows inner_;
-    VectorGraphs graphs_;
+    const vec::VectorCodec codec_;
+    InnerVectors inner_;
+    GraphManager graphs_;
 };
 
 /// The sum, over the given rows, of the similarity of each to the stored row that is closest to it
@@ -84,13 +84,13 @@ class MultiField final : public RecordField {
 class MaxSim final : public RawSimilarity {
   public:
     /// REQUIRES: `given` fits.
-    MaxSim(const model::MultiVector& given, const MultiField& field);
+    MaxSim(const model::MultiVector& given, const MultiVectorColumn& field);
     [[nodiscard]] float of(Slot slot) const noexcept override;
     [[nodiscard]] std::size_t cost() const noexcept override;
 
   private:
-    const MultiField& field_;
-    std::vector<vec::RowQuery> given_;
+    const MultiVectorColumn& field_;
+    std::vector<vec::VectorScorer> given_;
 };
 
 }  // namespace qdrantd::engine

@@ -30,17 +30,17 @@ struct InnerWalk {
     const DeadlineCheck* deadline;
     const SlotColumns* columns;
     const ReadView* view;
-    const InnerRows* inner;
+    const InnerVectors* inner;
     const std::uint64_t* bits;  // of slots; nullptr: all
-    Slot floor;
+    Slot indexed_end;
 };
 
 bool accepts_inner_row(const void* context, Slot row) noexcept {
-    const auto& walk = *static_cast<const InnerWalk*>(context);
-    const auto slot = walk.inner->slot_of(row);
-    if (slot >= walk.floor) return false;
-    if (walk.bits != nullptr && ((walk.bits[slot / 64] >> (slot % 64)) & 1) == 0) return false;
-    return walk.view->sees(*walk.columns, slot);
+    const auto& graph_search = *static_cast<const InnerWalk*>(context);
+    const auto slot = graph_search.inner->slot_of(row);
+    if (slot >= graph_search.indexed_end) return false;
+    if (graph_search.bits != nullptr && ((graph_search.bits[slot / 64] >> (slot % 64)) & 1) == 0) return false;
+    return graph_search.view->is_visible(*graph_search.columns, slot);
 }
 
 bool inner_walk_is_late(const void* context) noexcept {
@@ -56,7 +56,7 @@ struct Gain {
 /// Points compared so far, and which of them are the best.
 class Compared {
   public:
-    using Entry = MultiSearch::Best::Entry;
+    using Entry = MultiVectorSearch::Best::Entry;
 
     explicit Compared(std::size_t wanted) : wanted_(wanted) {}
 
@@ -92,10 +92,10 @@ class Compared {
 
 }  // namespace
 
-std::optional<CodedMaxSim> CodedMaxSim::make(const model::MultiVector& given,
+std::optional<QuantizedMaxSim> QuantizedMaxSim::make(const model::MultiVector& given,
                                              const index::HnswIndex& index,
-                                             const InnerRows& inner) {
-    CodedMaxSim made(inner);
+                                             const InnerVectors& inner) {
+    QuantizedMaxSim made(inner);
     for (std::size_t at = 0; at < given.values.size(); at += given.dimension) {
         auto scorer = index.scorer(given.values.data() + at);
         if (!scorer) return std::nullopt;
@@ -104,17 +104,17 @@ std::optional<CodedMaxSim> CodedMaxSim::make(const model::MultiVector& given,
     return made;
 }
 
-float CodedMaxSim::of(Slot slot) const noexcept {
+float QuantizedMaxSim::of(Slot slot) const noexcept {
     const auto rows = inner_->of(slot);
     if (rows.count == 0) return -std::numeric_limits<float>::max();
     float sum = 0;
     for (const auto& one : given_)
         sum += one.closest(rows.first, rows.count);
-    return vec::finite_raw(sum);
+    return vec::clamp_similarity(sum);
 }
 
-MultiSearch::MultiSearch(const Segment::Impl& segment, const ReadView& view,
-                         const model::QueryRequest& request, const MultiField& field,
+MultiVectorSearch::MultiVectorSearch(const Segment::Impl& segment, const ReadView& view,
+                         const model::QueryRequest& request, const MultiVectorColumn& field,
                          const model::MultiVector& given, PointFilter* filter, std::size_t limit,
                          DeadlineCheck& deadline)
     : segment_(segment),
@@ -128,33 +128,33 @@ MultiSearch::MultiSearch(const Segment::Impl& segment, const ReadView& view,
       graph_(field.graph()),
       threshold_(request.score_threshold),
       exact_(request.params.exact),
-      ignores_codes_(request.params.ignore_quantization),
+      ignore_quantization_(request.params.ignore_quantization),
       oversampling_(request.params.oversampling),
       similarity_(given, field),
       point_bytes_(field.float_bytes() / std::max<std::uint64_t>(field.live(), 1)),
       end_(view.slots()) {
     const auto& params = request.params;
     if (tuning_.quantization)
-        rescores_ = params.rescore.value_or(index::CodeOptions::of(*tuning_.quantization).rescored);
+        rescores_ = params.rescore.value_or(index::QuantizationOptions::of(*tuning_.quantization).rescored);
     if (graph_ == nullptr) return;
-    floor_ = std::min(field.floor_of(*graph_), view.slots());
+    indexed_end_ = std::min(field.indexed_end_of(*graph_), view.slots());
     const auto asked = params.hnsw_ef.value_or(tuning_.ef_construct);
-    ef_ = beam_of(std::max<std::uint64_t>(asked, limit_), floor_);
+    ef_ = effective_ef(std::max<std::uint64_t>(asked, limit_), indexed_end_);
     if (params.indexed_only) {
         // As for single vectors (spec search.md §7.3).
         const auto live = std::max<std::uint64_t>(field.live(), 1);
-        const auto bytes = field.float_bytes() / live * (view.slots() - floor_);
-        if (bytes > std::max(tuning_.indexing_kib, tuning_.full_scan_kib) * 1024) end_ = floor_;
+        const auto bytes = field.float_bytes() / live * (view.slots() - indexed_end_);
+        if (bytes > std::max(tuning_.indexing_kib, tuning_.full_scan_kib) * 1024) end_ = indexed_end_;
     }
-    walks_ = is_worth_walking();
-    const bool reads_codes = !exact_ && !ignores_codes_;
-    if (reads_codes && (walks_ || tuning_.quantization))
-        codes_ = CodedMaxSim::make(given, graph_->index(), field.inner());
+    uses_graph_ = prefers_graph();
+    const bool reads_codes = !exact_ && !ignore_quantization_;
+    if (reads_codes && (uses_graph_ || tuning_.quantization))
+        codes_ = QuantizedMaxSim::make(given, graph_->index(), field.inner());
 }
 
-bool MultiSearch::is_worth_walking() const {
+bool MultiVectorSearch::prefers_graph() const {
     const auto live = std::min<std::uint64_t>(field_.live(), view_.live());
-    if (exact_ || floor_ == 0 || limit_ == 0 || live == 0 || !graph_->options().linked)
+    if (exact_ || indexed_end_ == 0 || limit_ == 0 || live == 0 || !graph_->options().linked)
         return false;
     auto points = live;
     if (filter_ != nullptr && filter_->candidates())
@@ -171,31 +171,31 @@ bool MultiSearch::is_worth_walking() const {
            scan_cost(points * rows, dimension, false);
 }
 
-bool MultiSearch::passes_threshold(float raw) const noexcept {
+bool MultiVectorSearch::passes_threshold(float raw) const noexcept {
     if (!threshold_) return true;
     const auto distance = field_.codec().distance();
     const float score = vec::score_from_raw(distance, raw);
     return vec::larger_is_better(distance) ? score > *threshold_ : score < *threshold_;
 }
 
-MultiSearch::Best MultiSearch::best(PointFilter* filter, std::size_t limit) const {
+MultiVectorSearch::Best MultiVectorSearch::best(PointFilter* filter, std::size_t limit) const {
     const bool upwards = vec::larger_is_better(field_.codec().distance());
     return {segment_, view_,     filter,
-            limit,    deadline_, upwards ? Ties::kLargerId : Ties::kSmallerId};
+            limit,    deadline_, upwards ? TieBreak::kLargerId : TieBreak::kSmallerId};
 }
 
-float MultiSearch::raw(Slot slot) const noexcept {
+float MultiVectorSearch::raw(Slot slot) const noexcept {
     auto& report = deadline_.report();
     ++report.points_scored;
     report.compared_bytes += point_bytes_;
-    if (codes_ && (is_rough_ || !rescores_) && slot < floor_) return codes_->of(slot);
+    if (codes_ && (is_quantized_pass_ || !rescores_) && slot < indexed_end_) return codes_->of(slot);
     ++report.vectors_read;
     report.vector_bytes += point_bytes_;
     return similarity_.of(slot);
 }
 
 template <typename Offer>
-MultiSearch::Found MultiSearch::best_of(const Offer& offer) {
+MultiVectorSearch::Found MultiVectorSearch::best_of(const Offer& offer) {
     if (!codes_ || !rescores_) {
         auto found = best(filter_, limit_);
         QD_TRY(offer(found));
@@ -205,9 +205,9 @@ MultiSearch::Found MultiSearch::best_of(const Offer& offer) {
     const auto asked = static_cast<double>(limit_) * oversampling_.value_or(0);
     auto rough = best(filter_, std::max(static_cast<std::size_t>(std::min(asked, 1e9)),
                                         limit_ * kCandidateTimes + kCandidatesLeast));
-    is_rough_ = true;
+    is_quantized_pass_ = true;
     const Status offered = offer(rough);
-    is_rough_ = false;
+    is_quantized_pass_ = false;
     QD_TRY(offered);
     QD_ASSIGN(const auto entries, rough.take());
     auto found = best(nullptr, limit_);
@@ -218,20 +218,20 @@ MultiSearch::Found MultiSearch::best_of(const Offer& offer) {
     return found.take();
 }
 
-MultiSearch::Found MultiSearch::scan() {
+MultiVectorSearch::Found MultiVectorSearch::scan() {
     // Codes that the settings do not ask for only help to choose among what a walk found.
     if (!tuning_.quantization) codes_.reset();
     const auto key_of = [this](Slot slot) -> std::optional<float> {
         if (!field_.has(slot)) return std::nullopt;
         const float key = raw(slot);
-        return is_rough_ || passes_threshold(key) ? std::optional(key) : std::nullopt;
+        return is_quantized_pass_ || passes_threshold(key) ? std::optional(key) : std::nullopt;
     };
     return best_of([&](Best& found) { return found.scan(key_of, similarity_.cost(), 0, end_); });
 }
 
-Status MultiSearch::find_near(std::size_t width, const index::SlotFilter& filter, Near& near) {
-    index::Scoring scoring;
-    scoring.ignores_codes = ignores_codes_;
+Status MultiVectorSearch::find_graph_candidates(std::size_t width, const index::SlotFilter& filter, GraphCandidates& near) {
+    index::ScoringOptions scoring;
+    scoring.ignore_quantization = ignore_quantization_;
     scoring.rescored = false;
     index::SearchCost cost;
     std::unordered_map<Slot, Gain> gains;
@@ -241,10 +241,10 @@ Status MultiSearch::find_near(std::size_t width, const index::SlotFilter& filter
     for (std::size_t at = 0; at < given_.values.size(); at += given_.dimension) {
         const auto hits =
             graph_->index().search(given_.values.data() + at, width, width, filter, scoring, &cost);
-        QD_TRY(deadline_.look());
+        QD_TRY(deadline_.check_now());
         ++given_row;
         if (hits.empty()) {
-            near.gave_up |= filter.most_work != 0;
+            near.abandoned_graph |= filter.work_limit != 0;
             continue;
         }
         near.bound += hits.back().raw;
@@ -266,7 +266,7 @@ Status MultiSearch::find_near(std::size_t width, const index::SlotFilter& filter
     return {};
 }
 
-MultiSearch::Found MultiSearch::candidates() {
+MultiVectorSearch::Found MultiVectorSearch::candidates() {
     const auto slots = static_cast<double>(std::max<Slot>(view_.slots(), 1));
     auto share = static_cast<double>(view_.live()) / slots;
     const std::uint64_t* bits = nullptr;
@@ -274,24 +274,24 @@ MultiSearch::Found MultiSearch::candidates() {
         bits = filter_->candidates()->bits().data();
         share *= static_cast<double>(filter_->candidates()->slots.cardinality()) / slots;
     }
-    const InnerWalk context{&deadline_, &segment_.columns, &view_, &field_.inner(), bits, floor_};
+    const InnerWalk context{&deadline_, &segment_.columns, &view_, &field_.inner(), bits, indexed_end_};
     index::SlotFilter filter{accepts_inner_row, &context, std::min(1.0, share), inner_walk_is_late};
     const auto size = graph_->index().size();
     if (bits != nullptr) {
-        filter.most_work =
+        filter.work_limit =
             static_cast<std::size_t>(std::ceil(filter.selectivity * static_cast<double>(size)));
     }
     const auto most = std::clamp(size / kInnerWalkedShare, ef_, std::max(ef_, kInnerWalkedMax));
-    const auto rows_each = std::max<std::size_t>(size / std::max<Slot>(floor_, 1), 1);
+    const auto rows_each = std::max<std::size_t>(size / std::max<Slot>(indexed_end_, 1), 1);
     // Not all of the best count where payloads are to be checked, or coarse codes are to be mended.
-    const bool may_fail = (filter_ != nullptr && !filter_->settled()) ||
-                          (tuning_.quantization.has_value() && is_rough_);
+    const bool may_fail = (filter_ != nullptr && !filter_->is_exact()) ||
+                          (tuning_.quantization.has_value() && is_quantized_pass_);
     Compared compared(may_fail ? limit_ * kCandidateTimes : limit_);
-    Near near;
+    GraphCandidates near;
     for (auto width = ef_;; width = std::min(width * kWiderTimes, most)) {
-        QD_TRY(find_near(width, filter, near));
-        gave_up_ = near.gave_up;
-        if (gave_up_) return compared.take();
+        QD_TRY(find_graph_candidates(width, filter, near));
+        abandoned_graph_ = near.abandoned_graph;
+        if (abandoned_graph_) return compared.take();
         auto left = std::max(ef_, width * kRowsPerKept / rows_each);
         for (const auto& point : near.points) {
             if (left-- == 0 || near.bound + point.key < compared.border()) break;
@@ -305,7 +305,7 @@ MultiSearch::Found MultiSearch::candidates() {
     }
 }
 
-MultiSearch::Found MultiSearch::walk() {
+MultiVectorSearch::Found MultiVectorSearch::graph_search() {
     return best_of([&](Best& found) -> Status {
         QD_ASSIGN(const auto near, candidates());
         for (const auto& point : near)
@@ -313,18 +313,18 @@ MultiSearch::Found MultiSearch::walk() {
         const auto key_of = [this](Slot slot) {
             return field_.has(slot) ? std::optional(raw(slot)) : std::nullopt;
         };
-        return found.scan(key_of, similarity_.cost(), floor_, end_);
+        return found.scan(key_of, similarity_.cost(), indexed_end_, end_);
     });
 }
 
-MultiSearch::Found MultiSearch::run() {
+MultiVectorSearch::Found MultiVectorSearch::run() {
     using Strategy = model::ReadStrategy;
     const bool narrowed = filter_ != nullptr && filter_->candidates();
     const auto scans = narrowed ? Strategy::kFilteredScan : Strategy::kScan;
     const auto walks = narrowed ? Strategy::kFilteredGraph : Strategy::kGraph;
-    deadline_.report().strategy = walks_ ? walks : scans;
-    auto found = walks_ ? walk() : scan();
-    if (walks_ && found.ok() && (gave_up_ || found->size() < limit_)) {
+    deadline_.report().strategy = uses_graph_ ? walks : scans;
+    auto found = uses_graph_ ? graph_search() : scan();
+    if (uses_graph_ && found.ok() && (abandoned_graph_ || found->size() < limit_)) {
         deadline_.report().strategy = scans;
         found = scan();
     }

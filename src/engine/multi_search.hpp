@@ -20,28 +20,28 @@
 namespace qdrantd::engine {
 
 /// As MaxSim, by the codes of the stored rows.
-class CodedMaxSim {
+class QuantizedMaxSim {
   public:
     /// Nothing where rows have no codes.
-    static std::optional<CodedMaxSim> make(const model::MultiVector& given,
-                                           const index::HnswIndex& index, const InnerRows& inner);
+    static std::optional<QuantizedMaxSim> make(const model::MultiVector& given,
+                                           const index::HnswIndex& index, const InnerVectors& inner);
     /// REQUIRES: the slot lies below a floor that was read before make().
     [[nodiscard]] float of(Slot slot) const noexcept;
 
   private:
-    explicit CodedMaxSim(const InnerRows& inner) : inner_(&inner) {}
-    const InnerRows* inner_;
-    std::vector<index::CodeScorer> given_;
+    explicit QuantizedMaxSim(const InnerVectors& inner) : inner_(&inner) {}
+    const InnerVectors* inner_;
+    std::vector<index::QuantizedScorer> given_;
 };
 
-class MultiSearch {
+class MultiVectorSearch {
   public:
-    using Best = BestMatches<float>;
+    using Best = FilteredTopK<float>;
     using Found = Result<std::vector<Best::Entry>>;
 
     /// `filter` may be null.
-    MultiSearch(const Segment::Impl& segment, const ReadView& view,
-                const model::QueryRequest& request, const MultiField& field,
+    MultiVectorSearch(const Segment::Impl& segment, const ReadView& view,
+                const model::QueryRequest& request, const MultiVectorColumn& field,
                 const model::MultiVector& given, PointFilter* filter, std::size_t limit,
                 DeadlineCheck& deadline);
 
@@ -50,15 +50,15 @@ class MultiSearch {
 
   private:
     /// What walks for all given rows came by.
-    struct Near {
+    struct GraphCandidates {
         /// How much closer points are than one of which no row was met; the most first.
         std::vector<Best::Entry> points;
         /// The most that such a one can have.
         float bound = 0;
         /// The filter rejects what lies near, or leaves little: better compare all that it leaves.
-        bool gave_up = false;
+        bool abandoned_graph = false;
     };
-    [[nodiscard]] bool is_worth_walking() const;
+    [[nodiscard]] bool prefers_graph() const;
     [[nodiscard]] bool passes_threshold(float raw) const noexcept;
     [[nodiscard]] Best best(PointFilter* filter, std::size_t limit) const;
     /// By codes where they are to be read.
@@ -67,35 +67,35 @@ class MultiSearch {
     template <typename Offer>
     Found best_of(const Offer& offer);
     Found scan();
-    Found walk();
+    Found graph_search();
     /// Walks that keep `width` rows for each given one.
-    Status find_near(std::size_t width, const index::SlotFilter& filter, Near& near);
+    Status find_graph_candidates(std::size_t width, const index::SlotFilter& filter, GraphCandidates& near);
     /// The points of the graph that were worth comparing.
     Found candidates();
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const MultiField& field_;
+    const MultiVectorColumn& field_;
     const model::MultiVector& given_;
     PointFilter* const filter_;
     const std::size_t limit_;
     DeadlineCheck& deadline_;
-    const VectorGraphs::Tuning tuning_;
+    const GraphManager::Tuning tuning_;
     const std::shared_ptr<VectorGraph> graph_;
     const std::optional<float> threshold_;
     const bool exact_;
-    const bool ignores_codes_;
+    const bool ignore_quantization_;
     const std::optional<double> oversampling_;
     const MaxSim similarity_;
     const std::uint64_t point_bytes_;   // of one, on average
-    Slot floor_ = 0;                    // the graph has the points below, the rest is scanned
+    Slot indexed_end_ = 0;                    // the graph has the points below, the rest is scanned
     Slot end_ = 0;                      // points from here on are left out
-    std::optional<CodedMaxSim> codes_;  // of points below the floor
+    std::optional<QuantizedMaxSim> codes_;  // of points below the floor
     bool rescores_ = true;
-    bool is_rough_ = false;
+    bool is_quantized_pass_ = false;
     std::size_t ef_ = 0;
-    bool walks_ = false;
-    bool gave_up_ = false;  // a walk, whatever it had found
+    bool uses_graph_ = false;
+    bool abandoned_graph_ = false;  // a walk, whatever it had found
 };
 
 }  // namespace qdrantd::engine

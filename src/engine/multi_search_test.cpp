@@ -21,7 +21,7 @@ constexpr std::size_t kRowsEach = 4;
 /// Documents have rows about two of some topics; so have questions.
 class MultiSearchTest : public ::testing::TestWithParam<Distance> {
   protected:
-    MultiSearchTest() : seed_(seed_of_run()), random_(seed_) {
+    MultiSearchTest() : seed_(run_seed()), random_(seed_) {
         auto& rows = config_.params.vectors.by_name["rows"];
         rows.size = kNumbers;
         rows.distance = GetParam();
@@ -102,7 +102,7 @@ TEST_P(MultiSearchTest, TheGraphOfTheirRowsFindsTheNearest) {
     fill(s);
     EXPECT_EQ(s->info().indexed_vectors, 0U);
     EXPECT_EQ(s->info().pending_vectors, kDocuments);
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, kDocuments);
     EXPECT_EQ(s->info().pending_vectors, 0U);
     const auto expect_good = [&](const std::optional<model::Filter>& filter = {}) {
@@ -124,7 +124,7 @@ TEST_P(MultiSearchTest, TheGraphOfTheirRowsFindsTheNearest) {
     s.apply(put);
     s.apply(remove);
     expect_good();
-    s.link_all();
+    s.index_all();
     expect_good();
 }
 
@@ -132,7 +132,7 @@ TEST_P(MultiSearchTest, AGraphIsSavedAndGrowsOnAfterOpening) {
     SCOPED_TRACE(replay_command(seed_));
     SegmentFixture s(config_);
     fill(s);
-    s.link_all();
+    s.index_all();
     s.apply(RemovePoints{{PointId(0), PointId(1000)}});
     s.checkpoint(true);
     ASSERT_FALSE(s.manifest().vectors.front().graph_file.empty());
@@ -142,7 +142,7 @@ TEST_P(MultiSearchTest, AGraphIsSavedAndGrowsOnAfterOpening) {
     EXPECT_EQ(s->info().pending_vectors, 1U);
     EXPECT_GE(compare(s).recall, 0.95);
     fill(s);
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, kDocuments);
     EXPECT_GE(compare(s).recall, 0.95);
 }
@@ -151,7 +151,7 @@ TEST_P(MultiSearchTest, CodesStandForTheRowsAsTheSettingsSay) {
     SCOPED_TRACE(replay_command(seed_));
     SegmentFixture s(config_);
     fill(s);
-    s.link_all();
+    s.index_all();
     s.checkpoint();
     const auto before = s->info().memory_bytes;
     model::TurboQuantization turbo;
@@ -160,11 +160,11 @@ TEST_P(MultiSearchTest, CodesStandForTheRowsAsTheSettingsSay) {
     for (const std::uint64_t m : {16U, 0U}) {
         config_.hnsw.m = m;
         ASSERT_TRUE(s->set_config(config_).ok());
-        s.link_all();
+        s.index_all();
         s.checkpoint();
         // The rows are left to their files, but for the chunk that still grows.
-        const auto row_bytes = s->info().vector_bytes;
-        EXPECT_LT(s->info().memory_bytes + row_bytes / 2, before);
+        const auto encoded_bytes = s->info().vector_bytes;
+        EXPECT_LT(s->info().memory_bytes + encoded_bytes / 2, before);
 
         const auto rough = compare(s);
         EXPECT_GE(rough.recall, 0.5);

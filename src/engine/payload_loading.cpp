@@ -23,17 +23,17 @@ std::size_t threads_for(std::size_t payloads) {
 }  // namespace
 
 /// What one thread is at.
-struct PayloadLoading::Part {
+struct PayloadIndexLoad::Part {
     std::unique_ptr<PayloadCursor> cursor;
     std::size_t begin, end;  // of slots_
 };
 
-PayloadLoading::PayloadLoading(const PayloadStorage& payloads, index::PayloadIndex& index,
+PayloadIndexLoad::PayloadIndexLoad(const PayloadStorage& payloads, index::PayloadIndex& index,
                                std::function<void()> on_done)
     : payloads_(payloads), index_(index), on_done_(std::move(on_done)) {}
-PayloadLoading::~PayloadLoading() = default;
+PayloadIndexLoad::~PayloadIndexLoad() = default;
 
-void PayloadLoading::begin(std::vector<Slot> slots, bool by_fields) {
+void PayloadIndexLoad::begin(std::vector<Slot> slots, bool by_fields) {
     index_.begin_loading(slots);
     if (!by_fields || slots.empty()) return;
     const std::lock_guard lock(mutex_);
@@ -43,16 +43,16 @@ void PayloadLoading::begin(std::vector<Slot> slots, bool by_fields) {
     done_.store(false);
 }
 
-std::optional<PayloadLoading::Part> PayloadLoading::take() {
+std::optional<PayloadIndexLoad::Part> PayloadIndexLoad::take() {
     if (failure_ || cursors_.empty() || next_ == slots_.size()) return std::nullopt;
     const auto end = std::min(next_ + kPart, slots_.size());
     Part part{std::move(cursors_.back()), std::exchange(next_, end), end};
     cursors_.pop_back();
-    ++at_work_;
+    ++active_workers_;
     return part;
 }
 
-Status PayloadLoading::load(Part& part) {
+Status PayloadIndexLoad::load(Part& part) {
     index::PayloadLoader loader(index_);
     for (auto i = part.begin; i < part.end; ++i) {
         QD_ASSIGN(const auto json, part.cursor->at(slots_[i]));
@@ -62,12 +62,12 @@ Status PayloadLoading::load(Part& part) {
     return {};
 }
 
-void PayloadLoading::give_back(Part part, const Status& loaded) {
+void PayloadIndexLoad::give_back(Part part, const Status& loaded) {
     std::unique_lock lock(mutex_);
     cursors_.push_back(std::move(part.cursor));
-    --at_work_;
+    --active_workers_;
     if (!loaded.ok() && !failure_) failure_ = loaded.error();
-    const bool last = !failure_ && at_work_ == 0 && next_ == slots_.size();
+    const bool last = !failure_ && active_workers_ == 0 && next_ == slots_.size();
     if (last) {
         // Nobody else finds anything to do here.
         lock.unlock();
@@ -83,7 +83,7 @@ void PayloadLoading::give_back(Part part, const Status& loaded) {
     changed_.notify_all();
 }
 
-Result<bool> PayloadLoading::load_some() {
+Result<bool> PayloadIndexLoad::load_some() {
     std::optional<Part> part;
     {
         const std::lock_guard lock(mutex_);
@@ -92,13 +92,13 @@ Result<bool> PayloadLoading::load_some() {
     }
     if (!part) return false;
     // Whoever is told of an error opens the segment anew.
-    auto loaded = or_out_of_memory([&] { return load(*part); });
+    auto loaded = catch_out_of_memory([&] { return load(*part); });
     give_back(std::move(*part), loaded);
     if (!loaded.ok()) return std::move(loaded).error();
     return !is_done();
 }
 
-bool PayloadLoading::is_asked(const model::AskedFields& asked) const {
+bool PayloadIndexLoad::is_needed_for(const model::ReferencedFields& asked) const {
     if (is_done()) return false;
     return std::any_of(asked.filters.begin(), asked.filters.end(),
                        [this](const auto* filter) { return index_.is_loading(*filter); }) ||
@@ -106,11 +106,11 @@ bool PayloadLoading::is_asked(const model::AskedFields& asked) const {
                        [this](const auto& field) { return index_.is_loading(field); });
 }
 
-Status PayloadLoading::finish_for(const model::Filter& filter) {
+Status PayloadIndexLoad::finish_for(const model::Filter& filter) {
     return is_done() || !index_.is_loading(filter) ? Status() : finish();
 }
 
-Status PayloadLoading::finish() {
+Status PayloadIndexLoad::finish() {
     while (!is_done()) {
         QD_ASSIGN(const bool more, load_some());
         if (more) continue;

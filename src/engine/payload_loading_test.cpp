@@ -48,7 +48,7 @@ model::Filter filter_on(const char* path, decltype(model::FieldCondition::clause
 
 class PayloadLoadingTest : public ::testing::Test {
   protected:
-    PayloadLoadingTest() : random_(seed_of_run()), s_(config_of(1, model::Distance::kDot)) {
+    PayloadLoadingTest() : random_(run_seed()), s_(config_of(1, model::Distance::kDot)) {
         for (std::uint64_t id = 0; id < kLoadedPoints;) {
             PutPoints put;
             for (int i = 0; i < 500; ++i)
@@ -73,10 +73,10 @@ class PayloadLoadingTest : public ::testing::Test {
         s_.apply(std::move(patch));
     }
     void open(bool later) {
-        s_.load_payloads_later(later);
+        s_.set_defer_payload_load(later);
         const auto opened = s_.reopen();
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
-        ASSERT_EQ(s_->payload_loading().is_done(), !later);
+        ASSERT_EQ(s_->payload_index_load().is_done(), !later);
     }
 
     /// Of every index.
@@ -132,19 +132,19 @@ class PayloadLoadingTest : public ::testing::Test {
 };
 
 TEST_F(PayloadLoadingTest, GivesTheSameIndexesBesideWrites) {
-    SCOPED_TRACE(replay_command(seed_of_run()));
+    SCOPED_TRACE(replay_command(run_seed()));
     open(true);
     std::vector<std::thread> loaders;
     for (int i = 0; i < 2; ++i) {
         loaders.emplace_back([&] {
             for (bool more = true; more;) {
-                const auto loaded = s_->payload_loading().load_some();
+                const auto loaded = s_->payload_index_load().load_some();
                 ASSERT_TRUE(loaded.ok()) << describe(loaded.error());
                 more = *loaded;
             }
         });
     }
-    for (int i = 0; i < 500 || !s_->payload_loading().is_done(); ++i)
+    for (int i = 0; i < 500 || !s_->payload_index_load().is_done(); ++i)
         write();
     for (auto& loader : loaders)
         loader.join();
@@ -157,17 +157,17 @@ TEST_F(PayloadLoadingTest, HoldsUpWhoAsksAnIndexAlone) {
     open(false);
     const auto wanted = ids_matching(*s_, keyword_filter("k", "k7"));
     open(true);
-    const auto& loading = s_->payload_loading();
+    const auto& loading = s_->payload_index_load();
     const auto asked = [&](const model::Filter& filter) {
         model::CountRequest request{filter, true};
-        return loading.is_asked(model::asked_fields(request));
+        return loading.is_needed_for(model::referenced_fields(request));
     };
     EXPECT_TRUE(asked(keyword_filter("k", "k7")));
     EXPECT_TRUE(asked(filter_on("o[].x", model::FieldIsEmpty{true})));
     EXPECT_FALSE(asked(keyword_filter("other", "k7")));
     EXPECT_TRUE(
-        loading.is_asked(model::asked_fields(model::FacetRequest{path_of("n"), 1, {}, true})));
-    EXPECT_FALSE(loading.is_asked(model::asked_fields(model::QueryRequest())));
+        loading.is_needed_for(model::referenced_fields(model::FacetRequest{path_of("n"), 1, {}, true})));
+    EXPECT_FALSE(loading.is_needed_for(model::referenced_fields(model::QueryRequest())));
     model::Filter by_id;
     by_id.must.emplace_back(model::HasIdCondition{{PointId(3)}});
     EXPECT_FALSE(asked(by_id));

@@ -63,12 +63,12 @@ class ValueRanking {
     }
 
   private:
-    [[nodiscard]] bool settled() const { return filter_ == nullptr || filter_->settled(); }
+    [[nodiscard]] bool is_exact() const { return filter_ == nullptr || filter_->is_exact(); }
 
     /// All points of the next values, until there are `wanted`. False at the end of the values.
     Result<bool> take_turn(std::size_t wanted, std::vector<RankedSlot>& turn) {
         constexpr std::size_t kReadAtOnce = 256;
-        if (!settled()) wanted = std::max(wanted, kReadAtOnce);
+        if (!is_exact()) wanted = std::max(wanted, kReadAtOnce);
         bool more = false;
         Status in_time;
         const auto take = [&](const index::FieldValue& indexed, std::span<const Slot> slots) {
@@ -76,7 +76,7 @@ class ValueRanking {
             const auto before = turn.size();
             for (const auto slot : slots) {
                 const bool may = filter_ == nullptr || filter_->may_match(slot);
-                if (may && view_.sees(segment_.columns, slot)) turn.push_back({slot, 1.0F, value});
+                if (may && view_.is_visible(segment_.columns, slot)) turn.push_back({slot, 1.0F, value});
             }
             sort_by_id(turn, before, wanted);
             more = turn.size() >= wanted;
@@ -103,14 +103,14 @@ class ValueRanking {
             return order_.descending ? ids[b.slot] < ids[a.slot] : ids[a.slot] < ids[b.slot];
         };
         const auto first = turn.begin() + static_cast<std::ptrdiff_t>(begin);
-        if (!settled() || turn.size() <= wanted) return std::sort(first, turn.end(), comes_first);
+        if (!is_exact() || turn.size() <= wanted) return std::sort(first, turn.end(), comes_first);
         const auto last = turn.begin() + static_cast<std::ptrdiff_t>(wanted);
         std::partial_sort(first, last, turn.end(), comes_first);
         turn.resize(wanted);
     }
 
     Status keep_matching(std::vector<RankedSlot>& turn) {
-        if (settled()) return {};
+        if (is_exact()) return {};
         std::vector<Slot> slots;
         slots.reserve(turn.size());
         for (const auto& one : turn)
@@ -180,7 +180,7 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
     }
     QD_ASSIGN(const auto path, model::JsonPath::parse(request.using_vector));
     QD_TRY(check_parameters(text));
-    index::TextQuestion question;
+    index::TextSearchRequest question;
     question.text = text.text;
     question.k = text.k;
     question.b = text.b;
@@ -199,13 +199,13 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
         question.wanted.among = in_view(points->candidates()->slots, question.wanted);
     }
     Status in_time;
-    question.go_on = [&] {
-        in_time = deadline.look();
+    question.should_continue = [&] {
+        in_time = deadline.check_now();
         return in_time.ok();
     };
     // Points whose payload does not match fall out of the best ones; then more are asked for.
     constexpr std::size_t kMore = 4;
-    deadline.report().strategy = model::ReadStrategy::kInvertedLists;
+    deadline.report().strategy = model::ReadStrategy::kInvertedIndex;
     std::vector<RankedSlot> best;
     for (question.limit = limit;; question.limit *= kMore) {
         QD_ASSIGN(const auto found, segment.payload_index.rank_texts(path, question));
@@ -240,7 +240,7 @@ Result<model::TermStatistics> text_statistics(const Segment::Impl& segment, cons
                                               DeadlineCheck& deadline) {
     QD_ASSIGN(const auto path, model::JsonPath::parse(request.using_vector));
     QD_TRY(check_parameters(text));
-    index::TextQuestion question;
+    index::TextSearchRequest question;
     question.text = text.text;
     QD_ASSIGN(question.corpus, slots_in_view(segment, view, request.params.idf_corpus, deadline));
     question.wanted.among.emplace();  // nothing is ranked

@@ -107,9 +107,9 @@ TEST_F(PayloadRanking, RanksTextsOfLivePoints) {
     index_field("t", scoring());
     auto hits = ask("cat");
     ASSERT_TRUE(hits.ok()) << describe(hits.error());
-    EXPECT_EQ(numbers_of(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
+    EXPECT_EQ(numeric_ids(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
     EXPECT_NEAR(hits->front().score, 0.86889964F, 1e-4);
-    EXPECT_EQ(numbers_of(*ask("cat", keyword_filter("k", "a"), 1)),
+    EXPECT_EQ(numeric_ids(*ask("cat", keyword_filter("k", "a"), 1)),
               (std::vector<std::uint64_t>{8}));
     EXPECT_TRUE(ask("...")->empty());
 
@@ -119,7 +119,7 @@ TEST_F(PayloadRanking, RanksTextsOfLivePoints) {
     put_point(6, R"({"t":"cat"})");
     segment.apply(RemovePoints{{model::PointId(6)}});
     hits = ask("cat");
-    EXPECT_EQ(numbers_of(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
+    EXPECT_EQ(numeric_ids(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
     EXPECT_NEAR(hits->front().score, 0.86889964F, 1e-4);
 }
 
@@ -134,7 +134,7 @@ TEST_F(PayloadRanking, ScoresTheSameAfterItWasOpenedAgain) {
     ASSERT_TRUE(segment.reopen().ok());
     const auto after = ask("word1 less");
     ASSERT_TRUE(before.ok() && after.ok());
-    EXPECT_EQ(numbers_of(*after), numbers_of(*before));
+    EXPECT_EQ(numeric_ids(*after), numeric_ids(*before));
     EXPECT_FLOAT_EQ(after->front().score, before->front().score);
     EXPECT_EQ(segment->info().indexed_payloads.at(path_of("t")), 49U);
 }

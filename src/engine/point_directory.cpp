@@ -5,7 +5,7 @@
 
 namespace qdrantd::engine {
 
-void PointDirectory::load(std::span<const Slot> slots) {
+void IdTracker::load(std::span<const Slot> slots) {
     const std::unique_lock lock(mutex_);
     table_.reserve(slots.size());
     table_.put_new(slots);
@@ -13,7 +13,7 @@ void PointDirectory::load(std::span<const Slot> slots) {
         order_.put(slot);
 }
 
-void PointDirectory::change(std::span<const Slot> added, std::span<const Slot> dropped) {
+void IdTracker::change(std::span<const Slot> added, std::span<const Slot> dropped) {
     if (added.empty() && dropped.empty()) return;
     const std::unique_lock lock(mutex_);
     table_.reserve(added.size());
@@ -29,23 +29,23 @@ void PointDirectory::change(std::span<const Slot> added, std::span<const Slot> d
     }
 }
 
-Slot PointDirectory::latest(const model::PointId& id) const {
+Slot IdTracker::latest(const model::PointId& id) const {
     const std::shared_lock lock(mutex_);
     return table_.find(id);
 }
 
-Slot PointDirectory::resolve(Slot slot, const ReadView& view) const {
+Slot IdTracker::resolve(Slot slot, const ReadView& view) const {
     while (slot != kNoSlot && slot >= view.slots())
         slot = columns_.previous[slot];
-    return slot != kNoSlot && view.sees(columns_, slot) ? slot : kNoSlot;
+    return slot != kNoSlot && view.is_visible(columns_, slot) ? slot : kNoSlot;
 }
 
-Slot PointDirectory::slot_at(const model::PointId& id, const ReadView& view) const {
+Slot IdTracker::slot_at(const model::PointId& id, const ReadView& view) const {
     const std::shared_lock lock(mutex_);
     return resolve(table_.find(id), view);
 }
 
-bool PointDirectory::next_slots(const ReadView& view, std::optional<model::PointId>& from,
+bool IdTracker::next_slots(const ReadView& view, std::optional<model::PointId>& from,
                                 bool exclusive, std::size_t max, std::vector<Slot>& out) const {
     const auto begin = out.size();
     const std::shared_lock lock(mutex_);
@@ -61,7 +61,7 @@ bool PointDirectory::next_slots(const ReadView& view, std::optional<model::Point
     return true;
 }
 
-std::size_t PointDirectory::bytes() const {
+std::size_t IdTracker::bytes() const {
     const std::shared_lock lock(mutex_);
     return table_.bytes() + order_.bytes();
 }

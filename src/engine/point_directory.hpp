@@ -17,9 +17,9 @@
 
 namespace qdrantd::engine {
 
-class PointDirectory {
+class IdTracker {
   public:
-    explicit PointDirectory(const SlotColumns& columns)
+    explicit IdTracker(const SlotColumns& columns)
         : columns_(columns), table_(columns), order_(columns) {}
 
     /// Lists the points of `slots`, which come in id order. REQUIRES: none is listed yet.

@@ -11,7 +11,7 @@
 namespace qdrantd::engine {
 namespace {
 
-std::uint64_t seed_of_run() {
+std::uint64_t run_seed() {
     const char* given = std::getenv("QDRANTD_SEED");
     return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
 }
@@ -39,7 +39,7 @@ TEST(ChunkedColumn, KeepsValuesInPlaceWhileItGrows) {
 }
 
 TEST(IdTable, AgreesWithAMap) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(seed) +
                  " engine_test --gtest_filter=IdTable.*");
     Random random(seed);
@@ -104,15 +104,15 @@ TEST(ReadView, KeepsItsStateWhileTheSegmentMovesOn) {
     columns.reserve(10);
     tracker.publish({OpSeq(5), 2, 2});
     const auto old = tracker.take();
-    EXPECT_TRUE(old.sees(columns, 1));
-    EXPECT_FALSE(old.sees(columns, 2));
-    columns.ended.store(1, 6);
+    EXPECT_TRUE(old.is_visible(columns, 1));
+    EXPECT_FALSE(old.is_visible(columns, 2));
+    columns.tombstoned.store(1, 6);
     tracker.publish({OpSeq(6), 3, 2});
-    EXPECT_TRUE(old.sees(columns, 1));
-    EXPECT_FALSE(old.sees(columns, 2));
+    EXPECT_TRUE(old.is_visible(columns, 1));
+    EXPECT_FALSE(old.is_visible(columns, 2));
     const auto now = tracker.take();
-    EXPECT_FALSE(now.sees(columns, 1));
-    EXPECT_TRUE(now.sees(columns, 2));
+    EXPECT_FALSE(now.is_visible(columns, 1));
+    EXPECT_TRUE(now.is_visible(columns, 2));
 }
 
 TEST(ReadView, OldestIsThatOfTheOldestViewInUse) {
@@ -135,18 +135,18 @@ TEST(ReadView, OldestIsThatOfTheOldestViewInUse) {
     EXPECT_EQ(tracker.oldest(), OpSeq(3));
 }
 
-TEST(PointDirectory, LeadsEveryViewToItsSlot) {
+TEST(IdTracker, LeadsEveryViewToItsSlot) {
     SlotColumns columns;
-    PointDirectory directory(columns);
+    IdTracker id_tracker(columns);
     ViewTracker tracker;
     const model::PointId id(42);
     const auto add = [&](Slot slot, Slot previous, std::uint64_t seq) {
         columns.reserve(slot);
         columns.id[slot] = id;
         columns.previous[slot] = previous;
-        directory.change(std::vector<Slot>{slot}, {});
-        if (previous != kNoSlot && columns.ended.load(previous) == 0) {
-            columns.ended.store(previous, seq);
+        id_tracker.change(std::vector<Slot>{slot}, {});
+        if (previous != kNoSlot && columns.tombstoned.load(previous) == 0) {
+            columns.tombstoned.store(previous, seq);
         }
         tracker.publish({OpSeq(seq), slot + 1, 1});
     };
@@ -155,22 +155,22 @@ TEST(PointDirectory, LeadsEveryViewToItsSlot) {
     const auto first = tracker.take();
     add(1, 0, 2);
     const auto second = tracker.take();
-    columns.ended.store(1, 3);
+    columns.tombstoned.store(1, 3);
     tracker.publish({OpSeq(3), 2, 0});
     const auto removed = tracker.take();
     add(2, 1, 4);
     const auto last = tracker.take();
 
-    EXPECT_EQ(directory.slot_at(id, before), kNoSlot);
-    EXPECT_EQ(directory.slot_at(id, first), 0U);
-    EXPECT_EQ(directory.slot_at(id, second), 1U);
-    EXPECT_EQ(directory.slot_at(id, removed), kNoSlot);
-    EXPECT_EQ(directory.slot_at(id, last), 2U);
+    EXPECT_EQ(id_tracker.slot_at(id, before), kNoSlot);
+    EXPECT_EQ(id_tracker.slot_at(id, first), 0U);
+    EXPECT_EQ(id_tracker.slot_at(id, second), 1U);
+    EXPECT_EQ(id_tracker.slot_at(id, removed), kNoSlot);
+    EXPECT_EQ(id_tracker.slot_at(id, last), 2U);
     // Purging an older slot does not unlist the point.
-    directory.change({}, std::vector<Slot>{1});
-    EXPECT_EQ(directory.slot_at(id, last), 2U);
-    directory.change({}, std::vector<Slot>{2});
-    EXPECT_EQ(directory.latest(id), kNoSlot);
+    id_tracker.change({}, std::vector<Slot>{1});
+    EXPECT_EQ(id_tracker.slot_at(id, last), 2U);
+    id_tracker.change({}, std::vector<Slot>{2});
+    EXPECT_EQ(id_tracker.latest(id), kNoSlot);
 }
 
 }  // namespace

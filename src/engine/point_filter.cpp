@@ -19,16 +19,16 @@ PointFilter::PointFilter(const Segment::Impl& segment, const ReadView& view,
       deadline_(deadline),
       evaluator_(filter, deadline.deadline(), segment.payload_index.indexed_fields()) {
     if (indexes == Indexes::kUse) {
-        candidates_ = segment.kept_candidates.of(filter, view, [&] {
+        candidates_ = segment.filter_cache.of(filter, view, [&] {
             return segment.payload_index.candidates(
                 filter,
-                [&](const model::PointId& id) { return segment.directory.slot_at(id, view); },
+                [&](const model::PointId& id) { return segment.id_tracker.slot_at(id, view); },
                 deadline.deadline());
         });
     }
     has_vector_ = [this](std::string_view name) {
         const auto* column = vectors_->find(name);
-        return column != nullptr && column->has(asked_);
+        return column != nullptr && column->has(current_slot_);
     };
     auto& report = deadline.report();
     if (candidates_) report.index_bytes += candidates_->slots.cardinality() * sizeof(Slot);
@@ -45,15 +45,15 @@ void PointFilter::explain(const model::Filter& filter, model::ReadReport& report
     report.estimated =
         segment_.payload_index.estimate(filter, view_.live(), deadline_.deadline()).expected;
     report.matched = 0;
-    report.matched_all = settled();
-    if (!settled()) return;
+    report.matched_all = is_exact();
+    if (!is_exact()) return;
     for (const auto slot : candidates_->slots) {
-        if (view_.sees(segment_.columns, slot)) ++report.matched;
+        if (view_.is_visible(segment_.columns, slot)) ++report.matched;
     }
 }
 
 Status PointFilter::check(Slot slot, std::string_view payload_json, bool& matches) {
-    asked_ = slot;
+    current_slot_ = slot;
     matches = evaluator_.matches({segment_.columns.id[slot], payload_json, &has_vector_});
     auto& report = deadline_.report();
     if (matches) ++report.matched;
@@ -63,12 +63,12 @@ Status PointFilter::check(Slot slot, std::string_view payload_json, bool& matche
         report.payload_bytes += payload_json.size();
         report.compared_bytes += payload_json.size();
     }
-    if (matches || !evaluator_.gave_up()) return deadline_.step(payload_json.size() / kStepBytes);
-    return deadline_.look();
+    if (matches || !evaluator_.timed_out()) return deadline_.step(payload_json.size() / kStepBytes);
+    return deadline_.check_now();
 }
 
 Status PointFilter::keep_matching(std::vector<Slot>& slots) {
-    if (settled() || slots.empty()) return {};
+    if (is_exact() || slots.empty()) return {};
     std::size_t kept = 0;
     const auto keep = [&](std::size_t i, std::string_view json) -> Status {
         bool matches = false;
@@ -89,13 +89,13 @@ Status PointFilter::keep_matching(std::vector<Slot>& slots) {
 
 Status PointFilter::each_match(Slot end, const std::function<void(Slot)>& visit) {
     std::optional<PayloadCursor> cursor;
-    const bool reads = !settled() && needs_payload();
+    const bool reads = !is_exact() && needs_payload();
     auto& report = deadline_.report();
-    if (!settled()) report.matched = 0;  // of all, whatever was asked before
+    if (!is_exact()) report.matched = 0;  // of all, whatever was asked before
     const auto one = [&](Slot slot) -> Status {
         QD_TRY(deadline_.step());
-        if (!view_.sees(segment_.columns, slot)) return {};
-        if (!settled()) {
+        if (!view_.is_visible(segment_.columns, slot)) return {};
+        if (!is_exact()) {
             std::string_view json = "{}";
             if (reads) {
                 if (!cursor) cursor.emplace(segment_.payloads.cursor(slot));

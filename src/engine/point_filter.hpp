@@ -28,9 +28,9 @@ class PointFilter {
     PointFilter& operator=(const PointFilter&) = delete;
 
     /// What the indexes say; null when they cannot narrow the filter.
-    [[nodiscard]] const KeptCandidates::Found& candidates() const { return candidates_; }
+    [[nodiscard]] const FilterCache::Found& candidates() const { return candidates_; }
     /// True when every candidate the view sees matches, unseen payloads notwithstanding.
-    [[nodiscard]] bool settled() const { return candidates_ && candidates_->exact; }
+    [[nodiscard]] bool is_exact() const { return candidates_ && candidates_->exact; }
     [[nodiscard]] bool may_match(Slot slot) const {
         return !candidates_ || candidates_->slots.contains(slot);
     }
@@ -46,11 +46,11 @@ class PointFilter {
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const std::shared_ptr<const VectorList> vectors_;
+    const std::shared_ptr<const VectorColumnSet> vectors_;
     DeadlineCheck& deadline_;
     model::FilterEvaluator evaluator_;
-    KeptCandidates::Found candidates_;
-    Slot asked_ = kNoSlot;  // slot that has_vector_ answers for
+    FilterCache::Found candidates_;
+    Slot current_slot_ = kNoSlot;  // slot that has_vector_ answers for
     std::function<bool(std::string_view)> has_vector_;
 };
 

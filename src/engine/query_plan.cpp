@@ -28,7 +28,7 @@ constexpr double kCachedBytes = 64 << 20;
 
 }  // namespace
 
-std::size_t beam_of(std::uint64_t ef, std::uint64_t points) {
+std::size_t effective_ef(std::uint64_t ef, std::uint64_t points) {
     constexpr std::uint64_t kMostAdded = 225;
     constexpr double kFewPoints = 64'000;
     constexpr double kMoreEachDoubling = 0.25;
@@ -43,7 +43,7 @@ double scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
     return static_cast<double>(rows) * each;
 }
 
-double sift_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
+double pruned_scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
     const double each = scattered ? 10 + 0.06 * dimension : 4 + 0.045 * dimension;
     return static_cast<double>(rows) * each;
 }
@@ -51,7 +51,7 @@ double sift_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
 double graph_cost(std::uint64_t ef, std::uint32_t dimension, double share) {
     // Where many points count the beam is wider. Else most links lead to others, to look past; and
     // where hardly any count, a walk misses some unless it looks at more.
-    const bool wider = share >= index::kFewAskedFrom;
+    const bool wider = share >= index::kPostFilterSelectivityMin;
     const double beam = static_cast<double>(ef) / (wider ? std::min(share, 1.0) : 1.0);
     const double distances = 9.5 * beam + 600;
     const double detour = wider ? 1 : 6.5 * std::max(1.0, 0.05 / std::max(share, 0.0001));
@@ -68,12 +68,12 @@ SearchPlan choose_plan(const PlanInputs& in) {
     switch (in.filter) {
         case FilterKind::kNone: {
             const bool cheaper =
-                graph_cost(beam, in.dimension, 1) < sift_cost(in.live, in.dimension, false);
+                graph_cost(beam, in.dimension, 1) < pruned_scan_cost(in.live, in.dimension, false);
             return graph && cheaper ? SearchPlan::kGraph : SearchPlan::kScan;
         }
         case FilterKind::kExactCandidates: {
-            const auto wider = index::filtered_beam(in.limit, beam, share);
-            const double advantage = wider == 0 && share < index::kFewAskedFrom
+            const auto wider = index::filtered_ef(in.limit, beam, share);
+            const double advantage = wider == 0 && share < index::kPostFilterSelectivityMin
                                          ? kWalkAdvantageAmongFew
                                          : kWalkAdvantage;
             const double walk = wider == 0 ? graph_cost(beam, in.dimension, share)
@@ -81,7 +81,7 @@ SearchPlan choose_plan(const PlanInputs& in) {
             const double bytes = static_cast<double>(in.live) * in.dimension;
             const double waits = bytes > kCachedBytes ? 2.5 : 1;
             const bool cheaper =
-                advantage * walk < waits * sift_cost(in.candidates, in.dimension, true);
+                advantage * walk < waits * pruned_scan_cost(in.candidates, in.dimension, true);
             const bool many = kib(in.candidates, in.dimension) >= in.full_scan_kib;
             return graph && many && cheaper ? SearchPlan::kGraphCandidates
                                             : SearchPlan::kScanCandidates;

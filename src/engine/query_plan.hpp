@@ -41,11 +41,11 @@ SearchPlan choose_plan(const PlanInputs& inputs);
 /// taken: of 64,000 sentences a default search finds 98.5 % of the true ten nearest so, and 95 %
 /// with the beam as it was asked for. Among more `points` more lies in the way, so it grows with
 /// them.
-std::size_t beam_of(std::uint64_t ef, std::uint64_t points);
+std::size_t effective_ef(std::uint64_t ef, std::uint64_t points);
 /// Cost of scoring `rows` rows, one after the other or here and there.
 double scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered);
 /// Of finding the best of them, the others being left out by their codes.
-double sift_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered);
+double pruned_scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered);
 /// Cost of a walk with a beam of `ef`, when `share` of the points may be results.
 double graph_cost(std::uint64_t ef, std::uint32_t dimension, double share);
 

@@ -93,7 +93,7 @@ TEST(TopK, KeepsTheBestAndBreaksTiesById) {
     for (Slot slot = 0; slot < 10; ++slot)
         columns.id[slot] = model::PointId(100 - slot);
     const auto best = [&](model::Distance distance, std::size_t k) {
-        TopK top(k, BetterHit(columns, distance));
+        TopK top(k, HitComparator(columns, distance));
         for (Slot slot = 0; slot < 10; ++slot)
             top.push({slot, slot % 2 == 0 ? 1.0F : 2.0F});
         std::vector<std::uint64_t> ids;
@@ -110,11 +110,11 @@ TEST(TopK, KeepsTheBestAndBreaksTiesById) {
 }
 
 TEST(BeamOf, GrowsWithWhatIsAskedForAndWithThePoints) {
-    EXPECT_EQ(beam_of(100, 0), 325U);
-    EXPECT_EQ(beam_of(100, 64'000), 325U);
-    EXPECT_EQ(beam_of(100, 1'024'000), 650U);
-    EXPECT_EQ(beam_of(10, 1000), 28U);
-    EXPECT_GT(beam_of(UINT64_MAX, UINT64_MAX), beam_of(1000, 1000));
+    EXPECT_EQ(effective_ef(100, 0), 325U);
+    EXPECT_EQ(effective_ef(100, 64'000), 325U);
+    EXPECT_EQ(effective_ef(100, 1'024'000), 650U);
+    EXPECT_EQ(effective_ef(10, 1000), 28U);
+    EXPECT_GT(effective_ef(UINT64_MAX, UINT64_MAX), effective_ef(1000, 1000));
 }
 
 }  // namespace

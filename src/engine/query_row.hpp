@@ -12,10 +12,10 @@
 
 namespace qdrantd::engine {
 
-class QueryRow {
+class DenseQuery {
   public:
     /// REQUIRES: `query` has the dimension of `rows`.
-    QueryRow(std::span<const float> query, const vec::VectorRows& rows)
+    DenseQuery(std::span<const float> query, const vec::VectorStorage& rows)
         : vector_(query.begin(), query.end()), rows_(rows), query_(rows.codec()) {
         QD_ASSERT(query.size() == rows.dimension());
         query_.set_vector(vector_.data());
@@ -26,8 +26,8 @@ class QueryRow {
 
   private:
     const std::vector<float> vector_;
-    const vec::VectorRows& rows_;
-    vec::RowQuery query_;
+    const vec::VectorStorage& rows_;
+    vec::VectorScorer query_;
 };
 
 }  // namespace qdrantd::engine

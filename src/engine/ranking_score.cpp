@@ -55,7 +55,7 @@ class BestExample final : public RankingScore {
     [[nodiscard]] float guide(Slot slot) const noexcept override {
         const float liked = best_of(positive_, slot);
         const float disliked = best_of(negative_, slot);
-        return vec::finite_raw(liked + kPenalty * std::min(liked - disliked, 0.0F));
+        return vec::clamp_similarity(liked + kPenalty * std::min(liked - disliked, 0.0F));
     }
 
   private:
@@ -74,7 +74,7 @@ class WeightedSum final : public RankingScore {
         float sum = 0;
         for (const auto& term : terms_)
             sum += term.weight * term.similarity->of(slot);
-        return vec::finite_raw(sum);
+        return vec::clamp_similarity(sum);
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
         std::size_t sum = 0;
@@ -91,7 +91,7 @@ struct Pair {
     std::unique_ptr<RawSimilarity> positive, negative;
     /// How much closer the positive one is.
     [[nodiscard]] float lead(Slot slot) const {
-        return vec::finite_raw(positive->of(slot) - negative->of(slot));
+        return vec::clamp_similarity(positive->of(slot) - negative->of(slot));
     }
 };
 
@@ -117,7 +117,7 @@ class Discovery final : public RankingScore {
         float loss = 0;
         for (const auto& pair : pairs_)
             loss += std::min(pair.lead(slot), 0.0F);
-        return vec::finite_raw(target_->of(slot) + kPenalty * loss);
+        return vec::clamp_similarity(target_->of(slot) + kPenalty * loss);
     }
 
   private:
@@ -131,7 +131,7 @@ class Context final : public RankingScore {
     [[nodiscard]] float of(Slot slot) const noexcept override {
         float sum = 0;
         for (const auto& pair : pairs_)
-            sum += squeezed(std::min(vec::finite_raw(pair.lead(slot) - kEpsilon), 0.0F));
+            sum += squeezed(std::min(vec::clamp_similarity(pair.lead(slot) - kEpsilon), 0.0F));
         return sum;
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
@@ -159,7 +159,7 @@ std::vector<float> feedback_weights(const model::FeedbackScore& feedback) {
     std::vector<float> weights;
     weights.reserve(sums.size());
     for (const double sum : sums)
-        weights.push_back(vec::finite_raw(static_cast<float>(sum)));
+        weights.push_back(vec::clamp_similarity(static_cast<float>(sum)));
     return weights;
 }
 

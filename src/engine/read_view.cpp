@@ -11,7 +11,7 @@ ReadView::~ReadView() {
     if (tracker_ != nullptr) tracker_->release(state_.seq);
 }
 
-ReadView ViewTracker::hold(Published state) {
+ReadView ViewTracker::hold(PublishedState state) {
     const auto seq = state.seq.value;
     auto at = in_use_.end();
     while (at != in_use_.begin() && std::prev(at)->seq >= seq)
@@ -23,7 +23,7 @@ ReadView ViewTracker::hold(Published state) {
 
 ReadView ViewTracker::take() {
     const std::lock_guard lock(mutex_);
-    return hold(shown_);
+    return hold(visible_);
 }
 
 ReadView ViewTracker::take_latest() {
@@ -31,7 +31,7 @@ ReadView ViewTracker::take_latest() {
     return hold(current_);
 }
 
-void ViewTracker::publish(Published state) {
+void ViewTracker::publish(PublishedState state) {
     const std::lock_guard lock(mutex_);
     QD_ASSERT(state.seq >= current_.seq);
     QD_ASSERT(state.slots >= current_.slots);
@@ -39,59 +39,59 @@ void ViewTracker::publish(Published state) {
     // new number; the first state (after opening) is the exception.
     current_ = state;
     // What only changes or removes points that are shown waits for nothing.
-    if (hidden_.empty() && state.slots <= std::max(limit_, shown_.slots)) {
-        shown_ = state;
+    if (deferred_.empty() && state.slots <= std::max(limit_, visible_.slots)) {
+        visible_ = state;
         return;
     }
     const bool joins =
-        !hidden_.empty() && (hidden_.size() >= kHiddenMax || hidden_.back().slots == state.slots);
+        !deferred_.empty() && (deferred_.size() >= kDeferredStatesMax || deferred_.back().slots == state.slots);
     if (joins) {
-        hidden_.back() = state;
+        deferred_.back() = state;
     } else {
-        hidden_.push_back(state);
+        deferred_.push_back(state);
     }
 }
 
-void ViewTracker::show(Slot slots) {
+void ViewTracker::set_visible_limit(Slot slots) {
     const std::lock_guard lock(mutex_);
     limit_ = slots;
-    while (!hidden_.empty() && hidden_.front().slots <= slots) {
-        shown_ = hidden_.front();
-        hidden_.pop_front();
+    while (!deferred_.empty() && deferred_.front().slots <= slots) {
+        visible_ = deferred_.front();
+        deferred_.pop_front();
     }
 }
 
-void ViewTracker::show_new_points(const SlotColumns& columns) {
+void ViewTracker::make_new_points_visible(const SlotColumns& columns) {
     const std::lock_guard lock(mutex_);
-    if (hidden_.empty()) return;
-    const Slot end = std::min(limit_, hidden_.front().slots);
-    while (shown_.slots < end && columns.previous[shown_.slots] == kNoSlot &&
-           columns.ended.load(shown_.slots) == 0) {
-        ++shown_.slots;
-        ++shown_.live;
+    if (deferred_.empty()) return;
+    const Slot end = std::min(limit_, deferred_.front().slots);
+    while (visible_.slots < end && columns.previous[visible_.slots] == kNoSlot &&
+           columns.tombstoned.load(visible_.slots) == 0) {
+        ++visible_.slots;
+        ++visible_.live;
     }
 }
 
-void ViewTracker::show_latest() {
+void ViewTracker::make_latest_visible() {
     const std::lock_guard lock(mutex_);
-    shown_ = current_;
-    hidden_.clear();
+    visible_ = current_;
+    deferred_.clear();
 }
 
-Published ViewTracker::current() const {
+PublishedState ViewTracker::current() const {
     const std::lock_guard lock(mutex_);
     return current_;
 }
 
-Published ViewTracker::shown() const {
+PublishedState ViewTracker::visible() const {
     const std::lock_guard lock(mutex_);
-    return shown_;
+    return visible_;
 }
 
 OpSeq ViewTracker::oldest() const {
     const std::lock_guard lock(mutex_);
-    if (in_use_.empty()) return shown_.seq;
-    return std::min(shown_.seq, OpSeq(in_use_.front().seq));
+    if (in_use_.empty()) return visible_.seq;
+    return std::min(visible_.seq, OpSeq(in_use_.front().seq));
 }
 
 void ViewTracker::release(OpSeq seq) {

@@ -20,7 +20,7 @@
 namespace qdrantd::engine {
 
 /// One state of a segment as readers may see it.
-struct Published {
+struct PublishedState {
     OpSeq seq;
     Slot slots = 0;          // taken so far
     std::uint64_t live = 0;  // points: slots that have not ended
@@ -38,19 +38,19 @@ class ReadView {
     [[nodiscard]] OpSeq seq() const { return state_.seq; }
     [[nodiscard]] Slot slots() const { return state_.slots; }
     [[nodiscard]] std::uint64_t live() const { return state_.live; }
-    [[nodiscard]] bool sees(const SlotColumns& columns, Slot slot) const noexcept {
+    [[nodiscard]] bool is_visible(const SlotColumns& columns, Slot slot) const noexcept {
         if (slot >= state_.slots) return false;
         // So it is until a point is changed or deleted, and saves a read of memory for each slot.
         if (state_.live == state_.slots) return true;
-        const auto ended = columns.ended.load(slot);
-        return ended == 0 || ended > state_.seq.value;
+        const auto tombstoned = columns.tombstoned.load(slot);
+        return tombstoned == 0 || tombstoned > state_.seq.value;
     }
 
   private:
     friend class ViewTracker;
-    ReadView(ViewTracker* tracker, Published state) : tracker_(tracker), state_(state) {}
+    ReadView(ViewTracker* tracker, PublishedState state) : tracker_(tracker), state_(state) {}
     ViewTracker* tracker_;
-    Published state_;
+    PublishedState state_;
 };
 
 class ViewTracker {
@@ -59,17 +59,17 @@ class ViewTracker {
     [[nodiscard]] ReadView take();
     /// Of what is published, shown or not.
     [[nodiscard]] ReadView take_latest();
-    void publish(Published state);
-    [[nodiscard]] Published current() const;
-    [[nodiscard]] Published shown() const;
+    void publish(PublishedState state);
+    [[nodiscard]] PublishedState current() const;
+    [[nodiscard]] PublishedState visible() const;
     /// From now on readers see states of up to `slots` slots; what was shown stays so.
-    void show(Slot slots);
-    /// Shows the leading slots of the first deferred state, up to the limit of show(), as long as
+    void set_visible_limit(Slot slots);
+    /// Shows the leading slots of the first deferred state, up to the limit of set_visible_limit(), as long as
     /// they hold points that did not exist before. Without it, a batch larger than the limit would
     /// defer even the points within the limit.
-    void show_new_points(const SlotColumns& columns);
+    void make_new_points_visible(const SlotColumns& columns);
     /// Shows what there is.
-    void show_latest();
+    void make_latest_visible();
     /// No view in use, and none taken later, is older than this.
     [[nodiscard]] OpSeq oldest() const;
 
@@ -77,19 +77,19 @@ class ViewTracker {
     friend class ReadView;
     void release(OpSeq seq);
     /// REQUIRES: the lock is held.
-    [[nodiscard]] ReadView hold(Published state);
+    [[nodiscard]] ReadView hold(PublishedState state);
 
     /// More states are not kept apart: then several are shown at once.
-    static constexpr std::size_t kHiddenMax = 4096;
+    static constexpr std::size_t kDeferredStatesMax = 4096;
 
     struct Count {
         std::uint64_t seq;
         std::size_t views;
     };
     mutable std::mutex mutex_;
-    Published current_;
-    Published shown_;
-    std::deque<Published> hidden_;  // behind shown_, in order; the last is current_
+    PublishedState current_;
+    PublishedState visible_;
+    std::deque<PublishedState> deferred_;  // behind visible_, in order; the last is current_
     Slot limit_ = kNoSlot;
     std::deque<Count> in_use_;  // ascending
 };

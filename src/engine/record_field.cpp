@@ -3,7 +3,7 @@
 
 namespace qdrantd::engine {
 
-Status RecordField::put(Slot slot, const model::VectorValue* value) {
+Status VariableLengthColumn::put(Slot slot, const model::VectorValue* value) {
     set_present(slot, value != nullptr);
     if (value == nullptr) {
         rows_.skip(slot);
@@ -14,7 +14,7 @@ Status RecordField::put(Slot slot, const model::VectorValue* value) {
     return {};
 }
 
-Status RecordField::load(const SegmentManifest& manifest) {
+Status VariableLengthColumn::load(const SegmentManifest& manifest) {
     if (manifest.slots > 0) reserve_presence(manifest.slots - 1);
     const auto* saved = manifest.find_vector(name());
     if (saved == nullptr) return {};
@@ -26,8 +26,8 @@ Status RecordField::load(const SegmentManifest& manifest) {
     return rows_.load(manifest);
 }
 
-Status RecordField::save_rows(Slot slots, SegmentManifest& manifest) {
-    QD_TRY(rows_.save(slots, manifest, leaves_memory()));
+Status VariableLengthColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
+    QD_TRY(rows_.save(slots, manifest, offloads_to_disk()));
     manifest.vectors.push_back(self_);
     list_graph(manifest.vectors.back(), manifest);
     return {};

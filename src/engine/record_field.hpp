@@ -11,10 +11,10 @@
 
 namespace qdrantd::engine {
 
-class RecordField : public VectorColumn {
+class VariableLengthColumn : public VectorColumn {
   public:
     /// `self`: as manifests are to list it.
-    RecordField(SegmentManifest::Vector self, RecordRows::Options rows)
+    VariableLengthColumn(SegmentManifest::Vector self, RecordStorage::Options rows)
         : VectorColumn(self.name, self.file_number),
           self_(std::move(self)),
           rows_(std::move(rows)) {}
@@ -24,8 +24,8 @@ class RecordField : public VectorColumn {
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return static_cast<std::uint64_t>(std::max<std::int64_t>(live_bytes_.load(), 0));
     }
-    void entered(Slot slot) override { count_bytes(slot, 1); }
-    void left(Slot slot) override { count_bytes(slot, -1); }
+    void on_point_added(Slot slot) override { count_bytes(slot, 1); }
+    void on_point_removed(Slot slot) override { count_bytes(slot, -1); }
     /// A checkpoint asks where records end, also before there is any.
     void reserve_presence(Slot last) override {
         VectorColumn::reserve_presence(last);
@@ -37,7 +37,7 @@ class RecordField : public VectorColumn {
     }
     Status put(Slot slot, const model::VectorValue* value) override;
     Status load(const SegmentManifest& manifest) override;
-    Status save_rows(Slot slots, SegmentManifest& manifest) override;
+    Status save_vectors(Slot slots, SegmentManifest& manifest) override;
     /// True for values in files before set_present() was called, too.
     [[nodiscard]] bool has_record(Slot slot) const { return rows_.has_record(slot); }
 
@@ -48,7 +48,7 @@ class RecordField : public VectorColumn {
     [[nodiscard]] virtual std::size_t record_bytes(const model::VectorValue& value) const = 0;
     virtual void encode(const model::VectorValue& value, std::span<std::byte> record) const = 0;
     /// Whether something else in memory stands for the records, which are left to their files then.
-    [[nodiscard]] virtual bool leaves_memory() const { return false; }
+    [[nodiscard]] virtual bool offloads_to_disk() const { return false; }
     /// Enters the file of an index, where there is one.
     virtual void list_graph(SegmentManifest::Vector& /*self*/,
                             SegmentManifest& /*manifest*/) const {}
@@ -60,7 +60,7 @@ class RecordField : public VectorColumn {
     }
 
     const SegmentManifest::Vector self_;
-    RecordRows rows_;
+    RecordStorage rows_;
     std::atomic<std::int64_t> live_bytes_{0};
 };
 

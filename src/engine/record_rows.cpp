@@ -39,10 +39,10 @@ Footer footer_at(const std::byte* end) {
 
 }  // namespace
 
-RecordRows::RecordRows(Options options) : options_(std::move(options)) {
+RecordStorage::RecordStorage(Options options) : options_(std::move(options)) {
     if (options_.on_disk) {
         auto mapped =
-            std::make_unique<MappedChunks>(options_.folder + "/" + record_prefix(options_.number));
+            std::make_unique<MappedChunks>(options_.directory + "/" + record_prefix(options_.number));
         mapped_ = mapped.get();
         source_ = std::move(mapped);
     } else {
@@ -50,11 +50,11 @@ RecordRows::RecordRows(Options options) : options_(std::move(options)) {
     }
 }
 
-std::size_t RecordRows::whole(std::size_t bytes) const {
+std::size_t RecordStorage::aligned_size(std::size_t bytes) const {
     return rounded_up(bytes + sizeof(Footer), options_.alignment);
 }
 
-std::span<const std::byte> RecordRows::at(Slot slot) const noexcept {
+std::span<const std::byte> RecordStorage::at(Slot slot) const noexcept {
     const auto place = places_[slot];
     const auto previous = before(slot);
     if (place == previous) return {};
@@ -63,7 +63,7 @@ std::span<const std::byte> RecordRows::at(Slot slot) const noexcept {
     return {base + begin, footer_at(base + place.end).bytes};
 }
 
-Status RecordRows::add_chunk(std::size_t bytes) {
+Status RecordStorage::add_chunk(std::size_t bytes) {
     const auto chunk = chunks_.size();
     const auto usual = chunk < 6 ? kFirstChunkBytes << chunk : kChunkBytesMax;
     QD_ASSIGN(const auto memory,
@@ -75,10 +75,10 @@ Status RecordRows::add_chunk(std::size_t bytes) {
     return {};
 }
 
-Result<std::span<std::byte>> RecordRows::add(Slot slot, std::size_t bytes) {
+Result<std::span<std::byte>> RecordStorage::add(Slot slot, std::size_t bytes) {
     if (bytes > kRecordBytesMax)
         return Error{ErrorCode::kInsufficientStorage, "a vector is too large to be stored"};
-    const auto size = whole(bytes);
+    const auto size = aligned_size(bytes);
     auto place = before(slot);
     while (true) {
         if (place.chunk == chunks_.size()) QD_TRY(add_chunk(size));
@@ -96,7 +96,7 @@ Result<std::span<std::byte>> RecordRows::add(Slot slot, std::size_t bytes) {
     return std::span(begin, bytes);
 }
 
-void RecordRows::count_bytes(Place last) {
+void RecordStorage::count_bytes(Place last) {
     if (last.chunk != counted_.chunk) {
         counted_ = {last.chunk, 0};
         full_bytes_ = 0;
@@ -106,27 +106,27 @@ void RecordRows::count_bytes(Place last) {
     bytes_.store(full_bytes_ + last.end, std::memory_order_relaxed);
 }
 
-Status RecordRows::load_chunk(const SegmentManifest::File& file, bool is_last) {
+Status RecordStorage::load_chunk(const SegmentManifest::File& file, bool is_last) {
     if (mapped_ == nullptr && !is_last) {
         // Nothing is added to it, so it can be read from its file from now on.
-        const auto memory = saved_chunks_.map(options_.folder, file, 0);
+        const auto memory = startup_chunks_.map(options_.directory, file, 0);
         if (!memory.empty()) {
             const auto chunk = static_cast<Slot>(chunks_.size());
             bases_.reserve(chunk);
             used_.reserve(chunk);
             bases_.store(chunk, const_cast<std::byte*>(memory.data()));
             chunks_.push_back({const_cast<std::byte*>(memory.data()), memory.size()});
-            return verify_file(options_.folder, file);
+            return verify_file(options_.directory, file);
         }
     }
     QD_TRY(add_chunk(file.bytes));
     const std::span content(chunks_.back().base, file.bytes);
     // By reading, which says what the disk refuses and why.
-    if (mapped_ != nullptr) return verify_file(options_.folder, file);
-    return read_verified(options_.folder + "/" + file.name, file, content);
+    if (mapped_ != nullptr) return verify_file(options_.directory, file);
+    return read_verified(options_.directory + "/" + file.name, file, content);
 }
 
-Status RecordRows::find_records(std::uint32_t chunk, std::size_t bytes, Slot slots, Slot& next) {
+Status RecordStorage::find_records(std::uint32_t chunk, std::size_t bytes, Slot slots, Slot& next) {
     const auto* base = chunks_[chunk].base;
     struct Found {
         Slot slot;
@@ -136,7 +136,7 @@ Status RecordRows::find_records(std::uint32_t chunk, std::size_t bytes, Slot slo
     for (auto end = bytes; end > 0;) {
         if (end < sizeof(Footer)) return damaged_records("a cut record");
         const auto footer = footer_at(base + end);
-        const auto size = whole(footer.bytes);
+        const auto size = aligned_size(footer.bytes);
         const auto limit = found.empty() ? slots : found.back().slot;
         if (size > end || footer.slot >= limit || footer.slot < next)
             return damaged_records("an impossible record");
@@ -152,7 +152,7 @@ Status RecordRows::find_records(std::uint32_t chunk, std::size_t bytes, Slot slo
     return {};
 }
 
-Status RecordRows::load(const SegmentManifest& manifest) {
+Status RecordStorage::load(const SegmentManifest& manifest) {
     if (manifest.slots == 0) return {};
     reserve(manifest.slots - 1);
     const auto prefix = record_prefix(options_.number);
@@ -181,15 +181,15 @@ Status RecordRows::load(const SegmentManifest& manifest) {
     return {};
 }
 
-std::size_t RecordRows::mapped_bytes() const {
-    return std::min(bytes(), handed_over_.bytes() + saved_chunks_.bytes());
+std::size_t RecordStorage::mapped_bytes() const {
+    return std::min(bytes(), offloaded_.bytes() + startup_chunks_.bytes());
 }
 
-std::size_t RecordRows::resident_bytes() const {
+std::size_t RecordStorage::resident_bytes() const {
     return mapped_ != nullptr ? 0 : bytes() - mapped_bytes();
 }
 
-Status RecordRows::save(Slot slots, SegmentManifest& manifest, bool leaves_memory) {
+Status RecordStorage::save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk) {
     if (slots == 0) return {};
     const auto last = places_[slots - 1];
     for (std::uint32_t chunk = 0; chunk <= last.chunk; ++chunk) {
@@ -204,15 +204,15 @@ Status RecordRows::save(Slot slots, SegmentManifest& manifest, bool leaves_memor
             if (mapped_ != nullptr) {
                 QD_TRY(mapped_->sync(chunk, content, file.bytes));
             } else {
-                QD_TRY(write_durably(options_.folder + "/" + file.name, file.bytes,
+                QD_TRY(write_durably(options_.directory + "/" + file.name, file.bytes,
                                      content.subspan(file.bytes)));
             }
             extend_checksums(file, content);
         }
-        if (leaves_memory && mapped_ == nullptr && chunk < last.chunk && chunk >= loaded_chunks_ &&
-            !handed_over_.has(chunk)) {
+        if (offloads_to_disk && mapped_ == nullptr && chunk < last.chunk && chunk >= loaded_chunks_ &&
+            !offloaded_.has(chunk)) {
             auto* begin = bases_.load(chunk);
-            handed_over_.take_over(chunk, options_.folder, file,
+            offloaded_.remap_to_file(chunk, options_.directory, file,
                                    {begin, rounded_up(bytes, kPageBytes)});
         }
         manifest.files.push_back(file);

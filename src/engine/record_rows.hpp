@@ -24,15 +24,15 @@
 
 namespace qdrantd::engine {
 
-class RecordRows {
+class RecordStorage {
   public:
     struct Options {
-        std::string folder;
+        std::string directory;
         std::uint32_t number = 0;   // in file names
         std::size_t alignment = 4;  // of records, in memory and in files; a power of two up to 64
         bool on_disk = false;       // in mapped files rather than in memory
     };
-    explicit RecordRows(Options options);
+    explicit RecordStorage(Options options);
 
     /// Empty for a slot without a record, and for a record of no bytes.
     [[nodiscard]] std::span<const std::byte> at(Slot slot) const noexcept;
@@ -53,8 +53,8 @@ class RecordRows {
 
     /// Those of slots below manifest.slots.
     Status load(const SegmentManifest& manifest);
-    /// `leaves_memory`: full chunks are to be read from their files from now on.
-    Status save(Slot slots, SegmentManifest& manifest, bool leaves_memory = false);
+    /// `offloads_to_disk`: full chunks are to be read from their files from now on.
+    Status save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk = false);
 
   private:
     /// Where the record of a slot ends. It begins where that of the slot before ends, or with its
@@ -72,7 +72,7 @@ class RecordRows {
         return slot == 0 ? Place() : places_[slot - 1];
     }
     /// Bytes that a record takes.
-    [[nodiscard]] std::size_t whole(std::size_t bytes) const;
+    [[nodiscard]] std::size_t aligned_size(std::size_t bytes) const;
     /// A chunk behind the last one, with room for `bytes` at least.
     Status add_chunk(std::size_t bytes);
     void count_bytes(Place last);
@@ -83,7 +83,7 @@ class RecordRows {
     const Options options_;
     MappedChunks* mapped_ = nullptr;  // is source_, of records on disk
     std::unique_ptr<vec::ChunkSource> source_;
-    SavedChunks saved_chunks_;
+    StartupChunks startup_chunks_;
     ChunkedColumn<Place> places_;
     ChunkedColumn<std::byte*> bases_;    // of the chunks
     ChunkedColumn<std::uint32_t> used_;  // bytes of the chunks but the last
@@ -93,7 +93,7 @@ class RecordRows {
     std::atomic<std::size_t> bytes_{0};
     // Of the checkpointer.
     std::map<std::uint32_t, SegmentManifest::File> files_;
-    HandedOverChunks handed_over_;
+    OffloadedChunks offloaded_;
     std::uint32_t loaded_chunks_ = 0;  // their memory is not to be handed over
 };
 

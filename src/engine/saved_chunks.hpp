@@ -20,7 +20,7 @@
 
 namespace qdrantd::engine {
 
-class SavedChunks {
+class StartupChunks {
   public:
     static constexpr std::size_t kMappedMax = 8192;
 
@@ -28,17 +28,17 @@ class SavedChunks {
         Slot first = 0;
         SegmentManifest::File file;
         std::span<const std::byte> bytes;
-        CoveredPages cover = {};
+        MappingGuard cover = {};
     };
 
-    SavedChunks() = default;
-    ~SavedChunks();
-    SavedChunks(const SavedChunks&) = delete;
-    SavedChunks& operator=(const SavedChunks&) = delete;
+    StartupChunks() = default;
+    ~StartupChunks();
+    StartupChunks(const StartupChunks&) = delete;
+    StartupChunks& operator=(const StartupChunks&) = delete;
 
     /// Maps the file of the chunk that begins with slot `first`. Empty where that cannot be done:
     /// then the file is to be read.
-    std::span<const std::byte> map(const std::string& folder, const SegmentManifest::File& file,
+    std::span<const std::byte> map(const std::string& directory, const SegmentManifest::File& file,
                                    Slot first);
     /// The next one to copy; nullptr at the end.
     [[nodiscard]] const Chunk* next() const;
@@ -57,18 +57,18 @@ class SavedChunks {
 };
 
 /// Chunks whose memory was given back: their files are mapped in its place, at the same address, so
-/// that readers notice nothing. Thread safety: one thread calls take_over(); bytes() from any.
+/// that readers notice nothing. Thread safety: one thread calls remap_to_file(); bytes() from any.
 /// Ownership: the memory stays its owner's, who unmaps it.
-class HandedOverChunks {
+class OffloadedChunks {
   public:
-    HandedOverChunks() = default;
-    ~HandedOverChunks();
-    HandedOverChunks(const HandedOverChunks&) = delete;
-    HandedOverChunks& operator=(const HandedOverChunks&) = delete;
+    OffloadedChunks() = default;
+    ~OffloadedChunks();
+    OffloadedChunks(const OffloadedChunks&) = delete;
+    OffloadedChunks& operator=(const OffloadedChunks&) = delete;
 
     /// `memory`: whole pages that hold what the file does. Nothing happens where the system or
     /// kMappedMax does not allow it.
-    void take_over(std::size_t chunk, const std::string& folder, const SegmentManifest::File& file,
+    void remap_to_file(std::size_t chunk, const std::string& directory, const SegmentManifest::File& file,
                    std::span<std::byte> memory);
     [[nodiscard]] bool has(std::size_t chunk) const {
         return chunk < taken_.size() && taken_[chunk];
@@ -77,7 +77,7 @@ class HandedOverChunks {
 
   private:
     std::vector<bool> taken_;
-    std::vector<CoveredPages> covers_;  // one for each that was taken over
+    std::vector<MappingGuard> covers_;  // one for each that was taken over
     std::atomic<std::size_t> bytes_{0};
 };
 

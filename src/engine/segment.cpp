@@ -17,8 +17,8 @@ constexpr std::array kKeyFamilies{kPointsFamily, kSlotsFamily, kPayloadFamily};
 Segment::Impl::Impl(SegmentOptions given)
     : options(std::move(given)),
       config(options.config),
-      vector_list(std::make_shared<const VectorList>()),
-      hides(config.optimizers.prevent_unoptimized.value_or(false)),
+      column_set(std::make_shared<const VectorColumnSet>()),
+      defers_points(config.optimizers.prevent_unoptimized.value_or(false)),
       payloads(*options.store, options.number) {}
 
 Segment::Segment(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -39,34 +39,34 @@ Status Segment::reclaim_keys(std::uint32_t number, store::KvStore& store) {
     return {};
 }
 
-void Segment::Impl::show_indexed(const std::function<void()>& then) {
-    const std::lock_guard lock(showing);
+void Segment::Impl::make_indexed_visible(const std::function<void()>& then) {
+    const std::lock_guard lock(visibility_mutex);
     auto until = kNoSlot;
-    if (hides.load()) {
+    if (defers_points.load()) {
         const auto list = vectors();
         for (const auto& column : list->all)
-            until = std::min(until, column->served_until());
+            until = std::min(until, column->indexed_until());
     }
-    views.show(until);
+    views.set_visible_limit(until);
     if (then) then();
-    if (until != kNoSlot) views.show_new_points(columns);
+    if (until != kNoSlot) views.make_new_points_visible(columns);
 }
 
-OpSeq Segment::shown_until() const { return impl_->views.shown().seq; }
+OpSeq Segment::visible_until() const { return impl_->views.visible().seq; }
 
-void Segment::show_all() { impl_->views.show_latest(); }
+void Segment::make_all_visible() { impl_->views.make_latest_visible(); }
 
 SegmentInfo Segment::info() const {
     const auto& impl = *impl_;
     const auto now = impl.views.current();
-    const auto shown = impl.views.shown();
+    const auto visible = impl.views.visible();
     SegmentInfo info;
-    info.points = shown.live;
-    if (shown.slots < now.slots) {
-        const auto ended = *impl.ended_slots.read();
-        const auto before = shown.slots == 0 ? 0 : ended.rank(shown.slots - 1);
-        const auto hidden = std::uint64_t{now.slots} - shown.slots;
-        info.hidden_points = hidden - std::min(hidden, ended.cardinality() - before);
+    info.points = visible.live;
+    if (visible.slots < now.slots) {
+        const auto tombstoned = *impl.tombstoned_slots.read();
+        const auto before = visible.slots == 0 ? 0 : tombstoned.rank(visible.slots - 1);
+        const auto deferred = std::uint64_t{now.slots} - visible.slots;
+        info.deferred_points = deferred - std::min(deferred, tombstoned.cardinality() - before);
     }
     info.slots = now.slots;
     const auto list = impl.vectors();
@@ -76,16 +76,16 @@ SegmentInfo Segment::info() const {
         info.memory_bytes += column->bytes();
         info.vector_bytes += column->vector_bytes();
     }
-    for (const auto& [name, column] : list->shown)
+    for (const auto& [name, column] : list->visible)
         info.vectors[name] = {column->live(), column->unindexed(now.slots), column->indexed()};
-    info.indexed_payloads = impl.payload_index.points_indexed(*impl.ended_slots.read());
-    info.memory_bytes += impl.payload_index.bytes() + impl.directory.bytes() +
+    info.indexed_payloads = impl.payload_index.points_indexed(*impl.tombstoned_slots.read());
+    info.memory_bytes += impl.payload_index.bytes() + impl.id_tracker.bytes() +
                          std::uint64_t{now.slots} * SlotColumns::kBytesPerSlot;
     return info;
 }
 
-LinkingState Segment::linking() const {
-    LinkingState state;
+IndexingProgress Segment::indexing_progress() const {
+    IndexingProgress state;
     state.points = impl_->views.current().live;
     const auto list = impl_->vectors();
     for (const auto& column : list->all)
@@ -93,7 +93,7 @@ LinkingState Segment::linking() const {
     return state;
 }
 
-double Segment::dead_share() const {
+double Segment::deleted_ratio() const {
     const auto now = impl_->views.current();
     if (now.slots == 0) return 0;
     return 1.0 - static_cast<double>(now.live) / static_cast<double>(now.slots);

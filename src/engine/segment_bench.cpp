@@ -33,21 +33,21 @@ model::DenseVector some_vector(Random& random) {
     for (auto& value : vector) {
         value = static_cast<float>(centre.unit() - 0.5 + 0.5 * (random.unit() - 0.5));
     }
-    model::normalise(vector);
+    model::normalize(vector);
     return vector;
 }
 
 class World {
   public:
-    World() : folder_(std::filesystem::temp_directory_path() / "qdrantd_segment_bench") {
-        std::filesystem::remove_all(folder_);
-        std::filesystem::create_directories(folder_);
-        store_ = store::open_rocksdb(folder_ / "store",
-                                     {{"log", store::FamilyKind::kLog},
-                                      {"points", store::FamilyKind::kPoints},
-                                      {"slots", store::FamilyKind::kPoints},
-                                      {"payload", store::FamilyKind::kPayload},
-                                      {"meta", store::FamilyKind::kSmall}},
+    World() : directory_(std::filesystem::temp_directory_path() / "qdrantd_segment_bench") {
+        std::filesystem::remove_all(directory_);
+        std::filesystem::create_directories(directory_);
+        store_ = store::open_rocksdb(directory_ / "store",
+                                     {{"log", store::ColumnFamilyKind::kLog},
+                                      {"points", store::ColumnFamilyKind::kPoints},
+                                      {"slots", store::ColumnFamilyKind::kPoints},
+                                      {"payload", store::ColumnFamilyKind::kPayload},
+                                      {"meta", store::ColumnFamilyKind::kSmall}},
                                      shared_)
                      .value();
         config_.params.vectors.single = true;
@@ -60,10 +60,10 @@ class World {
     ~World() {
         segment_.reset();
         store_.reset();
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
-    SegmentOptions options() { return {folder_ / "segment", 1, store_.get(), config_, schema_}; }
+    SegmentOptions options() { return {directory_ / "segment", 1, store_.get(), config_, schema_}; }
     Segment& segment() { return *segment_; }
 
     void put(std::uint64_t first, std::size_t count) {
@@ -107,7 +107,7 @@ class World {
     Random& random() { return random_; }
 
   private:
-    std::filesystem::path folder_;
+    std::filesystem::path directory_;
     store::SharedResources shared_{store::SharedResources::Options{}};
     std::unique_ptr<store::KvStore> store_;
     model::CollectionConfig config_;

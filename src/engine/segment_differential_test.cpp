@@ -40,7 +40,7 @@ void expect_ok(const Told& told) {
 class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
   protected:
     SegmentDifferential()
-        : seed_(seed_of_run()),
+        : seed_(run_seed()),
           random_(seed_),
           fast_(config(true), "_fast"),
           plain_(config(false), "_plain") {}
@@ -149,9 +149,9 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
     }
 
     // --- operations ---
-    void apply(const Effect& effect) {
-        fast_.apply(effect);
-        plain_.apply(effect);
+    void apply(const Mutation& mutation) {
+        fast_.apply(mutation);
+        plain_.apply(mutation);
     }
     void put(std::size_t count) {
         PutPoints put;
@@ -239,7 +239,7 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
     }
     void restart() {
         end_upkeep();
-        fast_.load_payloads_later(random_.chance(0.8));
+        fast_.set_defer_payload_load(random_.chance(0.8));
         const auto opened = fast_.reopen();
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         begin_upkeep();
@@ -253,7 +253,7 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
             while (!stop_) {
                 const auto linked = fast_->index_some(random.below(300));
                 if (random.chance(0.3)) expect_ok(fast_->load_some());
-                if (random.chance(0.3)) expect_ok(fast_->payload_loading().load_some());
+                if (random.chance(0.3)) expect_ok(fast_->payload_index_load().load_some());
                 if (linked == 0) std::this_thread::yield();
             }
         });
@@ -292,7 +292,7 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
         }
         if (request.filter) {
             const model::CountRequest count{request.filter, true};
-            wait_for(model::asked_fields(count));
+            wait_for(model::referenced_fields(count));
             ASSERT_EQ(fast_->count(count, Deadline::never()).value(),
                       plain_->count(count, Deadline::never()).value());
         }
@@ -315,14 +315,14 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
             ASSERT_TRUE(!request.filter || plain_->matches(one.id, *request.filter).value());
         }
     }
-    void wait_for(const model::AskedFields& asked) {
-        if (fast_->payload_loading().is_asked(asked)) expect_ok(fast_->payload_loading().finish());
+    void wait_for(const model::ReferencedFields& asked) {
+        if (fast_->payload_index_load().is_needed_for(asked)) expect_ok(fast_->payload_index_load().finish());
     }
     void compare_orders() {
         for (const auto& [path, schema] : plain_.schema()) {
             if (schema.type == FieldType::kText || schema.nested) continue;
             const model::FacetRequest facet{path, 1000, filter(), true};
-            wait_for(model::asked_fields(facet));
+            wait_for(model::referenced_fields(facet));
             ASSERT_EQ(fast_->facet(facet, Deadline::never()).value(),
                       plain_->facet(facet, Deadline::never()).value());
             if (schema.type != FieldType::kInteger) continue;
@@ -330,9 +330,9 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
             request.filter = filter();
             request.limit = 50;
             request.order_by = model::OrderBy{path, random_.chance(0.5), {}};
-            wait_for(model::asked_fields(request));
-            ASSERT_EQ(numbers_of(fast_->scroll(request, Deadline::never())->points),
-                      numbers_of(plain_->scroll(request, Deadline::never())->points));
+            wait_for(model::referenced_fields(request));
+            ASSERT_EQ(numeric_ids(fast_->scroll(request, Deadline::never())->points),
+                      numeric_ids(plain_->scroll(request, Deadline::never())->points));
         }
     }
 

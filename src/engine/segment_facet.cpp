@@ -64,7 +64,7 @@ std::size_t bytes_of(const std::vector<model::FacetHit>& hits) {
 }  // namespace
 
 Result<std::vector<model::FacetHit>> Segment::facet(const model::FacetRequest& request,
-                                                    Deadline deadline, AnswerRoom* room,
+                                                    Deadline deadline, ResponseReservation* room,
                                                     model::ReadReport* report) const {
     const auto& impl = *impl_;
     const auto view = impl.views.take();

@@ -20,7 +20,7 @@
 
 namespace qdrantd::engine {
 
-inline std::uint64_t seed_of_run() {
+inline std::uint64_t run_seed() {
     const char* given = std::getenv("QDRANTD_SEED");
     // The floors of recall hold for most data, not for all.
     return given != nullptr ? std::strtoull(given, nullptr, 10) : 20261;
@@ -67,7 +67,7 @@ class SegmentFixture {
         std::string name = std::string(test->test_suite_name()) + "_" + test->name() + suffix;
         for (auto& c : name)
             c = c == '/' ? '_' : c;
-        folder_ = ::testing::TempDir() + "/segment_" + name;
+        directory_ = ::testing::TempDir() + "/segment_" + name;
         manifest_.number = 1;
         auto made = Segment::create(options());
         EXPECT_TRUE(made.ok()) << (made.ok() ? "" : describe(made.error()));
@@ -75,7 +75,7 @@ class SegmentFixture {
     }
     ~SegmentFixture() {
         segment_.reset();
-        ignore_result(store::remove_tree(folder_), "the test is over");
+        ignore_result(store::remove_tree(directory_), "the test is over");
     }
     SegmentFixture(const SegmentFixture&) = delete;
     SegmentFixture& operator=(const SegmentFixture&) = delete;
@@ -84,21 +84,21 @@ class SegmentFixture {
     Segment* operator->() { return segment_.get(); }
     Segment& operator*() { return *segment_; }
     store::MemoryStore& store() { return store_; }
-    [[nodiscard]] const std::string& folder() const { return folder_; }
+    [[nodiscard]] const std::string& directory() const { return directory_; }
     [[nodiscard]] OpSeq applied() const { return applied_; }
     std::map<model::JsonPath, model::FieldSchema>& schema() { return schema_; }
     SegmentManifest& manifest() { return manifest_; }
     void cut_log_before(OpSeq first) { log_first_ = first; }
-    /// Whether the next openings leave payloads to payload_loading().
-    void load_payloads_later(bool later) { payloads_later_ = later; }
+    /// Whether the next openings leave payloads to payload_index_load().
+    void set_defer_payload_load(bool later) { defer_payload_load_ = later; }
     model::CollectionConfig& config() { return config_; }
 
     /// Stages without writing; the caller publishes with finish() or discards.
-    Status stage(const Effect& effect) {
+    Status stage(const Mutation& mutation) {
         const OpSeq seq(applied_.value + staged_.size() + 1);
-        QD_TRY(segment_->stage(seq, effect, batch_));
+        QD_TRY(segment_->stage(seq, mutation, batch_));
         std::string bytes;
-        encode_effect(effect, bytes);
+        encode_mutation(mutation, bytes);
         staged_.push_back(std::move(bytes));
         return {};
     }
@@ -116,8 +116,8 @@ class SegmentFixture {
         staged_.clear();
         segment_->discard();
     }
-    void apply(const Effect& effect) {
-        const auto staged = stage(effect);
+    void apply(const Mutation& mutation) {
+        const auto staged = stage(mutation);
         ASSERT_TRUE(staged.ok()) << describe(staged.error());
         finish();
     }
@@ -138,32 +138,32 @@ class SegmentFixture {
         auto opened = Segment::open(options(), manifest_);
         if (!opened.ok()) return opened.error();
         segment_ = std::move(opened).value();
-        const auto from = segment_->points_saved().value_or(manifest_.covered);
+        const auto from = segment_->points_file_seq().value_or(manifest_.covered);
         for (auto seq = from.value; seq < applied_.value; ++seq) {
-            QD_ASSIGN(const auto effect, decode_effect(log_[seq]));
-            QD_TRY(segment_->replay(OpSeq(seq + 1), effect));
+            QD_ASSIGN(const auto mutation, decode_mutation(log_[seq]));
+            QD_TRY(segment_->replay(OpSeq(seq + 1), mutation));
         }
         return segment_->finish_replay(applied_);
     }
-    void link_all() {
+    void index_all() {
         while (segment_->index_some(1000) > 0) {
         }
     }
 
     SegmentOptions options() {
-        return {folder_, 1, &store_, config_, schema_, log_first_, payloads_later_};
+        return {directory_, 1, &store_, config_, schema_, log_first_, defer_payload_load_};
     }
 
   private:
     model::CollectionConfig config_;
     store::MemoryStore store_;
-    std::string folder_;
+    std::string directory_;
     std::map<model::JsonPath, model::FieldSchema> schema_;
     std::unique_ptr<Segment> segment_;
     SegmentManifest manifest_;
     OpSeq applied_;
     OpSeq log_first_{1};
-    bool payloads_later_ = false;
+    bool defer_payload_load_ = false;
     std::vector<std::string> log_;
     std::vector<std::string> staged_;
     store::WriteBatch batch_;
@@ -192,7 +192,7 @@ inline model::Filter below_filter(const char* path, double bound) {
 }
 
 template <typename Points>
-std::vector<std::uint64_t> numbers_of(const Points& points) {
+std::vector<std::uint64_t> numeric_ids(const Points& points) {
     std::vector<std::uint64_t> out;
     for (const auto& point : points)
         out.push_back(point.id.number());

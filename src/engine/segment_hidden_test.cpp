@@ -27,12 +27,12 @@ class SegmentHidden : public ::testing::Test {
         for (auto id = from; id < until; ++id)
             segment.put(model::PointId(id), hidden_vector(id), json);
     }
-    std::uint64_t count(bool hidden_too = false) {
-        return segment->count({}, Deadline::never(), hidden_too).value();
+    std::uint64_t count(bool include_deferred = false) {
+        return segment->count({}, Deadline::never(), include_deferred).value();
     }
-    std::string payload_of(std::uint64_t id, bool hidden_too = false) {
+    std::string payload_of(std::uint64_t id, bool include_deferred = false) {
         const auto found = segment->retrieve(
-            {{model::PointId(id)}, model::PayloadSelector::all(), {}}, nullptr, hidden_too);
+            {{model::PointId(id)}, model::PayloadSelector::all(), {}}, nullptr, include_deferred);
         return found.ok() && !found->empty() ? *found->front().payload_json : "none";
     }
 
@@ -42,13 +42,13 @@ class SegmentHidden : public ::testing::Test {
 TEST_F(SegmentHidden, PointsShowOnceTheyAreIndexedOrFew) {
     put(0, kShownPoints);
     EXPECT_EQ(count(), kShownPoints);
-    EXPECT_EQ(segment->info().hidden_points, 0U);
+    EXPECT_EQ(segment->info().deferred_points, 0U);
     put(kShownPoints, 100);
     EXPECT_EQ(count(), kShownPoints);
     EXPECT_EQ(count(true), 100U);
     const auto info = segment->info();
     EXPECT_EQ(info.points, kShownPoints);
-    EXPECT_EQ(info.hidden_points, 100 - kShownPoints);
+    EXPECT_EQ(info.deferred_points, 100 - kShownPoints);
     EXPECT_EQ(segment->query(nearest(hidden_vector(99), 100), Deadline::never())->size(),
               kShownPoints);
     model::ScrollRequest page;
@@ -58,16 +58,16 @@ TEST_F(SegmentHidden, PointsShowOnceTheyAreIndexedOrFew) {
 
     segment->index_some(32);
     EXPECT_EQ(count(), 32 + kShownPoints);
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(count(), 100U);
-    EXPECT_EQ(segment->shown_until(), segment.applied());
+    EXPECT_EQ(segment->visible_until(), segment.applied());
     EXPECT_EQ(segment->query(nearest(hidden_vector(99), 1), Deadline::never())->front().id,
               model::PointId(99));
 }
 
 TEST_F(SegmentHidden, AChangedPointIsSeenAsItWas) {
     put(0, 50, R"({"now":1})");
-    segment.link_all();
+    segment.index_all();
     put(100, 100 + kShownPoints + 1);  // as many as may wait, and one more
     put(7, 8, R"({"now":2})");
     segment.apply(RemovePoints{{model::PointId(8)}});
@@ -77,7 +77,7 @@ TEST_F(SegmentHidden, AChangedPointIsSeenAsItWas) {
     // Writers see all.
     EXPECT_FALSE(segment->exists(model::PointId(8)));
     EXPECT_EQ(ids_matching(*segment, below_filter("now", 3)).size(), 49U);
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(payload_of(7), R"({"now":2})");
     EXPECT_EQ(payload_of(8), "none");
     // What hides nothing is seen at once.
@@ -104,10 +104,10 @@ TEST_F(SegmentHidden, PointsStayDeferredWhileOptimizersAreSwitchedOff) {
     config.optimizers.max_optimization_threads = 0;
     ASSERT_TRUE(segment->set_config(config).ok());
     put(0, 100);
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(count(), kShownPoints);
     ASSERT_TRUE(segment->set_config(hiding_config()).ok());
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(count(), 100U);
 }
 
@@ -120,11 +120,11 @@ TEST_F(SegmentHidden, ALargeBatchShowsItsNewPointsUpToTheThreshold) {
     };
     put_batch(0, 100);
     EXPECT_EQ(count(), kShownPoints);
-    EXPECT_EQ(segment->info().hidden_points, 100 - kShownPoints);
+    EXPECT_EQ(segment->info().deferred_points, 100 - kShownPoints);
     EXPECT_NE(payload_of(kShownPoints - 1), "none");
     EXPECT_EQ(payload_of(kShownPoints), "none");
-    EXPECT_LT(segment->shown_until(), segment.applied());
-    segment.link_all();
+    EXPECT_LT(segment->visible_until(), segment.applied());
+    segment.index_all();
     put_batch(0, 100);
     EXPECT_EQ(count(), 100U) << "a replaced point must not appear twice";
 }
@@ -136,7 +136,7 @@ TEST_F(SegmentHidden, WhatWasWrittenShowsAfterAnOpening) {
     EXPECT_EQ(count(), 100U);
     put(100, 101);
     EXPECT_EQ(count(), 100U);
-    segment.link_all();
+    segment.index_all();
     EXPECT_EQ(count(), 101U);
 }
 

@@ -47,13 +47,13 @@ struct Segment::Impl {
     explicit Impl(SegmentOptions given);
 
     // --- the vectors that points may have: segment_vectors.cpp ---
-    [[nodiscard]] std::shared_ptr<const VectorList> vectors() const { return *vector_list.read(); }
+    [[nodiscard]] std::shared_ptr<const VectorColumnSet> vectors() const { return *column_set.read(); }
     Status open_vectors(const SegmentManifest& manifest);
     /// REQUIRES: vector_changes is held, as for the next.
-    Status follow_config(const model::CollectionConfig& config);
+    Status apply_config(const model::CollectionConfig& config);
     /// Values that fit their names; makes room for names that the configuration lacks yet.
     Status admit(const model::NamedVectors& vectors);
-    Result<VectorColumn*> keep_name(const std::string& stored);
+    Result<VectorColumn*> add_unconfigured_column(const std::string& stored);
     [[nodiscard]] std::shared_ptr<VectorColumn> make_column(const std::string& stored,
                                                             const model::VectorParams& params,
                                                             std::uint32_t number, Slot first) const;
@@ -65,20 +65,20 @@ struct Segment::Impl {
                                                                 std::uint32_t number,
                                                                 Slot first) const;
     /// What was kept for a name that is configured now.
-    Result<std::shared_ptr<VectorColumn>> settle(const KeptField& kept, Slot end) const;
-    void show(std::vector<std::shared_ptr<VectorColumn>> all);
+    Result<std::shared_ptr<VectorColumn>> convert_unconfigured(const UnconfiguredColumn& kept, Slot end) const;
+    void publish_columns(std::vector<std::shared_ptr<VectorColumn>> all);
     /// Begins or ends to count dimensions, as the configuration says.
-    void weigh(SparseField& field) const;
+    void update_idf_counting(SparseVectorColumn& field) const;
     /// Published live points that have it.
     void each_live(const VectorColumn& column, const std::function<void(Slot)>& visit) const;
 
     /// Of readers, or of those who must not miss a point that is not shown yet.
-    [[nodiscard]] ReadView view(bool hidden_too) const {
-        return hidden_too ? views.take_latest() : views.take();
+    [[nodiscard]] ReadView view(bool include_deferred) const {
+        return include_deferred ? views.take_latest() : views.take();
     }
     /// Shows what is indexed by now, where that is asked for, else all; runs `then` before anybody
     /// else does so.
-    void show_indexed(const std::function<void()>& then = {});
+    void make_indexed_visible(const std::function<void()>& then = {});
 
     // --- writing: segment_write.cpp ---
     struct NewPoint {
@@ -102,7 +102,7 @@ struct Segment::Impl {
     Status stage_put(OpSeq seq, const PutPoints& put, store::WriteBatch& batch);
     Status stage_vectors(OpSeq seq, const PutVectors& put, store::WriteBatch& batch);
     Status stage_new(OpSeq seq, std::vector<NewPoint> points, store::WriteBatch& batch);
-    void end_slot(Slot slot, OpSeq seq, store::WriteBatch& batch);
+    void tombstone_slot(Slot slot, OpSeq seq, store::WriteBatch& batch);
     Status stage_remove(OpSeq seq, const RemovePoints& remove, store::WriteBatch& batch);
     Status stage_patch(OpSeq seq, const PatchPayload& patch, store::WriteBatch& batch);
     Status stage_purge(std::size_t ending, store::WriteBatch& batch);
@@ -113,72 +113,72 @@ struct Segment::Impl {
         OpSeq seq;  // the last operation in it
     };
     [[nodiscard]] Result<SegmentManifest::File> write_points(const ReadView& view,
-                                                             const VectorList& list,
+                                                             const VectorColumnSet& list,
                                                              const std::string& name) const;
     /// Writes one where it is worth it, and lists the one there is in `manifest`.
     /// A file of the folder that no manifest names.
     [[nodiscard]] bool may_use(const std::string& file) const;
-    Status save_points(const ReadView& view, const VectorList& list, bool stopping,
+    Status save_points(const ReadView& view, const VectorColumnSet& list, bool stopping,
                        std::uint64_t logged, SegmentManifest& manifest);
     /// Sets points_file where there is a good one.
     Status load_points_file(const SegmentManifest& manifest);
     /// `named`: null for a name that was removed.
-    Status enter_points(std::string_view rows, Slot slots, const std::vector<VectorColumn*>& named);
-    Status bury(Slot until);
+    Status load_point_rows(std::string_view rows, Slot slots, const std::vector<VectorColumn*>& named);
+    Status tombstone_until(Slot until);
     /// What an operation behind the file did. REQUIRES: it was loaded.
-    Status follow(OpSeq seq, const Effect& effect);
-    Status follow_put(OpSeq seq, const std::vector<NewPoint>& points);
-    void vacate(Slot slot);
+    Status replay_point_changes(OpSeq seq, const Mutation& mutation);
+    Status replay_put(OpSeq seq, const std::vector<NewPoint>& points);
+    void tombstone_replayed(Slot slot);
 
     // --- opening: segment_open.cpp ---
-    Status prepare_folder();
+    Status prepare_directory();
     Result<VectorColumn*> column_of(const std::string& stored);
     Status load_points();
-    Status begin_payloads();
+    Status begin_payload_load();
     /// Puts the payloads that readers may see into the index of `path`.
-    Status fill_field(const model::JsonPath& path, const std::function<bool()>& cancelled);
+    Status build_field_index(const model::JsonPath& path, const std::function<bool()>& cancelled);
     Status erase_leftovers();
 
     // --- reading: segment_read.cpp ---
     /// As clients see them.
-    [[nodiscard]] static model::NamedVectors vectors_at(const VectorList& list, Slot slot,
+    [[nodiscard]] static model::NamedVectors vectors_at(const VectorColumnSet& list, Slot slot,
                                                         const model::VectorSelector& selector);
     /// All, as they are stored.
-    [[nodiscard]] static model::NamedVectors stored_vectors_at(const VectorList& list, Slot slot);
+    [[nodiscard]] static model::NamedVectors stored_vectors_at(const VectorColumnSet& list, Slot slot);
     [[nodiscard]] Result<std::vector<model::Record>> records(std::vector<Slot> slots,
                                                              const model::PayloadSelector& payload,
                                                              const model::VectorSelector& vectors,
-                                                             AnswerRoom* room,
+                                                             ResponseReservation* room,
                                                              DeadlineCheck& deadline) const;
     [[nodiscard]] Result<model::ScrollPage> scroll_by_value(const model::ScrollRequest& request,
                                                             const ReadView& view,
                                                             DeadlineCheck& check,
-                                                            AnswerRoom* room) const;
+                                                            ResponseReservation* room) const;
 
     const SegmentOptions options;  // its config is that of the opening
     /// Held by the writer while it stages or publishes, and while the configuration changes.
     std::mutex vector_changes;
     model::CollectionConfig config;  // as of now
-    Guarded<std::shared_ptr<const VectorList>> vector_list;
+    Guarded<std::shared_ptr<const VectorColumnSet>> column_set;
     std::uint32_t next_column = 0;  // number for its files
     Slot reserved_slots = 0;        // that have memory in all columns
     SlotColumns columns;
-    PointDirectory directory{columns};
+    IdTracker id_tracker{columns};
     mutable ViewTracker views;
-    std::atomic<bool> hides{false};  // points that wait for their index
-    std::mutex showing;
+    std::atomic<bool> defers_points{false};  // points that wait for their index
+    std::mutex visibility_mutex;
     PayloadStorage payloads;
     index::PayloadIndex payload_index;
-    mutable KeptCandidates kept_candidates;
-    PayloadLoading payload_loading{payloads, payload_index, [this] { kept_candidates.forget(); }};
+    mutable FilterCache filter_cache;
+    PayloadIndexLoad payload_index_load{payloads, payload_index, [this] { filter_cache.invalidate(); }};
 
     /// Held while payloads are read and indexed by a builder, and while a publication changes them.
     std::mutex payload_build;
 
     // Of the writer.
     Staging staging;
-    std::deque<Staging::Ended> ended;  // published, not purged
-    Guarded<Roaring> ended_slots;      // the same, for those who count
+    std::deque<Staging::Tombstone> tombstoned;  // published, not purged
+    Guarded<Roaring> tombstoned_slots;      // the same, for those who count
     // Of the opening.
     Slot loaded_slots = 0;  // slots that have memory, dead or not
     Slot replayed_slots = 0;

@@ -46,7 +46,7 @@ model::CollectionConfig kinds_config() {
 
 class KindsTest : public ::testing::Test {
   protected:
-    KindsTest() : seed_(seed_of_run()), random_(seed_), newest_(kinds_config()), s_(newest_) {}
+    KindsTest() : seed_(run_seed()), random_(seed_), newest_(kinds_config()), s_(newest_) {}
 
     // --- values ---
     float number() { return static_cast<float>(random_.between(-4, 4)) / 2.0F; }
@@ -369,12 +369,12 @@ TEST(SegmentVectors, ListsOfSparseVectorsKeepWeightsAsTheDatatypeOfTheIndexSays)
         return std::pair(found.front().score, found.back().score);
     };
     EXPECT_EQ(score_of_first(), std::pair(0.1F, 0.1F));
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(score_of_first(), std::pair(0.1F, 0.0999755859375F));
     config.params.sparse_vectors["s"].index->datatype.reset();
     ASSERT_TRUE(s->set_config(config).ok());
     EXPECT_GT(s->index_some(0), 0U);
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(score_of_first(), std::pair(0.1F, 0.1F));
 }
 

@@ -63,7 +63,7 @@ bool read_vector(ByteReader& r, std::uint8_t form, SegmentManifest::Vector& vect
     bool known = true;
     vector.file_number = r.u32();
     vector.first = r.u32();
-    vector.kind = word(r, SegmentManifest::Kind::kKept, known);
+    vector.kind = word(r, SegmentManifest::Kind::kUnconfigured, known);
     vector.datatype = word(r, model::Datatype::kTurbo16, known);
     vector.distance = word(r, model::Distance::kManhattan, known);
     return known;

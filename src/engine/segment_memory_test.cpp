@@ -32,14 +32,14 @@ TEST(SegmentMemory, TellsWhatEachPartTakes) {
     SegmentFixture segment(measured_config());
     fill_measured(segment);
     const auto empty = segment->memory().vectors.at("").index;
-    segment.link_all();
+    segment.index_all();
     ASSERT_TRUE(segment->create_field_index(path_of("word"), {model::FieldType::kKeyword}).ok());
     const auto in_memory = segment->memory();
     const auto& dense = in_memory.vectors.at("");
     EXPECT_EQ(dense.storage.ram_bytes, kMeasuredPoints * kMeasuredNumbers * sizeof(float));
     EXPECT_EQ(dense.storage.disk_bytes, 0U);
     EXPECT_GT(dense.index.ram_bytes, empty.ram_bytes + kMeasuredPoints * sizeof(Slot));
-    EXPECT_EQ(dense.quantized, model::MemoryUse());
+    EXPECT_EQ(dense.quantized, model::MemoryUsage());
     const auto& words = in_memory.sparse_vectors.at("words");
     EXPECT_GE(words.storage.ram_bytes,
               kMeasuredPoints * 2 * (sizeof(std::uint32_t) + sizeof(float)));
@@ -74,7 +74,7 @@ TEST(SegmentMemory, FullChunksAreLeftToTheirFilesWhereSearchesReadCodes) {
     }
     const auto query = std::get<model::DenseVector>(put.points[7].vectors[0].value);
     segment.apply(std::move(put));
-    segment.link_all();
+    segment.index_all();
     const auto found = [&] {
         model::QueryRequest request;
         request.nearest = model::NearestQuery{query};
@@ -112,7 +112,7 @@ TEST(SegmentMemory, VectorsOnDiskTakeNone) {
     config.quantization = codes;
     SegmentFixture segment(config);
     fill_measured(segment);
-    segment.link_all();
+    segment.index_all();
     const auto use = segment->memory().vectors.at("");
     EXPECT_EQ(use.storage.ram_bytes, 0U);
     EXPECT_EQ(use.storage.expected_cache_bytes, 0U);

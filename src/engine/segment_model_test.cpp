@@ -26,7 +26,7 @@ struct Stored {
 class ModelTest : public ::testing::Test {
   protected:
     ModelTest()
-        : seed_(seed_of_run()), random_(seed_), fixture_([] {
+        : seed_(run_seed()), random_(seed_), fixture_([] {
               auto config = config_of(kDimension, model::Distance::kEuclid);
               config.optimizers.indexing_threshold = 1;
               config.hnsw.full_scan_threshold = 10;
@@ -202,8 +202,8 @@ class ModelTest : public ::testing::Test {
             if (id >= *request.offset && page.size() < 5) page.push_back(id);
         }
         std::vector<PointId> got;
-        const auto shown = fixture_->scroll(request, Deadline::never()).value();
-        for (const auto& point : shown.points)
+        const auto visible = fixture_->scroll(request, Deadline::never()).value();
+        for (const auto& point : visible.points)
             got.push_back(point.id);
         ASSERT_EQ(got, page);
         const auto one = some_id();

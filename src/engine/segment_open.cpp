@@ -43,8 +43,8 @@ Result<std::unique_ptr<Segment>> Segment::create(SegmentOptions options) {
         erase_keys(options.number, batch);
         QD_TRY(options.store->write(batch, store::Sync::kNoSync));
     }
-    QD_TRY(store::remove_tree(options.folder));
-    QD_TRY(store::make_folder(options.folder));
+    QD_TRY(store::remove_tree(options.directory));
+    QD_TRY(store::create_directories_durably(options.directory));
     SegmentManifest manifest;
     manifest.number = options.number;
     QD_ASSIGN(auto segment, open(std::move(options), manifest));
@@ -57,12 +57,12 @@ Result<std::unique_ptr<Segment>> Segment::open(SegmentOptions options,
     if (manifest.number != options.number) {
         return Error{ErrorCode::kFormat, "the manifest is of another segment"};
     }
-    QD_TRY(store::make_folder(options.folder));
+    QD_TRY(store::create_directories_durably(options.directory));
     auto impl = std::make_unique<Impl>(std::move(options));
     QD_TRY(impl->open_vectors(manifest));
     impl->covered = manifest.covered;
     impl->replayed_slots = impl->saved_slots = manifest.slots;
-    QD_TRY(impl->bury(manifest.slots));
+    QD_TRY(impl->tombstone_until(manifest.slots));
     QD_TRY(impl->load_points_file(manifest));
     if (!impl->points_file) QD_TRY(impl->load_points());
     impl->replaying = true;
@@ -74,11 +74,11 @@ Result<std::unique_ptr<Segment>> Segment::open(SegmentOptions options,
 /// Of a name that a point is said to have; null where it was removed since.
 Result<VectorColumn*> Segment::Impl::column_of(const std::string& stored) {
     if (auto* column = vectors()->stored(stored)) return column;
-    switch (state_of(config.params, stored)) {
+    switch (vector_state(config.params, stored)) {
         case model::VectorState::kRemoved:
             return nullptr;
-        case model::VectorState::kAhead:
-            return keep_name(stored);
+        case model::VectorState::kNewerThanConfig:
+            return add_unconfigured_column(stored);
         default:
             return disagree("a point has an unknown vector");
     }
@@ -96,11 +96,11 @@ Status Segment::Impl::load_points() {
         QD_ASSIGN(const auto id, point_of_key(points->key()));
         QD_ASSIGN(const auto value, view_point_value(points->value()));
         if (value.slot >= kNoSlot - 1) return disagree("a point has an impossible slot");
-        QD_TRY(bury(value.slot + 1));
-        if (columns.ended[value.slot] == 0) return disagree("two points share a slot");
+        QD_TRY(tombstone_until(value.slot + 1));
+        if (columns.tombstoned[value.slot] == 0) return disagree("two points share a slot");
         columns.id[value.slot] = id;
         columns.version[value.slot] = value.version;
-        columns.ended[value.slot] = 0;
+        columns.tombstoned[value.slot] = 0;
         if (names != value.vectors) {
             QD_ASSIGN(const auto decoded, decode_vector_names(value.vectors));
             named.clear();
@@ -117,17 +117,17 @@ Status Segment::Impl::load_points() {
         live.push_back(value.slot);
     }
     QD_TRY(points->status());
-    directory.load(live);
+    id_tracker.load(live);
     staging.live = live.size();
     return {};
 }
 
-Status Segment::replay(OpSeq seq, const Effect& effect) {
+Status Segment::replay(OpSeq seq, const Mutation& mutation) {
     auto& impl = *impl_;
     QD_ASSERT(impl.replaying);
-    if (impl.points_file) return impl.follow(seq, effect);
+    if (impl.points_file) return impl.replay_point_changes(seq, mutation);
     if (seq <= impl.covered) return {};
-    const auto count = slots_taken(effect);
+    const auto count = slots_needed(mutation);
     if (count == 0) return {};
     QD_TRY(impl.reserve(impl.replayed_slots, count));
     const auto enter = [&](const model::PointId& id, const model::NamedVectors& vectors) -> Status {
@@ -136,10 +136,10 @@ Status Segment::replay(OpSeq seq, const Effect& effect) {
         const bool known = slot < impl.loaded_slots;
         if (!known) {
             impl.loaded_slots = slot + 1;
-            impl.columns.ended[slot] = 1;
+            impl.columns.tombstoned[slot] = 1;
             impl.columns.previous[slot] = kNoSlot;
         }
-        if (impl.columns.ended[slot] == 0) {
+        if (impl.columns.tombstoned[slot] == 0) {
             if (!(impl.columns.id[slot] == id)) {
                 return disagree("slot " + std::to_string(slot) + " holds another point");
             }
@@ -148,7 +148,7 @@ Status Segment::replay(OpSeq seq, const Effect& effect) {
                 const bool has = model::find_vector(vectors, column->name()) != nullptr;
                 if (column->has(slot) == has) continue;
                 // A row lacks names that were removed when it was written.
-                if (!has || model::plain_name(column->name()) == column->name())
+                if (!has || model::configured_name(column->name()) == column->name())
                     return disagree("point " + id.to_string() + " has other vectors");
                 column->count_live(1);
             }
@@ -156,10 +156,10 @@ Status Segment::replay(OpSeq seq, const Effect& effect) {
         impl.columns.id[slot] = id;
         return impl.put_vectors(slot, vectors);
     };
-    if (const auto* put = std::get_if<PutPoints>(&effect)) {
+    if (const auto* put = std::get_if<PutPoints>(&mutation)) {
         for (const auto& point : put->points)
             QD_TRY(enter(point.id, point.vectors));
-    } else if (const auto* vectors = std::get_if<PutVectors>(&effect)) {
+    } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
         for (const auto& point : vectors->points)
             QD_TRY(enter(point.id, point.vectors));
     }
@@ -173,7 +173,7 @@ Status Segment::finish_replay(OpSeq applied) {
     if (impl.loaded_slots > impl.replayed_slots) {
         return disagree("the log does not reach the last slot");
     }
-    QD_TRY(impl.begin_payloads());
+    QD_TRY(impl.begin_payload_load());
     QD_TRY(impl.erase_leftovers());
     impl.replaying = false;
     const auto live = impl.staging.live;
@@ -182,13 +182,13 @@ Status Segment::finish_replay(OpSeq applied) {
     const auto list = impl.vectors();
     for (const auto& column : list->all) {
         // Others keep no statistics.
-        if (dynamic_cast<const RecordField*>(column.get()) == nullptr) continue;
-        impl.each_live(*column, [&](Slot slot) { column->entered(slot); });
+        if (dynamic_cast<const VariableLengthColumn*>(column.get()) == nullptr) continue;
+        impl.each_live(*column, [&](Slot slot) { column->on_point_added(slot); });
     }
     return {};
 }
 
-Status Segment::Impl::begin_payloads() {
+Status Segment::Impl::begin_payload_load() {
     for (const auto& [path, schema] : options.schema) {
         const auto added = payload_index.add_field(path, schema);
         if (added.ok()) continue;
@@ -198,14 +198,14 @@ Status Segment::Impl::begin_payloads() {
     }
     std::vector<Slot> live;
     for (Slot slot = 0; slot < replayed_slots; ++slot) {
-        if (columns.ended[slot] == 0) live.push_back(slot);
+        if (columns.tombstoned[slot] == 0) live.push_back(slot);
     }
-    const bool later = options.payloads_later && live.size() > kLoadedAtOnce;
-    payload_loading.begin(std::move(live), !options.schema.empty());
-    return later ? Status() : payload_loading.finish();
+    const bool later = options.defer_payload_load && live.size() > kLoadedAtOnce;
+    payload_index_load.begin(std::move(live), !options.schema.empty());
+    return later ? Status() : payload_index_load.finish();
 }
 
-PayloadLoading& Segment::payload_loading() const { return impl_->payload_loading; }
+PayloadIndexLoad& Segment::payload_index_load() const { return impl_->payload_index_load; }
 
 /// Payloads that readers could see when the process ended, and nobody can now.
 Status Segment::Impl::erase_leftovers() {
@@ -218,7 +218,7 @@ Status Segment::Impl::erase_leftovers() {
     for (; slots->valid(); slots->next()) {
         QD_ASSIGN(const auto slot, slot_of_key(slots->key()));
         // There was once a row for every slot, also for those in use.
-        if (slot >= replayed_slots || columns.ended[slot] != 0) payloads.erase(slot, batch);
+        if (slot >= replayed_slots || columns.tombstoned[slot] != 0) payloads.erase(slot, batch);
     }
     QD_TRY(slots->status());
     batch.erase_range(kSlotsFamily, begin, end);

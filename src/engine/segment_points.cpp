@@ -30,7 +30,7 @@ Error disagreeing(const std::string& what) {
 /// A new file in parts, so that memory stays bounded.
 class PartWriter {
   public:
-    PartWriter(std::string folder, std::string name) : folder_(std::move(folder)) {
+    PartWriter(std::string directory, std::string name) : directory_(std::move(directory)) {
         file_.name = std::move(name);
     }
     /// What is to be written next; call flush_full() now and then.
@@ -50,7 +50,7 @@ class PartWriter {
 
     Status flush(std::size_t bytes) {
         const auto part = std::as_bytes(std::span(buffer_)).first(bytes);
-        QD_TRY(write_durably(folder_ + "/" + file_.name, file_.bytes, part));
+        QD_TRY(write_durably(directory_ + "/" + file_.name, file_.bytes, part));
         for (std::size_t at = 0; at < bytes; at += kBlockBytes)
             file_.checksums.push_back(
                 checksum64(part.subspan(at, std::min(kBlockBytes, bytes - at))));
@@ -59,7 +59,7 @@ class PartWriter {
         return {};
     }
 
-    const std::string folder_;
+    const std::string directory_;
     SegmentManifest::File file_;
     std::string buffer_;
 };
@@ -67,9 +67,9 @@ class PartWriter {
 }  // namespace
 
 Result<SegmentManifest::File> Segment::Impl::write_points(const ReadView& view,
-                                                          const VectorList& list,
+                                                          const VectorColumnSet& list,
                                                           const std::string& name) const {
-    PartWriter writer(options.folder, name);
+    PartWriter writer(options.directory, name);
     auto& out = writer.buffer();
     ByteWriter w(out);
     w.u8(kPointsVersion);
@@ -81,7 +81,7 @@ Result<SegmentManifest::File> Segment::Impl::write_points(const ReadView& view,
         w.str(column->name());
     std::vector<Slot> slots;
     std::optional<model::PointId> from;
-    while (directory.next_slots(view, from, from.has_value(), kSlotsAtOnce, slots)) {
+    while (id_tracker.next_slots(view, from, from.has_value(), kSlotsAtOnce, slots)) {
         for (const auto slot : slots) {
             w.u32(slot);
             w.u64(columns.version.load(slot));
@@ -99,7 +99,7 @@ Result<SegmentManifest::File> Segment::Impl::write_points(const ReadView& view,
     return writer.finish();
 }
 
-Status Segment::Impl::save_points(const ReadView& view, const VectorList& list, bool stopping,
+Status Segment::Impl::save_points(const ReadView& view, const VectorColumnSet& list, bool stopping,
                                   std::uint64_t logged, SegmentManifest& manifest) {
     const bool due = points_file
                          ? logged >= std::max(points_file->file.bytes, kLeastLogged)
@@ -111,10 +111,10 @@ Status Segment::Impl::save_points(const ReadView& view, const VectorList& list, 
         // Never one that a manifest still in force may use.
         do {
             name = "points-" + std::to_string(++points_number);
-        } while (store::file_exists(options.folder + "/" + name));
+        } while (store::file_exists(options.directory + "/" + name));
         auto written = write_points(view, list, name);
         if (!written.ok()) {
-            ignore_result(store::remove_file(options.folder + "/" + name),
+            ignore_result(store::remove_file(options.directory + "/" + name),
                           "why it was not written says more");
             return written.error();
         }
@@ -125,7 +125,7 @@ Status Segment::Impl::save_points(const ReadView& view, const VectorList& list, 
 }
 
 /// Every slot counts as dead unless a point is in it.
-Status Segment::Impl::bury(Slot until) {
+Status Segment::Impl::tombstone_until(Slot until) {
     if (until <= loaded_slots) return {};
     // Vectors have room for what is in their files.
     const auto first = std::max(loaded_slots, saved_slots);
@@ -133,7 +133,7 @@ Status Segment::Impl::bury(Slot until) {
     columns.reserve(until - 1);
     reserved_slots = std::max(reserved_slots, until);
     for (; loaded_slots < until; ++loaded_slots) {
-        columns.ended[loaded_slots] = 1;
+        columns.tombstoned[loaded_slots] = 1;
         columns.previous[loaded_slots] = kNoSlot;
     }
     return {};
@@ -149,7 +149,7 @@ Status Segment::Impl::load_points_file(const SegmentManifest& manifest) {
         return Status();
     };
     std::string content(file->bytes, '\0');
-    const auto read = read_verified(options.folder + "/" + file->name, *file,
+    const auto read = read_verified(options.directory + "/" + file->name, *file,
                                     std::as_writable_bytes(std::span(content)));
     if (!read.ok()) return drop(describe(read.error()));
     ByteReader r(content);
@@ -166,14 +166,14 @@ Status Segment::Impl::load_points_file(const SegmentManifest& manifest) {
     if (!r.ok() || seq > covered || slots > manifest.slots) return drop("its head is malformed");
     if (seq < covered && options.log_first.value > seq.value + 1)
         return drop("the log does not reach back to it");
-    QD_TRY(enter_points(r.take(r.left()), slots, named));
+    QD_TRY(load_point_rows(r.take(r.left()), slots, named));
     replayed_slots = slots;
     points_file = PointsFile{*file, seq};
     return {};
 }
 
-/// REQUIRES: bury() dealt with the slots of the checkpoint.
-Status Segment::Impl::enter_points(std::string_view rows, Slot slots,
+/// REQUIRES: tombstone_until() dealt with the slots of the checkpoint.
+Status Segment::Impl::load_point_rows(std::string_view rows, Slot slots,
                                    const std::vector<VectorColumn*>& named) {
     constexpr std::size_t kRowLeast = sizeof(Slot) + sizeof(std::uint64_t) + 9;
     std::vector<Slot> live;
@@ -183,12 +183,12 @@ Status Segment::Impl::enter_points(std::string_view rows, Slot slots,
         ByteReader r(rows);
         const auto slot = r.u32();
         const auto version = r.u64();
-        if (!r.ok() || slot >= slots || columns.ended[slot] == 0)
+        if (!r.ok() || slot >= slots || columns.tombstoned[slot] == 0)
             return disagreeing("an impossible slot");
         rows = rows.substr(rows.size() - r.left());
         QD_ASSIGN(columns.id[slot], model::PointId::take_key(rows));
         columns.version[slot] = version;
-        columns.ended[slot] = 0;
+        columns.tombstoned[slot] = 0;
         const auto mask = (named.size() + 7) / 8;
         if (rows.size() < mask) return disagreeing("a cut row");
         for (std::size_t i = 0; i < named.size(); ++i) {
@@ -203,22 +203,22 @@ Status Segment::Impl::enter_points(std::string_view rows, Slot slots,
     for (std::size_t i = 0; i < named.size(); ++i) {
         if (named[i] != nullptr) named[i]->count_live(present[i]);
     }
-    directory.load(live);
+    id_tracker.load(live);
     staging.live = live.size();
     return {};
 }
 
 /// Takes a point out of its slot, which nobody sees any more.
-void Segment::Impl::vacate(Slot slot) {
-    columns.ended[slot] = 1;
+void Segment::Impl::tombstone_replayed(Slot slot) {
+    columns.tombstoned[slot] = 1;
     const auto list = vectors();
     for (const auto& column : list->all)
         column->count_live(column->has(slot) ? -1 : 0);
     --staging.live;
 }
 
-Status Segment::Impl::follow_put(OpSeq seq, const std::vector<NewPoint>& points) {
-    QD_TRY(bury(replayed_slots + static_cast<Slot>(points.size())));
+Status Segment::Impl::replay_put(OpSeq seq, const std::vector<NewPoint>& points) {
+    QD_TRY(tombstone_until(replayed_slots + static_cast<Slot>(points.size())));
     std::vector<Slot> added;
     added.reserve(points.size());
     for (const auto& point : points) {
@@ -227,7 +227,7 @@ Status Segment::Impl::follow_put(OpSeq seq, const std::vector<NewPoint>& points)
         const auto slot = replayed_slots++;
         if ((slot < saved_slots) != (seq <= covered))
             return disagreeing("another number of slots than the log has");
-        if (const auto before = directory.latest(*point.id); before != kNoSlot) vacate(before);
+        if (const auto before = id_tracker.latest(*point.id); before != kNoSlot) tombstone_replayed(before);
         columns.id[slot] = *point.id;
         if (seq > covered) {
             QD_TRY(put_vectors(slot, *point.vectors));
@@ -238,42 +238,42 @@ Status Segment::Impl::follow_put(OpSeq seq, const std::vector<NewPoint>& points)
                                     model::find_vector(*point.vectors, column->name()) != nullptr);
         }
         columns.version[slot] = seq.value;
-        columns.ended[slot] = 0;
+        columns.tombstoned[slot] = 0;
         for (const auto& column : list->all)
             column->count_live(column->has(slot) ? 1 : 0);
         ++staging.live;
         added.push_back(slot);
     }
-    directory.change(added, {});
+    id_tracker.change(added, {});
     return {};
 }
 
-Status Segment::Impl::follow(OpSeq seq, const Effect& effect) {
+Status Segment::Impl::replay_point_changes(OpSeq seq, const Mutation& mutation) {
     if (seq <= points_file->seq) return {};
     std::vector<NewPoint> points;
-    if (const auto* put = std::get_if<PutPoints>(&effect)) {
+    if (const auto* put = std::get_if<PutPoints>(&mutation)) {
         for (const auto& point : put->points)
             points.push_back({&point.id, &point.vectors, {}});
-    } else if (const auto* vectors = std::get_if<PutVectors>(&effect)) {
+    } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
         for (const auto& point : vectors->points)
             points.push_back({&point.id, &point.vectors, {}});
-    } else if (const auto* remove = std::get_if<RemovePoints>(&effect)) {
+    } else if (const auto* remove = std::get_if<RemovePoints>(&mutation)) {
         for (const auto& id : remove->ids) {
-            const auto slot = directory.latest(id);
+            const auto slot = id_tracker.latest(id);
             if (slot == kNoSlot) continue;
-            vacate(slot);
-            directory.change({}, std::array{slot});
+            tombstone_replayed(slot);
+            id_tracker.change({}, std::array{slot});
         }
-    } else if (const auto* patch = std::get_if<PatchPayload>(&effect)) {
+    } else if (const auto* patch = std::get_if<PatchPayload>(&mutation)) {
         for (const auto& id : patch->ids) {
-            const auto slot = directory.latest(id);
+            const auto slot = id_tracker.latest(id);
             if (slot != kNoSlot) columns.version[slot] = seq.value;
         }
     }
-    return points.empty() ? Status() : follow_put(seq, points);
+    return points.empty() ? Status() : replay_put(seq, points);
 }
 
-std::optional<OpSeq> Segment::points_saved() const {
+std::optional<OpSeq> Segment::points_file_seq() const {
     if (!impl_->points_file) return std::nullopt;
     return impl_->points_file->seq;
 }

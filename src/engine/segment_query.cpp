@@ -17,10 +17,10 @@
 namespace qdrantd::engine {
 namespace {
 
-Result<std::vector<model::ScoredPoint>> shown(const Segment::Impl& segment,
+Result<std::vector<model::ScoredPoint>> visible(const Segment::Impl& segment,
                                               const model::QueryRequest& request,
                                               const std::vector<RankedSlot>& ranked,
-                                              AnswerRoom* room, DeadlineCheck& deadline) {
+                                              ResponseReservation* room, DeadlineCheck& deadline) {
     std::vector<Slot> slots;
     slots.reserve(ranked.size());
     for (const auto& one : ranked)
@@ -51,7 +51,7 @@ class RankedQuery {
           limit_(static_cast<std::size_t>(std::min<std::uint64_t>(request.limit, view.live()))) {}
 
     Result<std::vector<RankedSlot>> run() {
-        QD_TRY(deadline_.look());
+        QD_TRY(deadline_.check_now());
         if (request_.nearest) return nearest();
         return std::visit([this](const auto& ranking) { return rank(ranking); }, request_.ranking);
     }
@@ -100,7 +100,7 @@ class RankedQuery {
         return rank_by_text(segment_, view_, request_, text, limit_, deadline_);
     }
     Ranked rank(const model::SampleOrder& sample) {
-        BestMatches<std::uint64_t> lowest(segment_, view_, filter(), limit_, deadline_);
+        FilteredTopK<std::uint64_t> lowest(segment_, view_, filter(), limit_, deadline_);
         note_scan();
         const auto key_of = [&](Slot slot) {
             return std::optional(~model::sample_hash(sample.seed, segment_.columns.id[slot]));
@@ -113,22 +113,22 @@ class RankedQuery {
     // --- by several example vectors ---
     Result<RankingScore::Compare> comparer(const VectorColumn& column) {
         using Made = Result<std::unique_ptr<RawSimilarity>>;
-        if (const auto* field = dynamic_cast<const VectorField*>(&column)) {
+        if (const auto* field = dynamic_cast<const DenseColumn*>(&column)) {
             return RankingScore::Compare([field](const model::VectorValue& example) -> Made {
-                QD_ASSIGN(const auto given, dense_given(example, field->dimension()));
+                QD_ASSIGN(const auto given, to_dense_query(example, field->dimension()));
                 return dense_similarity(given, *field);
             });
         }
-        if (const auto* field = dynamic_cast<const MultiField*>(&column)) {
+        if (const auto* field = dynamic_cast<const MultiVectorColumn*>(&column)) {
             return RankingScore::Compare([field](const model::VectorValue& example) -> Made {
-                QD_ASSIGN(const auto given, multi_given(example, field->codec().dimension()));
+                QD_ASSIGN(const auto given, to_multi_query(example, field->codec().dimension()));
                 return std::unique_ptr<RawSimilarity>(std::make_unique<MaxSim>(given, *field));
             });
         }
-        const auto& field = dynamic_cast<const SparseField&>(column);
+        const auto& field = dynamic_cast<const SparseVectorColumn&>(column);
         QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
         return RankingScore::Compare([&field, weights](const model::VectorValue& example) -> Made {
-            QD_ASSIGN(auto given, sparse_given(example));
+            QD_ASSIGN(auto given, to_sparse_query(example));
             return sparse_similarity(weights.weigh(std::move(given)), field);
         });
     }
@@ -137,7 +137,7 @@ class RankedQuery {
         if (column == nullptr) return unknown_vector(request_.using_vector);
         QD_ASSIGN(const auto compare, comparer(*column));
         QD_ASSIGN(const auto score, RankingScore::make(request_.ranking, compare));
-        if (const auto* field = dynamic_cast<const VectorField*>(column)) {
+        if (const auto* field = dynamic_cast<const DenseColumn*>(column)) {
             QD_ASSIGN(auto hits, search_by_examples(segment_, view_, request_, *field, *score,
                                                     limit_, deadline_));
             if (hits) return *std::move(hits);
@@ -153,7 +153,7 @@ class RankedQuery {
             const float points = score->of(slot);
             return threshold && !(points > *threshold) ? std::nullopt : std::optional(points);
         };
-        BestMatches<float> best(segment_, view_, filter(), limit_, deadline_);
+        FilteredTopK<float> best(segment_, view_, filter(), limit_, deadline_);
         QD_TRY(best.scan(key_of, 1 + score->cost()));
         QD_ASSIGN(const auto found, best.take());
         return ranked(found, [](const auto& entry) { return entry.key; });
@@ -167,30 +167,30 @@ class RankedQuery {
         if (given == nullptr) {
             return Error{ErrorCode::kInternal, "a query by id reached the segment unresolved"};
         }
-        if (const auto* field = dynamic_cast<const VectorField*>(column))
+        if (const auto* field = dynamic_cast<const DenseColumn*>(column))
             return nearest(*field, *given);
-        if (const auto* field = dynamic_cast<const MultiField*>(column))
+        if (const auto* field = dynamic_cast<const MultiVectorColumn*>(column))
             return nearest(*field, *given);
-        return nearest(dynamic_cast<const SparseField&>(*column), *given);
+        return nearest(dynamic_cast<const SparseVectorColumn&>(*column), *given);
     }
-    Ranked nearest(const VectorField& field, const model::VectorValue& value) {
-        QD_ASSIGN(const auto given, dense_given(value, field.dimension()));
-        SegmentSearch search(segment_, view_, request_, field, given, deadline_.deadline(),
+    Ranked nearest(const DenseColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(const auto given, to_dense_query(value, field.dimension()));
+        DenseSearch search(segment_, view_, request_, field, given, deadline_.deadline(),
                              &deadline_.report());
         QD_ASSIGN(const auto hits, search.run());
         return ranked(
             hits, [&](const auto& hit) { return vec::score_from_raw(field.distance(), hit.raw); });
     }
-    Ranked nearest(const MultiField& field, const model::VectorValue& value) {
-        QD_ASSIGN(const auto given, multi_given(value, field.codec().dimension()));
-        MultiSearch search(segment_, view_, request_, field, given, filter(), limit_, deadline_);
+    Ranked nearest(const MultiVectorColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(const auto given, to_multi_query(value, field.codec().dimension()));
+        MultiVectorSearch search(segment_, view_, request_, field, given, filter(), limit_, deadline_);
         QD_ASSIGN(const auto found, search.run());
         return ranked(found, [&](const auto& entry) {
             return vec::score_from_raw(field.codec().distance(), entry.key);
         });
     }
-    Ranked nearest(const SparseField& field, const model::VectorValue& value) {
-        QD_ASSIGN(auto given, sparse_given(value));
+    Ranked nearest(const SparseVectorColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(auto given, to_sparse_query(value));
         QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
         QD_ASSIGN(const auto found,
                   search_sparse(segment_, view_, field, weights.weigh(std::move(given)), filter(),
@@ -201,7 +201,7 @@ class RankedQuery {
     const Segment::Impl& segment_;
     const ReadView& view_;
     const model::QueryRequest& request_;
-    const std::shared_ptr<const VectorList> vectors_;
+    const std::shared_ptr<const VectorColumnSet> vectors_;
     DeadlineCheck& deadline_;
     const std::size_t limit_;
     std::optional<PointFilter> filter_;
@@ -218,14 +218,14 @@ bool is_scored(const model::QueryRequest& request) {
 }  // namespace
 
 Result<std::vector<model::ScoredPoint>> Segment::query(const model::QueryRequest& request,
-                                                       Deadline deadline, AnswerRoom* room,
+                                                       Deadline deadline, ResponseReservation* room,
                                                        model::ReadReport* report) const {
     const auto& impl = *impl_;
     const auto view = impl.views.take();
     DeadlineCheck check(std::move(deadline), request.nearest ? "Search" : "Query", report);
     check.report().points = view.live();
     QD_ASSIGN(const auto ranked, RankedQuery(impl, view, request, check).run());
-    QD_ASSIGN(auto points, shown(impl, request, ranked, room, check));
+    QD_ASSIGN(auto points, visible(impl, request, ranked, room, check));
     if (!is_scored(request)) return points;
     for (std::size_t i = 0; i < points.size(); ++i)
         points[i].version = impl.columns.version.load(ranked[i].slot);
@@ -240,13 +240,13 @@ Result<model::TermStatistics> Segment::term_statistics(const model::QueryRequest
     if (const auto* text = std::get_if<model::TextScore>(&request.ranking))
         return text_statistics(impl, view, request, *text, check);
     const auto vectors = impl.vectors();
-    const auto* field = dynamic_cast<const SparseField*>(vectors->find(request.using_vector));
+    const auto* field = dynamic_cast<const SparseVectorColumn*>(vectors->find(request.using_vector));
     if (field == nullptr) return unknown_vector(request.using_vector);
     const auto* terms =
         request.nearest ? std::get_if<model::VectorValue>(&request.nearest->target) : nullptr;
     if (terms == nullptr)
         return Error{ErrorCode::kInternal, "a request for term statistics names no terms"};
-    QD_ASSIGN(auto given, sparse_given(*terms));
+    QD_ASSIGN(auto given, to_sparse_query(*terms));
     QD_ASSIGN(const auto weights, IdfWeights::of(impl, view, *field, request, check));
     return weights.statistics(std::move(given.indices));
 }

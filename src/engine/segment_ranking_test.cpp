@@ -23,8 +23,8 @@ using model::VectorValue;
 float raw(Distance distance, DenseVector a, DenseVector b) {
     switch (distance) {
         case Distance::kCosine:
-            model::normalise(a);
-            model::normalise(b);
+            model::normalize(a);
+            model::normalize(b);
             return vec::reference_dot(a.data(), b.data(), a.size());
         case Distance::kDot:
             return vec::reference_dot(a.data(), b.data(), a.size());
@@ -41,11 +41,11 @@ float sc(float x) { return 0.5F * (sg(x) + 1); }
 
 class RankingTest : public ::testing::TestWithParam<Distance> {
   protected:
-    RankingTest() : fixture_(config_of(3, GetParam())), random_(seed_of_run()) {
+    RankingTest() : fixture_(config_of(3, GetParam())), random_(run_seed()) {
         for (std::uint64_t id = 0; id < 60; ++id) {
             auto vector = some_vector();
             vectors_[id] = vector;
-            if (GetParam() == Distance::kCosine) model::normalise(vector);
+            if (GetParam() == Distance::kCosine) model::normalize(vector);
             fixture_.put(model::PointId(id), vector, id % 3 == 0 ? R"({"k":"a"})" : "{}");
         }
         PutPoints without;
@@ -84,14 +84,14 @@ class RankingTest : public ::testing::TestWithParam<Distance> {
                 EXPECT_LE(all[i].score, all[i - 1].score);
             }
         }
-        const auto few = numbers_of(ask(ranking, 7));
-        auto first = numbers_of(all);
+        const auto few = numeric_ids(ask(ranking, 7));
+        auto first = numeric_ids(all);
         first.resize(7);
         EXPECT_EQ(few, first);
-        auto matching = numbers_of(all);
+        auto matching = numeric_ids(all);
         std::erase_if(matching, [](std::uint64_t id) { return id % 3 != 0; });
         matching.resize(5);
-        EXPECT_EQ(numbers_of(ask(ranking, 5, keyword_filter("k", "a"))), matching);
+        EXPECT_EQ(numeric_ids(ask(ranking, 5, keyword_filter("k", "a"))), matching);
         const auto above = ask(ranking, 100, {}, all[10].score);
         EXPECT_LE(above.size(), 10U);
         for (const auto& point : above)
@@ -210,10 +210,10 @@ TEST(SegmentSample, TakesTheSamePointsForASeedWhereverTheyAre) {
         ASSERT_EQ(drawn.size(), 20U);
         EXPECT_EQ(drawn.front().score, 1.0F);
         EXPECT_EQ(drawn.front().version, 0U);
-        EXPECT_EQ(numbers_of(drawn), numbers_of(other->query(request, Deadline::never()).value()));
-        samples.insert(numbers_of(drawn));
+        EXPECT_EQ(numeric_ids(drawn), numeric_ids(other->query(request, Deadline::never()).value()));
+        samples.insert(numeric_ids(drawn));
         request.filter = keyword_filter("k", "a");
-        const auto matching = numbers_of(one->query(request, Deadline::never()).value());
+        const auto matching = numeric_ids(one->query(request, Deadline::never()).value());
         ASSERT_EQ(matching.size(), 20U);
         EXPECT_TRUE(std::all_of(matching.begin(), matching.end(),
                                 [](std::uint64_t id) { return id % 2 == 0; }));

@@ -26,7 +26,7 @@ bool sorts_candidates(std::uint64_t candidates, std::uint64_t live, std::uint64_
 /// Takes room in steps, for it is shared.
 class RoomTaker {
   public:
-    explicit RoomTaker(AnswerRoom* room) : room_(room) {}
+    explicit RoomTaker(ResponseReservation* room) : room_(room) {}
     Status take(std::size_t bytes) {
         wanted_ += bytes;
         return wanted_ < kStepBytes ? Status() : finish();
@@ -38,7 +38,7 @@ class RoomTaker {
 
   private:
     static constexpr std::size_t kStepBytes = std::size_t{64} << 10;
-    AnswerRoom* const room_;
+    ResponseReservation* const room_;
     std::size_t wanted_ = 0;
 };
 
@@ -92,7 +92,7 @@ Result<std::vector<Slot>> slots_in_id_order(const Segment::Impl& segment, const 
         std::vector<Slot> found;
         for (const auto slot : filter->candidates()->slots) {
             QD_TRY(deadline.step());
-            if (view.sees(columns, slot) && (!from || columns.id[slot] >= *from)) {
+            if (view.is_visible(columns, slot) && (!from || columns.id[slot] >= *from)) {
                 found.push_back(slot);
             }
         }
@@ -108,7 +108,7 @@ Result<std::vector<Slot>> slots_in_id_order(const Segment::Impl& segment, const 
         turn.clear();
         const auto n =
             filter == nullptr ? std::min(kSlotsPerTurn, limit - out.size()) : kSlotsPerTurn;
-        if (!segment.directory.next_slots(view, at, exclusive, n, turn)) break;
+        if (!segment.id_tracker.next_slots(view, at, exclusive, n, turn)) break;
         exclusive = true;
         QD_TRY(deadline.step(kSlotsPerTurn));
         if (filter == nullptr) {
@@ -121,10 +121,10 @@ Result<std::vector<Slot>> slots_in_id_order(const Segment::Impl& segment, const 
     return out;
 }
 
-model::NamedVectors Segment::Impl::vectors_at(const VectorList& list, Slot slot,
+model::NamedVectors Segment::Impl::vectors_at(const VectorColumnSet& list, Slot slot,
                                               const model::VectorSelector& selector) {
     model::NamedVectors out;
-    for (const auto& [name, column] : list.shown) {
+    for (const auto& [name, column] : list.visible) {
         if (!column->has(slot)) continue;
         if (selector.kind == model::VectorSelector::Kind::kNames &&
             std::find(selector.names.begin(), selector.names.end(), name) == selector.names.end()) {
@@ -135,7 +135,7 @@ model::NamedVectors Segment::Impl::vectors_at(const VectorList& list, Slot slot,
     return out;
 }
 
-model::NamedVectors Segment::Impl::stored_vectors_at(const VectorList& list, Slot slot) {
+model::NamedVectors Segment::Impl::stored_vectors_at(const VectorColumnSet& list, Slot slot) {
     model::NamedVectors out;
     for (const auto& column : list.all) {
         if (column->has(slot)) out.push_back({column->name(), column->value(slot)});
@@ -146,7 +146,7 @@ model::NamedVectors Segment::Impl::stored_vectors_at(const VectorList& list, Slo
 Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slots,
                                                           const model::PayloadSelector& payload,
                                                           const model::VectorSelector& vectors,
-                                                          AnswerRoom* room,
+                                                          ResponseReservation* room,
                                                           DeadlineCheck& deadline) const {
     constexpr std::size_t kBytesPerStep = 256;
     auto& report = deadline.report();
@@ -184,11 +184,11 @@ Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slot
 }
 
 Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveRequest& request,
-                                                     AnswerRoom* room, bool hidden_too,
+                                                     ResponseReservation* room, bool include_deferred,
                                                      model::ReadReport* report,
                                                      Deadline deadline) const {
     const auto& impl = *impl_;
-    const auto view = impl.view(hidden_too);
+    const auto view = impl.view(include_deferred);
     DeadlineCheck check(std::move(deadline), "Retrieve", report);
     auto& done = check.report();
     done.strategy = model::ReadStrategy::kById;
@@ -197,7 +197,7 @@ Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveReques
     std::unordered_set<Slot> seen;
     for (const auto& id : request.ids) {
         QD_TRY(check.step());
-        const auto slot = impl.directory.slot_at(id, view);
+        const auto slot = impl.id_tracker.slot_at(id, view);
         if (slot != kNoSlot && seen.insert(slot).second) slots.push_back(slot);
     }
     return impl.records(std::move(slots), request.with_payload, request.with_vector, room, check);
@@ -206,7 +206,7 @@ Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveReques
 /// Without a next page: who goes on begins at the last value.
 Result<model::ScrollPage> Segment::Impl::scroll_by_value(const model::ScrollRequest& request,
                                                          const ReadView& view, DeadlineCheck& check,
-                                                         AnswerRoom* room) const {
+                                                         ResponseReservation* room) const {
     const auto limit = std::min<std::uint64_t>(request.limit, UINT32_MAX);
     QD_ASSIGN(const auto ranked, rank_by_value(*this, view, *request.order_by, request.filter,
                                                static_cast<std::size_t>(limit), check));
@@ -223,10 +223,10 @@ Result<model::ScrollPage> Segment::Impl::scroll_by_value(const model::ScrollRequ
 }
 
 Result<model::ScrollPage> Segment::scroll(const model::ScrollRequest& request, Deadline deadline,
-                                          AnswerRoom* room, bool hidden_too,
+                                          ResponseReservation* room, bool include_deferred,
                                           model::ReadReport* report) const {
     const auto& impl = *impl_;
-    const auto view = impl.view(hidden_too);
+    const auto view = impl.view(include_deferred);
     DeadlineCheck check(deadline, "Scroll", report);
     check.report().points = view.live();
     if (request.order_by) return impl.scroll_by_value(request, view, check, room);
@@ -248,9 +248,9 @@ Result<model::ScrollPage> Segment::scroll(const model::ScrollRequest& request, D
 }
 
 Result<std::uint64_t> Segment::count(const model::CountRequest& request, Deadline deadline,
-                                     bool hidden_too, model::ReadReport* report) const {
+                                     bool include_deferred, model::ReadReport* report) const {
     const auto& impl = *impl_;
-    const auto view = impl.view(hidden_too);
+    const auto view = impl.view(include_deferred);
     DeadlineCheck check(deadline, "Count", report);
     auto& done = check.report();
     done.points = view.live();
@@ -259,12 +259,12 @@ Result<std::uint64_t> Segment::count(const model::CountRequest& request, Deadlin
         done.strategy = model::ReadStrategy::kEstimate;
         done.estimated =
             impl.payload_index.estimate(*request.filter, view.live(), deadline).expected;
-        QD_TRY(check.look());
+        QD_TRY(check.check_now());
         return *done.estimated;
     }
     PointFilter filter(impl, view, *request.filter, check);
-    done.strategy = filter.settled() || !filter.needs_payload() ? model::ReadStrategy::kPayloadIndex
-                                                                : model::ReadStrategy::kPayloads;
+    done.strategy = filter.is_exact() || !filter.needs_payload() ? model::ReadStrategy::kPayloadIndex
+                                                                : model::ReadStrategy::kPayloadScan;
     std::uint64_t count = 0;
     QD_TRY(filter.each_match(view.slots(), [&](Slot) { ++count; }));
     return count;
@@ -294,7 +294,7 @@ std::optional<model::PointId> MatchingPoints::next() {
 }
 
 Result<MatchingPoints> Segment::matching(const model::Filter& filter) const {
-    QD_TRY(impl_->payload_loading.finish_for(filter));
+    QD_TRY(impl_->payload_index_load.finish_for(filter));
     const auto& impl = *impl_;
     const auto view = impl.views.take_latest();
     DeadlineCheck check(Deadline::never(), "Filter");
@@ -320,7 +320,7 @@ Result<bool> Segment::matches(const model::PointId& id, const model::Filter& fil
     if (slot == kNoSlot) {
         return Error{ErrorCode::kNotFound, "No point with id " + id.to_string() + " found"};
     }
-    QD_TRY(impl_->payload_loading.finish_for(filter));
+    QD_TRY(impl_->payload_index_load.finish_for(filter));
     const auto view = impl.views.take_latest();
     // One payload is read faster than the indexes are joined.
     DeadlineCheck check(Deadline::never(), "Filter");

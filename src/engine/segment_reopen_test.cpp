@@ -57,7 +57,7 @@ std::string answers(Segment& segment, std::uint32_t dimension, bool exact) {
 
 /// Points are then read from the store.
 void forget_points(const SegmentFixture& s) {
-    for (const auto& file : std::filesystem::directory_iterator(s.folder())) {
+    for (const auto& file : std::filesystem::directory_iterator(s.directory())) {
         if (file.path().filename().string().starts_with("points-"))
             std::filesystem::remove(file.path());
     }
@@ -101,14 +101,14 @@ class ReopenTest : public ::testing::TestWithParam<bool> {
                 patch.payload = payload_of_json(R"({"p":)" + std::to_string(step) + "}");
                 s.apply(patch);
             } else {
-                s.apply(NoEffect{});
+                s.apply(NoOp{});
             }
         }
     }
 };
 
 TEST_P(ReopenTest, IsTheSameAfterACrashAtAnyTime) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     constexpr std::uint32_t kDimension = 20;
@@ -117,7 +117,7 @@ TEST_P(ReopenTest, IsTheSameAfterACrashAtAnyTime) {
     ASSERT_TRUE(s.reopen().ok());
     for (int round = 0; round < 8; ++round) {
         churn(s, random, static_cast<int>(random.below(300)), kDimension);
-        if (random.chance(0.6)) s.link_all();
+        if (random.chance(0.6)) s.index_all();
         if (random.chance(0.6))
             s.checkpoint(random.chance(0.3), random.chance(0.5) ? UINT64_MAX : 0);
         churn(s, random, static_cast<int>(random.below(60)), kDimension);
@@ -142,7 +142,7 @@ TEST_P(ReopenTest, KeepsTheGraphOfACheckpoint) {
     SegmentFixture s(small_graph(kDimension, GetParam()));
     Random random(3);
     churn(s, random, 1500, kDimension);
-    s.link_all();
+    s.index_all();
     s.checkpoint();
     const auto linked = s->info().indexed_vectors;
     EXPECT_GT(linked, 200U);
@@ -154,12 +154,12 @@ TEST_P(ReopenTest, KeepsTheGraphOfACheckpoint) {
     EXPECT_EQ(answers(s.segment(), kDimension, false), before);
     // Little growth is not worth a file; stopping saves it all the same.
     const auto saved = s.manifest().vectors.at(0);
-    s.link_all();
+    s.index_all();
     s.checkpoint();
     EXPECT_EQ(s.manifest().vectors.at(0), saved);
     s.checkpoint(true);
     EXPECT_GT(s.manifest().vectors.at(0).graph_covers, saved.graph_covers);
-    EXPECT_FALSE(store::file_exists(s.folder() + "/" + saved.graph_file));
+    EXPECT_FALSE(store::file_exists(s.directory() + "/" + saved.graph_file));
     ASSERT_TRUE(s.reopen().ok());
     EXPECT_EQ(s->info().pending_vectors, 0U);
 }
@@ -169,11 +169,11 @@ TEST_P(ReopenTest, RowsAreSavedWhereAGraphFindsNoSpace) {
     SegmentFixture s(small_graph(kDimension, GetParam()));
     Random random(4);
     churn(s, random, 800, kDimension);
-    s.link_all();
+    s.index_all();
     s.checkpoint();
     const auto saved = s.manifest();
     churn(s, random, 800, kDimension);
-    s.link_all();
+    s.index_all();
     install_fault_handler([](std::string_view name) { return name == "engine.graph.save"; });
     s.checkpoint(true);
     install_fault_handler({});
@@ -195,7 +195,7 @@ void flip_byte(const std::string& path, std::streamoff at, int mask = 1) {
     file.put(byte);
 }
 
-void damage(const std::string& path, Random& random) {
+void corruption(const std::string& path, Random& random) {
     const auto size = std::filesystem::file_size(path);
     switch (random.below(3)) {
         case 0:
@@ -212,7 +212,7 @@ void damage(const std::string& path, Random& random) {
 }
 
 TEST_P(ReopenTest, ADamagedFileOfVectorsIsFound) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     for (int round = 0; round < 12; ++round) {
@@ -220,10 +220,10 @@ TEST_P(ReopenTest, ADamagedFileOfVectorsIsFound) {
         churn(s, random, 150, 16);
         s.checkpoint();
         // Only the covered part counts; a file on disk is as long as its chunk.
-        const auto path = s.folder() + "/vec-0-0";
+        const auto path = s.directory() + "/vec-0-0";
         const auto covered = s.manifest().find_file("vec-0-0")->bytes;
         std::filesystem::resize_file(path, covered);
-        damage(path, random);
+        corruption(path, random);
         const auto opened = s.reopen();
         ASSERT_FALSE(opened.ok());
         EXPECT_EQ(opened.error().code, ErrorCode::kChecksum) << describe(opened.error());
@@ -231,22 +231,22 @@ TEST_P(ReopenTest, ADamagedFileOfVectorsIsFound) {
 }
 
 TEST_P(ReopenTest, ADamagedGraphIsLinkedAgain) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     for (int round = 0; round < 6; ++round) {
         SegmentFixture s(small_graph(16, GetParam()));
         churn(s, random, 400, 16);
-        s.link_all();
+        s.index_all();
         s.checkpoint();
         const auto graph = s.manifest().vectors.at(0).graph_file;
         ASSERT_FALSE(graph.empty());
         const auto exact = answers(s.segment(), 16, true);
-        damage(s.folder() + "/" + graph, random);
+        corruption(s.directory() + "/" + graph, random);
         ASSERT_TRUE(s.reopen().ok());
         EXPECT_EQ(s->info().indexed_vectors, 0U);
         EXPECT_EQ(answers(s.segment(), 16, true), exact);
-        s.link_all();
+        s.index_all();
         EXPECT_EQ(s->info().pending_vectors, 0U);
         s.checkpoint();
         ASSERT_TRUE(s.reopen().ok());
@@ -255,7 +255,7 @@ TEST_P(ReopenTest, ADamagedGraphIsLinkedAgain) {
 }
 
 TEST_P(ReopenTest, ADamagedFileOfPointsIsNotNeeded) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     for (int round = 0; round < 6; ++round) {
@@ -264,8 +264,8 @@ TEST_P(ReopenTest, ADamagedFileOfPointsIsNotNeeded) {
         s.checkpoint();
         churn(s, random, 30, 16);
         const auto before = content(s.segment());
-        ASSERT_TRUE(store::file_exists(s.folder() + "/points-1"));
-        damage(s.folder() + "/points-1", random);
+        ASSERT_TRUE(store::file_exists(s.directory() + "/points-1"));
+        corruption(s.directory() + "/points-1", random);
         ASSERT_TRUE(s.reopen().ok());
         EXPECT_EQ(content(s.segment()), before);
         s.checkpoint();
@@ -281,18 +281,18 @@ TEST_P(ReopenTest, AFileOfPointsIsFollowedAsFarBackAsTheLogReaches) {
     Random random(6);
     churn(s, random, 200, 16);
     s.checkpoint();
-    const auto saved = s->points_saved();
+    const auto saved = s->points_file_seq();
     churn(s, random, 100, 16);
     s.checkpoint(false, 0);
-    EXPECT_EQ(s->points_saved(), saved);
+    EXPECT_EQ(s->points_file_seq(), saved);
     churn(s, random, 20, 16);
     const auto before = content(s.segment());
     ASSERT_TRUE(s.reopen().ok());
-    EXPECT_EQ(s->points_saved(), saved);
+    EXPECT_EQ(s->points_file_seq(), saved);
     EXPECT_EQ(content(s.segment()), before);
     s.cut_log_before(OpSeq(saved->value + 2));
     ASSERT_TRUE(s.reopen().ok());
-    EXPECT_EQ(s->points_saved(), std::nullopt);
+    EXPECT_EQ(s->points_file_seq(), std::nullopt);
     EXPECT_EQ(content(s.segment()), before);
 }
 
@@ -311,7 +311,7 @@ TEST(SegmentOpen, RefusesAStoreThatDisagrees) {
     };
     forget_points(s);
     ASSERT_TRUE(s.reopen().ok());
-    const auto change = [&](store::Family family, const std::string& key,
+    const auto change = [&](store::ColumnFamily family, const std::string& key,
                             const std::string& value) {
         store::WriteBatch batch;
         if (value.empty()) {
@@ -334,7 +334,7 @@ TEST(SegmentOpen, RefusesAStoreThatDisagrees) {
 
 TEST(SegmentOpen, LeftoversOfACrashAreErased) {
     SegmentFixture s(config_of(1, Distance::kDot));
-    const auto count = [&](store::Family family) {
+    const auto count = [&](store::ColumnFamily family) {
         const auto rows = s.store().iterate(family, segment_begin(1), segment_end(1));
         std::size_t left = 0;
         for (rows->seek(""); rows->valid(); rows->next())
@@ -392,14 +392,14 @@ TEST(SegmentOpen, FullChunksAreReadFromTheirFilesAndThenFromMemory) {
     s.checkpoint();
     ASSERT_TRUE(s.reopen().ok());
 
-    std::filesystem::remove(s.folder() + "/vec-0-0");
+    std::filesystem::remove(s.directory() + "/vec-0-0");
     for (int i = 0; i < 2; ++i)
         EXPECT_EQ(s->load_some().error().code, ErrorCode::kChecksum);
     EXPECT_EQ(s.reopen().error().code, ErrorCode::kChecksum);
 }
 
 TEST(SegmentOpen, DamageInAFullChunkIsFound) {
-    const auto seed = seed_of_run();
+    const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     for (int round = 0; round < 4; ++round) {
@@ -407,7 +407,7 @@ TEST(SegmentOpen, DamageInAFullChunkIsFound) {
         for (std::uint64_t id = 0; id < 70; ++id)
             s.put(PointId(id), model::DenseVector(16384, 1.0F));
         s.checkpoint();
-        damage(s.folder() + "/vec-0-0", random);
+        corruption(s.directory() + "/vec-0-0", random);
         const auto opened = s.reopen();
         ASSERT_FALSE(opened.ok());
         EXPECT_EQ(opened.error().code, ErrorCode::kChecksum) << describe(opened.error());
@@ -429,19 +429,19 @@ TEST_P(ReopenTest, DamageInOldFilesIsFoundAfterTheOpening) {
     }
     EXPECT_TRUE(s->is_verified());
 
-    flip_byte(s.folder() + "/vec-0-0", 5);
+    flip_byte(s.directory() + "/vec-0-0", 5);
     ASSERT_TRUE(s.reopen().ok());
     for (int i = 0; i < 2; ++i)
         EXPECT_EQ(s->load_some().error().code, ErrorCode::kChecksum);
     EXPECT_FALSE(s->is_verified());
-    EXPECT_EQ(Segment::verify(s.folder(), s.manifest(), [] { return Status(); }).error().code,
+    EXPECT_EQ(Segment::verify(s.directory(), s.manifest(), [] { return Status(); }).error().code,
               ErrorCode::kChecksum);
 
-    std::filesystem::resize_file(s.folder() + "/vec-0-0", 4096);
+    std::filesystem::resize_file(s.directory() + "/vec-0-0", 4096);
     EXPECT_EQ(s.reopen().error().code, ErrorCode::kChecksum);
-    std::filesystem::remove(s.folder() + "/vec-0-0");
+    std::filesystem::remove(s.directory() + "/vec-0-0");
     EXPECT_EQ(s.reopen().error().code, ErrorCode::kChecksum);
-    EXPECT_FALSE(store::file_exists(s.folder() + "/vec-0-0"));
+    EXPECT_FALSE(store::file_exists(s.directory() + "/vec-0-0"));
 }
 
 TEST(SegmentOpen, TakesAnEffectThatNamesAVectorTwice) {
@@ -477,7 +477,7 @@ class FailStep final : public store::FileObserver {
 
 TEST(SegmentOpen, AFailedCheckpointLeavesTheLastOneInForce) {
     for (const auto step :
-         {store::FileStep::kWrite, store::FileStep::kSyncFile, store::FileStep::kSyncFolder}) {
+         {store::FileStep::kWrite, store::FileStep::kSyncFile, store::FileStep::kSyncDirectory}) {
         SegmentFixture s(config_of(4, Distance::kDot));
         s.put(PointId(1), {1, 2, 3, 4});
         s.checkpoint();

@@ -11,8 +11,8 @@ namespace qdrantd::engine {
 namespace {
 
 /// Payloads read at once while checking hits, growing from the first to the last.
-constexpr std::size_t kCheckedFirst = 32;
-constexpr std::size_t kCheckedMax = 512;
+constexpr std::size_t kPayloadBatchMin = 32;
+constexpr std::size_t kPayloadBatchMax = 512;
 /// A walk for candidates to check asks for so many times the limit first, and more each time.
 constexpr std::size_t kWiderFirst = 4;
 constexpr std::size_t kWiderStep = 4;
@@ -31,23 +31,23 @@ struct WalkContext {
     const ReadView* view;
     const std::uint64_t* bits;
     const index::Candidates* candidates;
-    Slot floor;
+    Slot indexed_end;
 };
 
 bool accepts_view(const void* context, Slot slot) noexcept {
-    const auto& walk = *static_cast<const WalkContext*>(context);
-    return slot < walk.floor && walk.view->sees(*walk.columns, slot);
+    const auto& graph_search = *static_cast<const WalkContext*>(context);
+    return slot < graph_search.indexed_end && graph_search.view->is_visible(*graph_search.columns, slot);
 }
 
 bool accepts_bits(const void* context, Slot slot) noexcept {
-    const auto& walk = *static_cast<const WalkContext*>(context);
-    return slot < walk.floor && ((walk.bits[slot / 64] >> (slot % 64)) & 1) != 0 &&
-           walk.view->sees(*walk.columns, slot);
+    const auto& graph_search = *static_cast<const WalkContext*>(context);
+    return slot < graph_search.indexed_end && ((graph_search.bits[slot / 64] >> (slot % 64)) & 1) != 0 &&
+           graph_search.view->is_visible(*graph_search.columns, slot);
 }
 
 bool accepts_candidates(const void* context, Slot slot) noexcept {
-    const auto& walk = *static_cast<const WalkContext*>(context);
-    return accepts_view(context, slot) && walk.candidates->slots.contains(slot);
+    const auto& graph_search = *static_cast<const WalkContext*>(context);
+    return accepts_view(context, slot) && graph_search.candidates->slots.contains(slot);
 }
 
 bool past_deadline(const void* context) noexcept {
@@ -56,8 +56,8 @@ bool past_deadline(const void* context) noexcept {
 
 }  // namespace
 
-SegmentSearch::SegmentSearch(const Segment::Impl& segment, const ReadView& view,
-                             const model::QueryRequest& request, const VectorField& field,
+DenseSearch::DenseSearch(const Segment::Impl& segment, const ReadView& view,
+                             const model::QueryRequest& request, const DenseColumn& field,
                              const model::DenseVector& query, Deadline deadline,
                              model::ReadReport* report)
     : segment_(segment),
@@ -71,60 +71,60 @@ SegmentSearch::SegmentSearch(const Segment::Impl& segment, const ReadView& view,
       threshold_(request.score_threshold),
       deadline_(deadline, "Search", report),
       end_(view.slots()) {
-    if (graph_ != nullptr) floor_ = std::min(graph_->floor(), view.slots());
+    if (graph_ != nullptr) indexed_end_ = std::min(graph_->indexed_end(), view.slots());
     if (tuning_.quantization) {
         scoring_ = {request.params.ignore_quantization, request.params.rescore,
                     request.params.oversampling};
         rescores_ =
-            request.params.rescore.value_or(index::CodeOptions::of(*tuning_.quantization).rescored);
-        const bool reads_codes = !exact_ && !scoring_.ignores_codes && graph_ != nullptr;
+            request.params.rescore.value_or(index::QuantizationOptions::of(*tuning_.quantization).rescored);
+        const bool reads_codes = !exact_ && !scoring_.ignore_quantization && graph_ != nullptr;
         auto scorer = reads_codes ? graph_->index().scorer(query_.data()) : std::nullopt;
         if (scorer) scorer_.emplace(std::move(*scorer));
     }
     limit_ = static_cast<std::size_t>(std::min<std::uint64_t>(request.limit, view.live()));
     const auto asked = request.params.hnsw_ef.value_or(tuning_.ef_construct);
-    ef_ = std::min<std::size_t>(beam_of(std::max<std::uint64_t>(asked, limit_), floor_),
-                                std::max<Slot>(floor_, 1));
+    ef_ = std::min<std::size_t>(effective_ef(std::max<std::uint64_t>(asked, limit_), indexed_end_),
+                                std::max<Slot>(indexed_end_, 1));
     if (request.filter && !request.filter->empty()) {
         filter_.emplace(segment, view, *request.filter, deadline_);
     }
     if (request.params.indexed_only) {
         // The tail is what elsewhere is a segment without a graph (spec search.md §7.3).
-        std::uint64_t tail = view.slots() - floor_;
+        std::uint64_t tail = view.slots() - indexed_end_;
         if (filter_ && filter_->candidates()) {
             tail = std::min<std::uint64_t>(tail, filter_->candidates()->slots.cardinality());
         }
         const auto most = std::max(tuning_.indexing_kib, tuning_.full_scan_kib) * 1024;
-        if (tail * field.dimension() * sizeof(float) > most) end_ = floor_;
+        if (tail * field.dimension() * sizeof(float) > most) end_ = indexed_end_;
     }
     plan_ = make_plan();
 }
 
-SearchPlan SegmentSearch::make_plan() const {
+SearchPlan DenseSearch::make_plan() const {
     PlanInputs inputs;
     inputs.exact = exact_;
     inputs.live = std::min<std::uint64_t>(field_.live(), view_.live());
     inputs.candidates = inputs.live;
-    inputs.linked = graph_ == nullptr || !graph_->options().linked ? 0 : floor_;
+    inputs.linked = graph_ == nullptr || !graph_->options().linked ? 0 : indexed_end_;
     inputs.dimension = field_.dimension();
     inputs.limit = limit_;
     inputs.ef = ef_;
     inputs.full_scan_kib = tuning_.full_scan_kib;
     if (filter_) {
-        inputs.filter = filter_->settled() ? FilterKind::kExactCandidates : FilterKind::kMayMatch;
+        inputs.filter = filter_->is_exact() ? FilterKind::kExactCandidates : FilterKind::kMayMatch;
         if (filter_->candidates()) inputs.candidates = filter_->candidates()->slots.cardinality();
     }
     return choose_plan(inputs);
 }
 
-bool SegmentSearch::passes_threshold(float raw) const noexcept {
+bool DenseSearch::passes_threshold(float raw) const noexcept {
     if (!threshold_) return true;
     const auto score = vec::score_from_raw(field_.distance(), raw);
     return vec::larger_is_better(field_.distance()) ? score > *threshold_ : score < *threshold_;
 }
 
-Result<std::vector<Hit>> SegmentSearch::run() {
-    QD_TRY(deadline_.look());
+Result<std::vector<Hit>> DenseSearch::run() {
+    QD_TRY(deadline_.check_now());
     if (limit_ == 0) return std::vector<Hit>();
     auto found = [&] {
         switch (plan_) {
@@ -143,7 +143,7 @@ Result<std::vector<Hit>> SegmentSearch::run() {
         }
         return run_scan();
     }();
-    tell_cost();
+    report_cost();
     if (!found.ok()) return found;
     auto& hits = *found;
     const auto bad = std::find_if(hits.begin(), hits.end(),
@@ -152,7 +152,7 @@ Result<std::vector<Hit>> SegmentSearch::run() {
     return found;
 }
 
-void SegmentSearch::tell_cost() {
+void DenseSearch::report_cost() {
     using Strategy = model::ReadStrategy;
     auto& report = deadline_.report();
     const bool narrowed = filter_ && filter_->candidates();
@@ -163,14 +163,14 @@ void SegmentSearch::tell_cost() {
     }
     report.points_scored += cost_.scored;
     report.vectors_read += cost_.rows;
-    const auto row_bytes = field_.rows().codec().row_bytes();
-    report.vector_bytes += cost_.rows * row_bytes;
+    const auto encoded_bytes = field_.rows().codec().encoded_bytes();
+    report.vector_bytes += cost_.rows * encoded_bytes;
     // A code has about a byte for each dimension.
     const auto coded = cost_.scored - std::min(cost_.rows, cost_.scored);
-    report.compared_bytes += cost_.rows * row_bytes + coded * field_.dimension();
+    report.compared_bytes += cost_.rows * encoded_bytes + coded * field_.dimension();
 }
 
-Status SegmentSearch::scan(Slot from, TopK& best) {
+Status DenseSearch::scan(Slot from, TopK& best) {
     while (from < end_) {
         const Slot begin = from;
         for (const Slot end = std::min(end_, begin + kScannedAtOnce); from < end; ++from) {
@@ -181,7 +181,7 @@ Status SegmentSearch::scan(Slot from, TopK& best) {
     return {};
 }
 
-Status SegmentSearch::scan_candidates(Slot from, TopK& best) {
+Status DenseSearch::scan_candidates(Slot from, TopK& best) {
     auto at = filter_->candidates()->slots.begin();
     at.equalorlarger(from);
     // One by one they would take as long as their codes.
@@ -196,9 +196,9 @@ Status SegmentSearch::scan_candidates(Slot from, TopK& best) {
     return {};
 }
 
-Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidates* among,
-                                             const index::Guide* guide) {
-    WalkContext context{&deadline_, &segment_.columns, &view_, nullptr, nullptr, floor_};
+Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCandidates* among,
+                                             const index::CustomScorer* guide) {
+    WalkContext context{&deadline_, &segment_.columns, &view_, nullptr, nullptr, indexed_end_};
     const auto alive =
         static_cast<double>(view_.live()) / static_cast<double>(std::max<Slot>(view_.slots(), 1));
     index::SlotFilter filter{accepts_view, &context, std::min(1.0, alive), past_deadline};
@@ -206,8 +206,8 @@ Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidate
         const auto count = among->slots.cardinality();
         filter.selectivity *=
             static_cast<double>(count) / static_cast<double>(std::max<Slot>(view_.slots(), 1));
-        filter.most_work = count;
-        if (filter.selectivity >= index::kFewAskedFrom) {
+        filter.work_limit = count;
+        if (filter.selectivity >= index::kPostFilterSelectivityMin) {
             context.candidates = among;
             filter.accepts = accepts_candidates;
         } else {
@@ -220,21 +220,21 @@ Result<std::vector<Hit>> SegmentSearch::walk(std::size_t k, const FoundCandidate
     auto hits = guide != nullptr
                     ? graph_->index().search_by(*guide, k, ef, filter, cost_)
                     : graph_->index().search(query_.data(), k, ef, filter, scoring_, &cost_);
-    QD_TRY(deadline_.look());
+    QD_TRY(deadline_.check_now());
     return hits;
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_guided(const index::Guide& guide) {
+Result<std::vector<Hit>> DenseSearch::run_guided(const index::CustomScorer& guide) {
     // The plan does not count: its scans read codes, which a guide cannot use.
-    if (floor_ == 0 || (filter_ && !filter_->settled())) return std::vector<Hit>();
+    if (indexed_end_ == 0 || (filter_ && !filter_->is_exact())) return std::vector<Hit>();
     QD_ASSIGN(const auto walked,
-              walk(limit_, filter_ ? filter_->candidates().get() : nullptr, &guide));
-    tell_cost();
+              graph_search(limit_, filter_ ? filter_->candidates().get() : nullptr, &guide));
+    report_cost();
     if (walked.size() < limit_) return std::vector<Hit>();
     TopK best(limit_, better_);
     for (const auto& hit : walked)
         best.push(hit);
-    for (Slot slot = floor_; slot < end_; ++slot) {
+    for (Slot slot = indexed_end_; slot < end_; ++slot) {
         if (!usable(slot) || (filter_ && !filter_->may_match(slot))) continue;
         best.push({slot, guide.score(slot)});
         ++deadline_.report().points_scored;
@@ -243,21 +243,21 @@ Result<std::vector<Hit>> SegmentSearch::run_guided(const index::Guide& guide) {
     return best.take();
 }
 
-Result<std::vector<Hit>> SegmentSearch::exact_best_of(const std::function<Status(TopK&)>& score) {
+Result<std::vector<Hit>> DenseSearch::exact_best_of(const std::function<Status(TopK&)>& score) {
     TopK best(limit_, better_);
     const bool few = field_.is_resident() && filter_ && filter_->candidates() &&
                      filter_->candidates()->slots.cardinality() <= kFewRows;
     const auto codes =
         graph_ == nullptr || few ? std::nullopt : graph_->index().scorer(query_.data());
-    const bool narrows = codes && codes->has_margins();
-    if (narrows) bounded_.emplace(*codes, limit_);
+    const bool narrows = codes && codes->has_error_bounds();
+    if (narrows) pruned_scan_.emplace(*codes, limit_);
     const auto scored = score(best);
     const auto left =
-        narrows && scored.ok() ? bounded_->take() : std::vector<BoundedScan::Candidate>();
-    bounded_.reset();
+        narrows && scored.ok() ? pruned_scan_->take() : std::vector<PrunedScan::Candidate>();
+    pruned_scan_.reset();
     QD_TRY(scored);
     for (const auto& candidate : left) {
-        if (!best.may_take(candidate.most)) break;
+        if (!best.would_accept(candidate.most)) break;
         best.push({candidate.slot, query_.raw(candidate.slot)});
         ++cost_.rows;
         QD_TRY(deadline_.step());
@@ -265,7 +265,7 @@ Result<std::vector<Hit>> SegmentSearch::exact_best_of(const std::function<Status
     return best.take();
 }
 
-Result<std::vector<Hit>> SegmentSearch::best_of(const std::function<Status(TopK&)>& score) {
+Result<std::vector<Hit>> DenseSearch::best_of(const std::function<Status(TopK&)>& score) {
     if (!scorer_) return exact_best_of(score);
     TopK best(limit_, better_);
     if (!rescores_) {
@@ -277,14 +277,14 @@ Result<std::vector<Hit>> SegmentSearch::best_of(const std::function<Status(TopK&
     TopK rough(std::max(static_cast<std::size_t>(std::min(asked, 1e9)),
                         limit_ * kRescoredTimes + kRescoredLeast),
                better_);
-    is_rough_ = true;
+    is_quantized_pass_ = true;
     const auto scored = score(rough);
-    is_rough_ = false;
+    is_quantized_pass_ = false;
     QD_TRY(scored);
     const auto rescored = rough.take();
-    const vec::RowReads reads;
+    const vec::DiskPrefetcher reads;
     for (const auto& hit : rescored)
-        reads.ask_for({field_.rows().encoded(hit.slot), field_.rows().codec().row_bytes()});
+        reads.read_ahead({field_.rows().encoded(hit.slot), field_.rows().codec().encoded_bytes()});
     for (const auto& hit : rescored) {
         best.push({hit.slot, raw(hit.slot)});
         QD_TRY(deadline_.step());
@@ -292,46 +292,46 @@ Result<std::vector<Hit>> SegmentSearch::best_of(const std::function<Status(TopK&
     return best.take();
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_scan() {
+Result<std::vector<Hit>> DenseSearch::run_scan() {
     scanned_ = true;
     return best_of([this](TopK& best) { return scan(0, best); });
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_graph() {
+Result<std::vector<Hit>> DenseSearch::run_graph() {
     TopK best(limit_, better_);
-    QD_ASSIGN(const auto walked, walk(limit_, nullptr));
+    QD_ASSIGN(const auto walked, graph_search(limit_, nullptr));
     for (const auto& hit : walked)
         best.push(hit);
-    QD_TRY(scan(floor_, best));
+    QD_TRY(scan(indexed_end_, best));
     if (best.size() < limit_ && best.size() < field_.live()) return run_scan();
     return best.take();
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_scan_candidates() {
+Result<std::vector<Hit>> DenseSearch::run_scan_candidates() {
     scanned_ = true;
     return best_of([this](TopK& best) { return scan_candidates(0, best); });
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_graph_candidates() {
+Result<std::vector<Hit>> DenseSearch::run_graph_candidates() {
     const auto& slots = filter_->candidates()->slots;
     TopK best(limit_, better_);
-    QD_ASSIGN(const auto walked, walk(limit_, filter_->candidates().get()));
+    QD_ASSIGN(const auto walked, graph_search(limit_, filter_->candidates().get()));
     // Before the others are scanned, which could hide that linked ones are missing.
-    const auto linked = floor_ == 0 ? 0 : slots.rank(floor_ - 1);
+    const auto linked = indexed_end_ == 0 ? 0 : slots.rank(indexed_end_ - 1);
     if (walked.size() < std::min<std::uint64_t>(limit_, linked)) return run_scan_candidates();
     for (const auto& hit : walked)
         best.push(hit);
-    QD_TRY(scan_candidates(floor_, best));
+    QD_TRY(scan_candidates(indexed_end_, best));
     return best.take();
 }
 
-Status SegmentSearch::check_best_first(std::vector<Hit>& hits, std::size_t budget,
+Status DenseSearch::check_best_first(std::vector<Hit>& hits, std::size_t budget,
                                        std::vector<Hit>& matching, bool& unfinished) {
     unfinished = false;
     const auto worse = [&](const Hit& a, const Hit& b) { return better_(b, a); };
     std::size_t spent = 0;
-    for (auto turn = kCheckedFirst; !hits.empty() && matching.size() < limit_;
-         turn = std::min(turn * 2, kCheckedMax)) {
+    for (auto turn = kPayloadBatchMin; !hits.empty() && matching.size() < limit_;
+         turn = std::min(turn * 2, kPayloadBatchMax)) {
         if (spent >= budget) {
             unfinished = true;
             return {};
@@ -365,7 +365,7 @@ Status SegmentSearch::check_best_first(std::vector<Hit>& hits, std::size_t budge
     return {};
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_scan_then_check() {
+Result<std::vector<Hit>> DenseSearch::run_scan_then_check() {
     scanned_ = true;
     std::vector<Hit> matching;
     if (filter_->needs_payload()) {
@@ -397,21 +397,21 @@ Result<std::vector<Hit>> SegmentSearch::run_scan_then_check() {
     return best.take();
 }
 
-Result<std::vector<Hit>> SegmentSearch::run_graph_then_check() {
+Result<std::vector<Hit>> DenseSearch::run_graph_then_check() {
     const auto worse = [&](const Hit& a, const Hit& b) { return better_(b, a); };
-    const auto most = std::min<std::size_t>(kWalkedMax, floor_);
+    const auto most = std::min<std::size_t>(kWalkedMax, indexed_end_);
     for (auto k = limit_ * kWiderFirst; k <= most; k *= kWiderStep) {
         TopK best(k, better_);
-        QD_ASSIGN(const auto walked, walk(k, nullptr));
+        QD_ASSIGN(const auto walked, graph_search(k, nullptr));
         // What was not walked is worse than what was, so a threshold may settle it.
         const bool all_seen = !walked.empty() && !passes_threshold(walked.back().raw);
         for (const auto& hit : walked) {
             if (filter_->may_match(hit.slot)) best.push(hit);
         }
         if (filter_->candidates()) {
-            QD_TRY(scan_candidates(floor_, best));
+            QD_TRY(scan_candidates(indexed_end_, best));
         } else {
-            QD_TRY(scan(floor_, best));
+            QD_TRY(scan(indexed_end_, best));
         }
         auto hits = best.take();
         // Unless the unlinked tail pushed out what was walked.

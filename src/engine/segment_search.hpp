@@ -20,10 +20,10 @@
 
 namespace qdrantd::engine {
 
-class SegmentSearch {
+class DenseSearch {
   public:
-    SegmentSearch(const Segment::Impl& segment, const ReadView& view,
-                  const model::QueryRequest& request, const VectorField& field,
+    DenseSearch(const Segment::Impl& segment, const ReadView& view,
+                  const model::QueryRequest& request, const DenseColumn& field,
                   const model::DenseVector& query, Deadline deadline,
                   model::ReadReport* report = nullptr);
 
@@ -31,7 +31,7 @@ class SegmentSearch {
     Result<std::vector<Hit>> run();
     /// In place of run(): the best points by the score of `guide`, without the threshold. Empty
     /// if the graph does not serve this filter, so that the caller must scan. REQUIRES: a graph.
-    Result<std::vector<Hit>> run_guided(const index::Guide& guide);
+    Result<std::vector<Hit>> run_guided(const index::CustomScorer& guide);
     /// What run() starts with.
     [[nodiscard]] SearchPlan plan() const { return plan_; }
 
@@ -39,26 +39,26 @@ class SegmentSearch {
     [[nodiscard]] SearchPlan make_plan() const;
     /// Is the slot one that this search may return, filter aside?
     [[nodiscard]] bool usable(Slot slot) const noexcept {
-        return slot < end_ && field_.has(slot) && view_.sees(segment_.columns, slot);
+        return slot < end_ && field_.has(slot) && view_.is_visible(segment_.columns, slot);
     }
     [[nodiscard]] bool passes_threshold(float raw) const noexcept;
     /// By codes where they are to be read.
     [[nodiscard]] float raw(Slot slot) {
         ++cost_.scored;
-        if (scorer_ && (is_rough_ || !rescores_) && slot < floor_) return scorer_->raw(slot);
+        if (scorer_ && (is_quantized_pass_ || !rescores_) && slot < indexed_end_) return scorer_->raw(slot);
         ++cost_.rows;
         return query_.raw(slot);
     }
     /// Adds what was scored to the report.
-    void tell_cost();
+    void report_cost();
     /// Runs `score` over many slots: by codes first, then by the rows of the best.
     Result<std::vector<Hit>> best_of(const std::function<Status(TopK&)>& score);
     /// The same with an answer as by the rows alone.
     Result<std::vector<Hit>> exact_best_of(const std::function<Status(TopK&)>& score);
     /// Scores a slot, or leaves it to the codes of exact_best_of().
     void consider(Slot slot, TopK& best) {
-        if (bounded_ && slot < floor_) {
-            bounded_->add(slot);
+        if (pruned_scan_ && slot < indexed_end_) {
+            pruned_scan_->add(slot);
             ++cost_.scored;
         } else {
             best.push({slot, raw(slot)});
@@ -70,8 +70,8 @@ class SegmentSearch {
     /// Up to `k` hits of the graph, of `among` unless it is null. None where scoring those one by
     /// one is cheaper, or finds more. kTimeout when the deadline ended it. A `guide` replaces the
     /// query.
-    [[nodiscard]] Result<std::vector<Hit>> walk(std::size_t k, const FoundCandidates* among,
-                                                const index::Guide* guide = nullptr);
+    [[nodiscard]] Result<std::vector<Hit>> graph_search(std::size_t k, const FilterCandidates* among,
+                                                const index::CustomScorer* guide = nullptr);
 
     Result<std::vector<Hit>> run_scan();
     Result<std::vector<Hit>> run_graph();
@@ -86,22 +86,22 @@ class SegmentSearch {
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const VectorField& field_;
-    const VectorField::Tuning tuning_;
+    const DenseColumn& field_;
+    const DenseColumn::Tuning tuning_;
     const std::shared_ptr<VectorGraph> graph_;
-    const QueryRow query_;
-    index::Scoring scoring_;
-    std::optional<index::CodeScorer> scorer_;  // of quantized vectors
-    std::optional<BoundedScan> bounded_;       // while exact_best_of() runs
+    const DenseQuery query_;
+    index::ScoringOptions scoring_;
+    std::optional<index::QuantizedScorer> scorer_;  // of quantized vectors
+    std::optional<PrunedScan> pruned_scan_;       // while exact_best_of() runs
     bool rescores_ = true;
-    bool is_rough_ = false;
-    const BetterHit better_;
+    bool is_quantized_pass_ = false;
+    const HitComparator better_;
     const bool exact_;
     const std::optional<float> threshold_;
     DeadlineCheck deadline_;
     index::SearchCost cost_;
     std::optional<PointFilter> filter_;
-    Slot floor_ = 0;  // the graph is asked for slots below, the rest is scanned
+    Slot indexed_end_ = 0;  // the graph is asked for slots below, the rest is scanned
     Slot end_ = 0;    // slots from here on are left out
     std::size_t limit_ = 0;
     std::size_t ef_ = 0;

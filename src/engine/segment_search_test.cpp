@@ -38,7 +38,7 @@ struct Wanted {
 class SearchTest : public ::testing::TestWithParam<Distance> {
   protected:
     void SetUp() override {
-        seed_ = seed_of_run();
+        seed_ = run_seed();
         auto config = config_of(kDimension, GetParam());
         config.optimizers.indexing_threshold = 1;
         config.hnsw.full_scan_threshold = 10;
@@ -47,7 +47,7 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
         PutPoints put;
         for (std::uint64_t n = 0; n < kPoints; ++n) {
             auto vector = clustered(random);
-            if (GetParam() == Distance::kCosine) model::normalise(vector);
+            if (GetParam() == Distance::kCosine) model::normalize(vector);
             vectors_.push_back(vector);
             put.points.push_back({PointId(n), {{"", std::move(vector)}}, payload_of(n)});
         }
@@ -84,7 +84,7 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
                                                       const model::Filter* filter,
                                                       std::size_t limit) const {
         auto query = asked;
-        if (GetParam() == Distance::kCosine) model::normalise(query);
+        if (GetParam() == Distance::kCosine) model::normalize(query);
         std::vector<std::pair<float, std::uint64_t>> scored;
         const std::function<bool(std::string_view)> none = [](std::string_view) { return true; };
         for (std::uint64_t n = 0; n < kPoints; ++n) {
@@ -114,7 +114,7 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
             auto request = nearest(query, limit);
             request.params.exact = exact;
             if (wanted != nullptr) request.filter = wanted->filter;
-            const auto found = numbers_of((*fixture_)->query(request, Deadline::never()).value());
+            const auto found = numeric_ids((*fixture_)->query(request, Deadline::never()).value());
             const auto best = expected(query, wanted == nullptr ? nullptr : &wanted->filter, limit);
             EXPECT_EQ(found.size(), best.size()) << (wanted == nullptr ? "" : wanted->name);
             for (const auto id : found)
@@ -146,7 +146,7 @@ TEST_P(SearchTest, ScansFindTheBest) {
 TEST_P(SearchTest, GraphsFindTheBestWithAndWithoutIndexes) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, kPoints);
     check(0.95);
     ASSERT_TRUE(s->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
@@ -166,7 +166,7 @@ TEST_P(SearchTest, TheTailCountsBesideTheGraph) {
 TEST_P(SearchTest, RemovedPointsNeverComeBackAndNeverCost) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
-    s.link_all();
+    s.index_all();
     RemovePoints remove;
     for (std::uint64_t n = 0; n < kPoints; ++n) {
         if (n % 10 != 3) remove.ids.emplace_back(n);
@@ -186,7 +186,7 @@ TEST_P(SearchTest, RemovedPointsNeverComeBackAndNeverCost) {
 TEST_P(SearchTest, ThresholdsCutAtTheSamePlaceOnEveryPath) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
-    s.link_all();
+    s.index_all();
     Random random(seed_ + 3);
     const auto odd = keyword_filter("parity", "odd");
     for (int i = 0; i < 10; ++i) {
@@ -196,11 +196,11 @@ TEST_P(SearchTest, ThresholdsCutAtTheSamePlaceOnEveryPath) {
         const auto all = s->query(request, Deadline::never()).value();
         ASSERT_EQ(all.size(), 40U);
         request.score_threshold = all[15].score;
-        const auto exact = numbers_of(s->query(request, Deadline::never()).value());
+        const auto exact = numeric_ids(s->query(request, Deadline::never()).value());
         EXPECT_LE(exact.size(), 15U);
         request.params.exact = false;
         request.params.hnsw_ef = 400;
-        const auto walked = numbers_of(s->query(request, Deadline::never()).value());
+        const auto walked = numeric_ids(s->query(request, Deadline::never()).value());
         EXPECT_LE(walked.size(), exact.size());
         EXPECT_GE(walked.size() + 1, exact.size());
     }
@@ -237,7 +237,7 @@ TEST(SegmentIndexing, FollowsTheThresholds) {
     EXPECT_EQ(s->info().pending_vectors, 401U);
     EXPECT_TRUE(s->query(request, Deadline::never()).value().empty());
     EXPECT_EQ(s->index_some(100), 301U);
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, 401U);
     EXPECT_EQ(s->query(request, Deadline::never()).value().size(), 5U);
 
@@ -248,7 +248,7 @@ TEST(SegmentIndexing, FollowsTheThresholds) {
     EXPECT_EQ(s->info().pending_vectors, 401U);
     s->index_some(64);
     EXPECT_EQ(s->query(request, Deadline::never()).value().size(), 5U);
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, 401U);
     EXPECT_EQ(s->info().pending_vectors, 0U);
 
@@ -301,7 +301,7 @@ class UnlinkedTailTest : public ::testing::Test {
 
 TEST_F(UnlinkedTailTest, AThresholdHidesNothingBehindIt) {
     put(0, 3000, 0.1F, R"({"k":"linked"})");
-    s_.link_all();
+    s_.index_all();
     put(3000, 500, 0.9F, R"({"k":"near"})");
     put(4000, 10, 0.7F, R"({"k":"wanted"})");
     auto request = best_ten();
@@ -313,7 +313,7 @@ TEST_F(UnlinkedTailTest, TakesNoPlaceOfCloserLinkedPoints) {
     ASSERT_TRUE(s_->create_field_index(path_of("k"), {model::FieldType::kKeyword}).ok());
     put(0, 3000, 0.9F, R"({"k":"other","all":"x"})");
     put(3000, 3000, 0.5F, R"({"k":"wanted","all":"x"})");
-    s_.link_all();
+    s_.index_all();
     put(6000, 50, 0.1F, R"({"k":"wanted","all":"x"})");
     auto request = best_ten();
     request.filter->must.push_back(keyword_filter("all", "x").must.front());  // has no index
@@ -327,7 +327,7 @@ TEST_F(UnlinkedTailTest, DoesNotHideThatAWalkGaveUp) {
     ASSERT_TRUE(s_->create_field_index(path_of("k"), {model::FieldType::kKeyword}).ok());
     put(0, 7700, 0.9F, R"({"k":"other"})");
     put(7700, 4300, 0.5F, R"({"k":"wanted"})");
-    s_.link_all();
+    s_.index_all();
     put(12'000, 50, 0.1F, R"({"k":"wanted"})");
     const auto found = s_->query(best_ten(), Deadline::never());
     ASSERT_TRUE(found.ok());
@@ -350,7 +350,7 @@ TEST(SegmentIndexing, NoOptimizationThreadsSwitchItOff) {
     EXPECT_EQ(s->info().indexed_vectors, 0U);
     config.optimizers.max_optimization_threads = 1;
     ASSERT_TRUE(s->set_config(config).ok());
-    s.link_all();
+    s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, 100U);
     // What is built already serves on.
     config.optimizers.max_optimization_threads = 0;

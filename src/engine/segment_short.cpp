@@ -28,14 +28,14 @@ constexpr std::size_t kFewConditions = 8;
 constexpr std::uint64_t kFewPoints = 100'000;
 
 /// The first lists tell how long the others are.
-double walk_cost(const SparseField& field, const model::QueryRequest& request, Slot end) {
+double walk_cost(const SparseVectorColumn& field, const model::QueryRequest& request, Slot end) {
     const double unlisted = kUnlistedNanos * static_cast<double>(field.pending(end));
     const auto* given = std::get_if<model::VectorValue>(&request.nearest->target);
     const auto* query = given == nullptr ? nullptr : std::get_if<model::SparseVector>(given);
     const auto lists = field.lists();
     if (query == nullptr || lists->empty()) return unlisted;
-    const auto walk = lists->front()->walk({query->indices, query->values});
-    return unlisted + kEntryNanos * static_cast<double>(walk.entries * lists->size());
+    const auto query_lists = lists->front()->query_lists({query->indices, query->values});
+    return unlisted + kEntryNanos * static_cast<double>(query_lists.entries * lists->size());
 }
 
 double cost_of_answer(const model::QueryRequest& request, std::uint32_t dimension) {
@@ -48,27 +48,27 @@ double cost_of_answer(const model::QueryRequest& request, std::uint32_t dimensio
 
 }  // namespace
 
-bool Segment::is_short(const model::QueryRequest& request) const {
+bool Segment::is_cheap(const model::QueryRequest& request) const {
     if (!request.nearest) return false;
     const auto vectors = impl_->vectors();
     const auto* column = vectors->find(request.using_vector);
-    const auto shown = impl_->views.shown();
-    if (const auto* sparse = dynamic_cast<const SparseField*>(column)) {
+    const auto visible = impl_->views.visible();
+    if (const auto* sparse = dynamic_cast<const SparseVectorColumn*>(column)) {
         const bool filtered =
             (request.filter && !request.filter->empty()) || request.params.idf_corpus;
         return !filtered &&
-               cost_of_answer(request, kSparseNumbers) + walk_cost(*sparse, request, shown.slots) <=
+               cost_of_answer(request, kSparseNumbers) + walk_cost(*sparse, request, visible.slots) <=
                    kShortNanos;
     }
-    const auto* field = dynamic_cast<const VectorField*>(column);
+    const auto* field = dynamic_cast<const DenseColumn*>(column);
     if (field == nullptr || !field->is_resident()) return false;
     const auto dimension = field->dimension();
     const double answer = cost_of_answer(request, dimension);
     if (request.filter && !request.filter->empty()) {
         const auto conditions = model::count_conditions(request.filter);
         const bool is_joined = conditions > 1;
-        if (conditions > kFewConditions || (is_joined && shown.live > kFewPoints)) return false;
-        const auto matching = impl_->payload_index.estimate_at_once(*request.filter, shown.live);
+        if (conditions > kFewConditions || (is_joined && visible.live > kFewPoints)) return false;
+        const auto matching = impl_->payload_index.try_estimate(*request.filter, visible.live);
         if (!matching) return false;
         // What no index tells for sure is looked for in payloads.
         const bool is_sure = !is_joined && matching->min == matching->max;
@@ -77,15 +77,15 @@ bool Segment::is_short(const model::QueryRequest& request) const {
     }
     const auto graph = field->graph();
     const auto linked =
-        graph == nullptr || !graph->options().linked ? 0 : std::min(graph->floor(), shown.slots);
+        graph == nullptr || !graph->options().linked ? 0 : std::min(graph->indexed_end(), visible.slots);
     double search = scan_cost(linked, dimension, false);
     if (!request.params.exact && (graph == nullptr || !graph->index().may_scan())) {
         const auto ef = request.params.hnsw_ef.value_or(field->tuning().ef_construct);
-        const auto beam = beam_of(std::max<std::uint64_t>(ef, request.limit), linked);
+        const auto beam = effective_ef(std::max<std::uint64_t>(ef, request.limit), linked);
         search = std::min(search, graph_cost(beam, dimension, 1));
     }
     // Slots that no graph covers yet are compared one by one.
-    search += scan_cost(shown.slots - linked, dimension, false);
+    search += scan_cost(visible.slots - linked, dimension, false);
     return answer + search <= kShortNanos;
 }
 

@@ -18,25 +18,25 @@ TEST(SegmentShort, GoesByThePlan) {
     }
     s.apply(put);
     auto request = nearest({1, 2, 3, 4}, 10);
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     request.with_payload.kind = model::PayloadSelector::Kind::kAll;
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     request.limit = 1000;
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     request.limit = 10;
 
     // Every payload would have to be read.
     request.filter = below_filter("n", 50);
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     ASSERT_TRUE(s->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     request.filter = below_filter("n", kPoints);
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     request.filter.reset();
 
     request.limit = kPoints / 10;
-    EXPECT_FALSE(s->is_short(request));
-    EXPECT_FALSE(s->is_short(model::QueryRequest()));
+    EXPECT_FALSE(s->is_cheap(request));
+    EXPECT_FALSE(s->is_cheap(model::QueryRequest()));
 }
 
 TEST(SegmentShort, CountsThePayloadsThatAFilterReads) {
@@ -46,15 +46,15 @@ TEST(SegmentShort, CountsThePayloadsThatAFilterReads) {
         put.points.push_back({model::PointId(n), {{"", model::DenseVector{1, 2, 3, 4}}}, {}});
     s.apply(put);
     auto request = nearest({1, 2, 3, 4}, 10);
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     request.filter = keyword_filter("k", "rare");
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     ASSERT_TRUE(s->create_field_index(path_of("k"), {}).ok());
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     // All values would have to be compared.
     request.filter->must = {model::FieldCondition{
         path_of("k"), model::Match(model::MatchText{model::MatchText::Kind::kSubstring, "rare"})}};
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
 }
 
 TEST(SegmentShort, CountsTheEntriesOfInvertedLists) {
@@ -75,17 +75,17 @@ TEST(SegmentShort, CountsTheEntriesOfInvertedLists) {
     request.using_vector = "s";
     // As after a start, points are compared one by one.
     request.nearest = model::NearestQuery{model::SparseVector{{7}, {1}}};
-    EXPECT_FALSE(s->is_short(request));
-    s.link_all();
+    EXPECT_FALSE(s->is_cheap(request));
+    s.index_all();
     request.nearest = model::NearestQuery{all};
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     request.nearest = model::NearestQuery{model::SparseVector{{7}, {1}}};
-    EXPECT_TRUE(s->is_short(request));
+    EXPECT_TRUE(s->is_cheap(request));
     request.params.idf_corpus = below_filter("n", 50);
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
     request.params.idf_corpus.reset();
     request.filter = below_filter("n", 50);
-    EXPECT_FALSE(s->is_short(request));
+    EXPECT_FALSE(s->is_cheap(request));
 }
 
 }  // namespace

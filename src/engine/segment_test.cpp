@@ -24,7 +24,7 @@ std::vector<model::Record> retrieve(Segment& segment, std::vector<PointId> ids) 
 }
 
 Ids scrolled(Segment& segment, const model::ScrollRequest& request) {
-    return numbers_of(segment.scroll(request, Deadline::never()).value().points);
+    return numeric_ids(segment.scroll(request, Deadline::never()).value().points);
 }
 
 TEST(Segment, StoresReplacesAndRemovesPoints) {
@@ -33,17 +33,17 @@ TEST(Segment, StoresReplacesAndRemovesPoints) {
     s.put(PointId(2), {3, 4});
     s.put(PointId(1), {5, 6}, R"({"b":2})");
     auto records = retrieve(s.segment(), {PointId(2), PointId(1), PointId(9), PointId(2)});
-    ASSERT_EQ(numbers_of(records), (Ids{2, 1}));
+    ASSERT_EQ(numeric_ids(records), (Ids{2, 1}));
     EXPECT_EQ(records[0].payload_json, "{}");
     EXPECT_EQ(records[1].payload_json, R"({"b":2})");
     EXPECT_EQ(std::get<model::DenseVector>(records[1].vectors->at(0).value),
               (model::DenseVector{5, 6}));
     s.apply(RemovePoints{{PointId(1), PointId(77)}});
-    EXPECT_EQ(numbers_of(retrieve(s.segment(), {PointId(1), PointId(2)})), Ids{2});
+    EXPECT_EQ(numeric_ids(retrieve(s.segment(), {PointId(1), PointId(2)})), Ids{2});
     const auto info = s->info();
     EXPECT_EQ(info.points, 1U);
     EXPECT_EQ(info.slots, 3U);
-    EXPECT_DOUBLE_EQ(s->dead_share(), 2.0 / 3.0);
+    EXPECT_DOUBLE_EQ(s->deleted_ratio(), 2.0 / 3.0);
     EXPECT_GT(info.memory_bytes, 0U);
 }
 
@@ -187,7 +187,7 @@ TEST(Segment, ScrollsInIdOrderPageByPage) {
             Ids all;
             for (;;) {
                 const auto page = s->scroll(request, Deadline::never()).value();
-                const auto ids = numbers_of(page.points);
+                const auto ids = numeric_ids(page.points);
                 all.insert(all.end(), ids.begin(), ids.end());
                 if (!page.next_offset) break;
                 EXPECT_EQ(ids.size(), 50U);
@@ -215,7 +215,7 @@ TEST(Segment, ReadsTakeRoomWhileTheyGather) {
     const auto text = std::string(100'000, 'x');
     for (std::uint64_t n = 1; n <= 100; ++n)
         s.put(PointId(n), {1}, R"({"k":")" + text + R"("})");
-    const AnswerRooms rooms({.one_bytes = 5'000'000});
+    const ResponseBudget rooms({.response_bytes_max = 5'000'000});
     const auto ask = [&](std::uint64_t limit, const model::PayloadSelector& payload) {
         model::ScrollRequest scroll;
         scroll.limit = limit;
@@ -272,7 +272,7 @@ TEST(Segment, SelectsPayloadAndVectors) {
 
     auto query = nearest({1}, 10);
     query.using_vector = "a";
-    EXPECT_EQ(numbers_of(s->query(query, Deadline::never()).value()), Ids{1});
+    EXPECT_EQ(numeric_ids(s->query(query, Deadline::never()).value()), Ids{1});
     model::Filter has_b;
     has_b.must.emplace_back(model::HasVectorCondition{"b"});
     model::Filter has_a;
@@ -305,7 +305,7 @@ TEST(Segment, ScoresAsClientsSeeThem) {
                                                           : model::DenseVector{1, 1});
         auto request = nearest({2, 0}, 10);
         auto found = s->query(request, Deadline::never()).value();
-        ASSERT_EQ(numbers_of(found), c.ids) << static_cast<int>(c.distance);
+        ASSERT_EQ(numeric_ids(found), c.ids) << static_cast<int>(c.distance);
         for (std::size_t i = 0; i < 3; ++i)
             EXPECT_NEAR(found[i].score, c.scores[i], 1e-6);
         request.score_threshold = found[c.past].score;
@@ -324,7 +324,7 @@ TEST(Segment, AnswersQueriesWithoutAVectorInIdOrder) {
     request.limit = 3;
     request.filter = keyword_filter("k", "x");
     const auto found = s->query(request, Deadline::never()).value();
-    EXPECT_EQ(numbers_of(found), (Ids{1, 3, 5}));
+    EXPECT_EQ(numeric_ids(found), (Ids{1, 3, 5}));
     EXPECT_EQ(found[0].score, 1.0F);
     EXPECT_EQ(found[0].version, 0U);
 }
@@ -388,7 +388,7 @@ TEST(Segment, PointsOfOneTenantAreStoredTogetherInTheOrderOfThePrincipalField) {
     }
     s.put(PointId(12), {1});
     Ids ids;
-    const auto laid_out = s->live_points().for_each_laid_out([&](OpSeq, const model::Point& point) {
+    const auto laid_out = s->live_points().for_each_in_storage_order([&](OpSeq, const model::Point& point) {
         EXPECT_EQ(point.payload.json().size() > 2, point.id.number() != 12);
         ids.push_back(point.id.number());
         return Status();

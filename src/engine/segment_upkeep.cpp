@@ -42,16 +42,16 @@ Result<SegmentManifest> Segment::checkpoint(bool stopping, std::uint64_t logged)
     manifest.covered = view.seq();
     manifest.slots = view.slots();
     for (const auto& column : list->all)
-        QD_TRY(column->save_rows(view.slots(), manifest));
+        QD_TRY(column->save_vectors(view.slots(), manifest));
     const auto saved = impl.save_points(view, *list, stopping, logged, manifest);
     if (!saved.ok() && saved.error().code != ErrorCode::kInsufficientStorage) return saved.error();
     if (!saved.ok()) log_warn("engine", "points_not_saved", "error={:?}", describe(saved.error()));
-    QD_TRY(store::sync_folder(impl.options.folder));
-    QD_TRY(intact());
+    QD_TRY(store::sync_directory(impl.options.directory));
+    QD_TRY(mapping_status());
     return manifest;
 }
 
-Status Segment::intact() const { return check_file_pages(impl_->options.folder); }
+Status Segment::mapping_status() const { return check_mapped_pages(impl_->options.directory); }
 
 /// Graphs, codes and points are replaced, never changed. Rows past the checkpoint may be in use,
 /// mapped, as long as the name they are of is there.
@@ -74,14 +74,14 @@ void Segment::release_files(const SegmentManifest& durable) {
     for (const auto& file : durable.files)
         kept.insert(file.name);
     std::error_code error;
-    for (const auto& entry : std::filesystem::directory_iterator(impl.options.folder, error)) {
+    for (const auto& entry : std::filesystem::directory_iterator(impl.options.directory, error)) {
         const auto name = entry.path().filename().string();
         if (kept.contains(name) || impl.may_use(name)) continue;
         if (const auto removed = store::remove_file(entry.path().string()); !removed.ok()) {
             log_warn("engine", "file_kept", "{}", describe(removed.error()));
         }
     }
-    if (error) log_warn("engine", "file_kept", "{}: {}", impl.options.folder, error.message());
+    if (error) log_warn("engine", "file_kept", "{}: {}", impl.options.directory, error.message());
 }
 
 Result<bool> Segment::load_some() {
@@ -105,16 +105,16 @@ std::size_t Segment::index_some(std::size_t limit) {
     const auto oldest = impl.views.oldest().value;
     // What no view can see needs no link.
     const auto reachable = [&](Slot slot) {
-        const auto ended = impl.columns.ended.load(slot);
-        return ended == 0 || ended > oldest;
+        const auto tombstoned = impl.columns.tombstoned.load(slot);
+        return tombstoned == 0 || tombstoned > oldest;
     };
     std::size_t pending = 0;
     const auto list = impl.vectors();
     for (const auto& column : list->all) {
-        if (limit > 0) limit -= std::min(limit, column->link(limit, end, reachable));
+        if (limit > 0) limit -= std::min(limit, column->index_pending(limit, end, reachable));
         pending += column->pending(impl.views.current().slots);
     }
-    if (impl.hides.load()) impl.show_indexed();
+    if (impl.defers_points.load()) impl.make_indexed_visible();
     return pending;
 }
 
@@ -124,19 +124,19 @@ Status Segment::create_field_index(const model::JsonPath& path, const model::Fie
     {
         const std::lock_guard lock(impl.payload_build);
         QD_TRY(impl.payload_index.add_field(path, schema));
-        impl.kept_candidates.forget();
+        impl.filter_cache.invalidate();
     }
-    auto filled = impl.fill_field(path, cancelled);
+    auto filled = impl.build_field_index(path, cancelled);
     if (!filled.ok()) {
         delete_field_index(path);
         return filled;
     }
     impl.payload_index.mark_ready(path);
-    impl.kept_candidates.forget();
+    impl.filter_cache.invalidate();
     return {};
 }
 
-Status Segment::Impl::fill_field(const model::JsonPath& path,
+Status Segment::Impl::build_field_index(const model::JsonPath& path,
                                  const std::function<bool()>& cancelled) {
     // Slots published from now on are indexed by the writer, which knows the field already.
     // A reader that began before may still ask it, so slots only such a reader sees are indexed,
@@ -150,7 +150,7 @@ Status Segment::Impl::fill_field(const model::JsonPath& path,
         const std::lock_guard lock(payload_build);
         auto cursor = payloads.cursor(slot);
         for (std::size_t n = 0; n < kIndexedPerTurn && slot < view.slots(); ++slot) {
-            const auto end = columns.ended.load(slot);
+            const auto end = columns.tombstoned.load(slot);
             if (end != 0 && end <= oldest) continue;
             QD_ASSIGN(const auto json, cursor.at(slot));
             payload_index.put_field(path, slot, json);
@@ -163,19 +163,19 @@ Status Segment::Impl::fill_field(const model::JsonPath& path,
 void Segment::delete_field_index(const model::JsonPath& path) {
     const std::lock_guard lock(impl_->payload_build);
     impl_->payload_index.remove_field(path);
-    impl_->kept_candidates.forget();
+    impl_->filter_cache.invalidate();
 }
 
-Status Segment::verify(const std::string& folder, const SegmentManifest& manifest,
-                       const std::function<Status()>& keep_going) {
+Status Segment::verify(const std::string& directory, const SegmentManifest& manifest,
+                       const std::function<Status()>& check_cancelled) {
     for (const auto& file : manifest.files) {
         const bool is_graph =
             std::any_of(manifest.vectors.begin(), manifest.vectors.end(),
                         [&](const auto& vector) { return vector.graph_file == file.name; });
         if (is_graph || file.name.starts_with("codes-") || file.name.starts_with("points-"))
             continue;
-        QD_TRY(keep_going());
-        QD_TRY(verify_file(folder, file, keep_going));
+        QD_TRY(check_cancelled());
+        QD_TRY(verify_file(directory, file, check_cancelled));
     }
     return {};
 }
@@ -199,10 +199,10 @@ LivePoints Segment::live_points() const {
         new LivePoints::State{impl, impl.views.take_latest(), impl.payloads.cursor()}));
 }
 
-Status LivePoints::show(Slot slot, const Sink& sink) {
+Status LivePoints::emit_point(Slot slot, const Sink& sink) {
     const auto& impl = state_->impl;
     const auto& view = state_->view;
-    if (!view.sees(impl.columns, slot)) return {};
+    if (!view.is_visible(impl.columns, slot)) return {};
     QD_ASSIGN(const auto json, state_->cursor.at(slot));
     model::Point point;
     point.id = impl.columns.id[slot];
@@ -216,17 +216,17 @@ Status LivePoints::show(Slot slot, const Sink& sink) {
 Status LivePoints::for_each(const Sink& sink) {
     state_->vectors = state_->impl.vectors();
     for (Slot slot = 0; slot < state_->view.slots(); ++slot)
-        QD_TRY(show(slot, sink));
-    return check_file_pages(state_->impl.options.folder);
+        QD_TRY(emit_point(slot, sink));
+    return check_mapped_pages(state_->impl.options.directory);
 }
 
-Status LivePoints::for_each_laid_out(const Sink& sink) {
-    const auto layout = state_->impl.payload_index.layout(state_->view.slots());
-    if (layout.empty()) return for_each(sink);
+Status LivePoints::for_each_in_storage_order(const Sink& sink) {
+    const auto storage_order = state_->impl.payload_index.storage_order(state_->view.slots());
+    if (storage_order.empty()) return for_each(sink);
     state_->vectors = state_->impl.vectors();
-    for (const auto slot : layout)
-        QD_TRY(show(slot, sink));
-    return check_file_pages(state_->impl.options.folder);
+    for (const auto slot : storage_order)
+        QD_TRY(emit_point(slot, sink));
+    return check_mapped_pages(state_->impl.options.directory);
 }
 
 }  // namespace qdrantd::engine

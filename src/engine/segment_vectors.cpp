@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which vectors the points of a segment may have. The configuration says it, and changes while the
 // segment lives; the log says what points have, and may be ahead of the configuration or behind it.
-// So a stored name (model/vector_lives.hpp) that the configuration removed is dropped, one that it
+// So a stored name (model/vector_generations.hpp) that the configuration removed is dropped, one that it
 // lacks yet is kept out of sight, and a new one begins without values.
 #include <algorithm>
 
@@ -15,7 +15,7 @@ namespace {
 
 Error misfit(const std::string& stored) {
     return {ErrorCode::kInternal, "an effect has a vector '" +
-                                      std::string(model::plain_name(stored)) +
+                                      std::string(model::configured_name(stored)) +
                                       "' that does not fit"};
 }
 
@@ -49,53 +49,53 @@ bool lists(const std::vector<std::shared_ptr<VectorColumn>>& all, const std::str
 std::shared_ptr<VectorColumn> Segment::Impl::make_column(const std::string& stored,
                                                          const model::VectorParams& params,
                                                          std::uint32_t number, Slot first) const {
-    const auto tuning = VectorGraphs::Tuning::of(config, std::string(model::plain_name(stored)));
+    const auto tuning = GraphManager::Tuning::of(config, std::string(model::configured_name(stored)));
     if (params.multivector)
-        return std::make_shared<MultiField>(
-            MultiField::Options{stored, number, options.folder, params}, tuning);
-    return std::make_shared<VectorField>(
-        VectorField::Options{stored, number, options.folder, params, first}, tuning);
+        return std::make_shared<MultiVectorColumn>(
+            MultiVectorColumn::Options{stored, number, options.directory, params}, tuning);
+    return std::make_shared<DenseColumn>(
+        DenseColumn::Options{stored, number, options.directory, params, first}, tuning);
 }
 
 std::shared_ptr<VectorColumn> Segment::Impl::make_column(const std::string& stored,
                                                          const model::SparseVectorParams& params,
                                                          std::uint32_t number) const {
-    return std::make_shared<SparseField>(
-        SparseField::Options{stored, number, options.folder, params});
+    return std::make_shared<SparseVectorColumn>(
+        SparseVectorColumn::Options{stored, number, options.directory, params});
 }
 
 std::shared_ptr<VectorColumn> Segment::Impl::make_configured(const std::string& stored,
                                                              std::uint32_t number,
                                                              Slot first) const {
-    const std::string name(model::plain_name(stored));
+    const std::string name(model::configured_name(stored));
     const auto& dense = config.params.vectors.by_name;
     if (const auto found = dense.find(name); found != dense.end())
         return make_column(stored, found->second, number, first);
     return make_column(stored, config.params.sparse_vectors.at(name), number);
 }
 
-void Segment::Impl::show(std::vector<std::shared_ptr<VectorColumn>> all) {
-    auto list = std::make_shared<VectorList>();
+void Segment::Impl::publish_columns(std::vector<std::shared_ptr<VectorColumn>> all) {
+    auto list = std::make_shared<VectorColumnSet>();
     for (const auto& column : all) {
-        if (state_of(config.params, column->name()) == model::VectorState::kConfigured)
-            list->shown.emplace(model::plain_name(column->name()), column.get());
+        if (vector_state(config.params, column->name()) == model::VectorState::kConfigured)
+            list->visible.emplace(model::configured_name(column->name()), column.get());
     }
     list->all = std::move(all);
-    *vector_list.lock() = std::move(list);
+    *column_set.lock() = std::move(list);
 }
 
 Status Segment::Impl::open_vectors(const SegmentManifest& manifest) {
     std::vector<std::shared_ptr<VectorColumn>> all;
     for (const auto& saved : manifest.vectors) {
         next_column = std::max(next_column, saved.file_number + 1);
-        const auto state = state_of(config.params, saved.name);
+        const auto state = vector_state(config.params, saved.name);
         // Its files go with the next checkpoint. Whether a point has one that nobody knows is found
         // out with the points.
         if (state == model::VectorState::kRemoved || state == model::VectorState::kUnknown)
             continue;
-        if (saved.kind == SegmentManifest::Kind::kKept) {
+        if (saved.kind == SegmentManifest::Kind::kUnconfigured) {
             all.push_back(
-                std::make_shared<KeptField>(saved.name, saved.file_number, options.folder));
+                std::make_shared<UnconfiguredColumn>(saved.name, saved.file_number, options.directory));
         } else if (state == model::VectorState::kConfigured) {
             all.push_back(make_configured(saved.name, saved.file_number, saved.first));
         } else if (saved.kind == SegmentManifest::Kind::kSparse) {
@@ -107,11 +107,11 @@ Status Segment::Impl::open_vectors(const SegmentManifest& manifest) {
         QD_TRY(all.back()->load(manifest));
     }
     for (auto& column : all) {
-        const auto* kept = dynamic_cast<const KeptField*>(column.get());
+        const auto* kept = dynamic_cast<const UnconfiguredColumn*>(column.get());
         if (kept == nullptr) continue;
-        if (state_of(config.params, kept->name()) != model::VectorState::kConfigured) continue;
+        if (vector_state(config.params, kept->name()) != model::VectorState::kConfigured) continue;
         next_column = std::max(next_column, kept->number() + 1);
-        QD_ASSIGN(column, settle(*kept, manifest.slots));
+        QD_ASSIGN(column, convert_unconfigured(*kept, manifest.slots));
         ++next_column;
     }
     for (const auto& stored : configured_names(config.params)) {
@@ -119,11 +119,11 @@ Status Segment::Impl::open_vectors(const SegmentManifest& manifest) {
         all.push_back(make_configured(stored, next_column++, manifest.slots));
         QD_TRY(all.back()->load(manifest));
     }
-    show(std::move(all));
+    publish_columns(std::move(all));
     return {};
 }
 
-Result<std::shared_ptr<VectorColumn>> Segment::Impl::settle(const KeptField& kept, Slot end) const {
+Result<std::shared_ptr<VectorColumn>> Segment::Impl::convert_unconfigured(const UnconfiguredColumn& kept, Slot end) const {
     Slot first = 0;
     while (first < end && !kept.has_record(first))
         ++first;
@@ -143,23 +143,23 @@ Result<std::shared_ptr<VectorColumn>> Segment::Impl::settle(const KeptField& kep
     return column;
 }
 
-Status Segment::Impl::follow_config(const model::CollectionConfig& wanted) {
+Status Segment::Impl::apply_config(const model::CollectionConfig& wanted) {
     config = wanted;
     const auto published = views.current().slots;
     const auto before = vectors();
     std::vector<std::shared_ptr<VectorColumn>> all;
     for (const auto& column : before->all) {
-        const auto state = state_of(config.params, column->name());
+        const auto state = vector_state(config.params, column->name());
         if (state == model::VectorState::kRemoved) continue;
         all.push_back(column);
         if (state != model::VectorState::kConfigured) continue;
-        if (const auto* kept = dynamic_cast<const KeptField*>(column.get())) {
-            QD_ASSIGN(all.back(), settle(*kept, staging.next_slot));
+        if (const auto* kept = dynamic_cast<const UnconfiguredColumn*>(column.get())) {
+            QD_ASSIGN(all.back(), convert_unconfigured(*kept, staging.next_slot));
             ++next_column;
-            each_live(*all.back(), [&](Slot slot) { all.back()->entered(slot); });
+            each_live(*all.back(), [&](Slot slot) { all.back()->on_point_added(slot); });
         }
         all.back()->configure(config);
-        if (auto* sparse = dynamic_cast<SparseField*>(all.back().get())) weigh(*sparse);
+        if (auto* sparse = dynamic_cast<SparseVectorColumn*>(all.back().get())) update_idf_counting(*sparse);
     }
     for (const auto& stored : configured_names(config.params)) {
         if (lists(all, stored)) continue;
@@ -170,7 +170,7 @@ Status Segment::Impl::follow_config(const model::CollectionConfig& wanted) {
             QD_TRY(column->reserve(published, staging.next_slot - 1));
         all.push_back(std::move(column));
     }
-    show(std::move(all));
+    publish_columns(std::move(all));
     return {};
 }
 
@@ -182,25 +182,25 @@ Status Segment::Impl::admit(const model::NamedVectors& named) {
             if (!known->fits(vector.value)) return misfit(vector.name);
             continue;
         }
-        const auto state = state_of(config.params, vector.name);
+        const auto state = vector_state(config.params, vector.name);
         if (state == model::VectorState::kRemoved) continue;
-        if (state != model::VectorState::kAhead) return misfit(vector.name);
-        QD_TRY(keep_name(vector.name));
+        if (state != model::VectorState::kNewerThanConfig) return misfit(vector.name);
+        QD_TRY(add_unconfigured_column(vector.name));
     }
     return {};
 }
 
-Result<VectorColumn*> Segment::Impl::keep_name(const std::string& stored) {
+Result<VectorColumn*> Segment::Impl::add_unconfigured_column(const std::string& stored) {
     auto all = vectors()->all;
-    auto kept = std::make_shared<KeptField>(stored, next_column++, options.folder);
+    auto kept = std::make_shared<UnconfiguredColumn>(stored, next_column++, options.directory);
     if (reserved_slots > 0) QD_TRY(kept->reserve(0, reserved_slots - 1));
     all.push_back(kept);
-    show(std::move(all));
+    publish_columns(std::move(all));
     return kept.get();
 }
 
-void Segment::Impl::weigh(SparseField& field) const {
-    const std::string name(model::plain_name(field.name()));
+void Segment::Impl::update_idf_counting(SparseVectorColumn& field) const {
+    const std::string name(model::configured_name(field.name()));
     const bool wanted = config.params.sparse_vectors.at(name).uses_idf();
     if (wanted == field.uses_idf()) return;
     field.set_counting(wanted);
@@ -211,15 +211,15 @@ void Segment::Impl::each_live(const VectorColumn& column,
                               const std::function<void(Slot)>& visit) const {
     const auto slots = views.current().slots;
     for (Slot slot = 0; slot < slots; ++slot) {
-        if (columns.ended.load(slot) == 0 && column.has(slot)) visit(slot);
+        if (columns.tombstoned.load(slot) == 0 && column.has(slot)) visit(slot);
     }
 }
 
 Status Segment::set_config(const model::CollectionConfig& config) {
     const std::lock_guard lock(impl_->vector_changes);
-    QD_TRY(impl_->follow_config(config));
-    impl_->hides.store(config.optimizers.prevent_unoptimized.value_or(false));
-    impl_->show_indexed();
+    QD_TRY(impl_->apply_config(config));
+    impl_->defers_points.store(config.optimizers.prevent_unoptimized.value_or(false));
+    impl_->make_indexed_visible();
     return {};
 }
 

@@ -29,8 +29,8 @@ constexpr std::size_t kPurgedBytesPerStage = 16UL << 20;
 Segment::Impl::Place Segment::Impl::place_of(const model::PointId& id) const {
     const auto staged = staging.places.find(id);
     if (staged != staging.places.end()) return {staged->second.slot, !staged->second.removed};
-    const auto slot = directory.latest(id);
-    return {slot, slot != kNoSlot && columns.ended.load(slot) == 0};
+    const auto slot = id_tracker.latest(id);
+    return {slot, slot != kNoSlot && columns.tombstoned.load(slot) == 0};
 }
 
 Slot Segment::Impl::current_slot(const model::PointId& id) const {
@@ -74,17 +74,17 @@ Status Segment::Impl::put_vectors(Slot slot, const model::NamedVectors& vectors)
     return {};
 }
 
-Status Segment::stage(OpSeq seq, const Effect& effect, store::WriteBatch& batch) {
+Status Segment::stage(OpSeq seq, const Mutation& mutation, store::WriteBatch& batch) {
     auto& impl = *impl_;
     QD_ASSERT(!impl.replaying);
     const std::lock_guard lock(impl.vector_changes);
-    if (const auto* put = std::get_if<PutPoints>(&effect)) {
+    if (const auto* put = std::get_if<PutPoints>(&mutation)) {
         QD_TRY(impl.stage_put(seq, *put, batch));
-    } else if (const auto* vectors = std::get_if<PutVectors>(&effect)) {
+    } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
         QD_TRY(impl.stage_vectors(seq, *vectors, batch));
-    } else if (const auto* remove = std::get_if<RemovePoints>(&effect)) {
+    } else if (const auto* remove = std::get_if<RemovePoints>(&mutation)) {
         QD_TRY(impl.stage_remove(seq, *remove, batch));
-    } else if (const auto* patch = std::get_if<PatchPayload>(&effect)) {
+    } else if (const auto* patch = std::get_if<PatchPayload>(&mutation)) {
         QD_TRY(impl.stage_patch(seq, *patch, batch));
     }
     return {};
@@ -112,8 +112,8 @@ Status Segment::Impl::stage_vectors(OpSeq seq, const PutVectors& put, store::Wri
 }
 
 /// Its payload stays until no reader can see it; after a crash the row tells of it.
-void Segment::Impl::end_slot(Slot slot, OpSeq seq, store::WriteBatch& batch) {
-    staging.ended.push_back({slot, seq.value});
+void Segment::Impl::tombstone_slot(Slot slot, OpSeq seq, store::WriteBatch& batch) {
+    staging.tombstoned.push_back({slot, seq.value});
     batch.put(kSlotsFamily, slot_key(options.number, slot), {});
 }
 
@@ -129,12 +129,12 @@ Status Segment::Impl::stage_new(OpSeq seq, std::vector<NewPoint> points, store::
         const auto slot = staging.next_slot++;
         const auto before = place_of(*point.id);
         if (before.lives) {
-            end_slot(before.slot, seq, batch);
+            tombstone_slot(before.slot, seq, batch);
         } else {
             ++staging.live;
         }
         columns.version.store(slot, seq.value);
-        columns.ended.store(slot, 0);
+        columns.tombstoned.store(slot, 0);
         columns.previous[slot] = before.slot;
         columns.id[slot] = *point.id;
 
@@ -153,7 +153,7 @@ Status Segment::Impl::stage_remove(OpSeq seq, const RemovePoints& remove,
     for (const auto& id : remove.ids) {
         const auto slot = current_slot(id);
         if (slot == kNoSlot) continue;
-        end_slot(slot, seq, batch);
+        tombstone_slot(slot, seq, batch);
         staging.places[id] = {slot, true};
         --staging.live;
         batch.erase(kPointsFamily, point_key(options.number, id));
@@ -216,8 +216,8 @@ Status Segment::Impl::stage_purge(std::size_t ending, store::WriteBatch& batch) 
     for (std::size_t done = 0; done < most && bytes < kPurgedBytesPerStage;) {
         std::vector<Slot> slots;
         while (slots.size() < std::min(kPurgedPerRead, most - done) &&
-               slots.size() < ended.size() && ended[slots.size()].seq <= oldest) {
-            slots.push_back(ended[slots.size()].slot);
+               slots.size() < tombstoned.size() && tombstoned[slots.size()].seq <= oldest) {
+            slots.push_back(tombstoned[slots.size()].slot);
         }
         if (slots.empty()) return {};
         QD_ASSIGN(auto old, payloads.get_many(slots));
@@ -226,7 +226,7 @@ Status Segment::Impl::stage_purge(std::size_t ending, store::WriteBatch& batch) 
             batch.erase(kSlotsFamily, slot_key(options.number, slots[i]));
             bytes += old[i].size();
             staging.purged.push_back({slots[i], std::move(old[i])});
-            ended.pop_front();
+            tombstoned.pop_front();
         }
         done += slots.size();
     }
@@ -254,11 +254,11 @@ void Segment::publish(OpSeq applied) {
         impl.payload_index.remove(gone.slot, gone.payload);
         dropped.push_back(gone.slot);
     }
-    impl.kept_candidates.forget();
+    impl.filter_cache.invalidate();
     for (const auto& [id, place] : staging.places) {
         if (place.slot >= before) added.push_back(place.slot);
     }
-    impl.directory.change(added, dropped);
+    impl.id_tracker.change(added, dropped);
     for (const auto& [slot, version] : staging.versions)
         impl.columns.version.store(slot, version);
 
@@ -268,27 +268,27 @@ void Segment::publish(OpSeq applied) {
         for (auto slot = before; slot < staging.next_slot; ++slot) {
             if (!column->has(slot)) continue;
             ++change;
-            column->entered(slot);
+            column->on_point_added(slot);
         }
-        for (const auto& gone : staging.ended) {
+        for (const auto& gone : staging.tombstoned) {
             if (!column->has(gone.slot)) continue;
             --change;
-            column->left(gone.slot);
+            column->on_point_removed(gone.slot);
         }
         column->count_live(change);
     }
-    if (!staging.ended.empty() || !staging.purged.empty()) {
-        const auto ended_slots = impl.ended_slots.lock();
-        for (const auto& gone : staging.ended)
-            ended_slots->add(gone.slot);
+    if (!staging.tombstoned.empty() || !staging.purged.empty()) {
+        const auto tombstoned_slots = impl.tombstoned_slots.lock();
+        for (const auto& gone : staging.tombstoned)
+            tombstoned_slots->add(gone.slot);
         for (const auto& gone : staging.purged)
-            ended_slots->remove(gone.slot);
+            tombstoned_slots->remove(gone.slot);
     }
-    for (const auto& gone : staging.ended) {
-        impl.columns.ended.store(gone.slot, gone.seq);
-        impl.ended.push_back(gone);
+    for (const auto& gone : staging.tombstoned) {
+        impl.columns.tombstoned.store(gone.slot, gone.seq);
+        impl.tombstoned.push_back(gone);
     }
-    impl.show_indexed([&] { impl.views.publish({applied, staging.next_slot, staging.live}); });
+    impl.make_indexed_visible([&] { impl.views.publish({applied, staging.next_slot, staging.live}); });
     staging.restart(staging.next_slot, staging.live);
 }
 
@@ -296,7 +296,7 @@ void Segment::discard() {
     auto& impl = *impl_;
     const std::lock_guard lock(impl.vector_changes);
     for (auto gone = impl.staging.purged.rbegin(); gone != impl.staging.purged.rend(); ++gone) {
-        impl.ended.push_front({gone->slot, impl.columns.ended.load(gone->slot)});
+        impl.tombstoned.push_front({gone->slot, impl.columns.tombstoned.load(gone->slot)});
     }
     const auto now = impl.views.current();
     impl.staging.restart(now.slots, now.live);
@@ -304,7 +304,7 @@ void Segment::discard() {
 
 bool Segment::exists(const model::PointId& id) const { return impl_->current_slot(id) != kNoSlot; }
 
-std::optional<OpSeq> Segment::written_by(const model::PointId& id) const {
+std::optional<OpSeq> Segment::last_write_seq(const model::PointId& id) const {
     const auto slot = impl_->current_slot(id);
     if (slot == kNoSlot) return std::nullopt;
     return OpSeq(impl_->columns.version.load(slot));
@@ -326,7 +326,7 @@ Result<model::NamedVectors> Segment::vectors_of(const model::PointId& id) const 
     }
     auto vectors = Impl::stored_vectors_at(*impl_->vectors(), slot);
     // They go into the log, and to other copies.
-    QD_TRY(intact());
+    QD_TRY(mapping_status());
     return vectors;
 }
 

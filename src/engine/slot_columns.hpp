@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a segment knows of every slot besides vectors and payload.
-// Thread safety: one writer; readers look at slots published to them; `ended` and `version` may
+// Thread safety: one writer; readers look at slots published to them; `tombstoned` and `version` may
 // change under them and are read with load(). Invariants: a slot's id and predecessor never change
-// once it is published; `ended` goes from 0 to a sequence number once.
+// once it is published; `tombstoned` goes from 0 to a sequence number once.
 #pragma once
 
 #include <qdrantd/common/ids.hpp>
@@ -17,14 +17,14 @@ struct SlotColumns {
     /// Sequence number of the operation that wrote the point last.
     ChunkedColumn<std::uint64_t> version;
     /// Sequence number of the operation that replaced or removed the point; 0 = it lives.
-    ChunkedColumn<std::uint64_t> ended;
+    ChunkedColumn<std::uint64_t> tombstoned;
     /// The slot the point had before, or kNoSlot. Leads a reader with an old view back in time.
     ChunkedColumn<Slot> previous;
 
     void reserve(Slot slot) {
         id.reserve(slot);
         version.reserve(slot);
-        ended.reserve(slot);
+        tombstoned.reserve(slot);
         previous.reserve(slot);
     }
     static constexpr std::size_t kBytesPerSlot =

@@ -20,29 +20,29 @@
 
 namespace qdrantd::engine {
 
-class SparseField final : public RecordField {
+class SparseVectorColumn final : public VariableLengthColumn {
   public:
-    using Lists = std::vector<std::shared_ptr<const index::SparseLists>>;
+    using Lists = std::vector<std::shared_ptr<const index::SparsePostings>>;
 
     struct Options {
         std::string name;  // as stored
         std::uint32_t number = 0;
-        std::string folder;
+        std::string directory;
         model::SparseVectorParams params;
     };
-    explicit SparseField(const Options& options);
+    explicit SparseVectorColumn(const Options& options);
 
-    [[nodiscard]] index::SparseRow row(Slot slot) const noexcept;
+    [[nodiscard]] index::SparseVectorView row(Slot slot) const noexcept;
     [[nodiscard]] bool fits(const model::VectorValue& value) const override;
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
-    void entered(Slot slot) override;
-    void left(Slot slot) override;
+    void on_point_added(Slot slot) override;
+    void on_point_removed(Slot slot) override;
 
     /// The datatype of the lists. The segment switches counting, for it knows the live points.
     void configure(const model::CollectionConfig& config) override;
-    std::size_t link(std::size_t limit, Slot end,
+    std::size_t index_pending(std::size_t limit, Slot end,
                      const std::function<bool(Slot)>& reachable) override;
     [[nodiscard]] std::size_t pending(Slot end) const override;
     [[nodiscard]] std::uint64_t indexed() const override { return live(); }
@@ -56,7 +56,7 @@ class SparseField final : public RecordField {
     [[nodiscard]] std::uint32_t count(std::uint32_t dimension) const;
     /// Begins to count, with nothing, or stops it. REQUIRES: the writer waits.
     void set_counting(bool wanted);
-    /// Of a live point that entered() did not count.
+    /// Of a live point that on_point_added() did not count.
     void count_dimensions(Slot slot);
 
   protected:
@@ -65,10 +65,10 @@ class SparseField final : public RecordField {
 
   private:
     /// Makes one list anew whose datatype is not the one that is wanted. Returns its slots.
-    std::size_t renew_one(const index::SparseLists::RowOf& row_of);
+    std::size_t rebuild_one_list(const index::SparsePostings::RowOf& row_of);
 
     std::atomic<model::Datatype> datatype_;  // of weights in lists
-    const index::SparseLists::Bounds bounds_;
+    const index::SparsePostings::Bounds bounds_;
     std::mutex building_;
     Guarded<std::shared_ptr<const Lists>> lists_;
     std::atomic<Slot> covered_{0};

@@ -20,36 +20,36 @@ constexpr std::size_t kMostScoredTimes = 2;
 /// Offers the points of lists, window by window, to the best ones.
 class ListSearch {
   public:
-    using Best = BestMatches<float>;
-    using Walk = index::SparseLists::Walk;
-    ListSearch(const SparseField& field, const index::SparseQuery& query,
+    using Best = FilteredTopK<float>;
+    using QueryLists = index::SparsePostings::QueryLists;
+    ListSearch(const SparseVectorColumn& field, const index::SparseQuery& query,
                std::optional<float> threshold, Best& best)
         : field_(field), query_(query), threshold_(threshold), best_(best) {}
 
     /// Returns how many points were scored.
-    std::size_t search(const index::SparseLists& lists, const Walk& walk) {
+    std::size_t search(const index::SparsePostings& lists, const QueryLists& query_lists) {
         // Marking each entry costs more than looking at all sums once there are so many.
         constexpr std::size_t kSlotsPerEntry = 8;
-        const bool many = walk.entries * kSlotsPerEntry > lists.end() - lists.begin();
-        if (!many || !best_.bounded()) return offer_all(lists, walk);
-        const auto hits = offer_above_zero(lists, walk);
+        const bool many = query_lists.entries * kSlotsPerEntry > lists.end() - lists.begin();
+        if (!many || !best_.bounded()) return offer_all(lists, query_lists);
+        const auto hits = offer_above_zero(lists, query_lists);
         // Points that share a dimension count with products of 0 and below, too, where there are
         // too few others.
         if (threshold_.value_or(-1) >= 0 || best_.least().value_or(0) > 0) return hits;
-        return offer_all(lists, walk, [](float product) { return !(product > 0); });
+        return offer_all(lists, query_lists, [](float product) { return !(product > 0); });
     }
 
   private:
-    std::size_t offer_above_zero(const index::SparseLists& lists, const Walk& walk) {
+    std::size_t offer_above_zero(const index::SparsePostings& lists, const QueryLists& query_lists) {
         // Of the best so far, the window has its share; some times as many have bounds like theirs.
         constexpr std::size_t kScoredPerBest = 4;
         const std::size_t slots = lists.end() - lists.begin();
         const std::size_t expected = kScoredPerBest * best_.limit() * slots / lists.end();
-        const std::size_t most = walk.in_columns / kEntriesPerPoint;
-        const bool is_bounded = expected < most && lists.bound(walk, known_bar(), bounds_);
+        const std::size_t most = query_lists.in_columns / kEntriesPerPoint;
+        const bool is_bounded = expected < most && lists.bound(query_lists, known_bar(), bounds_);
         std::size_t scored = 0;
         if (is_bounded && offer_by_bounds(kMostScoredTimes * most, scored)) return scored;
-        return lists.each_from(bar(), walk, scores_, [&](Slot slot, float product) {
+        return lists.each_hit_above(bar(), query_lists, scores_, [&](Slot slot, float product) {
             if (!is_bounded || !bounds_.was_taken(slot)) offer(slot, product);
             return bar();
         });
@@ -57,14 +57,14 @@ class ListSearch {
     /// False where more than `most` points would have to be scored, as where many are equal.
     bool offer_by_bounds(std::size_t most, std::size_t& scored) {
         while (bounds_.take(bar(), slots_)) {
-            std::erase_if(slots_, [&](Slot slot) { return !best_.takes(slot); });
+            std::erase_if(slots_, [&](Slot slot) { return !best_.is_eligible(slot); });
             scored += slots_.size();
             if (scored > most) {
-                bounds_.put_back();
+                bounds_.undo_take();
                 return false;
             }
             for (std::size_t i = 0; i < slots_.size(); ++i) {
-                if (i + 1 < slots_.size()) fetch(field_.row(slots_[i + 1]));
+                if (i + 1 < slots_.size()) prefetch_data(field_.row(slots_[i + 1]));
                 float product = 0;
                 if (query_.dot(field_.row(slots_[i]), product) && product > 0)
                     offer(slots_[i], product);
@@ -72,24 +72,24 @@ class ListSearch {
         }
         return true;
     }
-    static void fetch(const index::SparseRow& row) {
+    static void prefetch_data(const index::SparseVectorView& row) {
         constexpr std::size_t kMostBytes = 512;
         prefetch(row.dimensions.data(), std::min(row.dimensions.size_bytes(), kMostBytes));
         prefetch(row.weights.data(), std::min(row.weights.size_bytes(), kMostBytes));
     }
     static bool any(float /*product*/) { return true; }
     template <typename Counts = bool (*)(float)>
-    std::size_t offer_all(const index::SparseLists& lists, const Walk& walk,
+    std::size_t offer_all(const index::SparsePostings& lists, const QueryLists& query_lists,
                           const Counts& counts = any) {
         std::size_t hits = 0;
-        lists.each_hit(walk, scores_, [&](Slot slot, float product) {
+        lists.each_hit(query_lists, scores_, [&](Slot slot, float product) {
             ++hits;
             if (counts(product)) offer(slot, product);
         });
         return hits;
     }
     void offer(Slot slot, float product) {
-        product = vec::finite_raw(product);
+        product = vec::clamp_similarity(product);
         if (!threshold_ || product > *threshold_) best_.offer(slot, product);
     }
     /// Smaller products do not count; 0 where all above it do.
@@ -101,50 +101,50 @@ class ListSearch {
         return std::max(known_bar(), std::numeric_limits<float>::denorm_min());
     }
 
-    const SparseField& field_;
+    const SparseVectorColumn& field_;
     const index::SparseQuery& query_;
     const std::optional<float> threshold_;
     Best& best_;
-    index::SparseLists::Scores scores_;
+    index::SparsePostings::Scores scores_;
     index::SparseBounds bounds_;
     std::vector<Slot> slots_;
 };
 
 }  // namespace
 
-Result<std::vector<BestMatches<float>::Entry>> search_sparse(
-    const Segment::Impl& segment, const ReadView& view, const SparseField& field,
+Result<std::vector<FilteredTopK<float>::Entry>> search_sparse(
+    const Segment::Impl& segment, const ReadView& view, const SparseVectorColumn& field,
     const model::SparseVector& query, PointFilter* filter, std::size_t limit,
     std::optional<float> threshold, DeadlineCheck& deadline) {
-    BestMatches<float> best(segment, view, filter, limit, deadline);
+    FilteredTopK<float> best(segment, view, filter, limit, deadline);
     if (query.indices.empty() || limit == 0) return best.take();
-    const index::SparseRow row{query.indices, query.values};
+    const index::SparseVectorView row{query.indices, query.values};
     const index::SparseQuery pairs(row);
     auto& report = deadline.report();
-    const auto row_bytes = (sizeof(std::uint32_t) + sizeof(float)) * query.indices.size();
+    const auto encoded_bytes = (sizeof(std::uint32_t) + sizeof(float)) * query.indices.size();
     const auto note = [&](std::size_t points) {
         report.points_scored += points;
-        report.compared_bytes += points * row_bytes;
+        report.compared_bytes += points * encoded_bytes;
     };
     const auto product_of = [&](Slot slot) -> std::optional<float> {
         float product = 0;
         note(1);
         if (!field.has(slot) || !pairs.dot(field.row(slot), product)) return std::nullopt;
-        product = vec::finite_raw(product);
+        product = vec::clamp_similarity(product);
         return threshold && !(product > *threshold) ? std::nullopt : std::optional(product);
     };
     const auto lists = field.lists();
-    std::vector<index::SparseLists::Walk> walks;
+    std::vector<index::SparsePostings::QueryLists> walks;
     std::size_t entries = 0;
     for (const auto& one : *lists) {
-        walks.push_back(one->walk(row));
+        walks.push_back(one->query_lists(row));
         entries += walks.back().entries;
         QD_TRY(deadline.step(query.indices.size()));
     }
     const bool few = filter != nullptr && filter->candidates() &&
                      filter->candidates()->slots.cardinality() * kEntriesPerPoint < entries;
     report.strategy =
-        few ? model::ReadStrategy::kFilteredScan : model::ReadStrategy::kInvertedLists;
+        few ? model::ReadStrategy::kFilteredScan : model::ReadStrategy::kInvertedIndex;
     if (few) {
         QD_TRY(best.scan(product_of, 1));
         return best.take();

@@ -15,8 +15,8 @@ namespace qdrantd::engine {
 
 /// Best first. `query` is weighted already; `filter` may be null; scores pass when they are larger
 /// than `threshold`.
-Result<std::vector<BestMatches<float>::Entry>> search_sparse(
-    const Segment::Impl& segment, const ReadView& view, const SparseField& field,
+Result<std::vector<FilteredTopK<float>::Entry>> search_sparse(
+    const Segment::Impl& segment, const ReadView& view, const SparseVectorColumn& field,
     const model::SparseVector& query, PointFilter* filter, std::size_t limit,
     std::optional<float> threshold, DeadlineCheck& deadline);
 

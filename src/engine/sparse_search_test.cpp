@@ -29,7 +29,7 @@ class SparseSearchTest : public ::testing::Test {
         std::uint64_t group = 0;
     };
 
-    SparseSearchTest() : seed_(seed_of_run()), random_(seed_), s_(config()) {}
+    SparseSearchTest() : seed_(run_seed()), random_(seed_), s_(config()) {}
 
     static model::CollectionConfig config() {
         model::CollectionConfig config;
@@ -58,7 +58,7 @@ class SparseSearchTest : public ::testing::Test {
                                   payload_of_json("{\"g\":" + std::to_string(kept.group) + "}")});
         }
         s_.apply(std::move(put));
-        s_.link_all();
+        s_.index_all();
         RemovePoints gone;
         for (std::uint64_t id = 0; id < kPoints; id += 7) {
             gone.ids.emplace_back(id);
@@ -144,7 +144,7 @@ TEST_F(SparseSearchTest, ScoresFewPointsWhereBoundsTellThemApart) {
     request.limit = 3;
     model::ReadReport report;
     ASSERT_TRUE(s_->query(request, Deadline::never(), nullptr, &report).ok());
-    if (index::SparseBounds::are_fast()) {
+    if (index::SparseBounds::is_accelerated()) {
         EXPECT_LT(report.points_scored, kPoints / 10) << replay_command(seed_);
     }
 }
@@ -158,7 +158,7 @@ TEST_F(SparseSearchTest, GivesBoundsUpWhereNearlyAllAreEqual) {
         put.points.push_back({PointId(id), {{"s", points_[id].vector}}, {}});
     }
     s_.apply(std::move(put));
-    s_.link_all();
+    s_.index_all();
     expect_exact(usual, 10, {}, {});
 }
 
@@ -176,7 +176,7 @@ TEST_F(SparseSearchTest, ListsMayBeAskedForWhileOthersTakeTheirPlace) {
         for (int i = 0; i < 128; ++i)
             put.points.push_back({PointId(id++), {{"s", SparseVector{{1}, {1}}}}, {}});
         s_.apply(std::move(put));
-        s_.link_all();
+        s_.index_all();
     }
     done.store(true);
     other.join();

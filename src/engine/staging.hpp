@@ -23,7 +23,7 @@ struct Staging {
         std::string published;  // what the indexes know; of an old slot
         std::string now;
     };
-    struct Ended {
+    struct Tombstone {
         Slot slot = kNoSlot;
         std::uint64_t seq = 0;
     };
@@ -35,7 +35,7 @@ struct Staging {
     std::unordered_map<model::PointId, Place> places;
     std::unordered_map<Slot, PayloadChange> payloads;
     std::unordered_map<Slot, std::uint64_t> versions;  // of points changed in place
-    std::vector<Ended> ended;
+    std::vector<Tombstone> tombstoned;
     std::vector<Purged> purged;
     Slot next_slot = 0;
     std::uint64_t live = 0;
@@ -44,7 +44,7 @@ struct Staging {
         places.clear();
         payloads.clear();
         versions.clear();
-        ended.clear();
+        tombstoned.clear();
         purged.clear();
         next_slot = slots;
         live = points;

@@ -18,9 +18,9 @@ namespace qdrantd::engine {
 using Hit = index::ScoredSlot;
 
 /// Strict order of hits, best first.
-class BetterHit {
+class HitComparator {
   public:
-    BetterHit(const SlotColumns& columns, model::Distance distance)
+    HitComparator(const SlotColumns& columns, model::Distance distance)
         : columns_(&columns), larger_id_first_(vec::larger_is_better(distance)) {}
     bool operator()(const Hit& a, const Hit& b) const noexcept {
         if (a.raw != b.raw) return a.raw > b.raw;
@@ -36,7 +36,7 @@ class BetterHit {
 
 class TopK {
   public:
-    TopK(std::size_t k, BetterHit better) : k_(k), better_(better) {}
+    TopK(std::size_t k, HitComparator better) : k_(k), better_(better) {}
 
     void push(Hit hit) {
         if (hits_.size() < k_) {
@@ -50,7 +50,7 @@ class TopK {
     }
     [[nodiscard]] std::size_t size() const { return hits_.size(); }
     /// Whether a slot of this raw similarity could still enter.
-    [[nodiscard]] bool may_take(float raw) const {
+    [[nodiscard]] bool would_accept(float raw) const {
         return hits_.size() < k_ || (k_ > 0 && raw >= hits_.front().raw);
     }
     /// Best first; leaves nothing behind.
@@ -61,7 +61,7 @@ class TopK {
 
   private:
     const std::size_t k_;
-    const BetterHit better_;
+    const HitComparator better_;
     std::vector<Hit> hits_;  // a heap, the worst in front
 };
 

@@ -38,7 +38,7 @@ void expect_golden(const std::string& name, const std::string& text) {
 TEST(VectorChunks, BytesMatchTheGoldenFile) {
     SegmentFixture segment(config_of(3, model::Distance::kDot));
     put_rows(segment);
-    const auto bytes = store::read_file(segment.folder() + "/vec-0-0").value();
+    const auto bytes = store::read_file(segment.directory() + "/vec-0-0").value();
     ASSERT_EQ(bytes.size(), 128U);
     const auto* file = segment.manifest().find_file("vec-0-0");
     ASSERT_NE(file, nullptr);
@@ -65,8 +65,8 @@ TEST(VectorRecords, BytesMatchTheGoldenFile) {
     put(2, {{"m", model::MultiVector{3, {1, 2, 3, 4, 5, 6}}}});
     put(3, {{"s", model::SparseVector{}}});
     segment.checkpoint();
-    const auto multi = store::read_file(segment.folder() + "/rec-0-0").value();
-    const auto sparse = store::read_file(segment.folder() + "/rec-1-0").value();
+    const auto multi = store::read_file(segment.directory() + "/rec-0-0").value();
+    const auto sparse = store::read_file(segment.directory() + "/rec-1-0").value();
     expect_golden("vector_records.txt", hex_of("multi", multi) + hex_of("sparse", sparse));
 }
 
@@ -80,7 +80,7 @@ TEST(PointsFile, BytesMatchTheGoldenFile) {
     segment.apply(PutPoints{{{model::PointId(9), {}, {}}}});
     segment.apply(RemovePoints{{model::PointId(3)}});
     segment.checkpoint();
-    const auto bytes = store::read_file(segment.folder() + "/points-1").value();
+    const auto bytes = store::read_file(segment.directory() + "/points-1").value();
     const std::string_view view(bytes);
     ASSERT_EQ(view.size(), 15U + 2 * 22 + 30);
     expect_golden("points_file.txt",
@@ -95,8 +95,8 @@ TEST(VectorChunks, AMappedFileHoldsTheSameRowsAtFullLength) {
     config.params.vectors.by_name.at("").on_disk = true;
     SegmentFixture mapped(config);
     put_rows(mapped);
-    const auto rows = store::read_file(resident.folder() + "/vec-0-0").value();
-    const auto whole = store::read_file(mapped.folder() + "/vec-0-0").value();
+    const auto rows = store::read_file(resident.directory() + "/vec-0-0").value();
+    const auto whole = store::read_file(mapped.directory() + "/vec-0-0").value();
     EXPECT_EQ(whole.size(), 4U << 20);
     EXPECT_EQ(whole.substr(0, rows.size()), rows);
     EXPECT_EQ(*mapped.manifest().find_file("vec-0-0"), *resident.manifest().find_file("vec-0-0"));

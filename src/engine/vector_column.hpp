@@ -2,7 +2,7 @@
 // What all kinds of vectors of a segment have in common: the slots have a value of one name or
 // none, in memory and in files. How to use: the writer reserve()s slots, then put()s each of them,
 // in order, before they are published; what was not published may be put again. load() before
-// anything else when there are files; save_rows() at checkpoints; link() in the background where
+// anything else when there are files; save_vectors() at checkpoints; index_pending() in the background where
 // the kind has an index that grows. Thread safety: one writer; readers of published slots;
 // background work from any thread, one checkpoint at a time. Ownership: owns memory and files.
 // Errors: kIo, kInsufficientStorage; load gives kChecksum for damaged files.
@@ -24,7 +24,7 @@ namespace qdrantd::engine {
 
 class VectorColumn {
   public:
-    /// `name` as stored (model/vector_lives.hpp); `number`: in the names of its files.
+    /// `name` as stored (model/vector_generations.hpp); `number`: in the names of its files.
     VectorColumn(std::string name, std::uint32_t number)
         : name_(std::move(name)), number_(number) {}
     VectorColumn(const VectorColumn&) = delete;
@@ -61,14 +61,14 @@ class VectorColumn {
     void set_present(Slot slot, bool present) { present_[slot] = present ? 1 : 0; }
     void count_live(std::int64_t change) { live_.fetch_add(change, std::memory_order_relaxed); }
     /// A point that has it is shown to readers, or no more: for statistics of the values.
-    virtual void entered(Slot /*slot*/) {}
-    virtual void left(Slot /*slot*/) {}
+    virtual void on_point_added(Slot /*slot*/) {}
+    virtual void on_point_removed(Slot /*slot*/) {}
 
     // --- files ---
     virtual Status load(const SegmentManifest& manifest) = 0;
     /// Makes values below `slots` durable. Lists the files and the column itself in `manifest`.
-    virtual Status save_rows(Slot slots, SegmentManifest& manifest) = 0;
-    /// Before save_rows(), so that the rows cover what is indexed.
+    virtual Status save_vectors(Slot slots, SegmentManifest& manifest) = 0;
+    /// Before save_vectors(), so that the rows cover what is indexed.
     virtual Status save_graph(bool /*always*/) { return {}; }
     /// See Segment::load_some and Segment::is_verified.
     virtual Result<bool> load_some() { return false; }
@@ -79,15 +79,15 @@ class VectorColumn {
     virtual void configure(const model::CollectionConfig& config) = 0;
     /// See Segment::index_some; `end` is the number of published slots. Returns the slots it dealt
     /// with.
-    virtual std::size_t link(std::size_t /*limit*/, Slot /*end*/,
+    virtual std::size_t index_pending(std::size_t /*limit*/, Slot /*end*/,
                              const std::function<bool(Slot)>& /*reachable*/) {
         return 0;
     }
-    /// Slots that link() would still deal with.
+    /// Slots that index_pending() would still deal with.
     [[nodiscard]] virtual std::size_t pending(Slot /*end*/) const { return 0; }
     /// Few slots below this one wait for an index that is to serve them: as many as are compared
     /// one by one where there is none.
-    [[nodiscard]] virtual Slot served_until() const { return kNoSlot; }
+    [[nodiscard]] virtual Slot indexed_until() const { return kNoSlot; }
     /// Vectors that an index serves, and those that it is to serve and does not yet.
     [[nodiscard]] virtual std::uint64_t indexed() const = 0;
     [[nodiscard]] virtual std::uint64_t unindexed(Slot end) const { return pending(end); }

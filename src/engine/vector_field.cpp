@@ -20,19 +20,19 @@ namespace {
 /// a power loss may have taken something. Two checkpoints rarely write more.
 constexpr std::uint64_t kVerifiedAtOnce = std::uint64_t{64} << 20;
 
-std::string chunk_prefix(const VectorField::Options& options) {
-    return options.folder + "/vec-" + std::to_string(options.number) + "-";
+std::string chunk_prefix(const DenseColumn::Options& options) {
+    return options.directory + "/vec-" + std::to_string(options.number) + "-";
 }
 
 }  // namespace
 
-VectorField::VectorField(const Options& options, const Tuning& tuning)
-    : VectorField(options, tuning,
+DenseColumn::DenseColumn(const Options& options, const Tuning& tuning)
+    : DenseColumn(options, tuning,
                   stays_on_disk(options.params)
                       ? std::make_unique<MappedChunks>(chunk_prefix(options))
                       : nullptr) {}
 
-VectorField::VectorField(Options options, const Tuning& tuning,
+DenseColumn::DenseColumn(Options options, const Tuning& tuning,
                          std::unique_ptr<MappedChunks> mapped)
     : VectorColumn(options.name, options.number),
       options_(std::move(options)),
@@ -41,35 +41,35 @@ VectorField::VectorField(Options options, const Tuning& tuning,
              options_.params.datatype.value_or(model::Datatype::kFloat32)},
             mapped != nullptr ? std::unique_ptr<vec::ChunkSource>(std::move(mapped))
                               : vec::make_anonymous_chunks()),
-      rows_per_chunk_(vec::VectorRows::rows_per_chunk(rows_.codec())),
-      graphs_({options_.number, options_.folder, stays_on_disk(options_.params)}, rows_, tuning) {
+      vectors_per_chunk_(vec::VectorStorage::vectors_per_chunk(rows_.codec())),
+      graphs_({options_.number, options_.directory, stays_on_disk(options_.params)}, rows_, tuning) {
     self_.name = options_.name;
     self_.dimension = options_.params.size;
     self_.file_number = options_.number;
     self_.first = options_.first;
     self_.datatype = options_.params.datatype.value_or(model::Datatype::kFloat32);
-    if (model::plain_name(options_.name) != options_.name) self_.distance = distance();
+    if (model::configured_name(options_.name) != options_.name) self_.distance = distance();
 }
 
-bool VectorField::fits(const model::VectorValue& value) const {
+bool DenseColumn::fits(const model::VectorValue& value) const {
     const auto* dense = std::get_if<model::DenseVector>(&value);
     return dense != nullptr && dense->size() == dimension();
 }
 
-model::VectorValue VectorField::value(Slot slot) const {
+model::VectorValue DenseColumn::value(Slot slot) const {
     model::DenseVector vector(dimension());
     rows_.codec().decode(rows_.encoded(slot), vector.data());
     return vector;
 }
 
-Status VectorField::reserve(Slot first, Slot last) {
-    for (auto chunk = first / rows_per_chunk_; chunk <= last / rows_per_chunk_; ++chunk)
-        QD_TRY(rows_.reserve(static_cast<Slot>(chunk * rows_per_chunk_)));
+Status DenseColumn::reserve(Slot first, Slot last) {
+    for (auto chunk = first / vectors_per_chunk_; chunk <= last / vectors_per_chunk_; ++chunk)
+        QD_TRY(rows_.reserve(static_cast<Slot>(chunk * vectors_per_chunk_)));
     reserve_presence(last);
     return {};
 }
 
-Status VectorField::put(Slot slot, const model::VectorValue* value) {
+Status DenseColumn::put(Slot slot, const model::VectorValue* value) {
     set_present(slot, value != nullptr);
     if (value == nullptr) return {};
     const auto& vector = std::get<model::DenseVector>(*value);
@@ -78,18 +78,18 @@ Status VectorField::put(Slot slot, const model::VectorValue* value) {
     return {};
 }
 
-std::string VectorField::chunk_name(std::size_t chunk) const {
+std::string DenseColumn::chunk_name(std::size_t chunk) const {
     return "vec-" + std::to_string(options_.number) + "-" + std::to_string(chunk);
 }
 
-std::span<std::byte> VectorField::chunk_bytes(std::size_t chunk, Slot slots) {
-    const auto first = chunk * rows_per_chunk_;
-    const auto rows = std::min<std::size_t>(rows_per_chunk_, slots - first);
+std::span<std::byte> DenseColumn::chunk_bytes(std::size_t chunk, Slot slots) {
+    const auto first = chunk * vectors_per_chunk_;
+    const auto rows = std::min<std::size_t>(vectors_per_chunk_, slots - first);
     auto* begin = const_cast<std::byte*>(rows_.encoded(static_cast<Slot>(first)));
-    return {begin, rows * rows_.codec().row_bytes()};
+    return {begin, rows * rows_.codec().encoded_bytes()};
 }
 
-Status VectorField::load(const SegmentManifest& manifest) {
+Status DenseColumn::load(const SegmentManifest& manifest) {
     if (manifest.slots > 0) reserve_presence(manifest.slots - 1);
     const auto* saved = manifest.find_vector(name());
     if (saved == nullptr) return {};
@@ -102,26 +102,26 @@ Status VectorField::load(const SegmentManifest& manifest) {
     for (const auto& file : manifest.files)
         files.emplace(file.name, &file);
     std::vector<const SegmentManifest::File*> mapped;
-    for (auto chunk = first_chunk(); has_rows(chunk, manifest.slots); ++chunk) {
+    for (auto chunk = first_chunk(); chunk_has_vectors(chunk, manifest.slots); ++chunk) {
         const auto name = chunk_name(chunk);
         const auto found = files.find(name);
-        const auto first = static_cast<Slot>(chunk * rows_per_chunk_);
-        const auto rows = std::min<std::size_t>(rows_per_chunk_, manifest.slots - first);
-        if (found == files.end() || found->second->bytes != rows * rows_.codec().row_bytes())
+        const auto first = static_cast<Slot>(chunk * vectors_per_chunk_);
+        const auto rows = std::min<std::size_t>(vectors_per_chunk_, manifest.slots - first);
+        if (found == files.end() || found->second->bytes != rows * rows_.codec().encoded_bytes())
             return Error{ErrorCode::kChecksum, "the manifest does not cover " + name};
         const auto& file = *found->second;
         // Before it is mapped, which gives every file its full length.
-        QD_TRY(check_length(options_.folder, file));
+        QD_TRY(check_length(options_.directory, file));
         std::span<const std::byte> saved_rows;
-        if (rows == rows_per_chunk_ && mapped_ == nullptr) {
-            saved_rows = saved_chunks_.map(options_.folder, file, first);
+        if (rows == vectors_per_chunk_ && mapped_ == nullptr) {
+            saved_rows = startup_chunks_.map(options_.directory, file, first);
             if (!saved_rows.empty()) rows_.set_chunk(first, saved_rows);
         }
         QD_TRY(reserve(first, static_cast<Slot>(first + rows - 1)));
         if (mapped_ != nullptr || !saved_rows.empty()) {
             mapped.push_back(&file);
         } else {
-            QD_TRY(read_verified(options_.folder + "/" + file.name, file,
+            QD_TRY(read_verified(options_.directory + "/" + file.name, file,
                                  chunk_bytes(chunk, manifest.slots)));
         }
         row_files_.push_back(file);
@@ -138,7 +138,7 @@ Status VectorField::load(const SegmentManifest& manifest) {
     const auto verify = [&, this]() -> Status {
         // By reading, which says what the disk refuses and why.
         for (auto i = next++; i < mapped.size(); i = next++)
-            QD_TRY(verify_file(options_.folder, *mapped[i]));
+            QD_TRY(verify_file(options_.directory, *mapped[i]));
         return {};
     };
     // Beside the graph; this thread takes its share once that is loaded, and everything where there
@@ -151,41 +151,41 @@ Status VectorField::load(const SegmentManifest& manifest) {
     return verified;
 }
 
-bool VectorField::leaves_memory() const {
+bool DenseColumn::offloads_to_disk() const {
     if (mapped_ != nullptr) return false;
     if (tuning().quantization) return true;
     const auto graph = this->graph();
-    return graph != nullptr && graph->index().has_codes();
+    return graph != nullptr && graph->index().uses_quantization();
 }
 
-Result<bool> VectorField::load_some() {
-    const auto* chunk = leaves_memory() ? nullptr : saved_chunks_.next();
+Result<bool> DenseColumn::load_some() {
+    const auto* chunk = offloads_to_disk() ? nullptr : startup_chunks_.next();
     if (chunk == nullptr) return verify_some();
     if (loading_.empty()) {
         QD_ASSIGN(loading_, rows_.new_chunk(chunk->first));
     }
-    QD_TRY(read_verified(options_.folder + "/" + chunk->file.name, chunk->file, loading_));
+    QD_TRY(read_verified(options_.directory + "/" + chunk->file.name, chunk->file, loading_));
     rows_.set_chunk(chunk->first, std::exchange(loading_, {}));
     if (!unverified_.empty() && unverified_.front().name == chunk->file.name) count_verified();
-    saved_chunks_.done();
+    startup_chunks_.done();
     return true;
 }
 
-Result<bool> VectorField::verify_some() {
+Result<bool> DenseColumn::verify_some() {
     if (unverified_.empty()) return false;
-    QD_TRY(verify_file(options_.folder, unverified_.front()));
+    QD_TRY(verify_file(options_.directory, unverified_.front()));
     count_verified();
     return true;
 }
 
-void VectorField::count_verified() {
+void DenseColumn::count_verified() {
     unverified_.pop_front();
     is_verified_ = unverified_.empty();
 }
 
-Status VectorField::save_rows(Slot slots, SegmentManifest& manifest) {
-    const bool leaves_memory = this->leaves_memory();
-    for (auto chunk = first_chunk(); has_rows(chunk, slots); ++chunk) {
+Status DenseColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
+    const bool offloads_to_disk = this->offloads_to_disk();
+    for (auto chunk = first_chunk(); chunk_has_vectors(chunk, slots); ++chunk) {
         const auto place = chunk - first_chunk();
         if (place == row_files_.size()) row_files_.push_back({chunk_name(chunk), 0, {}});
         auto& file = row_files_[place];
@@ -194,15 +194,15 @@ Status VectorField::save_rows(Slot slots, SegmentManifest& manifest) {
             if (mapped_ != nullptr) {
                 QD_TRY(mapped_->sync(chunk, content, file.bytes));
             } else {
-                QD_TRY(write_durably(options_.folder + "/" + file.name, file.bytes,
+                QD_TRY(write_durably(options_.directory + "/" + file.name, file.bytes,
                                      content.subspan(file.bytes)));
             }
             extend_checksums(file, content);
         }
-        const auto first = static_cast<Slot>(chunk * rows_per_chunk_);
-        if (leaves_memory && content.size() == rows_.chunk_bytes() && !handed_over_.has(chunk) &&
-            !saved_chunks_.holds(first, content.data()))
-            handed_over_.take_over(chunk, options_.folder, file, chunk_bytes(chunk, slots));
+        const auto first = static_cast<Slot>(chunk * vectors_per_chunk_);
+        if (offloads_to_disk && content.size() == rows_.chunk_bytes() && !offloaded_.has(chunk) &&
+            !startup_chunks_.holds(first, content.data()))
+            offloaded_.remap_to_file(chunk, options_.directory, file, chunk_bytes(chunk, slots));
         manifest.files.push_back(file);
     }
     graphs_.list(self_, manifest);
@@ -210,25 +210,25 @@ Status VectorField::save_rows(Slot slots, SegmentManifest& manifest) {
     return {};
 }
 
-void VectorField::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(Tuning::of(config, std::string(model::plain_name(name()))));
+void DenseColumn::configure(const model::CollectionConfig& config) {
+    graphs_.set_tuning(Tuning::of(config, std::string(model::configured_name(name()))));
 }
 
-std::size_t VectorField::link(std::size_t limit, Slot end,
+std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) {
-    return graphs_.link(
+    return graphs_.index_pending(
         limit, end, [&](Slot slot) { return has(slot) && reachable(slot); }, index_wanted());
 }
 
-Slot VectorField::served_until() const {
+Slot DenseColumn::indexed_until() const {
     const auto graph = this->graph();
     if (graph == nullptr || !tuning().defers(vector_bytes())) return kNoSlot;
-    return tuning().served_until(graph->floor(), dimension() * sizeof(float));
+    return tuning().indexed_until(graph->indexed_end(), dimension() * sizeof(float));
 }
 
-std::size_t VectorField::bytes() const {
+std::size_t DenseColumn::bytes() const {
     // What the files hold may leave memory at any time.
-    const auto in_files = handed_over_.bytes() + saved_chunks_.bytes();
+    const auto in_files = offloaded_.bytes() + startup_chunks_.bytes();
     const auto rows = mapped_ != nullptr ? 0 : rows_.bytes() - std::min(rows_.bytes(), in_files);
     return rows + graphs_.bytes();
 }

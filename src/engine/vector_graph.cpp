@@ -21,14 +21,14 @@ constexpr std::size_t kLeastLinked = 2048;
 
 }  // namespace
 
-VectorGraph::VectorGraph(const index::HnswOptions& options, const vec::VectorRows& rows)
+VectorGraph::VectorGraph(const index::HnswOptions& options, const vec::VectorStorage& rows)
     : options_(options), index_(std::make_unique<index::HnswIndex>(options, rows)) {}
 
 VectorGraph::VectorGraph(const index::HnswOptions& options, std::unique_ptr<index::HnswIndex> index,
-                         Slot floor)
-    : options_(options), index_(std::move(index)), next_(floor) {}
+                         Slot indexed_end)
+    : options_(options), index_(std::move(index)), next_(indexed_end) {}
 
-Slot VectorGraph::floor() const {
+Slot VectorGraph::indexed_end() const {
     const std::lock_guard lock(mutex_);
     return in_flight_.empty() ? next_ : *in_flight_.begin();
 }
@@ -50,7 +50,7 @@ void VectorGraph::finish(Claim claim) {
     changed_.notify_all();
 }
 
-bool BatchTiming::is_due(std::size_t linked, Slot next, Slot end) {
+bool BulkBuildPolicy::is_due(std::size_t linked, Slot next, Slot end) {
     if (end != end_) {
         end_ = end;
         next_ = next;
@@ -65,26 +65,26 @@ std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
                                                        const std::function<bool(Slot)>& wanted) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return !changing_batch_; });
-    if (batch_ != nullptr || inserts_always_) return batch_;
+    if (batch_ != nullptr || bulk_build_disabled_) return batch_;
     if (!timing_.is_due(index_->size(), next_, end)) return nullptr;
     changing_batch_ = true;
     changed_.wait(lock, [&] { return in_flight_.empty(); });
     const Claim claim{next_, end};
     lock.unlock();
-    std::shared_ptr<index::LinkBatch> links;
+    std::shared_ptr<index::BulkBuild> build;
     // Without memory for it they are inserted.
     try {
         std::vector<Slot> slots;
         for (Slot slot = claim.begin; slot < claim.end; ++slot) {
             if (wanted(slot)) slots.push_back(slot);
         }
-        links = index_->begin_batch(std::move(slots));
+        build = index_->begin_bulk_build(std::move(slots));
     } catch (const std::bad_alloc&) {
-        links.reset();
+        build.reset();
     }
     lock.lock();
-    if (links != nullptr) batch_ = std::make_shared<Batch>(Batch{std::move(links), claim});
-    inserts_always_ = batch_ == nullptr;
+    if (build != nullptr) batch_ = std::make_shared<Batch>(Batch{std::move(build), claim});
+    bulk_build_disabled_ = batch_ == nullptr;
     changing_batch_ = false;
     changed_.notify_all();
     return batch_;
@@ -94,9 +94,9 @@ std::size_t VectorGraph::work_on(const std::shared_ptr<Batch>& batch, std::size_
     const auto slots = static_cast<double>(batch->claim.end - batch->claim.begin);
     double done = 0;
     while (done < static_cast<double>(limit)) {
-        const auto share = batch->links->work();
+        const auto share = batch->build->work();
         if (!share) {
-            take_over(batch);
+            commit_batch(batch);
             break;
         }
         done += *share * slots;
@@ -104,7 +104,7 @@ std::size_t VectorGraph::work_on(const std::shared_ptr<Batch>& batch, std::size_
     return std::max<std::size_t>(1, static_cast<std::size_t>(done));
 }
 
-void VectorGraph::take_over(const std::shared_ptr<Batch>& batch) {
+void VectorGraph::commit_batch(const std::shared_ptr<Batch>& batch) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return !changing_batch_; });
     if (batch_ != batch) return;
@@ -113,17 +113,17 @@ void VectorGraph::take_over(const std::shared_ptr<Batch>& batch) {
     in_flight_.insert(batch->claim.begin);
     lock.unlock();
     // As with inserted slots, a graph that has a part of it is of no use.
-    const bool linked = [&]() noexcept { return index_->adopt(*batch->links); }();
+    const bool linked = [&]() noexcept { return index_->commit_bulk_build(*batch->build); }();
     lock.lock();
     in_flight_.erase(batch->claim.begin);
     if (linked) next_ = batch->claim.end;
-    inserts_always_ = !linked;
+    bulk_build_disabled_ = !linked;
     batch_.reset();
     changing_batch_ = false;
     changed_.notify_all();
 }
 
-std::size_t VectorGraph::link(std::size_t limit, Slot end,
+std::size_t VectorGraph::index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& wanted) {
     if (const auto together = batch(end, wanted)) return work_on(together, limit);
     std::size_t done = 0;

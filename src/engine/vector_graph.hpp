@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A growing HNSW graph and the account of what is linked in it. Threads claim ranges of slots in
-// order, link them and hand them back; all slots below floor() are linked, the rest is the tail
+// order, link them and hand them back; all slots below indexed_end() are linked, the rest is the tail
 // that searches scan. Where much is left beside what was linked, they work on all of it together
-// (index::LinkBatch), which joins the graph at the end. How to use: link() from background threads;
-// a search reads floor() first, then searches the graph for slots below it and scans from there.
+// (index::BulkBuild), which joins the graph at the end. How to use: index_pending() from background threads;
+// a search reads indexed_end() first, then searches the graph for slots below it and scans from there.
 // Thread safety: all methods. Ownership: owns the graph, borrows the rows.
 #pragma once
 
@@ -20,7 +20,7 @@ namespace qdrantd::engine {
 /// When so many slots wait that linking all together pays: a batch works on the linked ones, too.
 /// While slots keep coming it waits for half as many as are linked, since it would soon begin anew;
 /// once they have stopped, for a quarter. Thread safety: none.
-class BatchTiming {
+class BulkBuildPolicy {
   public:
     /// `next`: the first slot that waits; `end`: behind the last.
     bool is_due(std::size_t linked, Slot next, Slot end);
@@ -32,23 +32,23 @@ class BatchTiming {
 
 class VectorGraph {
   public:
-    VectorGraph(const index::HnswOptions& options, const vec::VectorRows& rows);
-    /// A graph that was loaded and has everything below `floor`.
+    VectorGraph(const index::HnswOptions& options, const vec::VectorStorage& rows);
+    /// A graph that was loaded and has everything below `indexed_end`.
     VectorGraph(const index::HnswOptions& options, std::unique_ptr<index::HnswIndex> index,
-                Slot floor);
+                Slot indexed_end);
 
     [[nodiscard]] const index::HnswOptions& options() const { return options_; }
     [[nodiscard]] const index::HnswIndex& index() const { return *index_; }
     /// See HnswIndex.
-    void set_codes(const index::CodeOptions& codes) { index_->set_codes(codes); }
-    std::size_t code_some(std::size_t limit) const { return index_->code_some(limit); }
+    void set_quantization(const index::QuantizationOptions& codes) { index_->set_quantization(codes); }
+    std::size_t quantize_some(std::size_t limit) const { return index_->quantize_some(limit); }
     /// Slots below are linked, or need no link.
-    [[nodiscard]] Slot floor() const;
+    [[nodiscard]] Slot indexed_end() const;
     /// Links up to `limit` of the slots below `end` that `wanted` accepts; returns how many slots
     /// it dealt with, or did as much work for. Waits while the graph is paused.
-    std::size_t link(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted);
+    std::size_t index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted);
 
-    /// Keeps link() from changing the graph as long as it lives.
+    /// Keeps index_pending() from changing the graph as long as it lives.
     class Pause {
       public:
         explicit Pause(VectorGraph& graph);
@@ -66,7 +66,7 @@ class VectorGraph {
         Slot end = 0;
     };
     struct Batch {
-        std::shared_ptr<index::LinkBatch> links;
+        std::shared_ptr<index::BulkBuild> build;
         Claim claim;
     };
     Claim claim(std::size_t limit, Slot end);
@@ -74,7 +74,7 @@ class VectorGraph {
     /// The batch to work on, begun where it is time for one; or nothing.
     std::shared_ptr<Batch> batch(Slot end, const std::function<bool(Slot)>& wanted);
     std::size_t work_on(const std::shared_ptr<Batch>& batch, std::size_t limit);
-    void take_over(const std::shared_ptr<Batch>& batch);
+    void commit_batch(const std::shared_ptr<Batch>& batch);
 
     const index::HnswOptions options_;
     const std::unique_ptr<index::HnswIndex> index_;
@@ -85,8 +85,8 @@ class VectorGraph {
     std::size_t pauses_ = 0;
     std::shared_ptr<Batch> batch_;
     bool changing_batch_ = false;  // a thread begins one, or takes it over
-    bool inserts_always_ = false;  // a batch was not possible
-    BatchTiming timing_;
+    bool bulk_build_disabled_ = false;  // a batch was not possible
+    BulkBuildPolicy timing_;
 };
 
 }  // namespace qdrantd::engine

@@ -24,7 +24,7 @@ class Rows {
   public:
     Rows() : rows_(kDimension, vec::make_anonymous_chunks()) {}
 
-    [[nodiscard]] const vec::VectorRows& rows() const { return rows_; }
+    [[nodiscard]] const vec::VectorStorage& rows() const { return rows_; }
     [[nodiscard]] Slot size() const { return size_; }
 
     void append(Slot count) {
@@ -47,19 +47,19 @@ class Rows {
 
   private:
     Random random_{20261};
-    vec::VectorRows rows_;
+    vec::VectorStorage rows_;
     Slot size_ = 0;
 };
 
 bool is_wanted(Slot slot) { return slot % 5 != 0; }
 
 /// Links the wanted ones of `data` by two threads.
-void link_all(VectorGraph& graph, const Rows& data) {
+void index_all(VectorGraph& graph, const Rows& data) {
     std::vector<std::jthread> threads;
     for (int i = 0; i < 2; ++i) {
         threads.emplace_back([&] {
-            while (graph.floor() < data.size())
-                graph.link(128, data.size(), is_wanted);
+            while (graph.indexed_end() < data.size())
+                graph.index_pending(128, data.size(), is_wanted);
         });
     }
 }
@@ -79,9 +79,9 @@ std::size_t count_found(const VectorGraph& graph, const Rows& data, const float*
     return found;
 }
 
-TEST(BatchTiming, WaitsForMoreWhileSlotsKeepComing) {
+TEST(BulkBuildPolicy, WaitsForMoreWhileSlotsKeepComing) {
     constexpr std::size_t kLinked = 100'000;
-    BatchTiming timing;
+    BulkBuildPolicy timing;
     EXPECT_FALSE(timing.is_due(100, 100, 90'000)) << "no codes yet";
     EXPECT_FALSE(timing.is_due(9000, 9000, 18'000)) << "few wait";
     EXPECT_TRUE(timing.is_due(kLinked, 100'000, 150'000));
@@ -95,12 +95,12 @@ TEST(VectorGraph, LinksManySlotsTogetherAndTheRestOneByOne) {
     Rows data;
     data.append(kAll);
     VectorGraph graph(index::HnswOptions(), data.rows());
-    link_all(graph, data);
-    EXPECT_EQ(graph.floor(), kAll);
+    index_all(graph, data);
+    EXPECT_EQ(graph.indexed_end(), kAll);
     EXPECT_EQ(graph.index().size(), kAll - kAll / 5);
     data.append(100);
-    link_all(graph, data);
-    EXPECT_EQ(graph.floor(), kAll + 100);
+    index_all(graph, data);
+    EXPECT_EQ(graph.indexed_end(), kAll + 100);
     std::size_t found = 0;
     std::vector<float> query(kDimension);
     for (int i = 0; i < 50; ++i) {
@@ -114,13 +114,13 @@ TEST(VectorGraph, PausesShowNothingHalfLinked) {
     Rows data;
     data.append(kAll);
     VectorGraph graph(index::HnswOptions(), data.rows());
-    const std::jthread worker([&] { link_all(graph, data); });
-    for (Slot floor = 0; floor < kAll;) {
+    const std::jthread worker([&] { index_all(graph, data); });
+    for (Slot indexed_end = 0; indexed_end < kAll;) {
         const VectorGraph::Pause pause(graph);
-        floor = graph.floor();
-        for (Slot slot = floor; slot < kAll; ++slot)
-            ASSERT_FALSE(graph.index().contains(slot)) << slot << " of " << floor;
-        ASSERT_EQ(graph.index().size(), floor - (floor + 4) / 5);
+        indexed_end = graph.indexed_end();
+        for (Slot slot = indexed_end; slot < kAll; ++slot)
+            ASSERT_FALSE(graph.index().contains(slot)) << slot << " of " << indexed_end;
+        ASSERT_EQ(graph.index().size(), indexed_end - (indexed_end + 4) / 5);
     }
 }
 

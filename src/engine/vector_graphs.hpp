@@ -2,7 +2,7 @@
 // The graph over the rows of one vector name, as its settings ask for it: the one that serves, the
 // one that is to replace it after a change of settings, and their file. Rows are named by numbers
 // that ascend as they come: those of slots, or of the rows within multivectors (inner_rows.hpp).
-// How to use: link() from background threads while pending(); load() before anything else when
+// How to use: index_pending() from background threads while pending(); load() before anything else when
 // there is a file; save() and then list() at checkpoints. Thread safety: all methods, but one
 // checkpointer at a time. Ownership: owns graphs and their files, borrows the rows. Errors: kIo,
 // kInsufficientStorage; damaged graphs and codes are dropped, and made anew.
@@ -25,11 +25,11 @@ namespace qdrantd::engine {
 /// Whether the vectors themselves are to be in mapped files rather than in memory.
 bool stays_on_disk(const model::VectorParams& params);
 
-class VectorGraphs {
+class GraphManager {
   public:
     struct Options {
         std::uint32_t number = 0;  // of the vector, in file names
-        std::string folder;
+        std::string directory;
         bool on_disk = false;  // the vectors; so are codes, unless told otherwise
     };
     /// What may change while the collection lives.
@@ -51,11 +51,11 @@ class VectorGraphs {
         [[nodiscard]] bool defers(std::uint64_t bytes) const {
             return deferral_kib != 0 && bytes > deferral_kib * 1024;
         }
-        /// See VectorColumn, where slots below `floor` are indexed and a point takes so much.
-        [[nodiscard]] Slot served_until(Slot floor, std::uint64_t point_bytes) const;
+        /// See VectorColumn, where slots below `indexed_end` are indexed and a point takes so much.
+        [[nodiscard]] Slot indexed_until(Slot indexed_end, std::uint64_t point_bytes) const;
     };
 
-    VectorGraphs(Options options, const vec::VectorRows& rows, const Tuning& tuning);
+    GraphManager(Options options, const vec::VectorStorage& rows, const Tuning& tuning);
 
     [[nodiscard]] Tuning tuning() const { return *tuning_.read(); }
     void set_tuning(const Tuning& tuning);
@@ -69,11 +69,11 @@ class VectorGraphs {
 
     /// Codes what is to be coded anew and, if it `grows`, links rows below `end` that `wanted`
     /// accepts. Returns how many rows it dealt with, `limit` at most.
-    std::size_t link(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
+    std::size_t index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
                      bool grows);
-    /// Rows below were dealt with by link().
+    /// Rows below were dealt with by index_pending().
     [[nodiscard]] Slot next() const;
-    /// Rows that link() would still deal with.
+    /// Rows that index_pending() would still deal with.
     [[nodiscard]] std::size_t pending(Slot end, bool grows) const;
 
     // --- files ---
@@ -102,18 +102,18 @@ class VectorGraphs {
         std::uint32_t ef_construct = 0;
         std::weak_ptr<VectorGraph> graph;
     };
-    Status save_links(const std::shared_ptr<VectorGraph>& graph, bool always);
+    Status save_edges(const std::shared_ptr<VectorGraph>& graph, bool always);
     [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
-    [[nodiscard]] index::CodeOptions code_options(const Tuning& tuning) const;
+    [[nodiscard]] index::QuantizationOptions quantization_options(const Tuning& tuning) const;
 
     const Options options_;
-    const vec::VectorRows& rows_;
+    const vec::VectorStorage& rows_;
     Guarded<Tuning> tuning_;
     Guarded<Graphs> graphs_;
     // Of the checkpointer.
     Saved saved_;
     std::uint64_t graph_number_ = 0;
-    CodeFiles code_files_;
+    QuantizedFiles quantized_files_;
 };
 
 }  // namespace qdrantd::engine

@@ -16,11 +16,11 @@
 
 namespace qdrantd::engine {
 
-struct VectorList {
+struct VectorColumnSet {
     /// By file number.
     std::vector<std::shared_ptr<VectorColumn>> all;
     /// Those that clients see, by the name that they use. Others wait for their configuration.
-    std::map<std::string, VectorColumn*, std::less<>> shown;
+    std::map<std::string, VectorColumn*, std::less<>> visible;
 
     /// By stored name; null: unknown.
     [[nodiscard]] VectorColumn* stored(std::string_view name) const {
@@ -30,8 +30,8 @@ struct VectorList {
         return nullptr;
     }
     [[nodiscard]] VectorColumn* find(std::string_view name) const {
-        const auto found = shown.find(name);
-        return found == shown.end() ? nullptr : found->second;
+        const auto found = visible.find(name);
+        return found == visible.end() ? nullptr : found->second;
     }
 };
 

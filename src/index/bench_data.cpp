@@ -54,7 +54,7 @@ float half_to_float(std::uint16_t half) {
     return (half & 0x8000) != 0 ? -size : size;
 }
 
-void normalise(float* row, std::size_t n) {
+void normalize(float* row, std::size_t n) {
     double sum = 0;
     for (std::size_t i = 0; i < n; ++i)
         sum += static_cast<double>(row[i]) * static_cast<double>(row[i]);
@@ -63,18 +63,18 @@ void normalise(float* row, std::size_t n) {
         row[i] *= inverse;
 }
 
-std::unique_ptr<vec::VectorRows> make_rows(std::uint32_t dimension, std::uint32_t count,
+std::unique_ptr<vec::VectorStorage> make_rows(std::uint32_t dimension, std::uint32_t count,
                                            const std::function<void(std::uint32_t, float*)>& fill) {
-    auto rows = std::make_unique<vec::VectorRows>(dimension, vec::make_anonymous_chunks());
+    auto rows = std::make_unique<vec::VectorStorage>(dimension, vec::make_anonymous_chunks());
     for (Slot slot = 0; slot < count; ++slot) {
         QD_ASSERT(rows->reserve(slot).ok());
         fill(slot, rows->mutable_row(slot));
-        normalise(rows->mutable_row(slot), dimension);
+        normalize(rows->mutable_row(slot), dimension);
     }
     return rows;
 }
 
-std::unique_ptr<vec::VectorRows> rows_of_halves(const Array& array, std::uint32_t count) {
+std::unique_ptr<vec::VectorStorage> rows_of_halves(const Array& array, std::uint32_t count) {
     const auto columns = static_cast<std::uint32_t>(array.columns);
     return make_rows(columns, count, [&](std::uint32_t row, float* out) {
         for (std::size_t i = 0; i < columns; ++i) {
@@ -94,16 +94,16 @@ void find_good_enough(BenchData& data) {
                 vec::kernels().dot(data.queries->row(q), data.rows->row(slot), data.rows->stride());
         std::nth_element(scores.begin(), scores.begin() + (kTop - 1), scores.end(),
                          std::greater<>{});
-        data.good_enough.push_back(scores[kTop - 1] - kTie);
+        data.recall_thresholds.push_back(scores[kTop - 1] - kTie);
     }
 }
 
-BenchData load_shared(const fs::path& folder, std::uint32_t limit) {
+BenchData load_shared(const fs::path& directory, std::uint32_t limit) {
     BenchData data;
     data.name = "debian packages";
-    const Array vectors = read_npy(folder / "vectors.f16.npy");
-    const Array queries = read_npy(folder / "queries.f16.npy");
-    const Array scores = read_npy(folder / "scores.f32.npy");
+    const Array vectors = read_npy(directory / "vectors.f16.npy");
+    const Array queries = read_npy(directory / "queries.f16.npy");
+    const Array scores = read_npy(directory / "scores.f32.npy");
     data.dimension = static_cast<std::uint32_t>(vectors.columns);
     data.count = std::min(limit, static_cast<std::uint32_t>(vectors.rows));
     data.query_count = static_cast<std::uint32_t>(queries.rows);
@@ -116,7 +116,7 @@ BenchData load_shared(const fs::path& folder, std::uint32_t limit) {
     for (std::size_t q = 0; q < data.query_count; ++q) {
         float score = 0;
         std::memcpy(&score, scores.bytes.data() + 4 * (q * scores.columns + kTop - 1), 4);
-        data.good_enough.push_back(score - kTie);
+        data.recall_thresholds.push_back(score - kTie);
     }
     return data;
 }
@@ -155,7 +155,7 @@ BenchData generate(std::uint32_t limit) {
     return data;
 }
 
-std::unique_ptr<vec::VectorRows> turned(const vec::VectorRows& rows, std::uint32_t count,
+std::unique_ptr<vec::VectorStorage> turned(const vec::VectorStorage& rows, std::uint32_t count,
                                         std::uint32_t dimension) {
     const std::uint32_t own = rows.dimension();
     const vec::Rotation rotation(std::max(own, dimension));
@@ -172,15 +172,15 @@ std::unique_ptr<vec::VectorRows> turned(const vec::VectorRows& rows, std::uint32
 
 BenchData load_bench_data(std::uint32_t limit, std::uint32_t dimension) {
     const char* given = std::getenv("QDRANTD_DATA");
-    const fs::path folder =
+    const fs::path directory =
         given != nullptr ? fs::path(given) : fs::path(QD_SOURCE_DIR) / "../shared/data";
     BenchData data =
-        fs::exists(folder / "vectors.f16.npy") ? load_shared(folder, limit) : generate(limit);
+        fs::exists(directory / "vectors.f16.npy") ? load_shared(directory, limit) : generate(limit);
     if (dimension == 0 || dimension == data.dimension) return data;
     data.rows = turned(*data.rows, data.count, dimension);
     data.queries = turned(*data.queries, data.query_count, dimension);
     data.dimension = dimension;
-    data.good_enough.clear();
+    data.recall_thresholds.clear();
     find_good_enough(data);
     return data;
 }

@@ -17,11 +17,11 @@ struct BenchData {
     std::string name;
     std::uint32_t dimension = 0;
     std::uint32_t count = 0;
-    std::unique_ptr<vec::VectorRows> rows;
-    std::unique_ptr<vec::VectorRows> queries;
+    std::unique_ptr<vec::VectorStorage> rows;
+    std::unique_ptr<vec::VectorStorage> queries;
     std::uint32_t query_count = 0;
     /// The exact score of the 10th neighbour of each query, less the tolerance of ties.
-    std::vector<float> good_enough;
+    std::vector<float> recall_thresholds;
 };
 
 inline constexpr std::size_t kTop = 10;

@@ -9,7 +9,7 @@ using model::ProductQuantization;
 using model::TurboQuantization;
 
 struct OptionsOf {
-    CodeOptions options;
+    QuantizationOptions options;
 
     void operator()(const model::ScalarQuantization& scalar) {
         options.reach = scalar.quantile.value_or(1);
@@ -90,7 +90,7 @@ struct OptionsOf {
 
 }  // namespace
 
-CodeOptions CodeOptions::of(const model::QuantizationConfig& config) {
+QuantizationOptions QuantizationOptions::of(const model::QuantizationConfig& config) {
     OptionsOf made;
     made.options.use = Use::kAlways;
     made.options.rotated = true;

@@ -45,10 +45,10 @@ Roaring ElementRows::slots_of(const Roaring& rows) const {
     return {slots.size(), slots.data()};
 }
 
-SlotSpan ElementRows::slots_of(const SlotSpan& rows) const {
-    if (rows.is_open()) return SlotSpan::open(slots_of(rows.sure()));
-    if (rows.is_exact()) return SlotSpan::exactly(slots_of(rows.sure()));
-    return SlotSpan::between(slots_of(rows.sure()), slots_of(rows.maybe()));
+MatchBounds ElementRows::slots_of(const MatchBounds& rows) const {
+    if (rows.is_open()) return MatchBounds::open(slots_of(rows.certain()));
+    if (rows.is_exact()) return MatchBounds::exactly(slots_of(rows.certain()));
+    return MatchBounds::between(slots_of(rows.certain()), slots_of(rows.possible()));
 }
 
 Roaring ElementRows::rows_of(const Roaring& slots) const {

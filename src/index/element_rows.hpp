@@ -43,7 +43,7 @@ class ElementRows {
     /// Slots with at least one of the rows.
     [[nodiscard]] Roaring slots_of(const Roaring& rows) const;
     /// Slots where one element satisfies what `rows` do.
-    [[nodiscard]] SlotSpan slots_of(const SlotSpan& rows) const;
+    [[nodiscard]] MatchBounds slots_of(const MatchBounds& rows) const;
     [[nodiscard]] Roaring rows_of(const Roaring& slots) const;
     [[nodiscard]] std::size_t bytes() const;
 

@@ -13,10 +13,10 @@
 
 namespace qdrantd::index {
 
-CardinalityEstimate estimate_of(const SlotSpan& span, std::uint64_t total) {
-    const auto least = span.sure().cardinality();
+CardinalityEstimate estimate_of(const MatchBounds& span, std::uint64_t total) {
+    const auto least = span.certain().cardinality();
     if (span.is_exact()) return {least, least, least};
-    const auto most = span.is_open() ? std::max(total, least) : span.maybe().cardinality();
+    const auto most = span.is_open() ? std::max(total, least) : span.possible().cardinality();
     return {least, (least + most) / 2, most};
 }
 
@@ -26,7 +26,7 @@ Result<std::shared_ptr<FieldIndex>> FieldIndex::make(const model::FieldSchema& s
         case model::FieldType::kKeyword:
             return Made(std::make_shared<KeywordIndex>(schema.prefix.value_or(false)));
         case model::FieldType::kInteger:
-            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kWhole));
+            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kIntegers));
         case model::FieldType::kFloat:
             return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kAll));
         case model::FieldType::kBool:
@@ -43,47 +43,47 @@ Result<std::shared_ptr<FieldIndex>> FieldIndex::make(const model::FieldSchema& s
     QD_ASSIGN(auto analyzer, text::Analyzer::make(schema.text.analyzer()));
     return Made(std::make_shared<TextIndex>(
         std::make_shared<const text::Analyzer>(std::move(analyzer)),
-        TextIndex::Keeps{schema.text.phrase_matching.value_or(false), schema.text.scoring}));
+        TextIndex::Features{schema.text.phrase_matching.value_or(false), schema.text.scoring}));
 }
 
-void FieldIndex::put(Slot slot, const FieldReading& reading) {
+void FieldIndex::put(Slot slot, const ExtractedField& reading) {
     std::size_t own = 0;
     bool counted = !reading.text.words.empty();
     for (const auto& value : reading.values.elements) {
         if (value.kind == model::ValueView::Kind::kNull) continue;
-        if (takes(value)) {
+        if (accepts_type(value)) {
             add(slot, value);
             ++own;
-            counted = counted || counts(value);
+            counted = counted || counts_as_indexed(value);
         } else {
-            others_.add(slot);
+            other_types_.add(slot);
         }
     }
     if (own == 0) return;
     add_text(slot, reading.text);
-    own_.add(slot);
-    if (own > 1) several_.add(slot);
+    own_type_.add(slot);
+    if (own > 1) multi_valued_.add(slot);
     if (!counted) uncounted_.add(slot);
 }
 
-void FieldIndex::remove(Slot slot, const FieldReading& reading) {
+void FieldIndex::remove(Slot slot, const ExtractedField& reading) {
     bool own = false;
     for (const auto& value : reading.values.elements) {
-        if (!takes(value)) continue;
+        if (!accepts_type(value)) continue;
         erase(slot, value);
         own = true;
     }
     if (own) erase_text(slot, reading.text);
-    own_.remove(slot);
-    others_.remove(slot);
-    several_.remove(slot);
+    own_type_.remove(slot);
+    other_types_.remove(slot);
+    multi_valued_.remove(slot);
     uncounted_.remove(slot);
 }
 
-SlotSpan FieldIndex::find(const model::Range& /*range*/) const { return others_may(); }
-SlotSpan FieldIndex::find(const model::ExactRange& /*range*/) const { return others_may(); }
-SlotSpan FieldIndex::find(const model::DatetimeRange& /*range*/) const { return others_may(); }
-SlotSpan FieldIndex::find(const GeoArea& /*area*/) const { return others_may(); }
+MatchBounds FieldIndex::find(const model::Range& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const model::ExactRange& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const model::DatetimeRange& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const GeoArea& /*area*/) const { return other_types_may_match(); }
 
 CardinalityEstimate FieldIndex::estimate(const model::Match& match) const {
     return estimate_by_finding(match);
@@ -101,7 +101,7 @@ CardinalityEstimate FieldIndex::estimate(const GeoArea& area) const {
     return estimate_by_finding(area);
 }
 
-SlotSpan FieldIndex::find_unkept(const model::Match& match) const {
+MatchBounds FieldIndex::find_by_original_text(const model::Match& match) const {
     bool by_text = std::holds_alternative<model::MatchText>(match);
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
         by_text = std::holds_alternative<std::string>(value->value);
@@ -109,28 +109,28 @@ SlotSpan FieldIndex::find_unkept(const model::Match& match) const {
         by_text = std::holds_alternative<std::vector<std::string>>(any->values);
     } else if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
         by_text = std::holds_alternative<std::vector<std::string>>(except->values);
-        if (!by_text) return own_outside();
+        if (!by_text) return except_no_own_values();
     }
-    return by_text ? any_may() : others_may();
+    return by_text ? any_value_may_match() : other_types_may_match();
 }
 
-SlotSpan FieldIndex::outside(const Roaring& in_list) const {
+MatchBounds FieldIndex::except_values(const Roaring& in_list) const {
     // A slot with one value, and that in the list, has none outside it. With several values it may.
-    Roaring sure = own_ - in_list;
-    sure |= others_;
-    Roaring maybe = in_list & several_;
-    maybe |= sure;
-    return SlotSpan::between(std::move(sure), std::move(maybe));
+    Roaring certain = own_type_ - in_list;
+    certain |= other_types_;
+    Roaring possible = in_list & multi_valued_;
+    possible |= certain;
+    return MatchBounds::between(std::move(certain), std::move(possible));
 }
 
-CardinalityEstimate FieldIndex::between_counts(std::uint64_t largest, std::uint64_t sum) const {
-    const auto most = std::min(sum, own_.cardinality());
+CardinalityEstimate FieldIndex::estimate_from_counts(std::uint64_t largest, std::uint64_t sum) const {
+    const auto most = std::min(sum, own_type_.cardinality());
     return {std::min(largest, most), most, most};
 }
 
 std::size_t FieldIndex::bytes() const {
-    return own_.getSizeInBytes(false) + others_.getSizeInBytes(false) +
-           several_.getSizeInBytes(false) + uncounted_.getSizeInBytes(false);
+    return own_type_.getSizeInBytes(false) + other_types_.getSizeInBytes(false) +
+           multi_valued_.getSizeInBytes(false) + uncounted_.getSizeInBytes(false);
 }
 
 }  // namespace qdrantd::index

@@ -26,10 +26,10 @@ namespace qdrantd::index {
 class TextIndex;
 
 /// The numbers of a span over `total` slots.
-CardinalityEstimate estimate_of(const SlotSpan& span, std::uint64_t total);
+CardinalityEstimate estimate_of(const MatchBounds& span, std::uint64_t total);
 
 /// What a payload, or one element of its array, has for one index. Kept for its memory.
-struct FieldReading {
+struct ExtractedField {
     model::PathValues values;
     TextDocument text;  // of a text index
 };
@@ -50,20 +50,20 @@ class FieldIndex {
     virtual ~FieldIndex() = default;
 
     /// Completes a reading whose values are there.
-    virtual void read(FieldReading& reading) const { reading.text.words.clear(); }
-    void put(Slot slot, const FieldReading& reading);
+    virtual void read(ExtractedField& reading) const { reading.text.words.clear(); }
+    void put(Slot slot, const ExtractedField& reading);
     /// REQUIRES: the reading that was put.
-    void remove(Slot slot, const FieldReading& reading);
+    void remove(Slot slot, const ExtractedField& reading);
 
-    /// Much comes now, and nobody asks before all of take_fillings() is settled.
-    virtual void begin_filling() {}
-    [[nodiscard]] virtual Fillings take_fillings() { return {}; }
+    /// Much comes now, and nobody asks before all of take_bulk_loads() is settled.
+    virtual void begin_bulk_load() {}
+    [[nodiscard]] virtual BulkLoads take_bulk_loads() { return {}; }
 
-    [[nodiscard]] virtual SlotSpan find(const model::Match& match) const = 0;
-    [[nodiscard]] virtual SlotSpan find(const model::Range& range) const;
-    [[nodiscard]] virtual SlotSpan find(const model::ExactRange& range) const;
-    [[nodiscard]] virtual SlotSpan find(const model::DatetimeRange& range) const;
-    [[nodiscard]] virtual SlotSpan find(const GeoArea& area) const;
+    [[nodiscard]] virtual MatchBounds find(const model::Match& match) const = 0;
+    [[nodiscard]] virtual MatchBounds find(const model::Range& range) const;
+    [[nodiscard]] virtual MatchBounds find(const model::ExactRange& range) const;
+    [[nodiscard]] virtual MatchBounds find(const model::DatetimeRange& range) const;
+    [[nodiscard]] virtual MatchBounds find(const GeoArea& area) const;
     /// Cheaper than find() where the values' own counts tell.
     [[nodiscard]] virtual CardinalityEstimate estimate(const model::Match& match) const;
     [[nodiscard]] virtual CardinalityEstimate estimate(const model::Range& range) const;
@@ -82,19 +82,19 @@ class FieldIndex {
     [[nodiscard]] virtual const TextIndex* text() const { return nullptr; }
 
     /// Slots with at least one value that counts as indexed (spec data.md §4.2).
-    [[nodiscard]] Roaring counted() const { return own_ - uncounted_; }
-    /// Their number outside `ended`.
-    [[nodiscard]] std::uint64_t points(const Roaring& ended) const {
-        return own_.cardinality() - uncounted_.cardinality() - own_.and_cardinality(ended) +
-               uncounted_.and_cardinality(ended);
+    [[nodiscard]] Roaring counted() const { return own_type_ - uncounted_; }
+    /// Their number outside `tombstoned`.
+    [[nodiscard]] std::uint64_t points(const Roaring& tombstoned) const {
+        return own_type_.cardinality() - uncounted_.cardinality() - own_type_.and_cardinality(tombstoned) +
+               uncounted_.and_cardinality(tombstoned);
     }
     [[nodiscard]] virtual std::size_t bytes() const;
 
   protected:
     /// Is the value of the type of this index?
-    [[nodiscard]] virtual bool takes(const model::ValueView& value) const = 0;
+    [[nodiscard]] virtual bool accepts_type(const model::ValueView& value) const = 0;
     /// Does a value of the own type make its slot count as indexed?
-    [[nodiscard]] virtual bool counts(const model::ValueView& /*value*/) const { return true; }
+    [[nodiscard]] virtual bool counts_as_indexed(const model::ValueView& /*value*/) const { return true; }
     virtual void add(Slot slot, const model::ValueView& value) = 0;
     virtual void erase(Slot slot, const model::ValueView& value) = 0;
     /// Of a text index: all strings together.
@@ -102,31 +102,31 @@ class FieldIndex {
     virtual void erase_text(Slot /*slot*/, const TextDocument& /*text*/) {}
 
     /// The answer to a clause that no value of the own type satisfies, but another may.
-    [[nodiscard]] SlotSpan others_may() const { return SlotSpan::between({}, others_); }
+    [[nodiscard]] MatchBounds other_types_may_match() const { return MatchBounds::between({}, other_types_); }
     /// The same where any value of the own type may satisfy it, too.
-    [[nodiscard]] SlotSpan any_may() const { return SlotSpan::between({}, own_ | others_); }
+    [[nodiscard]] MatchBounds any_value_may_match() const { return MatchBounds::between({}, own_type_ | other_types_); }
     /// The answer of an index that does not keep its strings as they were written.
-    [[nodiscard]] SlotSpan find_unkept(const model::Match& match) const;
+    [[nodiscard]] MatchBounds find_by_original_text(const model::Match& match) const;
     /// The answer to an `except` list that holds no value of the own type.
-    [[nodiscard]] SlotSpan own_outside() const { return SlotSpan::between(own_, own_ | others_); }
+    [[nodiscard]] MatchBounds except_no_own_values() const { return MatchBounds::between(own_type_, own_type_ | other_types_); }
     /// The answer to an `except` list, given the slots that have one of its values.
-    [[nodiscard]] SlotSpan outside(const Roaring& in_list) const;
+    [[nodiscard]] MatchBounds except_values(const Roaring& in_list) const;
     /// The estimate for lists of values that few slots share: of the largest and the sum of all.
-    [[nodiscard]] CardinalityEstimate between_counts(std::uint64_t largest,
+    [[nodiscard]] CardinalityEstimate estimate_from_counts(std::uint64_t largest,
                                                      std::uint64_t sum) const;
-    [[nodiscard]] bool any_several() const { return !several_.isEmpty(); }
-    [[nodiscard]] const Roaring& own() const { return own_; }
+    [[nodiscard]] bool has_multi_valued() const { return !multi_valued_.isEmpty(); }
+    [[nodiscard]] const Roaring& own() const { return own_type_; }
 
   private:
     template <typename Clause>
     [[nodiscard]] CardinalityEstimate estimate_by_finding(const Clause& clause) const {
-        return estimate_of(find(clause), own_.cardinality() + others_.cardinality());
+        return estimate_of(find(clause), own_type_.cardinality() + other_types_.cardinality());
     }
 
-    Roaring own_;        // slots with a value of the type of this index
-    Roaring others_;     // slots with a value of another type, null aside
-    Roaring several_;    // slots with more than one value of the own type
-    Roaring uncounted_;  // slots of own_ where no value counts as indexed
+    Roaring own_type_;        // slots with a value of the type of this index
+    Roaring other_types_;     // slots with a value of another type, null aside
+    Roaring multi_valued_;    // slots with more than one value of the own type
+    Roaring uncounted_;  // slots of own_type_ where no value counts as indexed
 };
 
 }  // namespace qdrantd::index

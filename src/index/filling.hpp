@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Puts in order what an index was filled with, while others may change it. How to use: take it
-// under the lock of the index (FieldIndex::take_fillings()), sort() without, settle() under the
+// under the lock of the index (FieldIndex::take_bulk_loads()), sort() without, apply_sorted() under the
 // lock again. Thread safety: one thread. Ownership: borrows the index.
 #pragma once
 
@@ -12,26 +12,26 @@
 
 namespace qdrantd::index {
 
-class Filling {
+class BulkLoad {
   public:
-    virtual ~Filling() = default;
+    virtual ~BulkLoad() = default;
     virtual void sort() = 0;
-    virtual void settle() = 0;
+    virtual void apply_sorted() = 0;
 };
-using Fillings = std::vector<std::unique_ptr<Filling>>;
+using BulkLoads = std::vector<std::unique_ptr<BulkLoad>>;
 
 template <typename Value>
-class PostingsFilling final : public Filling {
+class PostingsBulkLoad final : public BulkLoad {
   public:
-    explicit PostingsFilling(SortedPostings<Value>& list)
-        : list_(list), changes_(list.take_noted()) {}
-    void sort() override { made_ = SortedPostings<Value>::made_of(std::move(changes_)); }
-    void settle() override { list_.settle(std::move(made_)); }
+    explicit PostingsBulkLoad(SortedPostings<Value>& list)
+        : list_(list), changes_(list.take_buffered()) {}
+    void sort() override { sorted_ = SortedPostings<Value>::from_changes(std::move(changes_)); }
+    void apply_sorted() override { list_.apply_sorted(std::move(sorted_)); }
 
   private:
     SortedPostings<Value>& list_;
     typename SortedPostings<Value>::Changes changes_;
-    SortedPostings<Value> made_;
+    SortedPostings<Value> sorted_;
 };
 
 }  // namespace qdrantd::index

@@ -103,7 +103,7 @@ class Estimator {
         if (const auto* slice = std::get_if<model::SliceCondition>(&condition)) {
             return {0, total_ / std::max<std::uint64_t>(slice->total, 1), total_};
         }
-        if (const auto* arcs = std::get_if<model::HashArcsCondition>(&condition)) {
+        if (const auto* arcs = std::get_if<model::HashRangesCondition>(&condition)) {
             return bounded(0, share_of(arcs->bounds), total_);
         }
         return unknown();
@@ -162,7 +162,7 @@ class Estimator {
 
     [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
         const auto found = indexes_.find(path);
-        return found != indexes_.end() && found->second.answers() ? &found->second : nullptr;
+        return found != indexes_.end() && found->second.is_queryable() ? &found->second : nullptr;
     }
 
     [[nodiscard]] CardinalityEstimate exact(std::uint64_t n) const {
@@ -251,7 +251,7 @@ CardinalityEstimate estimate_filter(const PathIndexes& indexes, const Filter& fi
     return Estimator(indexes, total, deadline).of(filter, nullptr);
 }
 
-std::optional<CardinalityEstimate> estimate_quickly(const PathIndexes& indexes,
+std::optional<CardinalityEstimate> try_estimate_filter(const PathIndexes& indexes,
                                                     const Filter& filter, std::uint64_t total) {
     bool is_long = false;
     const auto estimate =

@@ -18,10 +18,10 @@ bool allows_zero(const model::ValuesCount& bounds) {
     return model::within(bounds, std::uint64_t{0});
 }
 
-SlotSpan conjunction(const std::vector<SlotSpan>& parts) {
-    SlotSpan all = parts.front();
+MatchBounds conjunction(const std::vector<MatchBounds>& parts) {
+    MatchBounds all = parts.front();
     for (std::size_t i = 1; i < parts.size(); ++i)
-        all = SlotSpan::both(all, parts[i]);
+        all = MatchBounds::intersect(all, parts[i]);
     return all;
 }
 
@@ -30,28 +30,28 @@ struct OfClause {
     const PathIndex& index;
     const Roaring& all;
 
-    SlotSpan operator()(const model::FieldIsEmpty& empty) const {
-        auto not_empty = SlotSpan::exactly(index.presence.not_empty());
+    MatchBounds operator()(const model::FieldIsEmpty& empty) const {
+        auto not_empty = MatchBounds::exactly(index.presence.not_empty());
         return empty.wanted ? not_empty.negated(all) : not_empty;
     }
-    SlotSpan operator()(const model::FieldIsNull& null) const {
-        auto has_null = SlotSpan::exactly(index.presence.null_elements());
+    MatchBounds operator()(const model::FieldIsNull& null) const {
+        auto has_null = MatchBounds::exactly(index.presence.null_elements());
         return null.wanted ? has_null : has_null.negated(all);
     }
-    SlotSpan operator()(const model::ValuesCount& bounds) const {
-        return SlotSpan::exactly(index.presence.with_count(bounds));
+    MatchBounds operator()(const model::ValuesCount& bounds) const {
+        return MatchBounds::exactly(index.presence.with_count(bounds));
     }
-    SlotSpan operator()(const model::GeoRadius& circle) const { return in(circle); }
-    SlotSpan operator()(const model::GeoBoundingBox& box) const { return in(box); }
-    SlotSpan operator()(const model::GeoPolygon& polygon) const { return in(polygon); }
+    MatchBounds operator()(const model::GeoRadius& circle) const { return in(circle); }
+    MatchBounds operator()(const model::GeoBoundingBox& box) const { return in(box); }
+    MatchBounds operator()(const model::GeoPolygon& polygon) const { return in(polygon); }
     template <typename Clause>
-    SlotSpan operator()(const Clause& clause) const {
+    MatchBounds operator()(const Clause& clause) const {
         return index.values->find(clause);
     }
 
   private:
     template <typename Area>
-    [[nodiscard]] SlotSpan in(const Area& area) const {
+    [[nodiscard]] MatchBounds in(const Area& area) const {
         return index.values->find(GeoArea(area));
     }
 };
@@ -77,65 +77,65 @@ bool needs_value(const model::FieldCondition& field) {
 
 const PathIndex* FilterPlanner::ready(const model::JsonPath& path) const {
     const auto found = indexes_.find(path);
-    if (found == indexes_.end() || !found->second.answers()) return nullptr;
+    if (found == indexes_.end() || !found->second.is_queryable()) return nullptr;
     // Elements are told apart only by an index of these elements.
     if (elements_ && found->second.rows.get() != elements_->rows) return nullptr;
     return &found->second;
 }
 
-SlotSpan FilterPlanner::span(const model::Filter& filter) const {
-    std::vector<SlotSpan> parts;
+MatchBounds FilterPlanner::span(const model::Filter& filter) const {
+    std::vector<MatchBounds> parts;
     for (const auto& condition : filter.must)
         parts.push_back(span(condition));
     for (const auto& condition : filter.must_not)
         parts.push_back(span(condition).negated(universe_));
     if (!filter.should.empty()) parts.push_back(any_of(filter.should));
     if (filter.min_should) {
-        std::vector<SlotSpan> options;
+        std::vector<MatchBounds> options;
         for (const auto& condition : filter.min_should->conditions)
             options.push_back(span(condition));
-        parts.push_back(SlotSpan::at_least(options, filter.min_should->min_count, universe_));
+        parts.push_back(MatchBounds::at_least(options, filter.min_should->min_count, universe_));
     }
-    return parts.empty() ? SlotSpan::exactly(universe_) : conjunction(parts);
+    return parts.empty() ? MatchBounds::exactly(universe_) : conjunction(parts);
 }
 
-SlotSpan FilterPlanner::any_of(const std::vector<model::Condition>& conditions) const {
-    SlotSpan any = span(conditions.front());
+MatchBounds FilterPlanner::any_of(const std::vector<model::Condition>& conditions) const {
+    MatchBounds any = span(conditions.front());
     for (std::size_t i = 1; i < conditions.size(); ++i)
-        any = SlotSpan::either(any, span(conditions[i]));
+        any = MatchBounds::unite(any, span(conditions[i]));
     return any;
 }
 
-SlotSpan FilterPlanner::span(const model::Condition& condition) const {
-    if (deadline_.passed()) return SlotSpan::open();
+MatchBounds FilterPlanner::span(const model::Condition& condition) const {
+    if (deadline_.passed()) return MatchBounds::open();
     if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
-        return field(whole(on->key), *on);
+        return field(full_path(on->key), *on);
     }
     if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition)) {
-        return field(whole(empty->key), {empty->key, model::FieldIsEmpty{true}});
+        return field(full_path(empty->key), {empty->key, model::FieldIsEmpty{true}});
     }
     if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
-        return field(whole(null->key), {null->key, model::FieldIsNull{true}});
+        return field(full_path(null->key), {null->key, model::FieldIsNull{true}});
     }
     if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
-        const auto array = whole(in->key);
+        const auto array = full_path(in->key);
         auto exact = elements_ ? std::nullopt : by_elements(array, *in->filter);
         if (exact && exact->is_exact()) return *exact;
         const auto bounds = nested(array, *in->filter);
-        return exact ? SlotSpan::of_same(*exact, bounds) : bounds;
+        return exact ? MatchBounds::tighten(*exact, bounds) : bounds;
     }
     if (const auto* sub = std::get_if<model::SubFilter>(&condition)) return span(*sub->filter);
-    if (elements_) return SlotSpan::exactly({});  // conditions on the point never hold there
+    if (elements_) return MatchBounds::exactly({});  // conditions on the point never hold there
     if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {
-        return SlotSpan::exactly(ids_.at(ids));
+        return MatchBounds::exactly(ids_.at(ids));
     }
-    return SlotSpan::open();  // has_vector and slice are not in the payload
+    return MatchBounds::open();  // has_vector and slice are not in the payload
 }
 
-SlotSpan FilterPlanner::field(const model::JsonPath& path,
+MatchBounds FilterPlanner::field(const model::JsonPath& path,
                               const model::FieldCondition& field) const {
     const auto* index = ready(path);
-    if (!index || deadline_.passed()) return SlotSpan::open();
+    if (!index || deadline_.passed()) return MatchBounds::open();
     if (const auto* bounds = std::get_if<model::ValuesCount>(&field.clause)) {
         return with_count(*index, *bounds);
     }
@@ -147,64 +147,64 @@ SlotSpan FilterPlanner::field(const model::JsonPath& path,
 }
 
 /// Missing values count as one of no length, but only where all are missing.
-SlotSpan FilterPlanner::with_count(const PathIndex& index, const model::ValuesCount& bounds) const {
+MatchBounds FilterPlanner::with_count(const PathIndex& index, const model::ValuesCount& bounds) const {
     const bool by_row = index.rows && !elements_;
     const auto slots_of = [&](Roaring found) {
         return by_row ? index.rows->slots_of(found) : std::move(found);
     };
     auto slots = slots_of(index.presence.with_count(bounds));
     if (allows_zero(bounds)) slots |= universe_ - slots_of(index.presence.present());
-    return SlotSpan::exactly(std::move(slots));
+    return MatchBounds::exactly(std::move(slots));
 }
 
-std::optional<SlotSpan> FilterPlanner::by_elements(const model::JsonPath& array,
+std::optional<MatchBounds> FilterPlanner::by_elements(const model::JsonPath& array,
                                                    const model::Filter& filter) const {
     for (const auto& [path, index] : indexes_) {
-        if (!index.answers() || index.schema.nested != array) continue;
+        if (!index.is_queryable() || index.schema.nested != array) continue;
         const FilterPlanner elements(*this, {index.rows.get(), array});
         return index.rows->slots_of(elements.span(filter));
     }
     return std::nullopt;
 }
 
-SlotSpan FilterPlanner::nested(const model::JsonPath& array, const model::Filter& filter) const {
-    std::vector<SlotSpan> parts;
+MatchBounds FilterPlanner::nested(const model::JsonPath& array, const model::Filter& filter) const {
+    std::vector<MatchBounds> parts;
     for (const auto& condition : filter.must)
         parts.push_back(nested(array, condition));
     if (!filter.should.empty()) parts.push_back(nested_any(array, filter.should));
     if (filter.min_should) {
-        std::vector<SlotSpan> options;
+        std::vector<MatchBounds> options;
         for (const auto& condition : filter.min_should->conditions)
             options.push_back(nested(array, condition));
-        auto part = SlotSpan::at_least(options, filter.min_should->min_count, universe_);
+        auto part = MatchBounds::at_least(options, filter.min_should->min_count, universe_);
         // More than one option asks them of the same element, as a conjunction does.
         if (filter.min_should->min_count > 1 && !part.is_open()) {
-            part = SlotSpan::between({}, part.maybe());
+            part = MatchBounds::between({}, part.possible());
         }
         parts.push_back(std::move(part));
     }
-    if (parts.empty()) return SlotSpan::open();
+    if (parts.empty()) return MatchBounds::open();
     auto all = conjunction(parts);
     if (parts.size() == 1 && filter.must_not.empty()) return all;
-    return all.is_open() ? SlotSpan::open() : SlotSpan::between({}, all.maybe());
+    return all.is_open() ? MatchBounds::open() : MatchBounds::between({}, all.possible());
 }
 
-SlotSpan FilterPlanner::nested_any(const model::JsonPath& array,
+MatchBounds FilterPlanner::nested_any(const model::JsonPath& array,
                                    const std::vector<model::Condition>& conditions) const {
-    SlotSpan any = nested(array, conditions.front());
+    MatchBounds any = nested(array, conditions.front());
     for (std::size_t i = 1; i < conditions.size(); ++i)
-        any = SlotSpan::either(any, nested(array, conditions[i]));
+        any = MatchBounds::unite(any, nested(array, conditions[i]));
     return any;
 }
 
-SlotSpan FilterPlanner::nested(const model::JsonPath& array,
+MatchBounds FilterPlanner::nested(const model::JsonPath& array,
                                const model::Condition& condition) const {
     if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
-        if (!needs_value(*on)) return SlotSpan::open();
+        if (!needs_value(*on)) return MatchBounds::open();
         const auto path = array.join(on->key);
         auto found = field(path, *on);
         const auto* index = ready(path);
-        return index && joins_texts(*index, *on) ? SlotSpan::between({}, found.maybe()) : found;
+        return index && joins_texts(*index, *on) ? MatchBounds::between({}, found.possible()) : found;
     }
     if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
         return field(array.join(null->key), {null->key, model::FieldIsNull{true}});
@@ -215,30 +215,30 @@ SlotSpan FilterPlanner::nested(const model::JsonPath& array,
     if (const auto* sub = std::get_if<model::SubFilter>(&condition)) {
         return nested(array, *sub->filter);
     }
-    if (std::holds_alternative<model::IsEmptyCondition>(condition)) return SlotSpan::open();
-    return SlotSpan::exactly({});  // conditions on the point never hold inside nested
+    if (std::holds_alternative<model::IsEmptyCondition>(condition)) return MatchBounds::open();
+    return MatchBounds::exactly({});  // conditions on the point never hold inside nested
 }
 
-void FilterPlanner::note_fields(const model::Filter& filter, const model::JsonPath* array,
+void FilterPlanner::collect_fields(const model::Filter& filter, const model::JsonPath* array,
                                 FilterFields& fields) const {
     for (const auto* conditions : {&filter.must, &filter.should, &filter.must_not}) {
         for (const auto& condition : *conditions)
-            note_field(condition, array, fields);
+            collect_field(condition, array, fields);
     }
     if (!filter.min_should) return;
     for (const auto& condition : filter.min_should->conditions)
-        note_field(condition, array, fields);
+        collect_field(condition, array, fields);
 }
 
-void FilterPlanner::note_field(const model::Condition& condition, const model::JsonPath* array,
+void FilterPlanner::collect_field(const model::Condition& condition, const model::JsonPath* array,
                                FilterFields& fields) const {
     const auto note = [&](const model::JsonPath& key) {
         const auto path = array == nullptr ? key : array->join(key);
         const auto* index = ready(path);
-        const bool answers =
+        const bool is_queryable =
             index != nullptr &&
             (array == nullptr ? !span(condition).is_open() : !nested(*array, condition).is_open());
-        if (answers) {
+        if (is_queryable) {
             fields.indexed.emplace_back(path, index->schema.type);
         } else {
             fields.unindexed.push_back(path);
@@ -249,11 +249,11 @@ void FilterPlanner::note_field(const model::Condition& condition, const model::J
         return note(empty->key);
     if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) return note(null->key);
     if (const auto* sub = std::get_if<model::SubFilter>(&condition))
-        return note_fields(*sub->filter, array, fields);
+        return collect_fields(*sub->filter, array, fields);
     const auto* in = std::get_if<model::NestedCondition>(&condition);
     if (in == nullptr) return;  // about the point, not its payload
     const auto path = array == nullptr ? in->key : array->join(in->key);
-    note_fields(*in->filter, &path, fields);
+    collect_fields(*in->filter, &path, fields);
 }
 
 }  // namespace qdrantd::index

@@ -26,9 +26,9 @@ class FilterPlanner {
                   const Deadline& deadline)
         : indexes_(indexes), universe_(universe), ids_(ids), deadline_(deadline) {}
 
-    [[nodiscard]] SlotSpan span(const model::Filter& filter) const;
+    [[nodiscard]] MatchBounds span(const model::Filter& filter) const;
     /// Adds the fields that the filter asks about. `array`: whose elements are asked, or null.
-    void note_fields(const model::Filter& filter, const model::JsonPath* array,
+    void collect_fields(const model::Filter& filter, const model::JsonPath* array,
                      FilterFields& fields) const;
 
   private:
@@ -44,28 +44,28 @@ class FilterPlanner {
           deadline_(outer.deadline_),
           elements_(std::move(elements)) {}
 
-    void note_field(const model::Condition& condition, const model::JsonPath* array,
+    void collect_field(const model::Condition& condition, const model::JsonPath* array,
                     FilterFields& fields) const;
-    [[nodiscard]] SlotSpan span(const model::Condition& condition) const;
-    [[nodiscard]] SlotSpan any_of(const std::vector<model::Condition>& conditions) const;
+    [[nodiscard]] MatchBounds span(const model::Condition& condition) const;
+    [[nodiscard]] MatchBounds any_of(const std::vector<model::Condition>& conditions) const;
     /// `path` is whole, as in all that follow.
-    [[nodiscard]] SlotSpan field(const model::JsonPath& path,
+    [[nodiscard]] MatchBounds field(const model::JsonPath& path,
                                  const model::FieldCondition& field) const;
-    [[nodiscard]] SlotSpan with_count(const PathIndex& index,
+    [[nodiscard]] MatchBounds with_count(const PathIndex& index,
                                       const model::ValuesCount& bounds) const;
     [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const;
-    [[nodiscard]] model::JsonPath whole(const model::JsonPath& key) const {
+    [[nodiscard]] model::JsonPath full_path(const model::JsonPath& key) const {
         return elements_ ? elements_->array.join(key) : key;
     }
 
     /// Where one element of the array satisfies the filter, by indexes of the elements.
-    [[nodiscard]] std::optional<SlotSpan> by_elements(const model::JsonPath& array,
+    [[nodiscard]] std::optional<MatchBounds> by_elements(const model::JsonPath& array,
                                                       const model::Filter& filter) const;
     /// The same by indexes that do not tell the elements apart: see filter_planner.cpp.
-    [[nodiscard]] SlotSpan nested(const model::JsonPath& array, const model::Filter& filter) const;
-    [[nodiscard]] SlotSpan nested(const model::JsonPath& array,
+    [[nodiscard]] MatchBounds nested(const model::JsonPath& array, const model::Filter& filter) const;
+    [[nodiscard]] MatchBounds nested(const model::JsonPath& array,
                                   const model::Condition& condition) const;
-    [[nodiscard]] SlotSpan nested_any(const model::JsonPath& array,
+    [[nodiscard]] MatchBounds nested_any(const model::JsonPath& array,
                                       const std::vector<model::Condition>& conditions) const;
 
     const PathIndexes& indexes_;
@@ -83,7 +83,7 @@ bool needs_value(const model::FieldCondition& field);
 CardinalityEstimate estimate_filter(const PathIndexes& indexes, const model::Filter& filter,
                                     std::uint64_t total, const Deadline& deadline);
 /// The same; nothing where an index would have to compare all its values.
-std::optional<CardinalityEstimate> estimate_quickly(const PathIndexes& indexes,
+std::optional<CardinalityEstimate> try_estimate_filter(const PathIndexes& indexes,
                                                     const model::Filter& filter,
                                                     std::uint64_t total);
 

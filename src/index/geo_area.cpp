@@ -91,11 +91,11 @@ GeoArea::Relation GeoArea::relate(const model::GeoRadius& circle, const GeoBox& 
     const bool is_small =
         circle.radius < std::numbers::pi / 2 * model::kEarthRadius && box.east - box.west < 91;
     const double opposite = lon > 0 ? lon - 180 : lon + 180;
-    if (!is_small || (box.west <= opposite && opposite <= box.east)) return Relation::kCut;
+    if (!is_small || (box.west <= opposite && opposite <= box.east)) return Relation::kIntersects;
     for (const double west_east : {box.west, box.east}) {
         for (const double south_north : {box.south, box.north}) {
             const auto apart = model::geo_distance(circle.center, {west_east, south_north});
-            if (!(apart < circle.radius * (1 - kMargin))) return Relation::kCut;
+            if (!(apart < circle.radius * (1 - kMargin))) return Relation::kIntersects;
         }
     }
     return Relation::kInside;
@@ -115,7 +115,7 @@ GeoArea::Relation GeoArea::relate(const model::GeoBoundingBox& area, const GeoBo
     const bool between_sides =
         crosses ? right_of_west || left_of_east : right_of_west && left_of_east;
     return between_sides && box.south > south && box.north < north ? Relation::kInside
-                                                                   : Relation::kCut;
+                                                                   : Relation::kIntersects;
 }
 
 GeoArea::Relation GeoArea::relate(const model::GeoPolygon& polygon, const GeoBox& box,
@@ -123,7 +123,7 @@ GeoArea::Relation GeoArea::relate(const model::GeoPolygon& polygon, const GeoBox
     std::erase_if(lines, [&](std::uint32_t line) {
         return !touches(lines_[line].from, lines_[line].to, box);
     });
-    if (!lines.empty()) return Relation::kCut;
+    if (!lines.empty()) return Relation::kIntersects;
     // No border runs through it, so one place speaks for all.
     const model::GeoPoint middle{std::midpoint(box.west, box.east),
                                  std::midpoint(box.south, box.north)};

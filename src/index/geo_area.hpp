@@ -23,7 +23,7 @@ class GeoArea {
     explicit GeoArea(const model::GeoBoundingBox& box) : shape_(box) {}
     explicit GeoArea(const model::GeoPolygon& polygon);
 
-    enum class Relation { kInside, kOutside, kCut };
+    enum class Relation { kInside, kOutside, kIntersects };
     /// Lines of a polygon that matter for a box and all within it; all at first.
     using Lines = std::vector<std::uint32_t>;
     [[nodiscard]] Lines all_lines() const;

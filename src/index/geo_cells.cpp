@@ -100,7 +100,7 @@ void GeoCells::remove(const model::GeoPoint& place, Slot slot) {
     if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(at.block));
 }
 
-std::uint64_t GeoCells::size_of(const Stretch& stretch) const {
+std::uint64_t GeoCells::size_of(const EntryRange& stretch) const {
     const auto& [begin, end] = stretch;
     if (begin.block == end.block) return end.entry - begin.entry;
     std::uint64_t sum = blocks_[begin.block].size() - begin.entry + end.entry;
@@ -110,7 +110,7 @@ std::uint64_t GeoCells::size_of(const Stretch& stretch) const {
 }
 
 template <typename Each>
-void GeoCells::each(const Stretch& stretch, Each each) const {
+void GeoCells::each(const EntryRange& stretch, Each each) const {
     for (auto at = stretch.begin; at != stretch.end;) {
         const auto& block = blocks_[at.block];
         each(block[at.entry]);
@@ -123,12 +123,12 @@ class GeoCells::Search {
   public:
     Search(const GeoCells& cells, const GeoArea& area) : cells_(cells), area_(area) {}
 
-    /// `inside` and `maybe` get stretches; those of `maybe` have at most `few` entries, or there
+    /// `inside` and `possible` get stretches; those of `possible` have at most `few` entries, or there
     /// was no time to divide them.
     template <typename Inside, typename Maybe>
-    void run(std::uint64_t few, Inside inside, Maybe maybe) {
-        const Stretch all{{0, 0}, {cells_.blocks_.size(), 0}};
-        visit({}, all, area_.all_lines(), few, inside, maybe);
+    void run(std::uint64_t few, Inside inside, Maybe possible) {
+        const EntryRange all{{0, 0}, {cells_.blocks_.size(), 0}};
+        visit({}, all, area_.all_lines(), few, inside, possible);
     }
     /// Whether there is time for so many steps.
     bool spend(std::size_t steps) {
@@ -139,21 +139,21 @@ class GeoCells::Search {
 
   private:
     template <typename Inside, typename Maybe>
-    void visit(const Cell& cell, const Stretch& stretch, GeoArea::Lines lines, std::uint64_t few,
-               Inside& inside, Maybe& maybe) {
+    void visit(const Cell& cell, const EntryRange& stretch, GeoArea::Lines lines, std::uint64_t few,
+               Inside& inside, Maybe& possible) {
         if (stretch.begin == stretch.end) return;
         const bool in_time = spend(area_.steps() + lines.size());
-        const auto relation = in_time ? area_.relate(cell.box(), lines) : GeoArea::Relation::kCut;
+        const auto relation = in_time ? area_.relate(cell.box(), lines) : GeoArea::Relation::kIntersects;
         if (relation == GeoArea::Relation::kOutside) return;
         if (relation == GeoArea::Relation::kInside) return inside(stretch);
         if (!in_time || cell.level == kLevels || cells_.size_of(stretch) <= few) {
-            return maybe(stretch);
+            return possible(stretch);
         }
         auto begin = stretch.begin;
         for (unsigned number = 0; number < 4; ++number) {
             auto end = stretch.end;
             if (number < 3) end = cells_.lower_bound({cell.quarter(number + 1).code(), 0, kLowest});
-            visit(cell.quarter(number), {begin, end}, lines, few, inside, maybe);
+            visit(cell.quarter(number), {begin, end}, lines, few, inside, possible);
             begin = end;
         }
     }
@@ -164,28 +164,28 @@ class GeoCells::Search {
     std::size_t steps_left_ = kSearchSteps;
 };
 
-SlotSpan GeoCells::find(const GeoArea& area) const {
-    std::vector<Slot> sure;
+MatchBounds GeoCells::find(const GeoArea& area) const {
+    std::vector<Slot> certain;
     std::vector<Slot> open;
     Search search(*this, area);
     search.run(
         kFewEntries,
-        [&](const Stretch& stretch) {
-            each(stretch, [&](const Entry& entry) { sure.push_back(entry.slot); });
+        [&](const EntryRange& stretch) {
+            each(stretch, [&](const Entry& entry) { certain.push_back(entry.slot); });
         },
-        [&](const Stretch& stretch) {
+        [&](const EntryRange& stretch) {
             each(stretch, [&](const Entry& entry) {
                 if (!search.spend(area.steps())) {
                     open.push_back(entry.slot);
                 } else if (area.contains(entry.place)) {
-                    sure.push_back(entry.slot);
+                    certain.push_back(entry.slot);
                 }
             });
         });
-    Roaring inside(sure.size(), sure.data());
-    if (open.empty()) return SlotSpan::exactly(std::move(inside));
-    auto maybe = inside | Roaring(open.size(), open.data());
-    return SlotSpan::between(std::move(inside), std::move(maybe));
+    Roaring inside(certain.size(), certain.data());
+    if (open.empty()) return MatchBounds::exactly(std::move(inside));
+    auto possible = inside | Roaring(open.size(), open.data());
+    return MatchBounds::between(std::move(inside), std::move(possible));
 }
 
 GeoCells::Bounds GeoCells::count(const GeoArea& area) const {
@@ -194,8 +194,8 @@ GeoCells::Bounds GeoCells::count(const GeoArea& area) const {
     Search(*this, area)
         .run(
             std::max(kFewEntries, size_ / kParts),
-            [&](const Stretch& stretch) { bounds.least += size_of(stretch); },
-            [&](const Stretch& stretch) { bounds.most += size_of(stretch); });
+            [&](const EntryRange& stretch) { bounds.least += size_of(stretch); },
+            [&](const EntryRange& stretch) { bounds.most += size_of(stretch); });
     bounds.most += bounds.least;
     return bounds;
 }

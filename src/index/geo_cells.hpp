@@ -26,7 +26,7 @@ class GeoCells {
     void remove(const model::GeoPoint& place, Slot slot);
     /// Slots with a place inside, as model::inside() judges; where that takes too long, with those
     /// that may have one.
-    [[nodiscard]] SlotSpan find(const GeoArea& area) const;
+    [[nodiscard]] MatchBounds find(const GeoArea& area) const;
     /// At least and at most so many places are inside. Looks at a few cells only.
     struct Bounds {
         std::uint64_t least = 0;
@@ -51,7 +51,7 @@ class GeoCells {
         std::size_t block = 0, entry = 0;
         bool operator==(const Position&) const = default;
     };
-    struct Stretch {
+    struct EntryRange {
         Position begin, end;
     };
     class Search;
@@ -59,9 +59,9 @@ class GeoCells {
     static Entry entry_of(const model::GeoPoint& place, Slot slot);
     /// The first entry that is not before this one; at the end {blocks, 0}.
     [[nodiscard]] Position lower_bound(const Entry& entry) const;
-    [[nodiscard]] std::uint64_t size_of(const Stretch& stretch) const;
+    [[nodiscard]] std::uint64_t size_of(const EntryRange& stretch) const;
     template <typename Each>
-    void each(const Stretch& stretch, Each each) const;
+    void each(const EntryRange& stretch, Each each) const;
 
     std::vector<Block> blocks_;
     std::uint64_t size_ = 0;

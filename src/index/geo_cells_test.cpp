@@ -59,7 +59,7 @@ class GeoCellsTest : public ::testing::Test {
         const GeoArea asked(area);
         const auto found = cells_.find(asked);
         ASSERT_TRUE(found.is_exact());
-        ASSERT_EQ(found.sure(), wanted) << "replay: QDRANTD_SEED=" << seed_;
+        ASSERT_EQ(found.certain(), wanted) << "replay: QDRANTD_SEED=" << seed_;
         const auto bounds = cells_.count(asked);
         ASSERT_LE(bounds.least, inside);
         ASSERT_GE(bounds.most, inside);
@@ -97,11 +97,11 @@ TEST_F(GeoCellsTest, KeepsAPlaceOnceForEachSlot) {
     cells_.add({1, 2}, 5);
     cells_.add({1, 2}, 6);
     const GeoArea around(model::GeoRadius{{1, 2}, 10});
-    EXPECT_EQ(cells_.find(around).sure(), Roaring::bitmapOf(2, 5, 6));
+    EXPECT_EQ(cells_.find(around).certain(), Roaring::bitmapOf(2, 5, 6));
     cells_.remove({1, 2}, 5);
-    EXPECT_EQ(cells_.find(around).sure(), Roaring::bitmapOf(1, 6));
+    EXPECT_EQ(cells_.find(around).certain(), Roaring::bitmapOf(1, 6));
     cells_.remove({1, 2}, 6);
-    EXPECT_TRUE(cells_.find(around).sure().isEmpty());
+    EXPECT_TRUE(cells_.find(around).certain().isEmpty());
 }
 
 }  // namespace

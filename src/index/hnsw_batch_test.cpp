@@ -19,7 +19,7 @@ namespace qdrantd::index {
 namespace {
 
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 
 constexpr Slot kFirst = 2048;
 constexpr Slot kAll = 5000;
@@ -36,7 +36,7 @@ void insert_singly(HnswIndex& index, Slot from, Slot to) {
 }
 
 void add_together(HnswIndex& index, Slot from, Slot to, unsigned threads = 1) {
-    const auto batch = index.begin_batch(slots_between(from, to));
+    const auto batch = index.begin_bulk_build(slots_between(from, to));
     ASSERT_NE(batch, nullptr);
     {
         std::vector<std::jthread> workers;
@@ -47,17 +47,17 @@ void add_together(HnswIndex& index, Slot from, Slot to, unsigned threads = 1) {
             });
         }
     }
-    ASSERT_TRUE(index.adopt(*batch));
+    ASSERT_TRUE(index.commit_bulk_build(*batch));
 }
 
-double recall_at(TestRows& data, const HnswIndex& index, std::size_t ef) {
+double recall_at(TestVectors& data, const HnswIndex& index, std::size_t ef) {
     constexpr std::size_t kTop = 10;
     std::size_t right = 0;
     std::size_t wanted = 0;
     for (int i = 0; i < 50; ++i) {
         const float* query = data.query();
         const auto exact = data.exact(query, kTop);
-        right += test::count_right(index.search(query, kTop, ef, {}), exact);
+        right += test::count_correct(index.search(query, kTop, ef, {}), exact);
         wanted += exact.size();
     }
     return static_cast<double>(right) / static_cast<double>(wanted);
@@ -74,7 +74,7 @@ class LinkedTogether : public testing::TestWithParam<Distance> {};
 TEST_P(LinkedTogether, FindsAsMuchAsAfterInserts) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(72, GetParam(), seed);
+    TestVectors data(72, GetParam(), seed);
     data.append_random(kAll);
     HnswIndex inserted(options_of(GetParam()), data.rows());
     insert_singly(inserted, 0, kAll);
@@ -113,7 +113,7 @@ class LinkBatchTest : public testing::Test {
 
     const std::uint64_t seed_ = test::test_seed();
     const testing::ScopedTrace trace_{__FILE__, __LINE__, test::replay(seed_)};
-    TestRows data_{72, Distance::kCosine, seed_};
+    TestVectors data_{72, Distance::kCosine, seed_};
     HnswIndex index_{options_of(Distance::kCosine), data_.rows()};
 };
 
@@ -129,10 +129,10 @@ TEST_F(LinkBatchTest, GoesOnWithInsertsAndIsSaved) {
     EXPECT_EQ((*loaded)->size(), kAll);
 }
 
-TEST(LinkBatch, EqualVectorsTakeOnePlace) {
+TEST(BulkBuild, EqualVectorsTakeOnePlace) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(72, Distance::kCosine, seed);
+    TestVectors data(72, Distance::kCosine, seed);
     data.append_random(kFirst);
     const std::vector<float> crowd(data.rows().row(7), data.rows().row(7) + 72);
     for (Slot slot = kFirst; slot < kAll; ++slot) {
@@ -152,7 +152,7 @@ TEST(LinkBatch, EqualVectorsTakeOnePlace) {
 
 /// Of rows like `size` others and far from the rest, as texts from one template are.
 double found_in_clusters(std::size_t size, std::uint64_t seed, bool in_batch) {
-    TestRows data(72, Distance::kCosine, seed);
+    TestVectors data(72, Distance::kCosine, seed);
     std::vector<float> centre(72);
     for (Slot slot = 0; slot < kAll; ++slot) {
         if (slot % size == 0) {
@@ -192,7 +192,7 @@ TEST(HnswIndex, TightClustersAreReached) {
 TEST(HnswIndex, OutliersThatAreInsertedLaterAreReached) {
     constexpr Slot kTogether = 8000;
     constexpr Slot kRows = 11'000;
-    TestRows data(100, Distance::kEuclid, 1);
+    TestVectors data(100, Distance::kEuclid, 1);
     for (Slot slot = 0; slot < kRows; ++slot) {
         data.append([&](float* row) {
             const double size = slot % 200 == 0 ? 0 : 1 + data.random().unit() / 4;
@@ -210,10 +210,10 @@ TEST(HnswIndex, OutliersThatAreInsertedLaterAreReached) {
     EXPECT_LE(lost, 8U);
 }
 
-TEST(LinkBatch, RowsTooLongToBeComparedAreReached) {
+TEST(BulkBuild, RowsTooLongToBeComparedAreReached) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(72, Distance::kEuclid, seed);
+    TestVectors data(72, Distance::kEuclid, seed);
     data.append_random(kFirst);
     for (Slot slot = kFirst; slot < kAll; ++slot) {
         if (slot % 300 == 0) {
@@ -229,22 +229,22 @@ TEST(LinkBatch, RowsTooLongToBeComparedAreReached) {
     EXPECT_EQ(index.search(data.query(), kAll, kAll, {}).size(), kAll);
 }
 
-TEST(LinkBatch, LeavesNothingBehindWhereMemoryIsShort) {
+TEST(BulkBuild, LeavesNothingBehindWhereMemoryIsShort) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(72, Distance::kCosine, seed);
+    TestVectors data(72, Distance::kCosine, seed);
     data.append_random(kFirst + 1);
     const std::vector<float> last(data.rows().row(kFirst), data.rows().row(kFirst) + 72);
     data.append([&](float* row) { std::copy(last.begin(), last.end(), row); });
     HnswIndex index(options_of(Distance::kCosine), data.rows());
     insert_singly(index, 0, kFirst);
-    const auto batch = index.begin_batch({kFirst + 1, kFirst});
+    const auto batch = index.begin_bulk_build({kFirst + 1, kFirst});
     ASSERT_NE(batch, nullptr);
     install_fault_handler([](std::string_view name) { return name == "index.batch"; });
     while (batch->work()) {
     }
     install_fault_handler({});
-    EXPECT_FALSE(index.adopt(*batch));
+    EXPECT_FALSE(index.commit_bulk_build(*batch));
     // Its equal was deleted meanwhile, and never comes.
     index.insert(kFirst);
     const auto hits = index.search(last.data(), 1, 64, {});
@@ -271,14 +271,14 @@ TEST_F(LinkBatchTest, SearchesGoOnBesideIt) {
     EXPECT_EQ(short_ones, 0U);
 }
 
-TEST(LinkBatch, IsNotForRowsWithoutSuitableCodes) {
-    TestRows data(72, Distance::kManhattan, 1);
+TEST(BulkBuild, IsNotForRowsWithoutSuitableCodes) {
+    TestVectors data(72, Distance::kManhattan, 1);
     data.append_random(kFirst);
     HnswIndex index(options_of(Distance::kManhattan), data.rows());
     insert_singly(index, 0, 2000);
-    EXPECT_EQ(index.begin_batch(slots_between(2000, kFirst)), nullptr);
+    EXPECT_EQ(index.begin_bulk_build(slots_between(2000, kFirst)), nullptr);
     HnswIndex empty(options_of(Distance::kCosine), data.rows());
-    EXPECT_EQ(empty.begin_batch(slots_between(0, kFirst)), nullptr);
+    EXPECT_EQ(empty.begin_bulk_build(slots_between(0, kFirst)), nullptr);
 }
 
 }  // namespace

@@ -120,10 +120,10 @@ class Bench {
 
     std::unique_ptr<Index> build(std::uint32_t ef_construct, double& seconds);
     std::unique_ptr<Index> insert(std::uint32_t ef_construct, bool codes, double& seconds);
-    std::unique_ptr<HnswlibPeer> build_peer(std::uint32_t ef_construct, double& seconds);
+    std::unique_ptr<HnswlibBaseline> build_peer(std::uint32_t ef_construct, double& seconds);
     double build_wall(std::uint32_t ef_construct, unsigned threads);
     Searcher searcher(const Index& index);
-    Searcher searcher(HnswlibPeer& peer);
+    Searcher searcher(HnswlibBaseline& peer);
     double recall(const Searcher& searcher, std::size_t ef);
     double seconds_per_pass(const Searcher& searcher, std::size_t ef);
     std::vector<double> recalls(const Searcher& searcher);
@@ -155,18 +155,18 @@ void insert_all(Slot count, unsigned threads, const std::function<void(Slot)>& i
 }
 
 /// Links all slots, by as many threads.
-void link_all(index::HnswIndex& index, Slot count, unsigned threads) {
+void index_all(index::HnswIndex& index, Slot count, unsigned threads) {
     const Slot first = std::min<Slot>(count, 2048);
     insert_all(first, threads, [&](Slot slot) { index.insert(slot); });
     std::vector<Slot> others(count - first);
     std::iota(others.begin(), others.end(), first);
-    const auto batch = index.begin_batch(std::move(others));
+    const auto batch = index.begin_bulk_build(std::move(others));
     QD_ASSERT(batch != nullptr);
     by_threads(threads, [&] {
         while (batch->work()) {
         }
     });
-    QD_ASSERT(index.adopt(*batch));
+    QD_ASSERT(index.commit_bulk_build(*batch));
 }
 
 double wall_seconds(const std::function<void()>& work) {
@@ -181,7 +181,7 @@ std::unique_ptr<Bench::Index> Bench::build(std::uint32_t ef_construct, double& s
     options.ef_construct = ef_construct;
     auto index = std::make_unique<Index>(options, *data_.rows);
     const double start = cpu_seconds();
-    link_all(*index, data_.count, 1);
+    index_all(*index, data_.count, 1);
     seconds = cpu_seconds() - start;
     return index;
 }
@@ -191,7 +191,7 @@ std::unique_ptr<Bench::Index> Bench::insert(std::uint32_t ef_construct, bool cod
     index::HnswOptions options;
     options.m = kM;
     options.ef_construct = ef_construct;
-    if (!codes) options.codes.use = index::CodeOptions::Use::kNever;
+    if (!codes) options.codes.use = index::QuantizationOptions::Use::kNever;
     auto index = std::make_unique<Index>(options, *data_.rows);
     const double start = cpu_seconds();
     for (Slot slot = 0; slot < data_.count; ++slot)
@@ -200,8 +200,8 @@ std::unique_ptr<Bench::Index> Bench::insert(std::uint32_t ef_construct, bool cod
     return index;
 }
 
-std::unique_ptr<HnswlibPeer> Bench::build_peer(std::uint32_t ef_construct, double& seconds) {
-    auto peer = std::make_unique<HnswlibPeer>(data_.dimension, data_.count, kM, ef_construct);
+std::unique_ptr<HnswlibBaseline> Bench::build_peer(std::uint32_t ef_construct, double& seconds) {
+    auto peer = std::make_unique<HnswlibBaseline>(data_.dimension, data_.count, kM, ef_construct);
     const double start = cpu_seconds();
     for (Slot slot = 0; slot < data_.count; ++slot)
         peer->insert(data_.rows->row(slot), slot);
@@ -214,7 +214,7 @@ double Bench::build_wall(std::uint32_t ef_construct, unsigned threads) {
     options.m = kM;
     options.ef_construct = ef_construct;
     Index index(options, *data_.rows);
-    return wall_seconds([&] { link_all(index, data_.count, threads); });
+    return wall_seconds([&] { index_all(index, data_.count, threads); });
 }
 
 void Bench::compare_two_threads(std::uint32_t ef_construct) {
@@ -223,7 +223,7 @@ void Bench::compare_two_threads(std::uint32_t ef_construct) {
     ours.push_back(build_wall(ef_construct, 2));
     double peer_rate = 0;
     if (options_.peer) {
-        HnswlibPeer peer(data_.dimension, data_.count, kM, ef_construct);
+        HnswlibBaseline peer(data_.dimension, data_.count, kM, ef_construct);
         const auto insert = [&](Slot slot) { peer.insert(data_.rows->row(slot), slot); };
         peer_rate = data_.count / wall_seconds([&] { insert_all(data_.count, 2, insert); });
     }
@@ -242,7 +242,7 @@ Searcher Bench::searcher(const Index& index) {
             }};
 }
 
-Searcher Bench::searcher(HnswlibPeer& peer) {
+Searcher Bench::searcher(HnswlibBaseline& peer) {
     return {[&peer](std::size_t ef) { peer.set_ef(ef); },
             [&peer, this](Slot query, std::vector<Slot>& out) {
                 peer.search(data_.queries->row(query), kTop, out);
@@ -258,7 +258,7 @@ double Bench::recall(const Searcher& searcher, std::size_t ef) {
         for (const Slot slot : found) {
             const float score = vec::kernels().dot(data_.queries->row(query), data_.rows->row(slot),
                                                    data_.rows->stride());
-            right += score >= data_.good_enough[query] ? 1U : 0U;
+            right += score >= data_.recall_thresholds[query] ? 1U : 0U;
         }
     }
     return static_cast<double>(right) / static_cast<double>(data_.query_count * kTop);
@@ -338,7 +338,7 @@ void Bench::compare(std::uint32_t ef_construct) {
     std::vector<double> ours;
     std::vector<double> theirs;
     std::unique_ptr<Index> index;
-    std::unique_ptr<HnswlibPeer> peer;
+    std::unique_ptr<HnswlibBaseline> peer;
     for (int round = 0; round < 2 * options_.build_rounds; ++round) {
         // A-B-B-A over the rounds.
         for (const bool our_turn : {round % 2 == 0, round % 2 != 0}) {

@@ -15,12 +15,12 @@ namespace qdrantd::index {
 namespace {
 
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 
 constexpr Slot kCodedRows = 3000;
 
 /// Share of the ten nearest that is found.
-double share_found(TestRows& data, const HnswIndex& index, const Scoring& scoring) {
+double share_found(TestVectors& data, const HnswIndex& index, const ScoringOptions& scoring) {
     constexpr int kQueries = 40;
     std::size_t right = 0;
     for (int i = 0; i < kQueries; ++i) {
@@ -28,7 +28,7 @@ double share_found(TestRows& data, const HnswIndex& index, const Scoring& scorin
         auto hits = index.search(query, 10, 100, {}, scoring);
         for (auto& hit : hits)
             hit.raw = data.similarity(query, hit.slot);
-        right += test::count_right(hits, data.exact(query, 10));
+        right += test::count_correct(hits, data.exact(query, 10));
     }
     return static_cast<double>(right) / (10.0 * kQueries);
 }
@@ -43,25 +43,25 @@ class Quantized : public testing::TestWithParam<Method> {};
 
 TEST_P(Quantized, FindsTheNearestWithAndWithoutRows) {
     for (const Distance distance : {Distance::kCosine, Distance::kDot, Distance::kEuclid}) {
-        TestRows data(96, distance, 5);
+        TestVectors data(96, distance, 5);
         data.append_random(kCodedRows);
         HnswOptions options;
         options.distance = distance;
-        options.codes = CodeOptions::of(GetParam().config);
+        options.codes = QuantizationOptions::of(GetParam().config);
         HnswIndex index(options, data.rows());
         for (Slot slot = 0; slot < kCodedRows; ++slot)
             index.insert(slot);
-        Scoring rescored;
+        ScoringOptions rescored;
         rescored.rescored = true;
-        Scoring by_codes;
+        ScoringOptions by_codes;
         by_codes.rescored = false;
         EXPECT_GE(share_found(data, index, by_codes), GetParam().by_codes);
         const auto found = share_found(data, index, rescored);
         EXPECT_GE(found, 0.85);
         rescored.oversampling = 1.5;
         EXPECT_GE(share_found(data, index, rescored), found) << "asked for more";
-        Scoring by_rows;
-        by_rows.ignores_codes = true;
+        ScoringOptions by_rows;
+        by_rows.ignore_quantization = true;
         EXPECT_GE(share_found(data, index, by_rows), 0.85);
     }
 }
@@ -88,15 +88,15 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& one) { return one.param.name; });
 
 TEST(HnswCodes, OfManhattanEstimateTheDistance) {
-    TestRows data(96, Distance::kManhattan, 5);
+    TestVectors data(96, Distance::kManhattan, 5);
     data.append_random(kCodedRows);
     HnswOptions options;
     options.distance = Distance::kManhattan;
-    options.codes = CodeOptions::of({Binary{}, {}, {}});
+    options.codes = QuantizationOptions::of({Binary{}, {}, {}});
     HnswIndex index(options, data.rows());
     for (Slot slot = 0; slot < kCodedRows; ++slot)
         index.insert(slot);
-    Scoring by_codes;
+    ScoringOptions by_codes;
     by_codes.rescored = false;
     EXPECT_GE(share_found(data, index, by_codes), 0.8);
     EXPECT_GE(share_found(data, index, {}), 0.85);
@@ -110,10 +110,10 @@ TEST(HnswCodes, OfManhattanEstimateTheDistance) {
 }
 
 TEST(HnswCodes, TheLengthOfAQueryDoesNotCountForCosine) {
-    TestRows data(96, Distance::kCosine, 5);
+    TestVectors data(96, Distance::kCosine, 5);
     data.append_random(kCodedRows);
     HnswOptions options;
-    options.codes = CodeOptions::of({model::ScalarQuantization{}, {}, {}});
+    options.codes = QuantizationOptions::of({model::ScalarQuantization{}, {}, {}});
     HnswIndex index(options, data.rows());
     for (Slot slot = 0; slot < kCodedRows; ++slot)
         index.insert(slot);
@@ -122,7 +122,7 @@ TEST(HnswCodes, TheLengthOfAQueryDoesNotCountForCosine) {
     for (float& number : query)
         number *= 16;
     const auto longer = index.scorer(query.data());
-    Scoring by_codes;
+    ScoringOptions by_codes;
     by_codes.rescored = false;
     const auto hits = index.search(query.data(), 10, 100, {}, by_codes);
     ASSERT_EQ(hits.size(), 10U);
@@ -133,7 +133,7 @@ TEST(HnswCodes, TheLengthOfAQueryDoesNotCountForCosine) {
 }
 
 /// Rows like the others, and some that codes have trouble with.
-void append_varied(TestRows& data, Slot count) {
+void append_varied(TestVectors& data, Slot count) {
     const std::uint32_t size = data.rows().dimension();
     data.append_random(count);
     for (const float length : {0.0F, 1e-20F, 1e-3F, 1e3F, 1e15F, 1e31F}) {
@@ -147,16 +147,16 @@ void append_varied(TestRows& data, Slot count) {
 }
 
 /// All slots that codes do not show to be below `floor`.
-std::vector<Slot> left_of(const CodeScorer& scorer, CodeScorer::Codes codes, float floor,
+std::vector<Slot> left_of(const QuantizedScorer& scorer, QuantizedScorer::Codes codes, float floor,
                           Slot size) {
     std::vector<Slot> left;
     std::vector<Slot> slots(size);
     std::iota(slots.begin(), slots.end(), Slot{0});
     for (std::size_t at = 0; at < slots.size();) {
-        const auto count = std::min(CodeScorer::kMostAtOnce, slots.size() - at);
+        const auto count = std::min(QuantizedScorer::kBatchMax, slots.size() - at);
         Slot* first = slots.data() + at;
         at += count;
-        const auto kept = scorer.sift(codes, floor, first, count, slots.size() - at);
+        const auto kept = scorer.prune(codes, floor, first, count, slots.size() - at);
         left.insert(left.end(), first, first + kept);
     }
     return left;
@@ -165,7 +165,7 @@ std::vector<Slot> left_of(const CodeScorer& scorer, CodeScorer::Codes codes, flo
 TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
     for (const Distance distance : {Distance::kCosine, Distance::kDot, Distance::kEuclid}) {
         for (const std::uint32_t size : {64U, 300U, 1536U}) {
-            TestRows data(size, distance, test::test_seed());
+            TestVectors data(size, distance, test::test_seed());
             append_varied(data, kCodedRows / 2);
             HnswOptions options;
             options.distance = distance;
@@ -173,10 +173,10 @@ TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
             HnswIndex index(options, data.rows());
             for (Slot slot = 0; slot < data.size(); ++slot)
                 index.insert(slot);
-            for (const auto codes : {CodeScorer::Codes::kCoarse, CodeScorer::Codes::kFine}) {
+            for (const auto codes : {QuantizedScorer::Codes::kCoarse, QuantizedScorer::Codes::kFine}) {
                 const float* query = data.query();
                 const auto scorer = index.scorer(query);
-                ASSERT_TRUE(scorer && scorer->has_margins());
+                ASSERT_TRUE(scorer && scorer->has_error_bounds());
                 const auto order = data.exact(query, data.size());
                 for (const std::size_t rank : {1U, 10U, 100U, 1000U}) {
                     const float floor = order[rank - 1];
@@ -195,28 +195,28 @@ TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
 }
 
 TEST(HnswCodes, ChangeWhileTheIndexServes) {
-    TestRows data(96, Distance::kCosine, 6);
+    TestVectors data(96, Distance::kCosine, 6);
     data.append_random(10000);
     HnswIndex index({}, data.rows());
     for (Slot slot = 0; slot < 9000; ++slot)
         index.insert(slot);
     const std::size_t before = index.bytes();
-    index.set_codes(CodeOptions::of({Turbo{Turbo::Bits::k1}, {}, {}}));
-    EXPECT_GT(index.code_some(0), 0U);
-    EXPECT_GT(index.code_some(1000), 0U) << "more rows than one turn codes";
+    index.set_quantization(QuantizationOptions::of({Turbo{Turbo::Bits::k1}, {}, {}}));
+    EXPECT_GT(index.quantize_some(0), 0U);
+    EXPECT_GT(index.quantize_some(1000), 0U) << "more rows than one turn codes";
     EXPECT_GE(share_found(data, index, {}), 0.5) << "the old codes serve meanwhile";
     for (Slot slot = 9000; slot < 10000; ++slot)
         index.insert(slot);
-    while (index.code_some(1000) > 0) {
+    while (index.quantize_some(1000) > 0) {
     }
-    EXPECT_EQ(index.code_some(0), 0U);
+    EXPECT_EQ(index.quantize_some(0), 0U);
     EXPECT_LT(index.bytes(), before) << "codes of one bit take an eighth";
     EXPECT_GE(share_found(data, index, {}), 0.85);
 }
 
 TEST(HnswCodes, CrowdsOfEqualVectorsHideNobody) {
     for (const bool is_zero : {false, true}) {
-        TestRows data(128, Distance::kCosine, 7);
+        TestVectors data(128, Distance::kCosine, 7);
         for (Slot slot = 0; slot < 5000; ++slot) {
             data.append([&](float* row) {
                 // Multiples of one vector: normalised they differ by rounding.

@@ -14,20 +14,20 @@ namespace qdrantd::index {
 namespace {
 
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 using Floats = std::vector<float>;
 
 constexpr std::uint32_t kSourceDimensions = 64;
 constexpr std::size_t kAddedBeam = 225;
 
-Floats gaussian(TestRows& data, float deviation) {
+Floats gaussian(TestVectors& data, float deviation) {
     Floats vector(kSourceDimensions);
     for (float& value : vector)
         value = deviation * data.normal();
     return vector;
 }
 
-Floats around(TestRows& data, const Floats& centre, float deviation) {
+Floats around(TestVectors& data, const Floats& centre, float deviation) {
     Floats vector = gaussian(data, deviation);
     for (std::size_t i = 0; i < vector.size(); ++i)
         vector[i] += centre[i];
@@ -40,7 +40,7 @@ Floats scaled(Floats vector, float factor) {
     return vector;
 }
 
-void append_vector(TestRows& data, const Floats& vector) {
+void append_vector(TestVectors& data, const Floats& vector) {
     data.append([&](float* row) { std::copy(vector.begin(), vector.end(), row); });
 }
 
@@ -48,30 +48,30 @@ void append_vector(TestRows& data, const Floats& vector) {
 void build_index(HnswIndex& index, Slot size, Slot batch_from = kNoSlot) {
     for (Slot slot = 0; slot < std::min(size, batch_from); ++slot) {
         index.insert(slot);
-        while (index.code_some(1000) > 0) {
+        while (index.quantize_some(1000) > 0) {
         }
     }
     if (batch_from >= size) return;
     std::vector<Slot> slots(size - batch_from);
     std::iota(slots.begin(), slots.end(), batch_from);
-    const auto batch = index.begin_batch(std::move(slots));
+    const auto batch = index.begin_bulk_build(std::move(slots));
     ASSERT_NE(batch, nullptr);
     while (batch->work()) {
     }
-    ASSERT_TRUE(index.adopt(*batch));
+    ASSERT_TRUE(index.commit_bulk_build(*batch));
 }
 
-double recall_of(const TestRows& data, const HnswIndex& index, const std::vector<Floats>& queries,
+double recall_of(const TestVectors& data, const HnswIndex& index, const std::vector<Floats>& queries,
                  std::size_t k = 10) {
     std::size_t right = 0;
     for (const Floats& query : queries) {
-        vec::VectorRows aligned(kSourceDimensions, vec::make_anonymous_chunks());
+        vec::VectorStorage aligned(kSourceDimensions, vec::make_anonymous_chunks());
         EXPECT_TRUE(aligned.reserve(0).ok());
         aligned.write(0, query.data());
         auto hits = index.search(query.data(), k, k + kAddedBeam, {});
         for (auto& hit : hits)
             hit.raw = data.similarity(aligned.row(0), hit.slot);
-        right += test::count_right(hits, data.exact(aligned.row(0), k));
+        right += test::count_correct(hits, data.exact(aligned.row(0), k));
     }
     return static_cast<double>(right) / static_cast<double>(k * queries.size());
 }
@@ -91,7 +91,7 @@ TEST_P(DriftingData, RecallDoesNotDependOnTheOrderOfArrival) {
     constexpr Slot kTotal = 4000;
     std::vector<double> recalls;
     for (const bool is_mixed : {true, false}) {
-        TestRows data(kSourceDimensions, GetParam().distance, test::test_seed());
+        TestVectors data(kSourceDimensions, GetParam().distance, test::test_seed());
         const Floats early = gaussian(data, 3);
         const Floats late = gaussian(data, 3);
         std::vector<Floats> vectors;
@@ -105,7 +105,7 @@ TEST_P(DriftingData, RecallDoesNotDependOnTheOrderOfArrival) {
             append_vector(data, vector);
         HnswOptions options;
         options.distance = GetParam().distance;
-        options.codes = CodeOptions::of(GetParam().quantization);
+        options.codes = QuantizationOptions::of(GetParam().quantization);
         HnswIndex index(options, data.rows());
         build_index(index, kTotal, GetParam().in_batch ? kEarly : kNoSlot);
         recalls.push_back(recall_of(data, index, queries));
@@ -144,7 +144,7 @@ TEST_P(UnequalLengths, DotSearchFindsTheLargestProducts) {
     SCOPED_TRACE(test::replay(test::test_seed()));
     constexpr Slot kTotal = 6000;
     const LengthCase& shape = GetParam();
-    TestRows data(kSourceDimensions, Distance::kDot, test::test_seed());
+    TestVectors data(kSourceDimensions, Distance::kDot, test::test_seed());
     const Floats common = gaussian(data, shape.common);
     std::vector<Floats> centres;
     for (int i = 0; i < 50; ++i)
@@ -187,11 +187,11 @@ TEST(DotGraphFile, IsOutdatedOnlyIfUnequalRowsWereLinkedByInnerProduct) {
     HnswOptions options;
     options.distance = Distance::kDot;
     // The same directions with equal and with unequal lengths.
-    TestRows equal(kSourceDimensions, Distance::kCosine, 1);
-    TestRows unequal(kSourceDimensions, Distance::kDot, 1);
+    TestVectors equal(kSourceDimensions, Distance::kCosine, 1);
+    TestVectors unequal(kSourceDimensions, Distance::kDot, 1);
     equal.append_random(300);
     unequal.append_random(300);
-    const auto is_outdated = [&](const TestRows& built_from, const TestRows& loaded_with) {
+    const auto is_outdated = [&](const TestVectors& built_from, const TestVectors& loaded_with) {
         HnswIndex built(options, built_from.rows());
         build_index(built, built_from.size());
         EXPECT_TRUE(built.save(path).ok());

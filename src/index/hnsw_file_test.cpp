@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 
 std::string read_file(const std::string& path) {
     std::ifstream in(path, std::ios::binary);
@@ -42,19 +42,19 @@ std::string hex(const std::string& bytes) {
 class HnswFile : public testing::Test {
   protected:
     void SetUp() override {
-        folder_ = fs::temp_directory_path() / fmt::format("hnsw_file_test_{:x}", Random::entropy());
-        fs::create_directory(folder_);
+        directory_ = fs::temp_directory_path() / fmt::format("hnsw_file_test_{:x}", Random::entropy());
+        fs::create_directory(directory_);
     }
-    void TearDown() override { fs::remove_all(folder_); }
+    void TearDown() override { fs::remove_all(directory_); }
     [[nodiscard]] std::string path(const std::string& name) const {
-        return (folder_ / name).string();
+        return (directory_ / name).string();
     }
 
-    fs::path folder_;
+    fs::path directory_;
 };
 
 /// 40 points of a small lattice: all distances are exact, so the graph is the same on any CPU.
-void fill_lattice(TestRows& data) {
+void fill_lattice(TestVectors& data) {
     for (int i = 0; i < 40; ++i) {
         data.append([i](float* row) {
             row[0] = static_cast<float>(i * i % 41);
@@ -75,7 +75,7 @@ HnswOptions lattice_options() {
 
 TEST_F(HnswFile, LoadedGraphAnswersLikeTheSavedOne) {
     for (const Slot count : {0U, 1U, 300U, 2500U}) {
-        TestRows data(48, Distance::kCosine, 21);
+        TestVectors data(48, Distance::kCosine, 21);
         data.append_random(count);
         HnswIndex index({}, data.rows());
         for (Slot slot = 0; slot < count; ++slot)
@@ -102,7 +102,7 @@ TEST_F(HnswFile, LoadedGraphAnswersLikeTheSavedOne) {
 }
 
 TEST_F(HnswFile, AFileThatFindsNoSpaceIsRemoved) {
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
@@ -113,12 +113,12 @@ TEST_F(HnswFile, AFileThatFindsNoSpaceIsRemoved) {
     ASSERT_FALSE(saved.ok());
     EXPECT_EQ(saved.error().code, ErrorCode::kInsufficientStorage);
     EXPECT_FALSE(fs::is_symlink(path("graph")));
-    EXPECT_TRUE(fs::is_empty(folder_));
+    EXPECT_TRUE(fs::is_empty(directory_));
     ASSERT_TRUE(index.save(path("graph")).ok());
 }
 
 TEST_F(HnswFile, BytesAreThoseOfTheGoldenFile) {
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
@@ -132,7 +132,7 @@ TEST_F(HnswFile, BytesAreThoseOfTheGoldenFile) {
 }
 
 TEST_F(HnswFile, NoDamagedByteIsServed) {
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
@@ -170,7 +170,7 @@ TEST_F(HnswFile, WrongBytesUnderRightChecksumsNeverCrash) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     Random random(seed);
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
@@ -197,7 +197,7 @@ TEST_F(HnswFile, WrongBytesUnderRightChecksumsNeverCrash) {
 }
 
 TEST_F(HnswFile, OtherParametersAreRefused) {
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
@@ -205,7 +205,7 @@ TEST_F(HnswFile, OtherParametersAreRefused) {
     ASSERT_TRUE(index.save(path("graph")).ok());
     HnswOptions other = lattice_options();
     other.m = 5;
-    const auto load = [&](const HnswOptions& options, const vec::VectorRows& rows) {
+    const auto load = [&](const HnswOptions& options, const vec::VectorStorage& rows) {
         auto result = HnswIndex::load(options, rows, path("graph"));
         return result.ok() ? ErrorCode::kInternal : result.error().code;
     };
@@ -216,16 +216,16 @@ TEST_F(HnswFile, OtherParametersAreRefused) {
     other = lattice_options();
     other.seed = 8;
     EXPECT_EQ(load(other, data.rows()), ErrorCode::kFormat);
-    const vec::VectorRows no_rows(3, vec::make_anonymous_chunks());
+    const vec::VectorStorage no_rows(3, vec::make_anonymous_chunks());
     EXPECT_EQ(load(lattice_options(), no_rows), ErrorCode::kFormat);
 }
 
 /// In memory; counts what is read.
-class KeptPages final : public SavedCodePages {
+class KeptPages final : public SavedQuantizedPages {
   public:
-    KeptPages(const CodePages& pages, std::size_t count) : pages_(count) {
+    KeptPages(const QuantizedPages& pages, std::size_t count) : pages_(count) {
         for (std::size_t i = 0; i < count; ++i) {
-            pages_[i].resize(CodePages::kBytes);
+            pages_[i].resize(QuantizedPages::kBytes);
             pages.write(i, pages_[i]);
         }
     }
@@ -248,52 +248,52 @@ TEST_F(HnswFile, CodesAreTakenFromPagesWhereTheseHaveThem) {
     constexpr Slot kRows = 16000;
     constexpr std::size_t kPages = 3;  // the last one ends behind slot 14,000
     for (const Distance distance : {Distance::kCosine, Distance::kManhattan}) {
-        TestRows data(96, distance, 5);
+        TestVectors data(96, distance, 5);
         data.append_random(kRows);
         HnswOptions options;
         options.m = 4;
         options.ef_construct = 4;
         options.distance = distance;
-        options.codes = CodeOptions::of({model::ScalarQuantization{0.99}, {}, {}});
+        options.codes = QuantizationOptions::of({model::ScalarQuantization{0.99}, {}, {}});
         HnswIndex index(options, data.rows());
         for (Slot slot = 0; slot < kRows; ++slot)
             index.insert(slot);
         ASSERT_TRUE(index.save(path("graph")).ok());
-        ASSERT_TRUE(index.code_pages().has_value());
-        EXPECT_EQ(index.code_pages()->whole(kRows), kPages);
+        ASSERT_TRUE(index.quantized_pages().has_value());
+        EXPECT_EQ(index.quantized_pages()->whole(kRows), kPages);
         const auto expect_same = [&](const std::shared_ptr<KeptPages>& kept, std::size_t reads) {
             const auto loaded = HnswIndex::load(options, data.rows(), path("graph"), kept).value();
-            EXPECT_FALSE(loaded->code_pages().has_value());
-            while (loaded->code_some(1000) > 0) {
+            EXPECT_FALSE(loaded->quantized_pages().has_value());
+            while (loaded->quantize_some(1000) > 0) {
             }
             EXPECT_EQ(kept->reads, reads);
-            ASSERT_TRUE(loaded->code_pages().has_value());
-            std::vector<std::byte> before(CodePages::kBytes);
-            std::vector<std::byte> after(CodePages::kBytes);
+            ASSERT_TRUE(loaded->quantized_pages().has_value());
+            std::vector<std::byte> before(QuantizedPages::kBytes);
+            std::vector<std::byte> after(QuantizedPages::kBytes);
             for (std::size_t page = 0; page < kPages; ++page) {
-                index.code_pages()->write(page, before);
-                loaded->code_pages()->write(page, after);
+                index.quantized_pages()->write(page, before);
+                loaded->quantized_pages()->write(page, after);
                 EXPECT_TRUE(before == after) << page;
             }
         };
-        auto kept = std::make_shared<KeptPages>(*index.code_pages(), kPages);
+        auto kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
         expect_same(kept, kPages);
-        kept = std::make_shared<KeptPages>(*index.code_pages(), kPages);
+        kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
         kept->lose(1);
         expect_same(kept, kPages - 1);
         // Of another kind only the first is looked at.
-        kept = std::make_shared<KeptPages>(*index.code_pages(), kPages);
+        kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
         options.codes.reach = 1;
         const auto other = HnswIndex::load(options, data.rows(), path("graph"), kept).value();
-        while (other->code_some(1000) > 0) {
+        while (other->quantize_some(1000) > 0) {
         }
         EXPECT_EQ(kept->reads, 1U);
-        EXPECT_TRUE(other->code_pages().has_value());
+        EXPECT_TRUE(other->quantized_pages().has_value());
     }
 }
 
 TEST_F(HnswFile, SavingWhereItCannotIsAnError) {
-    TestRows data(3, Distance::kEuclid, 1);
+    TestVectors data(3, Distance::kEuclid, 1);
     const HnswIndex index({}, data.rows());
     const Status status = index.save(path("no/such/folder"));
     ASSERT_FALSE(status.ok());

@@ -12,7 +12,7 @@ namespace qdrantd::index {
 namespace {
 
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 
 using Accepted = std::vector<bool>;
 
@@ -28,7 +28,7 @@ SlotFilter filter_of(const Accepted& accepted, double selectivity) {
 class HnswFilter : public testing::Test {
   protected:
     void build(Slot count, Distance distance = Distance::kCosine) {
-        data_ = std::make_unique<TestRows>(48, distance, seed_);
+        data_ = std::make_unique<TestVectors>(48, distance, seed_);
         data_->append_random(count);
         HnswOptions options;
         options.distance = distance;
@@ -48,7 +48,7 @@ class HnswFilter : public testing::Test {
             EXPECT_EQ(hits.size(), exact.size()) << "results that exist were not found";
             for (const ScoredSlot& hit : hits)
                 EXPECT_TRUE(accepted[hit.slot]);
-            right += test::count_right(hits, exact);
+            right += test::count_correct(hits, exact);
             wanted += exact.size();
         }
         return static_cast<double>(right) / static_cast<double>(std::max<std::size_t>(wanted, 1));
@@ -69,13 +69,13 @@ class HnswFilter : public testing::Test {
             const double share = 1 - static_cast<double>(rank + 1) / count;
             const auto hits = index_->search(query, 10, 64, filter_of(accepted, share));
             EXPECT_EQ(hits.size(), 10U);
-            right += test::count_right(hits, exact);
+            right += test::count_correct(hits, exact);
         }
         return right;
     }
 
     const std::uint64_t seed_ = test::test_seed();
-    std::unique_ptr<TestRows> data_;
+    std::unique_ptr<TestVectors> data_;
     std::unique_ptr<HnswIndex> index_;
 };
 
@@ -91,13 +91,13 @@ TEST_F(HnswFilter, KeepsItsRecallAtEverySelectivity) {
 }
 
 TEST(FilteredBeam, GrowsMoreSlowlyThanAFilterNarrows) {
-    EXPECT_EQ(filtered_beam(10, 325, 1), 325U);
-    EXPECT_EQ(filtered_beam(10, 325, 0.5), 650U);
-    EXPECT_EQ(filtered_beam(10, 325, 0.1), 1238U);
-    EXPECT_EQ(filtered_beam(50, 325, 0.125), 1600U) << "four for each hit";
-    EXPECT_EQ(filtered_beam(325, 325, 0.125), 2600U) << "no more than ef of the accepted";
-    EXPECT_EQ(filtered_beam(10, 325, 0.001), 0U);
-    EXPECT_EQ(filtered_beam(10, 325, 0), 0U);
+    EXPECT_EQ(filtered_ef(10, 325, 1), 325U);
+    EXPECT_EQ(filtered_ef(10, 325, 0.5), 650U);
+    EXPECT_EQ(filtered_ef(10, 325, 0.1), 1238U);
+    EXPECT_EQ(filtered_ef(50, 325, 0.125), 1600U) << "four for each hit";
+    EXPECT_EQ(filtered_ef(325, 325, 0.125), 2600U) << "no more than ef of the accepted";
+    EXPECT_EQ(filtered_ef(10, 325, 0.001), 0U);
+    EXPECT_EQ(filtered_ef(10, 325, 0), 0U);
 }
 
 TEST_F(HnswFilter, KeepsItsRecallWhereFewerPassNearTheQueryThanElsewhere) {
@@ -114,7 +114,7 @@ TEST_F(HnswFilter, KeepsItsRecallWhereFewerPassNearTheQueryThanElsewhere) {
                 const bool is_near = data_->similarity(query, slot) > border;
                 accepted[slot] = data_->random().chance(is_near ? near_share : 0.2);
             }
-            right += test::count_right(
+            right += test::count_correct(
                 index_->search(query, 10, 100, filter_of(accepted, 0.2)),
                 data_->exact(query, 10, [&](Slot slot) { return accepts(&accepted, slot); }));
         }
@@ -130,9 +130,9 @@ TEST_F(HnswFilter, GivesUpWhenToldTo) {
         filter.accepts = [](const void*, Slot) noexcept { return true; };
         filter.selectivity = selectivity;
         EXPECT_EQ(index_->search(data_->query(), kCount, kCount, filter).size(), kCount);
-        filter.gives_up = [](const void*) noexcept { return false; };
+        filter.is_cancelled = [](const void*) noexcept { return false; };
         EXPECT_EQ(index_->search(data_->query(), kCount, kCount, filter).size(), kCount);
-        filter.gives_up = [](const void*) noexcept { return true; };
+        filter.is_cancelled = [](const void*) noexcept { return true; };
         EXPECT_LT(index_->search(data_->query(), kCount, kCount, filter).size(), kCount);
     }
 }
@@ -150,9 +150,9 @@ TEST_F(HnswFilter, LeavesToItsCallerWhatTakesTooMuchWork) {
             far[slot] = data_->similarity(query, slot) < border;
         SlotFilter filter = filter_of(far, share);
         EXPECT_EQ(index_->search(query, 10, 64, filter).size(), 10U) << share;
-        filter.most_work = 1;
+        filter.work_limit = 1;
         EXPECT_TRUE(index_->search(query, 10, 64, filter).empty()) << share;
-        filter.most_work = std::size_t{100} * kCount;
+        filter.work_limit = std::size_t{100} * kCount;
         // Where few are accepted, and none of them lies near, a walk would miss some.
         EXPECT_EQ(index_->search(query, 10, 64, filter).size(), share < 0.1 ? 0U : 10U) << share;
     }
@@ -168,7 +168,7 @@ TEST_F(HnswFilter, LeavesToAScanWhatLiesBehindTheNearestHalf) {
     for (Slot slot = 0; slot < kCount; ++slot)
         far[slot] = data_->similarity(query, slot) < border;
     SlotFilter filter = filter_of(far, 0.5);
-    filter.most_work = kCount / 2;
+    filter.work_limit = kCount / 2;
     SearchCost cost;
     EXPECT_TRUE(index_->search(query, 10, 32, filter, {}, &cost).empty());
     EXPECT_LT(cost.scored, kCount / 6) << "it walked on";

@@ -84,7 +84,7 @@ HnswOptions checked(HnswOptions options) {
 
 }  // namespace
 
-std::size_t filtered_beam(std::size_t k, std::size_t ef, double selectivity) {
+std::size_t filtered_ef(std::size_t k, std::size_t ef, double selectivity) {
     // Recall depends on the width of a beam far more than on how many of its nodes are asked for,
     // as long as these are a small part of it (docs/decisions/0034).
     constexpr double kGrowth = 0.4;
@@ -101,27 +101,27 @@ std::size_t filtered_beam(std::size_t k, std::size_t ef, double selectivity) {
 struct HnswIndex::Impl {
     /// Codes in use, and those that are to replace them once every slot has one.
     struct Codes {
-        std::shared_ptr<CodedRows> serving;
-        std::shared_ptr<CodedRows> coming;
-        Slot next = 0;   // not taken up yet, of the slots that were there when `coming` was begun
+        std::shared_ptr<QuantizedVectors> serving;
+        std::shared_ptr<QuantizedVectors> upcoming;
+        Slot next = 0;   // not taken up yet, of the slots that were there when `upcoming` was begun
         Slot until = 0;  // of these
         Slot done = 0;
-        std::shared_ptr<const SavedCodePages> saved;  // of `coming`, from the first slot on
-        CodeOptions made_with;                        // the newest
-        std::size_t made_for = 0;                     // slots when these were begun; 0: none were
+        std::shared_ptr<const SavedQuantizedPages> saved;  // of `upcoming`, from the first slot on
+        QuantizationOptions made_with;                        // the newest
+        std::size_t calibration_size = 0;                     // slots when these were begun; 0: none were
     };
 
-    Impl(HnswOptions given, const vec::VectorRows& borrowed)
+    Impl(HnswOptions given, const vec::VectorStorage& borrowed)
         : options(checked(std::move(given))),
           rows(borrowed),
           codec(rows.dimension(), options.distance, rows.codec().datatype()),
           wanted_codes(options.codes),
           graph(options.linked ? options.m : 2),
-          twins(rows),
+          duplicates(rows),
           lengths(rows) {}
 
     void insert(Slot slot);
-    void link(Slot slot, CodedRows* coded);
+    void insert_node(Slot slot, QuantizedVectors* coded);
     void know_twins();
     /// The slots of the graph, followed by `arriving`.
     [[nodiscard]] std::vector<Slot> all_slots(std::span<const Slot> arriving) const;
@@ -136,41 +136,41 @@ struct HnswIndex::Impl {
     [[nodiscard]] bool has_lengths() const {
         return options.linked && options.distance == model::Distance::kDot;
     }
-    [[nodiscard]] const RowLengths* inverted() const { return lengths.vary() ? &lengths : nullptr; }
+    [[nodiscard]] const VectorNorms* inverted() const { return lengths.norms_vary() ? &lengths : nullptr; }
     /// Removes those of context.seeds that a walk may not start from.
     void keep_nodes(Slot bound, SearchContext& context) const {
         std::erase_if(context.seeds,
                       [&](Slot slot) { return slot >= bound || graph.levels(slot) == 0; });
     }
     template <typename View>
-    void find_nodes(View& view, const float* query, Place start, std::size_t k, std::size_t ef,
+    void find_nodes(View& view, const float* query, SearchStart start, std::size_t k, std::size_t ef,
                     const SlotFilter& filter, SearchContext& context);
     [[nodiscard]] bool codes_are_due() const;
-    std::size_t code_some(std::size_t limit);
+    std::size_t quantize_some(std::size_t limit);
     std::vector<ScoredSlot> search(const float* query, std::size_t k, std::size_t ef,
-                                   const SlotFilter& filter, const Scoring& scoring,
+                                   const SlotFilter& filter, const ScoringOptions& scoring,
                                    SearchCost* cost);
     void prepare(SearchContext& context) const {
         const std::size_t widest = std::size_t{4} * options.m + 1;
         context.seeds.clear();
         context.fresh.resize(widest);
-        context.coming.resize(widest);
+        context.upcoming.resize(widest);
         context.scores.resize(widest);
-        if (context.query_row) return;
-        context.query_row.emplace(codec);
-        context.other_row.emplace(codec);
+        if (context.query_scorer) return;
+        context.query_scorer.emplace(codec);
+        context.pair_scorer.emplace(codec);
     }
 
     // Constant.
     const HnswOptions options;  // but for their codes
-    const vec::VectorRows& rows;
-    const vec::RowCodec codec;
+    const vec::VectorStorage& rows;
+    const vec::VectorCodec codec;
     // Self-synchronized.
-    Guarded<CodeOptions> wanted_codes;
-    Guarded<Codes> codes;  // `serving` and `coming` change under mode_mutex, too
+    Guarded<QuantizationOptions> wanted_codes;
+    Guarded<Codes> codes;  // `serving` and `upcoming` change under mode_mutex, too
     Graph graph;
-    TwinTable twins;
-    RowLengths lengths;
+    DuplicateTable duplicates;
+    VectorNorms lengths;
     ContextPool contexts;
     std::atomic<std::size_t> unchecked_inserts{0};
     std::atomic<std::size_t> requantized{0};  // rows, because of stale calibrations
@@ -183,7 +183,7 @@ struct HnswIndex::Impl {
     std::atomic<Slot> surveyed{0};
     std::atomic<bool> knows_twins{true};  // false after loading
     std::atomic<bool> has_begun_codes{false};
-    std::shared_ptr<const SavedCodePages> saved_codes;  // for the first codes; under mode_mutex
+    std::shared_ptr<const SavedQuantizedPages> saved_codes;  // for the first codes; under mode_mutex
     // Lock order: mode_mutex, entry_mutex.
     std::shared_mutex mode_mutex;  // inserts share it; whoever exchanges codes excludes them
     std::mutex entry_mutex;        // held while a node is linked that may become the entry
@@ -196,15 +196,15 @@ void HnswIndex::Impl::insert(Slot slot) {
         const std::shared_lock mode(mode_mutex);
         const Codes now = *codes.read();
         const auto encode = [&] {
-            if (now.coming != nullptr) now.coming->encode(slot);
+            if (now.upcoming != nullptr) now.upcoming->encode(slot);
             if (now.serving == nullptr) return;
             now.serving->encode(slot);
-            is_clipped = now.serving->coder().is_clipped(now.serving->legend(slot).bound);
+            is_clipped = now.serving->quantizer().is_clipped(now.serving->code_metadata(slot).bound);
         };
-        const Slot node = options.linked ? twins.node_of(slot) : slot;
+        const Slot node = options.linked ? duplicates.node_of(slot) : slot;
         if (node != slot) {
             encode();
-            graph.add_twin(slot, node);
+            graph.add_duplicate(slot, node);
         } else {
             const std::uint32_t level =
                 options.linked ? draw_level(options.seed, slot, options.m) : 0;
@@ -213,12 +213,12 @@ void HnswIndex::Impl::insert(Slot slot) {
             graph.add(slot, level);
             encode();
             if (has_lengths()) lengths.observe(slot);
-            const Entry entry = graph.entry();
+            const EntryPoint entry = graph.entry();
             if (entry.slot == kNoSlot || !options.linked) {
                 graph.publish(slot);
             } else {
                 // Edges outlast the calibration, so a clipped code must not select them.
-                link(slot, is_clipped ? nullptr : now.serving.get());
+                insert_node(slot, is_clipped ? nullptr : now.serving.get());
             }
             if (entry.slot == kNoSlot || (first.owns_lock() && level > entry.level))
                 graph.set_entry({slot, level});
@@ -231,19 +231,19 @@ void HnswIndex::Impl::insert(Slot slot) {
     }
 }
 
-void HnswIndex::Impl::link(Slot slot, CodedRows* coded) {
+void HnswIndex::Impl::insert_node(Slot slot, QuantizedVectors* coded) {
     const auto context = contexts.borrow();
     prepare(*context);
-    const auto work = [&](auto& linker, auto& query) {
-        query.bind_row(slot);
-        linker.link(slot, options.ef_construct);
+    const auto work = [&](auto& inserter, auto& query) {
+        query.bind_stored(slot);
+        inserter.insert_node(slot, options.ef_construct);
     };
     // Links last, so they are chosen by what tells neighbours apart.
-    if (coded != nullptr && coded->coder().bits() == 8) {
-        with_linker(graph, CodeView(*coded, context->query_code),
-                    CodeView(*coded, context->row_code), inverted(), *context, work);
+    if (coded != nullptr && coded->quantizer().bits() == 8) {
+        with_inserter(graph, QuantizedView(*coded, context->quantized_query),
+                    QuantizedView(*coded, context->quantized_stored), inverted(), *context, work);
     } else {
-        with_linker(graph, RowView(rows, *context->query_row), RowView(rows, *context->other_row),
+        with_inserter(graph, ExactView(rows, *context->query_scorer), ExactView(rows, *context->pair_scorer),
                     inverted(), *context, work);
     }
 }
@@ -253,7 +253,7 @@ void HnswIndex::Impl::know_twins() {
     const std::unique_lock mode(mode_mutex);
     if (knows_twins.load(std::memory_order_relaxed)) return;
     for (Slot slot = 0; slot < graph.slot_bound(); ++slot) {
-        if (graph.contains(slot) && !graph.is_twin(slot)) twins.node_of(slot);
+        if (graph.contains(slot) && !graph.is_duplicate(slot)) duplicates.node_of(slot);
     }
     knows_twins.store(true, std::memory_order_release);
 }
@@ -270,7 +270,7 @@ std::size_t HnswIndex::Impl::survey_some(std::size_t limit) {
     if (to <= from) return survey_end - to;
     const auto surveyed_now = surveyed += to - from;
     if (surveyed_now == survey_end && edges == Edges::kUnchecked)
-        edges = lengths.vary() ? Edges::kOutdated : Edges::kCurrent;
+        edges = lengths.norms_vary() ? Edges::kOutdated : Edges::kCurrent;
     return survey_end - to;
 }
 
@@ -289,23 +289,23 @@ void HnswIndex::Impl::start_codes() {
 }
 
 void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
-    const CodeOptions wanted = *wanted_codes.read();
+    const QuantizationOptions wanted = *wanted_codes.read();
     std::vector<Slot> slots = all_slots(arriving);
     const std::vector<Slot> sample = sample_of(slots);
     Codes next;
     next.serving = codes.read()->serving;
     next.made_with = wanted;
-    next.made_for = std::max<std::size_t>(slots.size(), 1);
+    next.calibration_size = std::max<std::size_t>(slots.size(), 1);
     slots.resize(slots.size() - arriving.size());
-    std::shared_ptr<CodedRows> fresh;
-    if (RowCoder::has_codes(wanted, codec)) {
-        fresh = std::make_shared<CodedRows>(wanted, codec, rows);
+    std::shared_ptr<QuantizedVectors> fresh;
+    if (Quantizer::uses_quantization(wanted, codec)) {
+        fresh = std::make_shared<QuantizedVectors>(wanted, codec, rows);
         next.saved = std::exchange(saved_codes, nullptr);
-        const auto known = next.saved != nullptr && wanted.use == CodeOptions::Use::kAlways
+        const auto known = next.saved != nullptr && wanted.use == QuantizationOptions::Use::kAlways
                                ? read_first_page(*next.saved, *fresh)
                                : std::nullopt;
-        if (known && fresh->coder().fits(rows, sample)) {
-            next.made_for = *known;
+        if (known && fresh->quantizer().fits(rows, sample)) {
+            next.calibration_size = *known;
         } else {
             next.saved.reset();
             if (!fresh->calibrate(sample)) fresh.reset();
@@ -317,7 +317,7 @@ void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
             fresh->encode(slot);
         next.serving = std::move(fresh);
     } else {
-        next.coming = std::move(fresh);
+        next.upcoming = std::move(fresh);
         next.until = graph.slot_bound();
     }
     *codes.lock() = std::move(next);
@@ -326,24 +326,24 @@ void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
 
 bool HnswIndex::Impl::codes_are_due() const {
     if (graph.size() < kCalibrationNodes) return false;
-    const CodeOptions wanted = *wanted_codes.read();
+    const QuantizationOptions wanted = *wanted_codes.read();
     const auto now = codes.read();
-    return now->made_for == 0 || now->made_with != wanted;
+    return now->calibration_size == 0 || now->made_with != wanted;
 }
 
 /// Compares the calibration with the one that the same rows would get in any other order.
 bool HnswIndex::Impl::codes_are_stale(std::span<const Slot> arriving) const {
     const Codes now = *codes.read();
     const std::size_t size = graph.size() + arriving.size();
-    if (now.made_for == 0 || requantized + graph.size() > kRequantizedPerRowMax * size)
+    if (now.calibration_size == 0 || requantized + graph.size() > kRequantizedPerRowMax * size)
         return false;
-    const auto& newest = now.coming != nullptr ? now.coming : now.serving;
+    const auto& newest = now.upcoming != nullptr ? now.upcoming : now.serving;
     // Automatic codes that did not suit the earlier rows may suit all of them.
     if (newest == nullptr)
-        return RowCoder::has_codes(now.made_with, codec) && size >= 2 * now.made_for;
-    if (newest->coder().fits(rows, sample_of(all_slots(arriving)))) return false;
+        return Quantizer::uses_quantization(now.made_with, codec) && size >= 2 * now.calibration_size;
+    if (newest->quantizer().fits(rows, sample_of(all_slots(arriving)))) return false;
     // The old codes serve until the new ones are complete, so both must fit into memory.
-    return !now.made_with.folder.empty() || 2 * newest->bytes() <= available_memory();
+    return !now.made_with.directory.empty() || 2 * newest->bytes() <= available_memory();
 }
 
 void HnswIndex::Impl::check_calibration(std::size_t inserts) {
@@ -356,26 +356,26 @@ void HnswIndex::Impl::check_calibration(std::size_t inserts) {
     replace_codes({});
 }
 
-std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
+std::size_t HnswIndex::Impl::quantize_some(std::size_t limit) {
     if (codes_are_due()) {
         if (limit == 0) return graph.size();
         start_codes();
     }
     for (std::size_t done = 0;;) {
-        std::shared_ptr<CodedRows> coming;
-        std::shared_ptr<const SavedCodePages> saved;
+        std::shared_ptr<QuantizedVectors> upcoming;
+        std::shared_ptr<const SavedQuantizedPages> saved;
         std::size_t page = 0;  // that has the codes
         Slot from = 0;
         Slot to = 0;
         {
             const auto now = codes.lock();
-            if (now->coming == nullptr) return 0;
+            if (now->upcoming == nullptr) return 0;
             if (done >= limit || now->next == now->until) return now->until - now->next;
-            coming = now->coming;
+            upcoming = now->upcoming;
             from = now->next;
             std::size_t turn = kCodedPerTurn;
             if (now->saved != nullptr) {
-                const auto slots = slots_per_page(*coming);
+                const auto slots = slots_per_page(*upcoming);
                 page = 1 + from / slots;
                 if (page < now->saved->count()) {
                     saved = now->saved;
@@ -388,15 +388,15 @@ std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
             now->next = to;
         }
         const auto is_wanted = [&](Slot slot) { return slot < to && graph.contains(slot); };
-        if (saved != nullptr) read_page(*saved, page, *coming, is_wanted);
+        if (saved != nullptr) read_page(*saved, page, *upcoming, is_wanted);
         for (Slot slot = from; slot < to; ++slot) {
-            if (graph.contains(slot)) coming->encode(slot);
+            if (graph.contains(slot)) upcoming->encode(slot);
         }
         done += to - from;
         bool is_whole = false;
         {
             const auto now = codes.lock();
-            if (now->coming != coming) continue;
+            if (now->upcoming != upcoming) continue;
             now->done += to - from;
             is_whole = now->done == now->until;
         }
@@ -404,38 +404,38 @@ std::size_t HnswIndex::Impl::code_some(std::size_t limit) {
         // Inserts that run have given their slots codes of both kinds.
         const std::unique_lock mode(mode_mutex);
         const auto now = codes.lock();
-        if (now->coming == coming) now->serving = std::move(now->coming);
+        if (now->upcoming == upcoming) now->serving = std::move(now->upcoming);
     }
 }
 
 /// Leaves the candidates in context.chosen.
 template <typename View>
-void HnswIndex::Impl::find_nodes(View& view, const float* query, Place start, std::size_t k,
+void HnswIndex::Impl::find_nodes(View& view, const float* query, SearchStart start, std::size_t k,
                                  std::size_t ef, const SlotFilter& filter, SearchContext& context) {
-    auto nodes = walk(graph, view, start, k, ef, filter, context);
-    if (lengths.vary() && !nodes.empty()) {
+    auto nodes = search_graph(graph, view, start, k, ef, filter, context);
+    if (lengths.norms_vary() && !nodes.empty()) {
         // Inverted edges connect the rows above any positive inner product. A query that points
         // away from the data has its best rows among the shortest instead, to which no path leads.
         const bool points_away = candidate_similarity(nodes.back()) <= 0;
-        if (points_away || is_unlike_rows(graph, rows, lengths, query, nodes, *context.other_row)) {
+        if (points_away || is_out_of_distribution(graph, rows, lengths, query, nodes, *context.pair_scorer)) {
             const std::size_t wider = kUnlikeQueryBeams * ef;
             nodes = points_away || graph.size() <= kScannedPerKept * wider
                         ? scan_nodes(graph, view, start.bound, ef, filter, context)
-                        : walk(graph, view, start, k, wider, filter, context);
+                        : search_graph(graph, view, start, k, wider, filter, context);
         }
     }
-    unfold(graph, nodes, k, filter, context.chosen);
+    expand_duplicates(graph, nodes, k, filter, context.chosen);
 }
 
 std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t k, std::size_t ef,
-                                                const SlotFilter& filter, const Scoring& scoring,
+                                                const SlotFilter& filter, const ScoringOptions& scoring,
                                                 SearchCost* cost) {
     // Before the codes are taken: those have every slot that was there by then.
-    const Place start{graph.entry(), graph.slot_bound()};
+    const SearchStart start{graph.entry(), graph.slot_bound()};
     if (k == 0 || !options.linked || start.entry.slot == kNoSlot) return {};
     const auto context = contexts.borrow();
     prepare(*context);
-    if (lengths.vary()) {
+    if (lengths.norms_vary()) {
         lengths.append_longest(context->seeds);
         keep_nodes(start.bound, *context);
     }
@@ -445,16 +445,16 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     const std::size_t size = std::max<std::size_t>(graph.size(), 1);
     ef = std::min(std::max({ef, k, rescored_least}), size);
     k = std::min(k, ef);
-    const auto coded = scoring.ignores_codes ? nullptr : codes.read()->serving;
-    vec::RowQuery& row_query = *context->query_row;
+    const auto coded = scoring.ignore_quantization ? nullptr : codes.read()->serving;
+    vec::VectorScorer& row_query = *context->query_scorer;
     row_query.set_vector(query);
     context->scored = 0;
     context->passed = 0;
     const bool by_codes = coded != nullptr;
     const bool rescores =
-        by_codes ? scoring.rescored.value_or(coded->options().rescored) : graph.has_twins();
-    const auto walk_by = [&](const CodedRows& walked) {
-        CodeView view(walked, context->query_code);
+        by_codes ? scoring.rescored.value_or(coded->options().rescored) : graph.has_duplicates();
+    const auto walk_by = [&](const QuantizedVectors& walked) {
+        QuantizedView view(walked, context->quantized_query);
         view.bind_query(query);
         find_nodes(view, query, start, k, ef, filter, *context);
     };
@@ -466,7 +466,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
         return done;
     };
     const std::size_t many = 2 * std::max(k, rescored_least) + kRoomForCoarse;
-    const CodedRows* coarse = by_codes && rescores && ef >= many ? coded->coarse() : nullptr;
+    const QuantizedVectors* coarse = by_codes && rescores && ef >= many ? coded->coarse() : nullptr;
     if (coarse != nullptr) {
         walk_by(*coarse);
         // Rows that lie too close for such codes could have led the walk astray.
@@ -477,7 +477,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
         if (by_codes) {
             walk_by(*coded);
         } else {
-            RowView view(rows, row_query);
+            ExactView view(rows, row_query);
             find_nodes(view, query, start, k, ef, filter, *context);
         }
         if (rescores) rescore_chosen();
@@ -494,23 +494,23 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     return found;
 }
 
-struct CodeScorer::State {
-    std::shared_ptr<const CodedRows> codes;
-    QueryCode query;
-    const CodedRows* coarse = nullptr;  // those with margins
-    QueryCode coarse_query;
+struct QuantizedScorer::State {
+    std::shared_ptr<const QuantizedVectors> codes;
+    QuantizedQuery query;
+    const QuantizedVectors* coarse = nullptr;  // those with margins
+    QuantizedQuery coarse_query;
 };
 
-CodeScorer::CodeScorer(std::unique_ptr<State> state) : state_(std::move(state)) {}
-CodeScorer::CodeScorer(CodeScorer&&) noexcept = default;
-CodeScorer::~CodeScorer() = default;
+QuantizedScorer::QuantizedScorer(std::unique_ptr<State> state) : state_(std::move(state)) {}
+QuantizedScorer::QuantizedScorer(QuantizedScorer&&) noexcept = default;
+QuantizedScorer::~QuantizedScorer() = default;
 
-float CodeScorer::raw(Slot slot) const noexcept { return closest(slot, 1); }
+float QuantizedScorer::raw(Slot slot) const noexcept { return closest(slot, 1); }
 
-float CodeScorer::closest(Slot first, std::size_t count) const noexcept {
-    const CodedRows& codes = *state_->codes;
-    const RowCoder& coder = codes.coder();
-    const auto kernel = coder.kernel();
+float QuantizedScorer::closest(Slot first, std::size_t count) const noexcept {
+    const QuantizedVectors& codes = *state_->codes;
+    const Quantizer& quantizer = codes.quantizer();
+    const auto kernel = quantizer.kernel();
     std::array<const std::uint8_t*, kScoreBatch> rows;
     std::array<std::int32_t, kScoreBatch> products;
     float best = -std::numeric_limits<float>::infinity();
@@ -518,68 +518,68 @@ float CodeScorer::closest(Slot first, std::size_t count) const noexcept {
         const std::size_t batch = std::min<std::size_t>(kScoreBatch, end - first);
         for (std::size_t i = 0; i < batch; ++i)
             rows[i] = codes.code(first + static_cast<Slot>(i));
-        kernel(state_->query.codes.data(), rows.data(), batch, coder.bytes(), products.data());
+        kernel(state_->query.codes.data(), rows.data(), batch, quantizer.bytes(), products.data());
         for (std::size_t i = 0; i < batch; ++i, ++first)
-            best = std::max(best, coder.estimate(state_->query, products[i], codes.scale(first)));
+            best = std::max(best, quantizer.estimate(state_->query, products[i], codes.scale(first)));
     }
     return best;
 }
 
-bool CodeScorer::has_margins() const noexcept { return state_->codes->coder().has_bounds(); }
+bool QuantizedScorer::has_error_bounds() const noexcept { return state_->codes->quantizer().has_bounds(); }
 
-std::size_t CodeScorer::sift(Codes codes, float floor, Slot* slots, std::size_t count,
-                             std::size_t coming) const noexcept {
-    static_assert(kMostSifted == kMostAtOnce && kSiftedAhead == kAhead);
+std::size_t QuantizedScorer::prune(Codes codes, float floor, Slot* slots, std::size_t count,
+                             std::size_t upcoming) const noexcept {
+    static_assert(kPruneBatchMax == kBatchMax && kPrunePrefetchDistance == kPrefetchDistance);
     const bool is_coarse = codes == Codes::kCoarse && state_->coarse != nullptr;
-    return hnsw::sift(is_coarse ? *state_->coarse : *state_->codes,
+    return hnsw::prune(is_coarse ? *state_->coarse : *state_->codes,
                       is_coarse ? state_->coarse_query : state_->query, floor, slots, count,
-                      coming);
+                      upcoming);
 }
 
-void CodeScorer::estimate(const Slot* slots, std::size_t count, Estimate* out) const noexcept {
-    const CodedRows& codes = *state_->codes;
-    const RowCoder& coder = codes.coder();
-    const QueryCode& query = state_->query;
-    std::array<const std::uint8_t*, kMostAtOnce> rows;
-    std::array<std::int32_t, kMostAtOnce> products;
+void QuantizedScorer::estimate(const Slot* slots, std::size_t count, Estimate* out) const noexcept {
+    const QuantizedVectors& codes = *state_->codes;
+    const Quantizer& quantizer = codes.quantizer();
+    const QuantizedQuery& query = state_->query;
+    std::array<const std::uint8_t*, kBatchMax> rows;
+    std::array<std::int32_t, kBatchMax> products;
     for (std::size_t i = 0; i < count; ++i) {
         // Any memory of a code's size will do where there is none.
         rows[i] = codes.has_memory(slots[i])
                       ? codes.code(slots[i])
                       : reinterpret_cast<const std::uint8_t*>(query.codes.data());
     }
-    coder.kernel()(query.codes.data(), rows.data(), count, coder.bytes(), products.data());
+    quantizer.kernel()(query.codes.data(), rows.data(), count, quantizer.bytes(), products.data());
     for (std::size_t i = 0; i < count; ++i) {
-        const CodeBound bound =
-            codes.has_memory(slots[i]) ? codes.legend(slots[i]).bound : CodeBound();
+        const CodeErrorBound bound =
+            codes.has_memory(slots[i]) ? codes.code_metadata(slots[i]).bound : CodeErrorBound();
         out[i] = {0, std::numeric_limits<float>::infinity()};
         if (bound.length == 0 && bound.error == 0) continue;
-        const float margin = coder.margin(query, bound);
+        const float margin = quantizer.margin(query, bound);
         // Of numbers too large for codes there may be none.
         if (std::isfinite(margin))
-            out[i] = {coder.estimate(query, products[i], codes.scale(slots[i])), margin};
+            out[i] = {quantizer.estimate(query, products[i], codes.scale(slots[i])), margin};
     }
 }
 
-void CodeScorer::fetch(Slot slot) const noexcept {
-    const CodedRows& codes = *state_->codes;
+void QuantizedScorer::prefetch_data(Slot slot) const noexcept {
+    const QuantizedVectors& codes = *state_->codes;
     if (!codes.has_memory(slot)) return;
-    prefetch(codes.code(slot), codes.coder().bytes());
-    prefetch(&codes.legend(slot));
+    prefetch(codes.code(slot), codes.quantizer().bytes());
+    prefetch(&codes.code_metadata(slot));
 }
 
-struct LinkBatch::State {
-    hnsw::BatchLinker linker;
+struct BulkBuild::State {
+    hnsw::BulkBuilder inserter;
 };
 
-LinkBatch::LinkBatch(std::unique_ptr<State> state) : state_(std::move(state)) {}
-LinkBatch::~LinkBatch() = default;
-std::optional<double> LinkBatch::work() { return state_->linker.work(); }
+BulkBuild::BulkBuild(std::unique_ptr<State> state) : state_(std::move(state)) {}
+BulkBuild::~BulkBuild() = default;
+std::optional<double> BulkBuild::work() { return state_->inserter.work(); }
 
-std::shared_ptr<LinkBatch> HnswIndex::begin_batch(std::vector<Slot> slots) {
+std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) {
     Impl& impl = *impl_;
     const std::size_t nodes = impl.graph.size() + slots.size();
-    if (BatchLinker::bytes(impl.options.m, nodes) > available_memory() / kBatchShare)
+    if (BulkBuilder::bytes(impl.options.m, nodes) > available_memory() / kBatchShare)
         return nullptr;
     if (!impl.knows_twins.load(std::memory_order_acquire)) impl.know_twins();
     if (!impl.options.linked || impl.options.m > kMostBatchLinks ||
@@ -589,47 +589,47 @@ std::shared_ptr<LinkBatch> HnswIndex::begin_batch(std::vector<Slot> slots) {
         return codes.serving != nullptr && codes.made_with.bits == 8;
     };
     if (!has_fine_codes(*impl.codes.read())) return nullptr;
-    const bool is_changing = impl.codes.read()->coming != nullptr;
+    const bool is_changing = impl.codes.read()->upcoming != nullptr;
     if (is_changing || impl.codes_are_stale(slots)) {
         const std::unique_lock mode(impl.mode_mutex);
         impl.requantized += impl.graph.size();
         impl.replace_codes(slots);
     }
     const Impl::Codes now = *impl.codes.read();
-    if (!has_fine_codes(now) || now.coming != nullptr) return nullptr;
+    if (!has_fine_codes(now) || now.upcoming != nullptr) return nullptr;
     if (impl.has_lengths()) {
         for (const Slot slot : slots)
             impl.lengths.observe(slot);
     }
-    const BatchLinker::Options options{impl.options.seed, impl.options.ef_construct};
-    auto state = std::unique_ptr<LinkBatch::State>(new LinkBatch::State{
-        {{&impl.graph, &impl.twins, &impl.contexts, now.serving, impl.inverted()},
+    const BulkBuilder::Options options{impl.options.seed, impl.options.ef_construct};
+    auto state = std::unique_ptr<BulkBuild::State>(new BulkBuild::State{
+        {{&impl.graph, &impl.duplicates, &impl.contexts, now.serving, impl.inverted()},
          options,
          std::move(slots)}});
-    return std::shared_ptr<LinkBatch>(new LinkBatch(std::move(state)));
+    return std::shared_ptr<BulkBuild>(new BulkBuild(std::move(state)));
 }
 
-bool HnswIndex::adopt(LinkBatch& batch) {
-    auto& linker = batch.state_->linker;
-    if (linker.failed()) {
+bool HnswIndex::commit_bulk_build(BulkBuild& batch) {
+    auto& inserter = batch.state_->inserter;
+    if (inserter.failed()) {
         // The table has nodes by now that the graph never gets.
         const std::unique_lock mode(impl_->mode_mutex);
-        impl_->twins.forget();
+        impl_->duplicates.forget();
         impl_->knows_twins = false;
         return false;
     }
     const std::shared_lock mode(impl_->mode_mutex);
     // Codes may have been replaced since the batch was begun.
     const Impl::Codes now = *impl_->codes.read();
-    for (const Slot slot : linker.slots()) {
+    for (const Slot slot : inserter.slots()) {
         if (now.serving != nullptr) now.serving->encode(slot);
-        if (now.coming != nullptr) now.coming->encode(slot);
+        if (now.upcoming != nullptr) now.upcoming->encode(slot);
     }
-    linker.put_into_graph();
+    inserter.commit_to_graph();
     return true;
 }
 
-HnswIndex::HnswIndex(HnswOptions options, const vec::VectorRows& rows)
+HnswIndex::HnswIndex(HnswOptions options, const vec::VectorStorage& rows)
     : impl_(std::make_unique<Impl>(std::move(options), rows)) {}
 
 HnswIndex::~HnswIndex() = default;
@@ -637,15 +637,15 @@ HnswIndex::~HnswIndex() = default;
 void HnswIndex::insert(Slot slot) { impl_->insert(slot); }
 
 std::vector<ScoredSlot> HnswIndex::search(const float* query, std::size_t k, std::size_t ef,
-                                          SlotFilter filter, const Scoring& scoring,
+                                          SlotFilter filter, const ScoringOptions& scoring,
                                           SearchCost* cost) const {
     return impl_->search(query, k, ef, filter, scoring, cost);
 }
 
-std::vector<ScoredSlot> HnswIndex::search_by(const Guide& guide, std::size_t k, std::size_t ef,
+std::vector<ScoredSlot> HnswIndex::search_by(const CustomScorer& guide, std::size_t k, std::size_t ef,
                                              SlotFilter filter, SearchCost& cost) const {
     Impl& impl = *impl_;
-    const Place start{impl.graph.entry(), impl.graph.slot_bound()};
+    const SearchStart start{impl.graph.entry(), impl.graph.slot_bound()};
     if (k == 0 || !impl.options.linked || start.entry.slot == kNoSlot) return {};
     const auto context = impl.contexts.borrow();
     impl.prepare(*context);
@@ -654,8 +654,8 @@ std::vector<ScoredSlot> HnswIndex::search_by(const Guide& guide, std::size_t k, 
     context->scored = 0;
     context->passed = 0;
     FunctionView view(impl.rows, guide.score);
-    const auto nodes = walk(impl.graph, view, start, k, std::max(ef, k), filter, *context);
-    unfold(impl.graph, nodes, k, filter, context->chosen);
+    const auto nodes = search_graph(impl.graph, view, start, k, std::max(ef, k), filter, *context);
+    expand_duplicates(impl.graph, nodes, k, filter, context->chosen);
     cost.scored += context->scored;
     cost.rows += context->scored;
     std::vector<ScoredSlot> found;
@@ -665,32 +665,32 @@ std::vector<ScoredSlot> HnswIndex::search_by(const Guide& guide, std::size_t k, 
     return found;
 }
 
-bool HnswIndex::may_scan() const { return impl_->lengths.vary(); }
+bool HnswIndex::may_scan() const { return impl_->lengths.norms_vary(); }
 
 bool HnswIndex::has_outdated_edges() const { return impl_->edges == Impl::Edges::kOutdated; }
 
-std::optional<CodeScorer> HnswIndex::scorer(const float* query) const {
-    auto state = std::make_unique<CodeScorer::State>();
+std::optional<QuantizedScorer> HnswIndex::scorer(const float* query) const {
+    auto state = std::make_unique<QuantizedScorer::State>();
     state->codes = impl_->codes.read()->serving;
     if (state->codes == nullptr) return std::nullopt;
-    state->codes->coder().encode_query(query, state->query);
-    const CodedRows* coarse = state->codes->coarse();
-    if (coarse != nullptr && coarse->coder().has_bounds()) {
+    state->codes->quantizer().quantize_query(query, state->query);
+    const QuantizedVectors* coarse = state->codes->coarse();
+    if (coarse != nullptr && coarse->quantizer().has_bounds()) {
         state->coarse = coarse;
-        coarse->coder().encode_query(query, state->coarse_query);
+        coarse->quantizer().quantize_query(query, state->coarse_query);
     }
-    return CodeScorer(std::move(state));
+    return QuantizedScorer(std::move(state));
 }
 
-void HnswIndex::set_codes(const CodeOptions& codes) { *impl_->wanted_codes.lock() = codes; }
+void HnswIndex::set_quantization(const QuantizationOptions& codes) { *impl_->wanted_codes.lock() = codes; }
 
-bool HnswIndex::has_codes() const {
+bool HnswIndex::uses_quantization() const {
     const auto now = impl_->codes.read();
-    return now->serving != nullptr || now->coming != nullptr;
+    return now->serving != nullptr || now->upcoming != nullptr;
 }
 
-std::size_t HnswIndex::code_some(std::size_t limit) {
-    return impl_->survey_some(limit) + impl_->code_some(limit);
+std::size_t HnswIndex::quantize_some(std::size_t limit) {
+    return impl_->survey_some(limit) + impl_->quantize_some(limit);
 }
 
 std::size_t HnswIndex::size() const { return impl_->graph.size(); }
@@ -699,41 +699,41 @@ bool HnswIndex::contains(Slot slot) const { return impl_->graph.contains(slot); 
 
 std::size_t HnswIndex::bytes() const {
     const auto codes = impl_->codes.read();
-    return impl_->graph.bytes() + impl_->twins.bytes() + impl_->lengths.bytes() +
+    return impl_->graph.bytes() + impl_->duplicates.bytes() + impl_->lengths.bytes() +
            (codes->serving != nullptr ? codes->serving->bytes() : 0) +
-           (codes->coming != nullptr ? codes->coming->bytes() : 0);
+           (codes->upcoming != nullptr ? codes->upcoming->bytes() : 0);
 }
 
 HnswIndex::Memory HnswIndex::memory() const {
     const Impl::Codes codes = *impl_->codes.read();
     Memory memory;
-    memory.links = impl_->graph.bytes() + impl_->twins.bytes() + impl_->lengths.bytes();
-    for (const auto& rows : {codes.serving, codes.coming}) {
+    memory.edges = impl_->graph.bytes() + impl_->duplicates.bytes() + impl_->lengths.bytes();
+    for (const auto& rows : {codes.serving, codes.upcoming}) {
         if (rows == nullptr) continue;
-        (rows->options().folder.empty() ? memory.codes : memory.mapped_codes) += rows->bytes();
-        memory.cached_codes += rows->cached();
+        (rows->options().directory.empty() ? memory.codes : memory.mapped_quantized) += rows->bytes();
+        memory.cached_quantized += rows->cached();
     }
     return memory;
 }
 
 Status HnswIndex::save(const std::string& path) const {
     const GraphFileKey key{impl_->options.seed, impl_->rows.dimension(), impl_->options.distance};
-    const bool is_inverted = impl_->edges == Impl::Edges::kCurrent && impl_->lengths.vary();
+    const bool is_inverted = impl_->edges == Impl::Edges::kCurrent && impl_->lengths.norms_vary();
     return save_graph(impl_->graph, key,
                       is_inverted ? EdgeMetric::kInvertedDistance : EdgeMetric::kSimilarity, path);
 }
 
-std::optional<CodePages> HnswIndex::code_pages() const {
+std::optional<QuantizedPages> HnswIndex::quantized_pages() const {
     const auto now = impl_->codes.read();
-    if (now->serving == nullptr || now->coming != nullptr ||
-        now->serving->options().use != CodeOptions::Use::kAlways)
+    if (now->serving == nullptr || now->upcoming != nullptr ||
+        now->serving->options().use != QuantizationOptions::Use::kAlways)
         return std::nullopt;
-    return CodePages(now->serving, now->made_for);
+    return QuantizedPages(now->serving, now->calibration_size);
 }
 
-Result<std::unique_ptr<HnswIndex>> HnswIndex::load(HnswOptions options, const vec::VectorRows& rows,
+Result<std::unique_ptr<HnswIndex>> HnswIndex::load(HnswOptions options, const vec::VectorStorage& rows,
                                                    const std::string& path,
-                                                   std::shared_ptr<const SavedCodePages> codes) {
+                                                   std::shared_ptr<const SavedQuantizedPages> codes) {
     auto index = std::make_unique<HnswIndex>(std::move(options), rows);
     Impl& impl = *index->impl_;
     impl.saved_codes = std::move(codes);

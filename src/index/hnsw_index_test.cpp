@@ -15,12 +15,12 @@ namespace qdrantd::index {
 namespace {
 
 using model::Distance;
-using test::TestRows;
+using test::TestVectors;
 
 HnswOptions options_for(Distance distance, bool codes = true) {
     HnswOptions options;
     options.distance = distance;
-    if (!codes) options.codes.use = CodeOptions::Use::kNever;
+    if (!codes) options.codes.use = QuantizationOptions::Use::kNever;
     return options;
 }
 
@@ -29,14 +29,14 @@ void insert_all(HnswIndex& index, Slot from, Slot to) {
         index.insert(slot);
 }
 
-double measure_recall(TestRows& data, const HnswIndex& index, std::size_t k, std::size_t ef,
+double measure_recall(TestVectors& data, const HnswIndex& index, std::size_t k, std::size_t ef,
                       int queries) {
     std::size_t right = 0;
     std::size_t wanted = 0;
     for (int i = 0; i < queries; ++i) {
         const float* query = data.query();
         const auto exact = data.exact(query, k);
-        right += test::count_right(index.search(query, k, ef, {}), exact);
+        right += test::count_correct(index.search(query, k, ef, {}), exact);
         wanted += exact.size();
     }
     return static_cast<double>(right) / static_cast<double>(wanted);
@@ -54,7 +54,7 @@ class Recall : public testing::TestWithParam<RecallCase> {};
 TEST_P(Recall, IsAboveTheFloorAndScoresAreExact) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(72, GetParam().distance, seed);
+    TestVectors data(72, GetParam().distance, seed);
     data.append_random(3000);
     HnswIndex index(options_for(GetParam().distance, GetParam().codes), data.rows());
     insert_all(index, 0, data.size());
@@ -89,7 +89,7 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& recall_case) { return recall_case.param.name; });
 
 TEST(HnswIndex, EmptyGraphFindsNothing) {
-    TestRows data(8, Distance::kCosine, 1);
+    TestVectors data(8, Distance::kCosine, 1);
     const HnswIndex index(options_for(Distance::kCosine), data.rows());
     EXPECT_TRUE(index.search(data.query(), 10, 10, {}).empty());
     EXPECT_EQ(index.size(), 0U);
@@ -98,7 +98,7 @@ TEST(HnswIndex, EmptyGraphFindsNothing) {
 }
 
 TEST(HnswIndex, FewNodesAreAllFound) {
-    TestRows data(8, Distance::kEuclid, 1);
+    TestVectors data(8, Distance::kEuclid, 1);
     data.append_random(5);
     HnswIndex index(options_for(Distance::kEuclid), data.rows());
     for (Slot slot = 0; slot < 5; ++slot) {
@@ -114,7 +114,7 @@ TEST(HnswIndex, WorksAtAnyDimension) {
     SCOPED_TRACE(test::replay(seed));
     for (const std::uint32_t dimension : {1U, 2U, 3U, 16U, 17U, 33U, 65U, 200U, 4100U}) {
         for (const Distance distance : {Distance::kCosine, Distance::kEuclid, Distance::kDot}) {
-            TestRows data(dimension, distance, seed);
+            TestVectors data(dimension, distance, seed);
             const Slot count = dimension > 1000 ? 200 : 1200;
             data.append_random(count);
             HnswIndex index(options_for(distance), data.rows());
@@ -127,7 +127,7 @@ TEST(HnswIndex, WorksAtAnyDimension) {
 
 TEST(HnswIndex, EqualVectorsAreAllReachable) {
     for (const Distance distance : {Distance::kCosine, Distance::kEuclid, Distance::kManhattan}) {
-        TestRows data(40, distance, 3);
+        TestVectors data(40, distance, 3);
         for (Slot slot = 0; slot < 2500; ++slot)
             data.append([](float* row) { std::fill(row, row + 40, 0.5F); });
         HnswIndex index(options_for(distance), data.rows());
@@ -140,7 +140,7 @@ TEST(HnswIndex, EqualVectorsAreAllReachable) {
 TEST(HnswIndex, CrowdsOfDuplicatesDoNotHideTheRest) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    TestRows data(40, Distance::kEuclid, seed);
+    TestVectors data(40, Distance::kEuclid, seed);
     for (Slot group = 0; group < 20; ++group) {
         const Slot first = data.append_random();
         for (Slot i = 0; i < 80; ++i) {
@@ -157,7 +157,7 @@ TEST(HnswIndex, CrowdsOfDuplicatesDoNotHideTheRest) {
 
 TEST(HnswIndex, ZeroVectorsAreFoundAndHarmless) {
     for (const Distance distance : {Distance::kCosine, Distance::kDot, Distance::kEuclid}) {
-        TestRows data(48, distance, 5);
+        TestVectors data(48, distance, 5);
         for (Slot slot = 0; slot < 1500; ++slot) {
             if (slot % 10 == 0) {
                 data.append([](float* row) { std::fill(row, row + 48, 0.0F); });
@@ -174,7 +174,7 @@ TEST(HnswIndex, ZeroVectorsAreFoundAndHarmless) {
 }
 
 TEST(HnswIndex, RowsThatGrowAfterTheFirstKeepTheirRecall) {
-    TestRows data(64, Distance::kEuclid, 11);
+    TestVectors data(64, Distance::kEuclid, 11);
     data.append_random(1500);
     // Later rows lie in a box a hundred times as large.
     for (Slot slot = 0; slot < 1500; ++slot) {
@@ -188,13 +188,13 @@ TEST(HnswIndex, RowsThatGrowAfterTheFirstKeepTheirRecall) {
     std::size_t right = 0;
     for (Slot slot = 1500; slot < 1600; ++slot) {
         const float* query = data.rows().row(slot);
-        right += test::count_right(index.search(query, 5, 64, {}), data.exact(query, 5));
+        right += test::count_correct(index.search(query, 5, 64, {}), data.exact(query, 5));
     }
     EXPECT_GE(right, 450U);
 }
 
 TEST(HnswIndex, SlotsMayBeSparse) {
-    TestRows data(32, Distance::kEuclid, 9);
+    TestVectors data(32, Distance::kEuclid, 9);
     data.append_random(40000);
     HnswIndex index(options_for(Distance::kEuclid), data.rows());
     for (Slot slot = 3; slot < data.size(); slot += 97)
@@ -206,7 +206,7 @@ TEST(HnswIndex, SlotsMayBeSparse) {
 }
 
 TEST(HnswIndex, LargeBeamsFindNearlyEverything) {
-    TestRows data(40, Distance::kCosine, 13);
+    TestVectors data(40, Distance::kCosine, 13);
     data.append_random(3000);
     HnswIndex index(options_for(Distance::kCosine), data.rows());
     insert_all(index, 0, data.size());
@@ -218,7 +218,7 @@ TEST(HnswIndex, InsertsAndSearchesRunAtOnce) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     constexpr Slot kCount = 3000;
-    TestRows data(48, Distance::kCosine, seed);
+    TestVectors data(48, Distance::kCosine, seed);
     data.append_random(kCount);
     const float* query = data.query();
     HnswIndex index(options_for(Distance::kCosine), data.rows());

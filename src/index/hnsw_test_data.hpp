@@ -29,16 +29,16 @@ inline std::string replay(std::uint64_t seed) {
 }
 
 /// Rows that can be appended; clustered, so that neighbours mean something.
-class TestRows {
+class TestVectors {
   public:
-    TestRows(std::uint32_t dimension, model::Distance distance, std::uint64_t seed)
+    TestVectors(std::uint32_t dimension, model::Distance distance, std::uint64_t seed)
         : distance_(distance), random_(seed), rows_(dimension, vec::make_anonymous_chunks()) {
         centres_.resize(kCentres * dimension);
         for (float& value : centres_)
             value = normal();
     }
 
-    [[nodiscard]] const vec::VectorRows& rows() const { return rows_; }
+    [[nodiscard]] const vec::VectorStorage& rows() const { return rows_; }
     [[nodiscard]] Slot size() const { return size_; }
     Random& random() { return random_; }
 
@@ -46,7 +46,7 @@ class TestRows {
         QD_ASSERT(rows_.reserve(size_).ok());
         float* row = rows_.mutable_row(size_);
         fill(row);
-        if (distance_ == model::Distance::kCosine) normalise(row);
+        if (distance_ == model::Distance::kCosine) normalize(row);
         return size_++;
     }
     Slot append_random() {
@@ -61,11 +61,11 @@ class TestRows {
     const float* query() {
         if (!queries_) {
             queries_ =
-                std::make_unique<vec::VectorRows>(rows_.dimension(), vec::make_anonymous_chunks());
+                std::make_unique<vec::VectorStorage>(rows_.dimension(), vec::make_anonymous_chunks());
             QD_ASSERT(queries_->reserve(0).ok());
         }
         draw(queries_->mutable_row(0));
-        if (distance_ == model::Distance::kCosine) normalise(queries_->mutable_row(0));
+        if (distance_ == model::Distance::kCosine) normalize(queries_->mutable_row(0));
         return queries_->row(0);
     }
 
@@ -105,7 +105,7 @@ class TestRows {
         for (std::uint32_t i = 0; i < n; ++i)
             row[i] = size * (centre[i] + 0.6F * normal()) + shift;
     }
-    void normalise(float* row) const {
+    void normalize(float* row) const {
         const float length = std::sqrt(vec::kernels().dot(row, row, rows_.stride()));
         for (std::uint32_t i = 0; length > 0 && i < rows_.dimension(); ++i)
             row[i] /= length;
@@ -113,14 +113,14 @@ class TestRows {
 
     const model::Distance distance_;
     Random random_;
-    vec::VectorRows rows_;
-    std::unique_ptr<vec::VectorRows> queries_;
+    vec::VectorStorage rows_;
+    std::unique_ptr<vec::VectorStorage> queries_;
     std::vector<float> centres_;
     Slot size_ = 0;
 };
 
 /// How many of the hits are as close as the exact ones, ties counted as right.
-inline std::size_t count_right(const std::vector<ScoredSlot>& hits,
+inline std::size_t count_correct(const std::vector<ScoredSlot>& hits,
                                const std::vector<float>& exact) {
     if (exact.empty()) return 0;
     const float last = exact.back();

@@ -7,7 +7,7 @@
 
 namespace qdrantd::bench {
 
-struct HnswlibPeer::Impl {
+struct HnswlibBaseline::Impl {
     Impl(std::size_t dimension, std::size_t capacity, std::size_t m, std::size_t ef_construct)
         : space(dimension), index(&space, capacity, m, ef_construct, 1) {
         // The peer gets huge pages too: the advice must come before the first touch.
@@ -21,19 +21,19 @@ struct HnswlibPeer::Impl {
     hnswlib::HierarchicalNSW<float> index;
 };
 
-HnswlibPeer::HnswlibPeer(std::size_t dimension, std::size_t capacity, std::size_t m,
+HnswlibBaseline::HnswlibBaseline(std::size_t dimension, std::size_t capacity, std::size_t m,
                          std::size_t ef_construct)
     : impl_(std::make_unique<Impl>(dimension, capacity, m, ef_construct)) {}
 
-HnswlibPeer::~HnswlibPeer() = default;
+HnswlibBaseline::~HnswlibBaseline() = default;
 
-void HnswlibPeer::insert(const float* row, std::uint32_t label) {
+void HnswlibBaseline::insert(const float* row, std::uint32_t label) {
     impl_->index.addPoint(row, label);
 }
 
-void HnswlibPeer::set_ef(std::size_t ef) { impl_->index.setEf(ef); }
+void HnswlibBaseline::set_ef(std::size_t ef) { impl_->index.setEf(ef); }
 
-void HnswlibPeer::search(const float* query, std::size_t k, std::vector<std::uint32_t>& out) {
+void HnswlibBaseline::search(const float* query, std::size_t k, std::vector<std::uint32_t>& out) {
     auto found = impl_->index.searchKnn(query, k);
     out.clear();
     for (; !found.empty(); found.pop())

@@ -11,11 +11,11 @@
 
 namespace qdrantd::bench {
 
-class HnswlibPeer {
+class HnswlibBaseline {
   public:
-    HnswlibPeer(std::size_t dimension, std::size_t capacity, std::size_t m,
+    HnswlibBaseline(std::size_t dimension, std::size_t capacity, std::size_t m,
                 std::size_t ef_construct);
-    ~HnswlibPeer();
+    ~HnswlibBaseline();
     void insert(const float* row, std::uint32_t label);
     void set_ef(std::size_t ef);
     /// The closest labels, in no order.

@@ -8,12 +8,12 @@
 
 namespace qdrantd::index {
 
-const FieldReading& PathReadings::at(std::size_t number) const {
-    static const FieldReading kNothing;
+const ExtractedField& ExtractedPath::at(std::size_t number) const {
+    static const ExtractedField kNothing;
     return number < count ? all[number] : kNothing;
 }
 
-void FieldToRead::read(const model::PayloadReader& payload, PathReadings& out) const {
+void FieldExtractor::read(const model::PayloadReader& payload, ExtractedPath& out) const {
     if (array) {
         const auto next = [&out](std::size_t number) -> model::PathValues& {
             if (number == out.all.size()) out.all.emplace_back();
@@ -29,7 +29,7 @@ void FieldToRead::read(const model::PayloadReader& payload, PathReadings& out) c
         index->read(out.all[i]);
 }
 
-bool PathIndex::place_anew(Slot slot, const PathReadings& readings) const {
+bool PathIndex::reassign_rows(Slot slot, const ExtractedPath& readings) const {
     if (!rows) return true;
     const auto count = static_cast<std::uint32_t>(readings.count);
     if (rows->of(slot).count == 0) rows->place(slot, count);
@@ -37,13 +37,13 @@ bool PathIndex::place_anew(Slot slot, const PathReadings& readings) const {
 }
 
 bool PathIndex::in_files() const {
-    if (low_memory(LowMemory::kNoResident)) return true;
+    if (is_low_memory_mode(LowMemoryMode::kNoResident)) return true;
     if (schema.memory) return *schema.memory != model::Memory::kPinned;
     return schema.on_disk.value_or(false);
 }
 
-void PathIndex::put(Slot slot, const PathReadings& readings) {
-    const FileMemory::Scope scope(in_files());
+void PathIndex::put(Slot slot, const ExtractedPath& readings) {
+    const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {
         values->put(range.first + i, readings.at(i));
@@ -51,8 +51,8 @@ void PathIndex::put(Slot slot, const PathReadings& readings) {
     }
 }
 
-void PathIndex::remove(Slot slot, const PathReadings& readings) {
-    const FileMemory::Scope scope(in_files());
+void PathIndex::remove(Slot slot, const ExtractedPath& readings) {
+    const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {
         values->remove(range.first + i, readings.at(i));
@@ -60,10 +60,10 @@ void PathIndex::remove(Slot slot, const PathReadings& readings) {
     }
 }
 
-std::uint64_t PathIndex::points(const Roaring& ended) const {
-    if (!rows) return values->points(ended);
+std::uint64_t PathIndex::points(const Roaring& tombstoned) const {
+    if (!rows) return values->points(tombstoned);
     const auto slots = rows->slots_of(values->counted());
-    return slots.cardinality() - slots.and_cardinality(ended);
+    return slots.cardinality() - slots.and_cardinality(tombstoned);
 }
 
 std::size_t PathIndex::bytes() const {

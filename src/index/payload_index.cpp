@@ -47,39 +47,39 @@ void resolve_ids(const std::vector<Condition>& conditions, const IdToSlot& id_to
 }
 
 struct Readers {
-    ReadPayload old, now;
+    ExtractedPayload old, now;
 
     static Readers& mine() {
         thread_local Readers readers;
         return readers;
     }
     void trim(std::size_t bytes) {
-        if (bytes > kKeptForPayload) *this = Readers{};
+        if (bytes > kRetainedPayloadBytesMax) *this = Readers{};
     }
 };
 
 }  // namespace
 
-void PayloadIndex::Impl::note_paths() {
-    auto fields = std::make_shared<FieldsToRead>();
+void PayloadIndex::Impl::refresh_paths() {
+    auto fields = std::make_shared<FieldExtractors>();
     auto meanings = std::make_shared<model::IndexedFields>();
     for (const auto& [path, index] : paths) {
-        auto& field = fields->emplace_back(FieldToRead{path, index.values, {}, {}});
+        auto& field = fields->emplace_back(FieldExtractor{path, index.values, {}, {}});
         if (index.rows) {
             field.array = index.schema.nested;
             field.inner = path.inside(*index.schema.nested);
         }
-        if (!index.answers()) continue;
+        if (!index.is_queryable()) continue;
         model::IndexedField known;
         if (const auto* text = index.values->text()) {
             known.analyzer = text->analyzer();
-            known.phrases = text->keeps().phrases;
+            known.phrases = text->features().phrases;
         }
         known.uuids = index.schema.type == model::FieldType::kUuid;
         known.nested = index.schema.nested;
         if (known.analyzer || known.uuids || known.nested) meanings->emplace(path, known);
     }
-    to_read = fields->empty() ? nullptr : std::move(fields);
+    extractors = fields->empty() ? nullptr : std::move(fields);
     indexed_fields = meanings->empty() ? nullptr : std::move(meanings);
 }
 
@@ -89,13 +89,13 @@ void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old,
     for (bool done = false; !done;) {
         const auto fields = [this] {
             const auto lock = read();
-            return to_read;
+            return extractors;
         }();
         // Payloads are read before the lock is taken.
         if (fields && old) use.old.read(*old, *fields);
         if (fields && now) use.now.read(*now, *fields);
         const auto lock = write();
-        if (to_read != fields) continue;  // a field came or went
+        if (extractors != fields) continue;  // a field came or went
         done = true;
         if (now) {
             universe.add(slot);
@@ -108,10 +108,10 @@ void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old,
             for (auto& [path, index] : paths)
                 work(index, number++);
         };
-        const bool first = is_unread(slot);
+        const bool first = is_unloaded(slot);
         if (old) {
             each([&](auto& index, auto i) {
-                if (!(first && index.loads)) index.remove(slot, use.old.paths[i]);
+                if (!(first && index.is_loading_payloads)) index.remove(slot, use.old.paths[i]);
             });
         }
         each([&](auto& index, auto i) {
@@ -119,7 +119,7 @@ void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old,
             index.rows->place(slot, now ? static_cast<std::uint32_t>(use.now.paths[i].count) : 0);
         });
         if (now) each([&](auto& index, auto i) { index.put(slot, use.now.paths[i]); });
-        if (first) unread[slot] = false;
+        if (first) unloaded[slot] = false;
     }
     use.trim(std::max(old.value_or("").size(), now.value_or("").size()));
 }
@@ -145,17 +145,17 @@ Status PayloadIndex::add_field(const model::JsonPath& path, const model::FieldSc
     }
     // What was there is freed after the lock, with `index`: it may be large.
     std::swap(impl_->paths[path], index);
-    impl_->note_paths();
+    impl_->refresh_paths();
     return {};
 }
 
 void PayloadIndex::remove_field(const model::JsonPath& path) {
     PathIndexes::node_type removed;  // freed after the lock: it may be large
-    std::shared_ptr<const FieldsToRead> before;
+    std::shared_ptr<const FieldExtractors> before;
     const auto lock = impl_->write();
-    before = impl_->to_read;
+    before = impl_->extractors;
     removed = impl_->paths.extract(path);
-    impl_->note_paths();
+    impl_->refresh_paths();
 }
 
 bool PayloadIndex::has_field(const model::JsonPath& path) const {
@@ -168,7 +168,7 @@ void PayloadIndex::mark_ready(const model::JsonPath& path) {
     const auto found = impl_->paths.find(path);
     if (found == impl_->paths.end()) return;
     found->second.ready = true;
-    impl_->note_paths();
+    impl_->refresh_paths();
 }
 
 void PayloadIndex::put(Slot slot, std::string_view payload_json) {
@@ -185,11 +185,11 @@ void PayloadIndex::replace(Slot slot, std::string_view old_json, std::string_vie
 
 void PayloadIndex::put_field(const model::JsonPath& path, Slot slot,
                              std::string_view payload_json) {
-    FieldsToRead field;
+    FieldExtractors field;
     {
         const auto lock = impl_->read();
-        if (!impl_->to_read) return;
-        for (const auto& known : *impl_->to_read) {
+        if (!impl_->extractors) return;
+        for (const auto& known : *impl_->extractors) {
             if (known.path == path) field.push_back(known);
         }
     }
@@ -202,7 +202,7 @@ void PayloadIndex::put_field(const model::JsonPath& path, Slot slot,
         impl_->universe.add(slot);
         const auto found = impl_->paths.find(path);
         const bool same = found != impl_->paths.end() && found->second.values == field[0].index;
-        if (same && found->second.place_anew(slot, readings)) found->second.put(slot, readings);
+        if (same && found->second.reassign_rows(slot, readings)) found->second.put(slot, readings);
     }
     use.trim(payload_json.size());
 }
@@ -216,7 +216,7 @@ std::optional<Candidates> PayloadIndex::candidates(const Filter& filter, const I
     auto span = FilterPlanner(impl_->paths, impl_->universe, ids, deadline).span(filter);
     if (span.is_open() || deadline.passed()) return std::nullopt;
     const bool exact = span.is_exact();
-    return Candidates{std::move(span).take_maybe(), exact};
+    return Candidates{std::move(span).take_possible(), exact};
 }
 
 CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t total,
@@ -225,11 +225,11 @@ CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t t
     return estimate_filter(impl_->paths, filter, total, deadline);
 }
 
-std::optional<CardinalityEstimate> PayloadIndex::estimate_at_once(const Filter& filter,
+std::optional<CardinalityEstimate> PayloadIndex::try_estimate(const Filter& filter,
                                                                   std::uint64_t total) const {
     const auto lock = impl_->try_read();
     if (!lock) return std::nullopt;
-    return estimate_quickly(impl_->paths, filter, total);
+    return try_estimate_filter(impl_->paths, filter, total);
 }
 
 FilterFields PayloadIndex::fields_of(const Filter& filter, const Deadline& deadline) const {
@@ -237,15 +237,15 @@ FilterFields PayloadIndex::fields_of(const Filter& filter, const Deadline& deadl
     const ResolvedIds no_ids;
     const auto lock = impl_->read();
     FilterPlanner(impl_->paths, impl_->universe, no_ids, deadline)
-        .note_fields(filter, nullptr, fields);
+        .collect_fields(filter, nullptr, fields);
     return fields;
 }
 
-std::map<model::JsonPath, std::uint64_t> PayloadIndex::points_indexed(const Roaring& ended) const {
+std::map<model::JsonPath, std::uint64_t> PayloadIndex::points_indexed(const Roaring& tombstoned) const {
     const auto lock = impl_->read();
     std::map<model::JsonPath, std::uint64_t> points;
     for (const auto& [path, index] : impl_->paths)
-        points.emplace(path, index.points(ended));
+        points.emplace(path, index.points(tombstoned));
     return points;
 }
 
@@ -255,7 +255,7 @@ std::map<model::JsonPath, PayloadIndex::FieldBytes> PayloadIndex::bytes_by_field
     std::set<const ElementRows*> rows;  // several indexes may share them
     for (const auto& [path, index] : impl_->paths) {
         auto& bytes = by_field[path];
-        bytes = {index.bytes(), index.in_files() && FileMemory::is_open()};
+        bytes = {index.bytes(), index.in_files() && FileBackedHeap::is_open()};
         if (index.rows && rows.insert(index.rows.get()).second) bytes.all += index.rows->bytes();
     }
     return by_field;

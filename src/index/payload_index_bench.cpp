@@ -32,9 +32,9 @@ constexpr std::pair<const char*, FieldType> kFields[] = {
 
 std::vector<std::string> read_payloads() {
     const char* given = std::getenv("QDRANTD_DATA");
-    const auto folder = std::filesystem::path(given ? given : "../shared/data");
+    const auto directory = std::filesystem::path(given ? given : "../shared/data");
     std::vector<std::string> payloads;
-    gzFile file = gzopen((folder / "payload.jsonl.gz").c_str(), "rb");
+    gzFile file = gzopen((directory / "payload.jsonl.gz").c_str(), "rb");
     if (!file) return payloads;
     std::string line(1 << 20, '\0');
     while (gzgets(file, line.data(), static_cast<int>(line.size()))) {

@@ -18,11 +18,11 @@ namespace qdrantd::index {
 
 /// A payload as one thread reads it. Bytes that are no JSON count as a payload without values; the
 /// store checks what it gives out, and FilterEvaluator reports the point.
-struct ReadPayload {
+struct ExtractedPayload {
     model::PayloadReader reader;
-    std::vector<PathReadings> paths;
+    std::vector<ExtractedPath> paths;
 
-    void read(std::string_view json, const FieldsToRead& fields) {
+    void read(std::string_view json, const FieldExtractors& fields) {
         const bool readable = reader.read(json);
         static_cast<void>(readable);
         if (paths.size() < fields.size()) paths.resize(fields.size());
@@ -33,7 +33,7 @@ struct ReadPayload {
 
 /// Room that a thread keeps for the next payloads, but not for what a huge one takes, some twelve
 /// times its text.
-inline constexpr std::size_t kKeptForPayload = std::size_t{1} << 20;
+inline constexpr std::size_t kRetainedPayloadBytesMax = std::size_t{1} << 20;
 
 struct PayloadIndex::Impl {
     // Searches that overlap would keep the writer waiting for ever: the system's lock prefers
@@ -57,24 +57,24 @@ struct PayloadIndex::Impl {
     void change(Slot slot, std::optional<std::string_view> old,
                 std::optional<std::string_view> now);
     /// After `paths` were changed. REQUIRES: the lock to write.
-    void note_paths();
+    void refresh_paths();
     /// What payloads of an opening are read for. REQUIRES: a lock, as for the next two.
-    [[nodiscard]] FieldsToRead fields_to_load() const;
-    [[nodiscard]] bool is_unread(Slot slot) const { return slot < unread.size() && unread[slot]; }
+    [[nodiscard]] FieldExtractors fields_to_load() const;
+    [[nodiscard]] bool is_unloaded(Slot slot) const { return slot < unloaded.size() && unloaded[slot]; }
     /// Null where the path has no index that answers.
     [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
         const auto found = paths.find(path);
-        return found != paths.end() && found->second.answers() ? &found->second : nullptr;
+        return found != paths.end() && found->second.is_queryable() ? &found->second : nullptr;
     }
 
     std::mutex turnstile;
     std::shared_mutex mutex;
     // Guarded by mutex:
     PathIndexes paths;
-    std::shared_ptr<const FieldsToRead> to_read;  // for `paths`, in their order; null: none
+    std::shared_ptr<const FieldExtractors> extractors;  // for `paths`, in their order; null: none
     std::shared_ptr<const model::IndexedFields> indexed_fields;  // ready ones
     Roaring universe;          // slots that were put and not removed
-    std::vector<bool> unread;  // slots whose payloads the fields that load still lack
+    std::vector<bool> unloaded;  // slots whose payloads the fields that load still lack
 };
 
 }  // namespace qdrantd::index

@@ -20,14 +20,14 @@ class ValueCounter final : public ValueSink {
   public:
     using Visit = std::function<bool(const FieldValue&, std::uint64_t)>;
     /// `rows`: null where slots are counted.
-    ValueCounter(const CountedSlots& counted, const ElementRows* rows, const Visit& visit)
+    ValueCounter(const SlotSelection& counted, const ElementRows* rows, const Visit& visit)
         : counted_(counted), rows_(rows), visit_(visit) {}
 
     bool take(const FieldValue& value, const SlotList& slots) override {
         if (rows_) return take(value, slots.to_bitmap());
         return visit_(value, counted_.among ? slots.count_in(*counted_.among)
                                             : slots.count_below(counted_.end) -
-                                                  slots.count_in(counted_.hidden));
+                                                  slots.count_in(counted_.deferred));
     }
     bool take(const FieldValue& value, const Roaring& slots) override {
         return visit_(value, count(rows_ ? rows_->slots_of(slots) : slots));
@@ -37,10 +37,10 @@ class ValueCounter final : public ValueSink {
     [[nodiscard]] std::uint64_t count(const Roaring& slots) const {
         if (counted_.among) return slots.and_cardinality(*counted_.among);
         const auto below = counted_.end == 0 ? 0 : slots.rank(counted_.end - 1);
-        return below - slots.and_cardinality(counted_.hidden);
+        return below - slots.and_cardinality(counted_.deferred);
     }
 
-    const CountedSlots& counted_;
+    const SlotSelection& counted_;
     const ElementRows* const rows_;
     const Visit& visit_;
 };
@@ -137,7 +137,7 @@ Error no_scores(const model::JsonPath& path, const PathIndex* index, bool known)
 /// Documents are slots, or rows of elements.
 class TextSearch {
   public:
-    TextSearch(const PathIndex& index, const Roaring& universe, const TextQuestion& question)
+    TextSearch(const PathIndex& index, const Roaring& universe, const TextSearchRequest& question)
         : rows_(index.rows.get()), universe_(universe), question_(question) {
         asked_.text = question.text;
         asked_.k = question.k;
@@ -148,7 +148,7 @@ class TextSearch {
             asked_.corpus = &corpus_;
         }
         gone_ = documents_of(out_of_sight(question.corpus));
-        asked_.gone = &gone_;
+        asked_.deleted = &gone_;
         if (question.wanted.among) {
             wanted_ = documents_of(*question.wanted.among);
             asked_.among = &wanted_;
@@ -157,7 +157,7 @@ class TextSearch {
         }
         asked_.search.has_threshold = question.above.has_value();
         asked_.search.above = question.above.value_or(0);
-        asked_.search.go_on = question.go_on;
+        asked_.search.should_continue = question.should_continue;
         asked_.search.wanted = [this](Document document) {
             return wanted_.contains(document) == question_.wanted.among.has_value();
         };
@@ -174,7 +174,7 @@ class TextSearch {
             const auto documents = index.rank(asked_);
             auto slots = best_of_slots(documents);
             const bool all = documents.size() < limit || slots.size() >= question_.limit;
-            if (!all && question_.go_on()) continue;
+            if (!all && question_.should_continue()) continue;
             if (slots.size() > question_.limit) slots.resize(question_.limit);
             return slots;
         }
@@ -185,9 +185,9 @@ class TextSearch {
         return rows_ ? rows_->rows_of(slots) : std::move(slots);
     }
     /// REQUIRES: not `among`, or it does not matter.
-    [[nodiscard]] Roaring out_of_sight(const CountedSlots& counted) const {
+    [[nodiscard]] Roaring out_of_sight(const SlotSelection& counted) const {
         if (counted.among) return {};
-        auto slots = counted.hidden;
+        auto slots = counted.deferred;
         auto newer = universe_.begin();
         newer.equalorlarger(counted.end);
         for (; newer != universe_.end(); ++newer)
@@ -208,8 +208,8 @@ class TextSearch {
 
     const ElementRows* const rows_;
     const Roaring& universe_;
-    const TextQuestion& question_;
-    TextIndex::Question asked_;
+    const TextSearchRequest& question_;
+    TextIndex::RankQuery asked_;
     Roaring corpus_, gone_;
     Roaring wanted_;  // or, where none are named, those that are not
 };
@@ -217,7 +217,7 @@ class TextSearch {
 }  // namespace
 
 bool PayloadIndex::count_values(
-    const model::JsonPath& path, const CountedSlots& counted,
+    const model::JsonPath& path, const SlotSelection& counted,
     const std::function<bool(const FieldValue&, std::uint64_t)>& visit) const {
     const auto lock = impl_->read();
     const auto* index = impl_->ready(path);
@@ -236,13 +236,13 @@ bool PayloadIndex::values_in_order(
     return index->values->each_in_order(order, lister);
 }
 
-std::vector<Slot> PayloadIndex::layout(Slot end) const {
+std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
     const auto lock = impl_->read();
     ValueNumbers tenants(end);
     ValueNumbers principals(end);
     bool wanted = false;
     for (const auto& [path, index] : impl_->paths) {
-        if (!index.answers() || index.rows) continue;
+        if (!index.is_queryable() || index.rows) continue;
         if (index.schema.is_tenant.value_or(false))
             wanted = index.values->each_value(tenants) || wanted;
         if (index.schema.is_principal.value_or(false))
@@ -258,11 +258,11 @@ std::vector<Slot> PayloadIndex::layout(Slot end) const {
 }
 
 Result<std::vector<TextHit>> PayloadIndex::rank_texts(const model::JsonPath& path,
-                                                      const TextQuestion& question) const {
+                                                      const TextSearchRequest& question) const {
     const auto lock = impl_->read();
     const auto* index = impl_->ready(path);
     const auto* text = index ? index->values->text() : nullptr;
-    if (!text || !text->keeps().scores) {
+    if (!text || !text->features().scores) {
         return no_scores(path, index, impl_->paths.contains(path));
     }
     if (question.limit == 0) return std::vector<TextHit>();
@@ -270,11 +270,11 @@ Result<std::vector<TextHit>> PayloadIndex::rank_texts(const model::JsonPath& pat
 }
 
 Result<model::TermStatistics> PayloadIndex::text_statistics(const model::JsonPath& path,
-                                                            const TextQuestion& question) const {
+                                                            const TextSearchRequest& question) const {
     const auto lock = impl_->read();
     const auto* index = impl_->ready(path);
     const auto* text = index ? index->values->text() : nullptr;
-    if (!text || !text->keeps().scores) return no_scores(path, index, impl_->paths.contains(path));
+    if (!text || !text->features().scores) return no_scores(path, index, impl_->paths.contains(path));
     return TextSearch(*index, impl_->universe, question).statistics(*text);
 }
 

@@ -26,7 +26,7 @@ class IndexedValues : public ::testing::Test {
         ASSERT_TRUE(index.add_field(path_at(key), schema).ok());
         index.mark_ready(path_at(key));
     }
-    static CountedSlots all() { return {1000, {}, {}}; }
+    static SlotSelection all() { return {1000, {}, {}}; }
 
     using Ordered = std::vector<std::pair<FieldValue, std::vector<Slot>>>;
     std::optional<Ordered> ordered(std::string_view key, const ValueOrder& order = {}) {
@@ -39,14 +39,14 @@ class IndexedValues : public ::testing::Test {
         return known ? std::optional(found) : std::nullopt;
     }
 
-    TextQuestion question(std::string_view text) {
-        TextQuestion asked;
+    TextSearchRequest question(std::string_view text) {
+        TextSearchRequest asked;
         asked.text = text;
         asked.corpus = asked.wanted = all();
-        asked.go_on = [] { return true; };
+        asked.should_continue = [] { return true; };
         return asked;
     }
-    void expect_scores(const TextQuestion& asked, std::map<Slot, float> wanted,
+    void expect_scores(const TextSearchRequest& asked, std::map<Slot, float> wanted,
                        std::string_view key = "t") {
         const auto found = index.rank_texts(path_at(key), asked);
         ASSERT_TRUE(found.ok()) << describe(found.error());
@@ -56,7 +56,7 @@ class IndexedValues : public ::testing::Test {
         EXPECT_TRUE(std::is_sorted(found->begin(), found->end(),
                                    [](const auto& a, const auto& b) { return a.score > b.score; }));
     }
-    std::string refusal(std::string_view key) {
+    std::string rejection(std::string_view key) {
         const auto found = index.rank_texts(path_at(key), question("a"));
         return found.ok() ? "" : found.error().message;
     }
@@ -93,7 +93,7 @@ TEST_F(IndexedValues, ScoreWordsAsTheWorkedExample) {
     asked.b = 1;
     expect_scores(asked, {{3, 0.87645525F}, {1, 0.5759563F}, {8, 0.5759563F}});
     asked = question("cat");
-    asked.wanted.hidden = Roaring::bitmapOf(1, 3);
+    asked.wanted.deferred = Roaring::bitmapOf(1, 3);
     expect_scores(asked, {{1, 0.56624913F}, {8, 0.56624913F}});
     asked = question("cat");
     asked.corpus.among = Roaring::bitmapOf(3, 1, 2, 3);
@@ -107,7 +107,7 @@ TEST_F(IndexedValues, ScoreWordsAsTheWorkedExample) {
     // What is hidden does not count any more, as if it were gone.
     index.put(9, R"({"t":"cat cat and more of it"})");
     asked = question("cat");
-    asked.corpus.hidden = asked.wanted.hidden = Roaring::bitmapOf(1, 9);
+    asked.corpus.deferred = asked.wanted.deferred = Roaring::bitmapOf(1, 9);
     expect_scores(asked, {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
     index.remove(9, R"({"t":"cat cat and more of it"})");
     expect_scores(question("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
@@ -141,15 +141,15 @@ TEST_F(IndexedValues, AreNotScoredWithoutAnIndexForIt) {
     add("k", {.type = FieldType::kKeyword});
     add("plain", {.type = FieldType::kText});
     ASSERT_TRUE(index.add_field(path_at("soon"), scoring()).ok());
-    EXPECT_EQ(refusal("u"),
+    EXPECT_EQ(rejection("u"),
               "Validation failed: BM25 requires a text index on field u, which has none");
-    EXPECT_EQ(refusal("k"),
+    EXPECT_EQ(rejection("k"),
               "Validation failed: BM25 requires a text index on field k, which is indexed as "
               "Keyword");
-    EXPECT_EQ(refusal("plain"),
+    EXPECT_EQ(rejection("plain"),
               "Validation failed: The text index on `plain` does not score: set `scoring` on it "
               "to query it");
-    EXPECT_NE(refusal("soon"), "");
+    EXPECT_NE(rejection("soon"), "");
 }
 
 TEST_F(IndexedValues, ComeInOrderWithWhatCountsAsTheSame) {

@@ -17,11 +17,11 @@ constexpr std::size_t kAtOnce = 32;
 
 }  // namespace
 
-FieldsToRead PayloadIndex::Impl::fields_to_load() const {
-    FieldsToRead fields;
+FieldExtractors PayloadIndex::Impl::fields_to_load() const {
+    FieldExtractors fields;
     std::size_t number = 0;
     for (const auto& [path, index] : paths) {
-        if (index.loads) fields.push_back((*to_read)[number]);
+        if (index.is_loading_payloads) fields.push_back((*extractors)[number]);
         ++number;
     }
     return fields;
@@ -34,56 +34,56 @@ void PayloadIndex::begin_loading(std::span<const Slot> slots) {
     if (impl_->paths.empty() || slots.empty()) {
         for (auto& [path, index] : impl_->paths)
             index.ready = true;
-        return impl_->note_paths();
+        return impl_->refresh_paths();
     }
-    impl_->unread.resize(slots.back() + std::size_t{1});
+    impl_->unloaded.resize(slots.back() + std::size_t{1});
     for (const auto slot : slots)
-        impl_->unread[slot] = true;
+        impl_->unloaded[slot] = true;
     for (auto& [path, index] : impl_->paths) {
-        index.loads = true;
+        index.is_loading_payloads = true;
         index.ready = false;
-        index.values->begin_filling();
+        index.values->begin_bulk_load();
     }
-    impl_->note_paths();
+    impl_->refresh_paths();
 }
 
 void PayloadIndex::end_loading() {
     struct Filled {
         std::shared_ptr<FieldIndex> index;
         bool in_files;
-        Fillings fillings;
+        BulkLoads fillings;
     };
     std::vector<Filled> filled;
     {
         const auto lock = impl_->write();
         for (auto& [path, index] : impl_->paths) {
-            if (index.loads)
-                filled.push_back({index.values, index.in_files(), index.values->take_fillings()});
+            if (index.is_loading_payloads)
+                filled.push_back({index.values, index.in_files(), index.values->take_bulk_loads()});
         }
     }
     for (const auto& one : filled) {
-        const FileMemory::Scope scope(one.in_files);
+        const FileBackedHeap::Scope scope(one.in_files);
         for (const auto& filling : one.fillings)
             filling->sort();
     }
     std::vector<bool> read;  // freed after the lock
     const auto lock = impl_->write();
     for (const auto& one : filled) {
-        const FileMemory::Scope scope(one.in_files);
+        const FileBackedHeap::Scope scope(one.in_files);
         for (const auto& filling : one.fillings)
-            filling->settle();
+            filling->apply_sorted();
     }
     for (auto& [path, index] : impl_->paths) {
-        if (std::exchange(index.loads, false)) index.ready = true;
+        if (std::exchange(index.is_loading_payloads, false)) index.ready = true;
     }
-    read.swap(impl_->unread);
-    impl_->note_paths();
+    read.swap(impl_->unloaded);
+    impl_->refresh_paths();
 }
 
 bool PayloadIndex::is_loading(const model::JsonPath& path) const {
     const auto lock = impl_->read();
     const auto found = impl_->paths.find(path);
-    return found != impl_->paths.end() && found->second.loads;
+    return found != impl_->paths.end() && found->second.is_loading_payloads;
 }
 
 bool PayloadIndex::is_loading(const model::Filter& filter) const {
@@ -95,9 +95,9 @@ bool PayloadIndex::is_loading(const model::Filter& filter) const {
 struct PayloadLoader::Batch {
     struct One {
         Slot slot = kNoSlot;
-        ReadPayload payload;
+        ExtractedPayload payload;
     };
-    FieldsToRead fields;
+    FieldExtractors fields;
     std::vector<One> all = std::vector<One>(kAtOnce);  // more than count, kept for their memory
     std::size_t count = 0;
     std::size_t bytes = 0;
@@ -117,7 +117,7 @@ void PayloadLoader::put(Slot slot, std::string_view payload_json) {
     one.slot = slot;
     one.payload.read(payload_json, batch.fields);
     batch.bytes += payload_json.size();
-    if (batch.count == kAtOnce || batch.bytes > kKeptForPayload) flush();
+    if (batch.count == kAtOnce || batch.bytes > kRetainedPayloadBytesMax) flush();
 }
 
 void PayloadLoader::flush() {
@@ -133,21 +133,21 @@ void PayloadLoader::flush() {
         }
         for (std::size_t n = 0; n < batch.count; ++n) {
             const auto& [slot, payload] = batch.all[n];
-            if (!index_.is_unread(slot)) continue;
+            if (!index_.is_unloaded(slot)) continue;
             bool placed = true;
             for (std::size_t i = 0; i < into.size(); ++i)
-                placed = placed && (!into[i] || into[i]->place_anew(slot, payload.paths[i]));
+                placed = placed && (!into[i] || into[i]->reassign_rows(slot, payload.paths[i]));
             // Another index of the array knows what the payload is about to be changed to; then it
             // comes with that.
             if (!placed) continue;
             for (std::size_t i = 0; i < into.size(); ++i) {
                 if (into[i] != nullptr) into[i]->put(slot, payload.paths[i]);
             }
-            index_.unread[slot] = false;
+            index_.unloaded[slot] = false;
         }
     }
     batch.count = 0;
-    if (batch.bytes > kKeptForPayload) batch.all = std::vector<Batch::One>(kAtOnce);
+    if (batch.bytes > kRetainedPayloadBytesMax) batch.all = std::vector<Batch::One>(kAtOnce);
     batch.bytes = 0;
 }
 

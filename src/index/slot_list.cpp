@@ -86,7 +86,7 @@ void SlotList::remove(Slot slot) {
 
 Roaring SlotList::to_bitmap() const {
     if (many_ && many_->set) return *many_->set;
-    SlotGatherer gatherer;
+    SlotUnionBuilder gatherer;
     gatherer.add(*this);
     return gatherer.build();
 }
@@ -124,7 +124,7 @@ void SlotList::Many::changed() {
     set_bytes = set->getSizeInBytes(false);
 }
 
-void SlotGatherer::add(const SlotList& list) {
+void SlotUnionBuilder::add(const SlotList& list) {
     if (list.size_ == 0) return;
     if (!list.many_) {
         loose_.push_back(list.only_);
@@ -135,7 +135,7 @@ void SlotGatherer::add(const SlotList& list) {
     }
 }
 
-Roaring SlotGatherer::build() {
+Roaring SlotUnionBuilder::build() {
     if (loose_.size() >= kRadixFrom) {
         radix_sort(loose_);
     } else {

@@ -31,7 +31,7 @@ class SlotList {
     }
 
   private:
-    friend class SlotGatherer;
+    friend class SlotUnionBuilder;
 
     struct Many {
         std::vector<Slot> few;  // sorted; used while `set` is not
@@ -47,7 +47,7 @@ class SlotList {
 };
 
 /// Joins many slot lists into one bitmap. Borrows the lists until build().
-class SlotGatherer {
+class SlotUnionBuilder {
   public:
     void add(const SlotList& list);
     [[nodiscard]] Roaring build();

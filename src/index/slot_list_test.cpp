@@ -52,7 +52,7 @@ TEST(SlotList, OneSlotNeedsNoMemoryOfItsOwn) {
     EXPECT_GT(list.heap_bytes(), 0U);
 }
 
-TEST(SlotGatherer, JoinsListsOfEverySize) {
+TEST(SlotUnionBuilder, JoinsListsOfEverySize) {
     std::vector<SlotList> lists(5000);
     std::set<Slot> model;
     for (std::uint32_t i = 0; i < lists.size(); ++i) {
@@ -64,12 +64,12 @@ TEST(SlotGatherer, JoinsListsOfEverySize) {
         lists[0].add(slot);
         model.insert(slot);
     }
-    SlotGatherer gatherer;
+    SlotUnionBuilder gatherer;
     for (const auto& list : lists)
         gatherer.add(list);
     const auto all = gatherer.build();
     EXPECT_EQ(std::set<Slot>(all.begin(), all.end()), model);
-    EXPECT_TRUE(SlotGatherer().build().isEmpty());
+    EXPECT_TRUE(SlotUnionBuilder().build().isEmpty());
 }
 
 }  // namespace

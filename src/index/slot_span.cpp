@@ -24,74 +24,74 @@ Roaring in_at_least(const std::vector<const Roaring*>& sets, std::size_t count) 
 
 }  // namespace
 
-SlotSpan SlotSpan::exactly(Roaring slots) {
-    SlotSpan span;
-    span.sure_ = std::move(slots);
+MatchBounds MatchBounds::exactly(Roaring slots) {
+    MatchBounds span;
+    span.certain_ = std::move(slots);
     return span;
 }
 
-SlotSpan SlotSpan::between(Roaring sure, Roaring maybe) {
-    SlotSpan span;
+MatchBounds MatchBounds::between(Roaring certain, Roaring possible) {
+    MatchBounds span;
     // sure is a part of maybe, so equal sizes mean equal sets.
-    if (sure.cardinality() != maybe.cardinality()) {
+    if (certain.cardinality() != possible.cardinality()) {
         span.kind_ = Kind::kBetween;
-        span.maybe_ = std::move(maybe);
+        span.possible_ = std::move(possible);
     }
-    span.sure_ = std::move(sure);
+    span.certain_ = std::move(certain);
     return span;
 }
 
-SlotSpan SlotSpan::open(Roaring sure) {
-    SlotSpan span;
+MatchBounds MatchBounds::open(Roaring certain) {
+    MatchBounds span;
     span.kind_ = Kind::kOpen;
-    span.sure_ = std::move(sure);
+    span.certain_ = std::move(certain);
     return span;
 }
 
-SlotSpan SlotSpan::both(const SlotSpan& a, const SlotSpan& b) {
-    if (a.is_exact() && b.is_exact()) return exactly(a.sure_ & b.sure_);
-    if (a.is_open() && b.is_open()) return open(a.sure_ & b.sure_);
-    if (a.is_open()) return between(a.sure_ & b.sure_, b.maybe());
-    if (b.is_open()) return between(a.sure_ & b.sure_, a.maybe());
-    return between(a.sure_ & b.sure_, a.maybe() & b.maybe());
+MatchBounds MatchBounds::intersect(const MatchBounds& a, const MatchBounds& b) {
+    if (a.is_exact() && b.is_exact()) return exactly(a.certain_ & b.certain_);
+    if (a.is_open() && b.is_open()) return open(a.certain_ & b.certain_);
+    if (a.is_open()) return between(a.certain_ & b.certain_, b.possible());
+    if (b.is_open()) return between(a.certain_ & b.certain_, a.possible());
+    return between(a.certain_ & b.certain_, a.possible() & b.possible());
 }
 
-SlotSpan SlotSpan::either(const SlotSpan& a, const SlotSpan& b) {
-    if (a.is_exact() && b.is_exact()) return exactly(a.sure_ | b.sure_);
-    if (a.is_open() || b.is_open()) return open(a.sure_ | b.sure_);
-    return between(a.sure_ | b.sure_, a.maybe() | b.maybe());
+MatchBounds MatchBounds::unite(const MatchBounds& a, const MatchBounds& b) {
+    if (a.is_exact() && b.is_exact()) return exactly(a.certain_ | b.certain_);
+    if (a.is_open() || b.is_open()) return open(a.certain_ | b.certain_);
+    return between(a.certain_ | b.certain_, a.possible() | b.possible());
 }
 
-SlotSpan SlotSpan::of_same(const SlotSpan& a, const SlotSpan& b) {
+MatchBounds MatchBounds::tighten(const MatchBounds& a, const MatchBounds& b) {
     if (a.is_exact()) return a;
     if (b.is_exact()) return b;
-    auto sure = a.sure_ | b.sure_;
-    if (a.is_open() && b.is_open()) return open(std::move(sure));
-    if (a.is_open() || b.is_open()) return between(std::move(sure), (a.is_open() ? b : a).maybe_);
-    return between(std::move(sure), a.maybe_ & b.maybe_);
+    auto certain = a.certain_ | b.certain_;
+    if (a.is_open() && b.is_open()) return open(std::move(certain));
+    if (a.is_open() || b.is_open()) return between(std::move(certain), (a.is_open() ? b : a).possible_);
+    return between(std::move(certain), a.possible_ & b.possible_);
 }
 
-SlotSpan SlotSpan::negated(const Roaring& universe) const {
-    if (is_exact()) return exactly(universe - sure_);
-    if (is_open()) return sure_.isEmpty() ? open() : between({}, universe - sure_);
-    return between(universe - maybe_, universe - sure_);
+MatchBounds MatchBounds::negated(const Roaring& universe) const {
+    if (is_exact()) return exactly(universe - certain_);
+    if (is_open()) return certain_.isEmpty() ? open() : between({}, universe - certain_);
+    return between(universe - possible_, universe - certain_);
 }
 
-SlotSpan SlotSpan::at_least(std::span<const SlotSpan> spans, std::size_t count,
+MatchBounds MatchBounds::at_least(std::span<const MatchBounds> spans, std::size_t count,
                             const Roaring& universe) {
     if (count == 0) return exactly(universe);
     if (count > spans.size()) return exactly({});
     if (spans.size() * count > kMaxCountingSteps) return open();
-    std::vector<const Roaring*> sure;
-    std::vector<const Roaring*> maybe;
+    std::vector<const Roaring*> certain;
+    std::vector<const Roaring*> possible;
     for (const auto& span : spans) {
-        sure.push_back(&span.sure());
-        maybe.push_back(span.is_open() ? &universe : &span.maybe());
+        certain.push_back(&span.certain());
+        possible.push_back(span.is_open() ? &universe : &span.possible());
     }
     const bool exact = std::all_of(spans.begin(), spans.end(),
-                                   [](const SlotSpan& span) { return span.is_exact(); });
-    if (exact) return exactly(in_at_least(sure, count));
-    return between(in_at_least(sure, count), in_at_least(maybe, count));
+                                   [](const MatchBounds& span) { return span.is_exact(); });
+    if (exact) return exactly(in_at_least(certain, count));
+    return between(in_at_least(certain, count), in_at_least(possible, count));
 }
 
 }  // namespace qdrantd::index

@@ -12,39 +12,39 @@
 
 namespace qdrantd::index {
 
-class SlotSpan {
+class MatchBounds {
   public:
     /// Exactly these.
-    static SlotSpan exactly(Roaring slots);
-    /// All of `sure`, none outside `maybe`. Exact when they are equal.
-    static SlotSpan between(Roaring sure, Roaring maybe);
-    /// Any slot may match; `sure` do.
-    static SlotSpan open(Roaring sure = {});
+    static MatchBounds exactly(Roaring slots);
+    /// All of `certain`, none outside `possible`. Exact when they are equal.
+    static MatchBounds between(Roaring certain, Roaring possible);
+    /// Any slot may match; `certain` do.
+    static MatchBounds open(Roaring certain = {});
 
     [[nodiscard]] bool is_exact() const { return kind_ == Kind::kExact; }
     /// Nothing bounds it from above but the universe.
     [[nodiscard]] bool is_open() const { return kind_ == Kind::kOpen; }
-    [[nodiscard]] const Roaring& sure() const { return sure_; }
+    [[nodiscard]] const Roaring& certain() const { return certain_; }
     /// REQUIRES: !is_open().
-    [[nodiscard]] const Roaring& maybe() const { return is_exact() ? sure_ : maybe_; }
+    [[nodiscard]] const Roaring& possible() const { return is_exact() ? certain_ : possible_; }
 
-    /// As maybe(), moved out.
-    [[nodiscard]] Roaring take_maybe() && { return std::move(is_exact() ? sure_ : maybe_); }
+    /// As possible(), moved out.
+    [[nodiscard]] Roaring take_possible() && { return std::move(is_exact() ? certain_ : possible_); }
 
-    static SlotSpan both(const SlotSpan& a, const SlotSpan& b);
-    static SlotSpan either(const SlotSpan& a, const SlotSpan& b);
+    static MatchBounds intersect(const MatchBounds& a, const MatchBounds& b);
+    static MatchBounds unite(const MatchBounds& a, const MatchBounds& b);
     /// What two answers to one condition say together.
-    static SlotSpan of_same(const SlotSpan& a, const SlotSpan& b);
-    [[nodiscard]] SlotSpan negated(const Roaring& universe) const;
+    static MatchBounds tighten(const MatchBounds& a, const MatchBounds& b);
+    [[nodiscard]] MatchBounds negated(const Roaring& universe) const;
     /// At least `count` of the spans hold.
-    static SlotSpan at_least(std::span<const SlotSpan> spans, std::size_t count,
+    static MatchBounds at_least(std::span<const MatchBounds> spans, std::size_t count,
                              const Roaring& universe);
 
   private:
     enum class Kind { kExact, kBetween, kOpen };
     Kind kind_ = Kind::kExact;
-    Roaring sure_;
-    Roaring maybe_;  // of kBetween alone
+    Roaring certain_;
+    Roaring possible_;  // of kBetween alone
 };
 
 }  // namespace qdrantd::index

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Values in order with the slots that have them, in blocks: cheap to walk, cheap to insert into,
 // and as small as an array. How to use: add/remove as payloads change, then ask for one value or
-// for a range. Where much comes at once, note_changes() lets it be sorted together. Thread safety:
+// for a range. Where much comes at once, buffer_changes() lets it be sorted together. Thread safety:
 // none; concurrent reads are fine. Invariants: no block and no entry is empty; blocks hold at most
 // kBlockEntries entries.
 #pragma once
@@ -24,7 +24,7 @@ template <typename Value>
 class SortedPostings {
   public:
     void add(Value value, Slot slot) {
-        if (noted_) return noted_->push_back({value, slot, true});
+        if (buffered_) return buffered_->push_back({value, slot, true});
         if (blocks_.empty()) blocks_.emplace_back();
         auto block = blocks_.begin() + static_cast<std::ptrdiff_t>(block_of(value));
         auto entry = entry_of(*block, value);
@@ -40,7 +40,7 @@ class SortedPostings {
     }
 
     void remove(Value value, Slot slot) {
-        if (noted_) return noted_->push_back({value, slot, false});
+        if (buffered_) return buffered_->push_back({value, slot, false});
         if (blocks_.empty()) return;
         const auto block = blocks_.begin() + static_cast<std::ptrdiff_t>(block_of(value));
         const auto entry = entry_of(*block, value);
@@ -60,12 +60,12 @@ class SortedPostings {
         bool is_added;
     };
     using Changes = std::vector<Change>;
-    /// From now on changes are noted and not done, until settle(); nothing may be asked meanwhile.
-    void note_changes() { noted_.emplace(); }
-    /// Those noted so far, for made_of(). REQUIRES: changes are noted, as for settle().
-    [[nodiscard]] Changes take_noted() { return std::exchange(*noted_, {}); }
+    /// From now on changes are noted and not done, until apply_sorted(); nothing may be asked meanwhile.
+    void buffer_changes() { buffered_.emplace(); }
+    /// Those noted so far, for from_changes(). REQUIRES: changes are noted, as for apply_sorted().
+    [[nodiscard]] Changes take_buffered() { return std::exchange(*buffered_, {}); }
     /// What an empty list is after `changes`. Touches no other list.
-    [[nodiscard]] static SortedPostings made_of(Changes changes) {
+    [[nodiscard]] static SortedPostings from_changes(Changes changes) {
         std::stable_sort(changes.begin(), changes.end(),
                          [](const Change& a, const Change& b) { return a.value < b.value; });
         SortedPostings made;
@@ -83,8 +83,8 @@ class SortedPostings {
         return made;
     }
     /// Becomes `made` with what was noted since it was begun.
-    void settle(SortedPostings made) {
-        const auto later = take_noted();
+    void apply_sorted(SortedPostings made) {
+        const auto later = take_buffered();
         *this = std::move(made);
         for (const auto& change : later) {
             if (change.is_added) {
@@ -104,7 +104,7 @@ class SortedPostings {
     }
 
     template <typename Bounds = model::Range>
-    void gather(const Bounds& range, SlotGatherer& out) const {
+    void gather(const Bounds& range, SlotUnionBuilder& out) const {
         walk(
             range, [&](const Entry& entry) { out.add(entry.slots); },
             [](const Block&) { return false; });
@@ -133,7 +133,7 @@ class SortedPostings {
 
     [[nodiscard]] std::size_t bytes() const {
         std::size_t sum = list_bytes_ + blocks_.capacity() * sizeof(Block);
-        if (noted_) sum += noted_->capacity() * sizeof(Change);
+        if (buffered_) sum += buffered_->capacity() * sizeof(Change);
         for (const auto& block : blocks_)
             sum += block.entries.capacity() * sizeof(Entry);
         return sum;
@@ -224,7 +224,7 @@ class SortedPostings {
 
     std::vector<Block> blocks_;
     std::size_t list_bytes_ = 0;  // of all slot lists
-    std::optional<Changes> noted_;
+    std::optional<Changes> buffered_;
 };
 
 template <typename Value>

@@ -42,13 +42,13 @@ TEST(SortedPostings, AnswersAsASetOfPairs) {
         }
     };
     // Much at once, and more while that is sorted.
-    postings.note_changes();
+    postings.buffer_changes();
     for (auto left = random.below(5000); left > 0; --left)
         change();
-    auto made = SortedPostings<std::int64_t>::made_of(postings.take_noted());
+    auto made = SortedPostings<std::int64_t>::from_changes(postings.take_buffered());
     for (auto left = random.below(100); left > 0; --left)
         change();
-    postings.settle(std::move(made));
+    postings.apply_sorted(std::move(made));
     for (int step = 0; step < 20'000; ++step) {
         // The first half grows to several blocks, the second empties some again.
         const auto value = step % 3 == 0 ? random.between(-200, 200) : random.between(-900, 900);
@@ -62,7 +62,7 @@ TEST(SortedPostings, AnswersAsASetOfPairs) {
         }
         if (step % 200 != 0) continue;
         const auto range = random_range(random);
-        SlotGatherer gatherer;
+        SlotUnionBuilder gatherer;
         postings.gather(range, gatherer);
         const auto found = gatherer.build();
         std::set<Slot> wanted;

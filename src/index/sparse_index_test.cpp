@@ -25,7 +25,7 @@ struct Numbers {
             weights.push_back(weight);
         }
     }
-    [[nodiscard]] SparseRow row() const { return {dimensions, weights}; }
+    [[nodiscard]] SparseVectorView row() const { return {dimensions, weights}; }
     std::vector<std::uint32_t> dimensions;
     std::vector<float> weights;
 };
@@ -59,14 +59,14 @@ TEST(SparseIndex, ListsAndPairsAgreeWithTheDefinition) {
         rows.emplace_back(vectors.back());
     }
     const auto end = kBegin + static_cast<Slot>(rows.size());
-    const SparseLists lists(kBegin, end, [&](Slot slot) { return rows[slot - kBegin].row(); });
-    SparseLists::Scores scores;
+    const SparsePostings lists(kBegin, end, [&](Slot slot) { return rows[slot - kBegin].row(); });
+    SparsePostings::Scores scores;
     for (int round = 0; round < 50; ++round) {
         const auto query = some_vector(random, round % 5 == 0 ? 2 : 30);
         const Numbers numbers(query);
         const SparseQuery pairs(numbers.row());
         std::map<Slot, float> hits;
-        lists.each_hit(lists.walk(numbers.row()), scores,
+        lists.each_hit(lists.query_lists(numbers.row()), scores,
                        [&](Slot slot, float product) { hits.emplace(slot, product); });
         std::map<Slot, float> wanted;
         for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -86,21 +86,21 @@ TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
     Random random(seed);
-    SparseLists::Scores scores;
+    SparsePostings::Scores scores;
     for (const auto datatype :
          {model::Datatype::kFloat32, model::Datatype::kFloat16, model::Datatype::kUint8}) {
         std::vector<Numbers> rows;
         for (auto left = 1 + random.below(3000); left > 0; --left)
             rows.emplace_back(some_vector(random, random.chance(0.1) ? 50 : 8));
         const auto end = static_cast<Slot>(rows.size());
-        const SparseLists lists(
+        const SparsePostings lists(
             0, end, [&](Slot slot) { return rows[slot].row(); }, datatype);
         for (int round = 0; round < 30; ++round) {
             const Numbers query(some_vector(random, 30));
             std::map<Slot, float> wanted;
             std::size_t others = 0;
             const float bar = random.chance(0.5) ? 1e-40F : 3.0F;
-            lists.each_hit(lists.walk(query.row()), scores, [&](Slot slot, float product) {
+            lists.each_hit(lists.query_lists(query.row()), scores, [&](Slot slot, float product) {
                 others += product != 0 ? 1U : 0U;
                 if (product >= bar) wanted.emplace(slot, product);
                 if (datatype != model::Datatype::kFloat32) return;
@@ -109,7 +109,7 @@ TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
                 ASSERT_EQ(product, alone);
             });
             std::map<Slot, float> found;
-            ASSERT_EQ(lists.each_from(bar, lists.walk(query.row()), scores,
+            ASSERT_EQ(lists.each_hit_above(bar, lists.query_lists(query.row()), scores,
                                       [&](Slot slot, float product) {
                                           found.emplace(slot, product);
                                           return bar;
@@ -118,7 +118,7 @@ TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
             ASSERT_EQ(found, wanted);
             // Each bar holds for all that follow.
             float most = bar;
-            lists.each_from(bar, lists.walk(query.row()), scores,
+            lists.each_hit_above(bar, lists.query_lists(query.row()), scores,
                             [&](Slot /*slot*/, float product) {
                                 EXPECT_GE(product, most);
                                 return most = product;
@@ -141,37 +141,37 @@ Vector spread_vector(Random& random, float size) {
 }
 
 TEST(SparseIndex, BoundsLeaveOutNoProductThatReachesTheBar) {
-    if (!SparseBounds::are_fast()) GTEST_SKIP() << "lists have no columns on this processor";
+    if (!SparseBounds::is_accelerated()) GTEST_SKIP() << "lists have no columns on this processor";
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
     Random random(seed);
     constexpr Slot kBegin = 70;
-    SparseLists::Scores scores;
+    SparsePostings::Scores scores;
     SparseBounds bounds;
     for (const float size : {1.0F, 1e36F, 1e-36F}) {
         std::vector<Numbers> rows;
         for (auto left = 8192 + random.below(300); left > 0; --left)
             rows.emplace_back(spread_vector(random, size));
-        const SparseLists lists(kBegin, kBegin + static_cast<Slot>(rows.size()),
+        const SparsePostings lists(kBegin, kBegin + static_cast<Slot>(rows.size()),
                                 [&](Slot slot) { return rows[slot - kBegin].row(); });
         for (int round = 0; round < 30; ++round) {
             const Numbers query(spread_vector(random, 1 / size));
-            const auto walk = lists.walk(query.row());
-            if (walk.in_columns == 0) continue;
+            const auto query_lists = lists.query_lists(query.row());
+            if (query_lists.in_columns == 0) continue;
             const auto bar = static_cast<float>(std::exp(9 * random.unit() - 3));
-            ASSERT_TRUE(lists.bound(walk, round % 2 == 0 ? bar : 0, bounds));
+            ASSERT_TRUE(lists.bound(query_lists, round % 2 == 0 ? bar : 0, bounds));
             std::set<Slot> taken;
             for (std::vector<Slot> some; bounds.take(bar, some);) {
                 for (const Slot slot : some)
                     ASSERT_TRUE(taken.insert(slot).second) << "taken twice";
             }
-            lists.each_hit(walk, scores, [&](Slot slot, float product) {
+            lists.each_hit(query_lists, scores, [&](Slot slot, float product) {
                 EXPECT_TRUE(product < bar || taken.contains(slot)) << product << " for " << bar;
                 EXPECT_EQ(bounds.was_taken(slot), taken.erase(slot) == 1);
             });
             EXPECT_EQ(taken.size(), 0U) << "these share no dimension";
-            EXPECT_FALSE(lists.bound(walk, 1e38F, bounds));
+            EXPECT_FALSE(lists.bound(query_lists, 1e38F, bounds));
         }
     }
 }
@@ -180,16 +180,16 @@ TEST(SparseIndex, WeightsOfFewerBitsAreRoundedAndTakeLessMemory) {
     const std::vector<std::uint32_t> dimensions{3, 9};
     const std::vector<std::vector<float>> weights{{0.1F, -2}, {0.33F, -2}, {1, -2}, {1e9F, -2}};
     const auto scores_of = [&](Slot count, model::Datatype datatype, std::uint32_t dimension) {
-        const SparseLists lists(
+        const SparsePostings lists(
             0, count,
             [&](Slot slot) {
-                return SparseRow{dimensions, weights[slot]};
+                return SparseVectorView{dimensions, weights[slot]};
             },
             datatype);
-        SparseLists::Scores scores;
+        SparsePostings::Scores scores;
         std::vector<float> found;
         const float one = 1;
-        lists.each_hit(lists.walk({std::span(&dimension, 1), std::span(&one, 1)}), scores,
+        lists.each_hit(lists.query_lists({std::span(&dimension, 1), std::span(&one, 1)}), scores,
                        [&](Slot /*slot*/, float product) { found.push_back(product); });
         return found;
     };
@@ -206,8 +206,8 @@ TEST(SparseIndex, WeightsOfFewerBitsAreRoundedAndTakeLessMemory) {
     EXPECT_EQ(scores_of(4, model::Datatype::kFloat16, 3)[3], 65504);
 
     const auto memory = [&](model::Datatype datatype) {
-        const auto row = [&](Slot slot) { return SparseRow{dimensions, weights[slot % 3]}; };
-        return SparseLists(0, 10000, row, datatype).bytes();
+        const auto row = [&](Slot slot) { return SparseVectorView{dimensions, weights[slot % 3]}; };
+        return SparsePostings(0, 10000, row, datatype).bytes();
     };
     EXPECT_LT(memory(model::Datatype::kFloat16) * 10, memory(model::Datatype::kFloat32) * 7);
     EXPECT_LT(memory(model::Datatype::kUint8) * 10, memory(model::Datatype::kFloat32) * 6);
@@ -224,7 +224,7 @@ TEST(SparseIndex, CountsRowsOfADimension) {
     DimensionCounts counts;
     for (const auto& row : rows)
         counts.add(row.row());
-    const SparseLists lists(0, 200, [&](Slot slot) { return rows[slot].row(); });
+    const SparsePostings lists(0, 200, [&](Slot slot) { return rows[slot].row(); });
     const auto expect = [&](std::size_t from) {
         for (std::uint32_t dimension = 0; dimension < 70; ++dimension) {
             std::size_t wanted = 0;

@@ -5,12 +5,12 @@
 
 namespace qdrantd::meta {
 
-Result<bool> RememberedAnswer::result() const {
+Result<bool> ProposalResult::result() const {
     if (error.empty()) return answer;
     return Error{static_cast<ErrorCode>(error_code), error};
 }
 
-const RememberedAnswer* AnswerMemory::find(const ProposalId& id) const {
+const ProposalResult* ProposalResultCache::find(const ProposalId& id) const {
     for (auto number = next_; number > first(); --number) {
         const auto& known = at(number - 1);
         if (known.id == id) return &known;
@@ -18,27 +18,27 @@ const RememberedAnswer* AnswerMemory::find(const ProposalId& id) const {
     return nullptr;
 }
 
-void AnswerMemory::put(std::uint64_t number, RememberedAnswer answer) {
+void ProposalResultCache::put(std::uint64_t number, ProposalResult answer) {
     const auto slot = number % kCapacity;
     const auto block = slot / kBlockSize;
     if (block >= blocks_.size()) blocks_.resize(block + 1);
     blocks_[block].edit()[slot % kBlockSize] = std::move(answer);
 }
 
-void AnswerMemory::add(RememberedAnswer answer) { put(next_++, std::move(answer)); }
+void ProposalResultCache::add(ProposalResult answer) { put(next_++, std::move(answer)); }
 
-void AnswerMemory::restore(std::uint64_t number, RememberedAnswer answer) {
+void ProposalResultCache::restore(std::uint64_t number, ProposalResult answer) {
     put(number, std::move(answer));
     next_ = std::max(next_, number + 1);
 }
 
-const RememberedAnswer& AnswerMemory::at(std::uint64_t number) const {
+const ProposalResult& ProposalResultCache::at(std::uint64_t number) const {
     QD_ASSERT(number >= first() && number < next_);
     const auto slot = number % kCapacity;
     return (*blocks_[slot / kBlockSize])[slot % kBlockSize];
 }
 
-bool AnswerMemory::operator==(const AnswerMemory& other) const {
+bool ProposalResultCache::operator==(const ProposalResultCache& other) const {
     if (next_ - first() != other.next_ - other.first()) return false;
     for (std::uint64_t i = 0; i < next_ - first(); ++i) {
         if (at(first() + i) != other.at(other.first() + i)) return false;

@@ -53,7 +53,7 @@ struct Encoder {
 
     void kind(Kind value) const { out.u8(static_cast<std::uint8_t>(value)); }
 
-    void operator()(const Nothing&) const { kind(Kind::kNothing); }
+    void operator()(const NoOp&) const { kind(Kind::kNothing); }
     void operator()(const PutPeer& change) const {
         kind(Kind::kPutPeer);
         out.u64(change.peer.value);
@@ -164,15 +164,15 @@ struct Encoder {
         write_transfer_key(out, change.key);
         out.u8(static_cast<std::uint8_t>(change.before));
         out.u8(static_cast<std::uint8_t>(change.stage));
-        out.varint(change.writes_from);
+        out.varint(change.min_keys_version);
     }
-    void operator()(const FillTransfer& change) const {
+    void operator()(const MarkTransferFilled& change) const {
         of_collection(Kind::kFillTransfer, change);
         write_transfer_key(out, change.key);
     }
-    void operator()(const RaiseLevel& change) const {
+    void operator()(const RaiseFeatureVersion& change) const {
         kind(Kind::kRaiseLevel);
-        out.varint(change.level);
+        out.varint(change.feature_version);
         out.varint(change.peers.size());
         for (const auto peer : change.peers)
             out.u64(peer.value);
@@ -187,9 +187,9 @@ struct Encoder {
     }
     void operator()(const StepResharding& change) const {
         of_collection(Kind::kStepResharding, change);
-        out.varint(change.seen);
+        out.varint(change.expected_version);
         out.u8(static_cast<std::uint8_t>(change.stage));
-        out.u64(change.by);
+        out.u64(change.owner_token);
     }
     void operator()(const AbortResharding& change) const {
         of_collection(Kind::kAbortResharding, change);
@@ -200,8 +200,8 @@ struct Encoder {
         out.u8(change.commit ? 1 : 0);
         out.u8(change.overwrite ? 1 : 0);
         out.varint(change.collections);
-        write_texts(out, change.aliases);
-        write_texts(out, change.cluster_keys);
+        write_string_map(out, change.aliases);
+        write_string_map(out, change.cluster_keys);
     }
 
   private:
@@ -222,7 +222,7 @@ Result<CreateCollection> read_create(ByteReader& in, std::uint8_t version) {
     CreateCollection change;
     change.name = in.str();
     QD_ASSIGN(change.config, model::decode_collection_config(in.str()));
-    QD_ASSIGN(change.shards, version == 1 ? read_listed_shards(in, change.config)
+    QD_ASSIGN(change.shards, version == 1 ? read_legacy_shards(in, change.config)
                                           : read_shards(in, version > kBeforeStages));
     change.incarnation = in.u64();
     return change;
@@ -330,11 +330,11 @@ Result<Change> read_shard_change(Kind kind, ByteReader& in, bool staged) {
                 change.key = read_transfer_key(in);
                 QD_ASSIGN(change.before, read_stage(in));
                 QD_ASSIGN(change.stage, read_stage(in));
-                change.writes_from = in.varint();
+                change.min_keys_version = in.varint();
                 return {};
             });
         case Kind::kFillTransfer:
-            return read_named<FillTransfer>(in, [&in](FillTransfer& change) -> Status {
+            return read_named<MarkTransferFilled>(in, [&in](MarkTransferFilled& change) -> Status {
                 change.key = read_transfer_key(in);
                 return {};
             });
@@ -360,9 +360,9 @@ Result<Change> read_resharding_change(Kind kind, ByteReader& in) {
             });
         case Kind::kStepResharding:
             return read_named<StepResharding>(in, [&in](StepResharding& change) -> Status {
-                change.seen = in.varint();
+                change.expected_version = in.varint();
                 QD_ASSIGN(change.stage, read_resharding_stage(in));
-                change.by = in.u64();
+                change.owner_token = in.u64();
                 return {};
             });
         default:
@@ -376,8 +376,8 @@ FinishRestore read_finish_restore(ByteReader& in) {
     change.commit = in.u8() != 0;
     change.overwrite = in.u8() != 0;
     change.collections = in.varint();
-    change.aliases = read_texts(in);
-    change.cluster_keys = read_texts(in);
+    change.aliases = read_string_map(in);
+    change.cluster_keys = read_string_map(in);
     return change;
 }
 
@@ -391,7 +391,7 @@ Result<Change> read_change(ByteReader& in, std::uint8_t version) {
     const auto kind = in.u8();
     switch (static_cast<Kind>(kind)) {
         case Kind::kNothing:
-            return Change(Nothing{});
+            return Change(NoOp{});
         case Kind::kPutPeer: {
             const PeerId peer(in.u64());
             return Change(PutPeer{peer, std::string(in.str())});
@@ -432,8 +432,8 @@ Result<Change> read_change(ByteReader& in, std::uint8_t version) {
         case Kind::kFillTransfer:
             return read_shard_change(static_cast<Kind>(kind), in, version > kBeforeStages);
         case Kind::kRaiseLevel: {
-            RaiseLevel change;
-            change.level = static_cast<std::uint32_t>(in.varint());
+            RaiseFeatureVersion change;
+            change.feature_version = static_cast<std::uint32_t>(in.varint());
             for (auto left = in.varint(); left > 0 && in.ok(); --left)
                 change.peers.emplace_back(in.u64());
             return Change(std::move(change));

@@ -28,15 +28,15 @@ replication::SetChange one_change() {
     change.start = replication::ProcessStart(70);
     change.removed = PeerId(8);
     change.lease_ms = 900;
-    change.state = replication::CopyState::kDead;
+    change.state = replication::ReplicaState::kDead;
     return change;
 }
 
 ShardPlacement keyed(std::uint32_t shard, model::ShardKey key) {
     ShardPlacement placement(ShardId(shard), {PeerId(8), PeerId(7)});
     placement.key = std::move(key);
-    placement.set.copies.back().state = replication::CopyState::kCatchingUp;
-    placement.set.copies.back().in_sync = false;
+    placement.set.replicas.back().state = replication::ReplicaState::kCatchingUp;
+    placement.set.replicas.back().in_sync = false;
     return placement;
 }
 
@@ -45,7 +45,7 @@ TransferKey one_transfer() { return {ShardId(3), ShardId(4), PeerId(7), PeerId(8
 std::vector<Command> one_of_each() {
     const auto path = *model::JsonPath::parse("a[].b");
     return {
-        {{1, 1}, Nothing{}},
+        {{1, 1}, NoOp{}},
         {{1, 2}, PutPeer{PeerId(7), "http://a:6335/"}},
         {{1, 3}, RemovePeer{PeerId(7)}},
         {{1, 4},
@@ -69,7 +69,7 @@ std::vector<Command> one_of_each() {
         {{1, 21}, DropReplica{"c", 77, ShardId(300), PeerId(8)}},
         {{1, 22},
          SetShardStage{"c", 77, one_transfer(), ShardStage::kPartial, ShardStage::kClosing, 300}},
-        {{1, 23}, FillTransfer{"c", 77, one_transfer()}},
+        {{1, 23}, MarkTransferFilled{"c", 77, one_transfer()}},
         {{1, 70}, FinishRestore{9, true, true, 2, {{"a", "c"}}, {{"k", "1"}}}},
         {{1, 15}, CreateCollection{"d", config(4), {keyed(3, "a"), keyed(4, 5U)}, 78}},
     };
@@ -84,7 +84,7 @@ TEST(MetaCommand, SurvivesEncodingAndDecoding) {
 }
 
 TEST(MetaCommand, RefusesWhatItDoesNotKnowNamingIt) {
-    auto bytes = encode({{1, 1}, Nothing{}});
+    auto bytes = encode({{1, 1}, NoOp{}});
     bytes.back() = 99;
     EXPECT_EQ(decode_command(bytes).error().message, "metadata entry of unknown kind 99");
     bytes.front() = 9;
@@ -169,7 +169,7 @@ TEST(MetaState, AnAdmissionTellsOlderCollectionsFromNewer) {
     EXPECT_EQ(State::decode(state.encode()).value().admitted_at(PeerId(1)), 2U);
     apply(state, RemovePeer{PeerId(2)});
     EXPECT_EQ(state.admitted_at(PeerId(2)), 0U);
-    state.become_founded(PeerId(1), "http://a/");
+    state.found_cluster(PeerId(1), "http://a/");
     EXPECT_EQ(state.admitted_at(PeerId(1)), 0U);
 }
 
@@ -206,7 +206,7 @@ TEST(MetaState, TheReplicasOfARemovedPeerGoWithIt) {
 TEST(MetaState, FoundingTakesAllShardsToTheFounder) {
     State state;
     apply(state, CreateCollection{"c", config(4), {{ShardId(0), {}}, {ShardId(1), {PeerId(9)}}}});
-    state.become_founded(PeerId(1), "http://a/");
+    state.found_cluster(PeerId(1), "http://a/");
     for (const auto& placement : state.collection("c")->shards)
         EXPECT_EQ(placement.peers(), std::vector{PeerId(1)});
     apply(state, PutPeer{PeerId(2), "http://b/"});
@@ -232,7 +232,7 @@ TEST(MetaState, ARetriedProposalIsAppliedOnceAndAnsweredAlike) {
 
 Command random_command(Random& random, std::uint64_t counter) {
     const auto name = [&] { return std::string(1, static_cast<char>('a' + random.below(5))); };
-    Command command{{1, counter}, Nothing{}};
+    Command command{{1, counter}, NoOp{}};
     const auto peer = [&] { return PeerId(1 + random.below(4)); };
     switch (random.below(11)) {
         case 9:
@@ -245,7 +245,7 @@ Command random_command(Random& random, std::uint64_t counter) {
             change.version = replication::SetVersion(1 + random.below(3));
             change.peer = peer();
             change.incarnation = replication::Incarnation(1);
-            change.state = replication::CopyState::kCatchingUp;
+            change.state = replication::ReplicaState::kCatchingUp;
             change.lease_ms = 5;
             command.change = ChangeReplicas{{{name(), 0, ShardId(0), change}}, random.below(2)};
             break;
@@ -353,9 +353,9 @@ TEST(MetaState, DamagedSnapshotsAreRefused) {
         state.apply(command);
     const auto bytes = state.encode();
     for (std::size_t i = 0; i < bytes.size(); ++i) {
-        auto damaged = bytes;
-        damaged[i] = static_cast<char>(damaged[i] ^ 1);
-        EXPECT_FALSE(State::decode(damaged).ok());
+        auto corrupt = bytes;
+        corrupt[i] = static_cast<char>(corrupt[i] ^ 1);
+        EXPECT_FALSE(State::decode(corrupt).ok());
         EXPECT_FALSE(State::decode(std::string_view(bytes).substr(0, i)).ok());
     }
 }

@@ -18,26 +18,26 @@ bool is_plain(const model::VectorParams& vector) {
 
 bool limits_more(const std::string& strict_mode_json) {
     const auto limits = model::parse_strict_mode(strict_mode_json);
-    return limits.ok() && model::has_newer_limits(*limits);
+    return limits.ok() && model::has_vector_or_memory_limits(*limits);
 }
 
 }  // namespace
 
-std::uint32_t level_needed(const model::CollectionConfig& config) {
+std::uint32_t required_feature_version(const model::CollectionConfig& config) {
     const auto& params = config.params;
     const auto& vectors = params.vectors.by_name;
     const bool plain = params.sparse_vectors.empty() && !params.id_tracker_memory &&
                        !config.quantization && !config.created_at &&
-                       params.vector_lives.changes == 0 &&
+                       params.vector_generations.changes == 0 &&
                        !config.optimizers.prevent_unoptimized.value_or(false) &&
                        !limits_more(config.strict_mode_json) &&
                        std::all_of(vectors.begin(), vectors.end(),
                                    [](const auto& vector) { return is_plain(vector.second); });
-    return plain ? kOldest : kLevelOfAllKinds;
+    return plain ? kOldest : kFeatureVersionAllDataTypes;
 }
 
-std::uint32_t level_needed(const model::FieldSchema& schema) {
-    if (schema.nested) return kLevelOfAllKinds;
+std::uint32_t required_feature_version(const model::FieldSchema& schema) {
+    if (schema.nested) return kFeatureVersionAllDataTypes;
     switch (schema.type) {
         case model::FieldType::kKeyword:
         case model::FieldType::kInteger:
@@ -50,7 +50,7 @@ std::uint32_t level_needed(const model::FieldSchema& schema) {
         case model::FieldType::kText:
             break;
     }
-    return kLevelOfAllKinds;
+    return kFeatureVersionAllDataTypes;
 }
 
 }  // namespace qdrantd::meta

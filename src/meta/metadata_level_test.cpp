@@ -14,7 +14,7 @@ std::uint32_t level_of(const std::function<void(model::CollectionConfig&)>& chan
     model::CollectionConfig config;
     config.params.vectors.by_name["v"].size = 4;
     change(config);
-    return level_needed(config);
+    return required_feature_version(config);
 }
 
 TEST(MetadataLevel, IsTheOldestForWhatTheOldestBuildsServe) {
@@ -30,7 +30,7 @@ TEST(MetadataLevel, IsTheOldestForWhatTheOldestBuildsServe) {
                   c.metadata_json = R"({"a":1})";
               }),
               0U);
-    EXPECT_EQ(level_needed(model::FieldSchema{model::FieldType::kInteger}), 0U);
+    EXPECT_EQ(required_feature_version(model::FieldSchema{model::FieldType::kInteger}), 0U);
 }
 
 TEST(MetadataLevel, RisesWithWhatIsNew) {
@@ -47,10 +47,10 @@ TEST(MetadataLevel, RisesWithWhatIsNew) {
     };
     for (std::size_t i = 0; i < changes.size(); ++i)
         EXPECT_EQ(level_of(changes[i]), 1U) << i;
-    EXPECT_EQ(level_needed(model::FieldSchema{model::FieldType::kText}), 1U);
+    EXPECT_EQ(required_feature_version(model::FieldSchema{model::FieldType::kText}), 1U);
     model::FieldSchema nested{model::FieldType::kInteger};
     nested.nested = *model::JsonPath::parse("a[]");
-    EXPECT_EQ(level_needed(nested), 1U);
+    EXPECT_EQ(required_feature_version(nested), 1U);
 }
 
 Result<bool> answer_to(State& state, Change change) {
@@ -63,14 +63,14 @@ TEST(MetadataLevel, IsRaisedOnceEveryMemberHasSaidThatItReadsIt) {
     ASSERT_TRUE(answer_to(state, PutPeer{PeerId(2), "b"}).ok());
     const auto before = state.encode();
     EXPECT_EQ(before.front(), 3) << "members from before there were levels read this";
-    EXPECT_FALSE(*answer_to(state, RaiseLevel{1, {PeerId(1)}}));
+    EXPECT_FALSE(*answer_to(state, RaiseFeatureVersion{1, {PeerId(1)}}));
     EXPECT_EQ(state.encode(), before);
 
     const auto older = state;
-    EXPECT_TRUE(*answer_to(state, RaiseLevel{1, {PeerId(2), PeerId(1), PeerId(3)}}));
-    EXPECT_EQ(state.level(), 1U);
-    EXPECT_TRUE(*answer_to(state, RaiseLevel{0, {PeerId(1), PeerId(2)}}));
-    EXPECT_EQ(state.level(), 1U) << "it never falls";
+    EXPECT_TRUE(*answer_to(state, RaiseFeatureVersion{1, {PeerId(2), PeerId(1), PeerId(3)}}));
+    EXPECT_EQ(state.feature_version(), 1U);
+    EXPECT_TRUE(*answer_to(state, RaiseFeatureVersion{0, {PeerId(1), PeerId(2)}}));
+    EXPECT_EQ(state.feature_version(), 1U) << "it never falls";
     EXPECT_FALSE(state == older);
     EXPECT_EQ(*State::decode(state.encode()), state);
 
@@ -81,7 +81,7 @@ TEST(MetadataLevel, IsRaisedOnceEveryMemberHasSaidThatItReadsIt) {
 }
 
 TEST(MetadataLevel, SurvivesAsACommand) {
-    const Command command{{3, 4}, RaiseLevel{1, {PeerId(7), PeerId(8)}}};
+    const Command command{{3, 4}, RaiseFeatureVersion{1, {PeerId(7), PeerId(8)}}};
     EXPECT_EQ(*decode_command(encode(command)), command);
 }
 

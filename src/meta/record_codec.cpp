@@ -80,7 +80,7 @@ void write_shards(ByteWriter& out, const std::vector<ShardPlacement>& shards) {
         write_shard_key(out, placement.key);
         write_replica_set(out, placement.set);
         out.u8(static_cast<std::uint8_t>(placement.stage));
-        out.varint(placement.writes_from);
+        out.varint(placement.min_keys_version);
     }
 }
 
@@ -100,20 +100,20 @@ Result<std::vector<ShardPlacement>> read_shards(ByteReader& in, bool staged) {
         QD_ASSIGN(placement.set, read_replica_set(in));
         if (staged) {
             QD_ASSIGN(placement.stage, read_stage(in));
-            placement.writes_from = in.varint();
+            placement.min_keys_version = in.varint();
         }
         shards.push_back(std::move(placement));
     }
     return shards;
 }
 
-Result<std::vector<ShardPlacement>> read_listed_shards(ByteReader& in,
+Result<std::vector<ShardPlacement>> read_legacy_shards(ByteReader& in,
                                                        const model::CollectionConfig& config) {
     std::vector<ShardPlacement> shards;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         const auto shard = read_shard(in);
         std::vector<PeerId> peers;
-        for (auto copies = in.varint(); copies > 0 && in.ok(); --copies)
+        for (auto replicas = in.varint(); replicas > 0 && in.ok(); --replicas)
             peers.emplace_back(in.u64());
         auto& placement = shards.emplace_back(shard, peers);
         placement.set.write_consistency_factor = config.params.write_consistency_factor;
@@ -178,7 +178,7 @@ static void write_resharding(ByteWriter& out, const Resharding& resharding) {
     out.str(resharding.uuid);
     out.u8(static_cast<std::uint8_t>(resharding.stage));
     out.varint(resharding.version);
-    out.u64(resharding.by);
+    out.u64(resharding.owner_token);
 }
 
 static Result<Resharding> read_resharding(ByteReader& in) {
@@ -190,7 +190,7 @@ static Result<Resharding> read_resharding(ByteReader& in) {
     resharding.uuid = in.str();
     QD_ASSIGN(resharding.stage, read_resharding_stage(in));
     resharding.version = in.varint();
-    resharding.by = in.u64();
+    resharding.owner_token = in.u64();
     return resharding;
 }
 
@@ -220,7 +220,7 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     record.uid = in.varint();
     if (record.uid != kVersioned) {
         QD_TRY(read_description(in, record));
-        QD_ASSIGN(record.shards, read_listed_shards(in, record.config));
+        QD_ASSIGN(record.shards, read_legacy_shards(in, record.config));
         record.next_shard = next_shard_after(record.shards);
         return record;
     }
@@ -246,7 +246,7 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     return record;
 }
 
-void write_texts(ByteWriter& out, const std::map<std::string, std::string>& texts) {
+void write_string_map(ByteWriter& out, const std::map<std::string, std::string>& texts) {
     out.varint(texts.size());
     for (const auto& [key, value] : texts) {
         out.str(key);
@@ -254,7 +254,7 @@ void write_texts(ByteWriter& out, const std::map<std::string, std::string>& text
     }
 }
 
-std::map<std::string, std::string> read_texts(ByteReader& in) {
+std::map<std::string, std::string> read_string_map(ByteReader& in) {
     std::map<std::string, std::string> texts;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         auto key = std::string(in.str());
@@ -263,7 +263,7 @@ std::map<std::string, std::string> read_texts(ByteReader& in) {
     return texts;
 }
 
-void write_answer(ByteWriter& out, const RememberedAnswer& answer) {
+void write_proposal_result(ByteWriter& out, const ProposalResult& answer) {
     out.u64(answer.id.origin);
     out.u64(answer.id.counter);
     out.u8(answer.answer ? 1 : 0);
@@ -271,8 +271,8 @@ void write_answer(ByteWriter& out, const RememberedAnswer& answer) {
     out.str(answer.error);
 }
 
-RememberedAnswer read_answer(ByteReader& in) {
-    RememberedAnswer answer;
+ProposalResult read_proposal_result(ByteReader& in) {
+    ProposalResult answer;
     answer.id.origin = in.u64();
     answer.id.counter = in.u64();
     answer.answer = in.u8() != 0;

@@ -18,7 +18,7 @@ void write_shards(ByteWriter& out, const std::vector<ShardPlacement>& shards);
 Result<std::vector<ShardPlacement>> read_shards(ByteReader& in, bool staged);
 Result<ShardStage> read_stage(ByteReader& in);
 /// The form before there were sets: a list of peers for each shard.
-Result<std::vector<ShardPlacement>> read_listed_shards(ByteReader& in,
+Result<std::vector<ShardPlacement>> read_legacy_shards(ByteReader& in,
                                                        const model::CollectionConfig& config);
 void write_transfer_key(ByteWriter& out, const TransferKey& key);
 TransferKey read_transfer_key(ByteReader& in);
@@ -28,9 +28,9 @@ Result<Transfer> read_transfer(ByteReader& in, bool staged);
 Result<ReshardingStage> read_resharding_stage(ByteReader& in);
 void write_collection(ByteWriter& out, const CollectionRecord& record);
 Result<CollectionRecord> read_collection(ByteReader& in);
-void write_texts(ByteWriter& out, const std::map<std::string, std::string>& texts);
-std::map<std::string, std::string> read_texts(ByteReader& in);
-void write_answer(ByteWriter& out, const RememberedAnswer& answer);
-RememberedAnswer read_answer(ByteReader& in);
+void write_string_map(ByteWriter& out, const std::map<std::string, std::string>& texts);
+std::map<std::string, std::string> read_string_map(ByteReader& in);
+void write_proposal_result(ByteWriter& out, const ProposalResult& answer);
+ProposalResult read_proposal_result(ByteReader& in);
 
 }  // namespace qdrantd::meta

@@ -6,18 +6,18 @@
 namespace qdrantd::meta {
 
 using replication::ChangeKind;
-using replication::CopyRecord;
-using replication::CopyState;
+using replication::ReplicaRecord;
+using replication::ReplicaState;
 using replication::ReplicaSet;
 using replication::SetChange;
 
 namespace {
 
-Result<CopyState> read_state(ByteReader& in) {
+Result<ReplicaState> read_state(ByteReader& in) {
     const auto word = in.u8();
-    if (word > static_cast<std::uint8_t>(CopyState::kListener))
+    if (word > static_cast<std::uint8_t>(ReplicaState::kListener))
         return Error{ErrorCode::kFormat, fmt::format("a copy in the unknown state {}", word)};
-    return static_cast<CopyState>(word);
+    return static_cast<ReplicaState>(word);
 }
 
 /// In the word of a change's kind: an epoch follows, which the new one is above.
@@ -34,14 +34,14 @@ void write_replica_set(ByteWriter& out, const ReplicaSet& set) {
     out.varint(set.version.value);
     out.varint(set.write_consistency_factor);
     out.varint(set.forced_promotions);
-    out.varint(set.copies.size());
-    for (const auto& copy : set.copies) {
+    out.varint(set.replicas.size());
+    for (const auto& copy : set.replicas) {
         out.u64(copy.peer.value);
         out.varint(copy.incarnation.value);
         out.u8(copy.in_sync ? 1 : 0);
         out.u8(static_cast<std::uint8_t>(copy.state));
         out.varint(copy.lease_ms);
-        out.u64(copy.cleared.value);
+        out.u64(copy.unfenced_start.value);
     }
 }
 
@@ -54,22 +54,22 @@ Result<ReplicaSet> read_replica_set(ByteReader& in) {
     set.write_consistency_factor = read_u32(in);
     set.forced_promotions = in.varint();
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        CopyRecord copy;
+        ReplicaRecord copy;
         copy.peer.value = in.u64();
         copy.incarnation.value = in.varint();
         copy.in_sync = in.u8() != 0;
         QD_ASSIGN(copy.state, read_state(in));
         copy.lease_ms = read_u32(in);
-        copy.cleared.value = in.u64();
-        set.copies.push_back(copy);
+        copy.unfenced_start.value = in.u64();
+        set.replicas.push_back(copy);
     }
     return set;
 }
 
 void write_set_change(ByteWriter& out, const SetChange& change) {
-    const bool above = change.above != Epoch(0);
+    const bool epoch_floor = change.epoch_floor != Epoch(0);
     out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(change.kind) |
-                                     (above ? kHasAbove : 0)));
+                                     (epoch_floor ? kHasAbove : 0)));
     out.varint(change.epoch.value);
     out.varint(change.version.value);
     out.u64(change.peer.value);
@@ -78,7 +78,7 @@ void write_set_change(ByteWriter& out, const SetChange& change) {
     out.u64(change.removed.value);
     out.varint(change.lease_ms);
     out.u8(static_cast<std::uint8_t>(change.state));
-    if (above) out.varint(change.above.value);
+    if (epoch_floor) out.varint(change.epoch_floor.value);
 }
 
 Result<SetChange> read_set_change(ByteReader& in) {
@@ -96,7 +96,7 @@ Result<SetChange> read_set_change(ByteReader& in) {
     change.removed.value = in.u64();
     change.lease_ms = read_u32(in);
     QD_ASSIGN(change.state, read_state(in));
-    if ((word & kHasAbove) != 0) change.above.value = in.varint();
+    if ((word & kHasAbove) != 0) change.epoch_floor.value = in.varint();
     return change;
 }
 

@@ -11,7 +11,7 @@ namespace qdrantd::meta {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::Incarnation;
 using replication::ProcessStart;
 using replication::ReplicaSet;
@@ -148,7 +148,7 @@ TEST_F(ReplicasTest, NobodyOutsideTheClusterGetsACopy) {
     EXPECT_FALSE(change(add));
     add.peer = kThree;
     EXPECT_TRUE(change(add));
-    EXPECT_EQ(set().find(kThree)->state, CopyState::kCatchingUp);
+    EXPECT_EQ(set().find(kThree)->state, ReplicaState::kCatchingUp);
     apply(RemovePeer{kThree});
     EXPECT_FALSE(change(made(ChangeKind::kAdmit, kThree)));
 }
@@ -161,7 +161,7 @@ TEST_F(ReplicasTest, TheReignOfARemovedPeerGoesToAnotherMember) {
     EXPECT_EQ(set().primary_start, ProcessStart(22));
     EXPECT_EQ(set().epoch, Epoch(2));
     EXPECT_EQ(set().forced_promotions, 0U);
-    EXPECT_EQ(set().find(kOne)->state, CopyState::kGone);
+    EXPECT_EQ(set().find(kOne)->state, ReplicaState::kDropped);
     EXPECT_EQ(set().find(kOne)->lease_ms, kLongestLeaseMs);
     EXPECT_FALSE(state_.has_replicas(kOne));
     // One that does not reign just goes.
@@ -180,8 +180,8 @@ TEST_F(ReplicasTest, NobodyReignsAfterTheLastMemberAndThatIsCounted) {
     EXPECT_EQ(set().primary, replication::kNoPeer);
     EXPECT_EQ(set().in_sync_count(), 0U);
     EXPECT_EQ(set().forced_promotions, 1U);
-    EXPECT_EQ(set().find(kTwo)->state, CopyState::kDead);
-    EXPECT_EQ(set().find(kThree)->state, CopyState::kDead);
+    EXPECT_EQ(set().find(kTwo)->state, ReplicaState::kDead);
+    EXPECT_EQ(set().find(kThree)->state, ReplicaState::kDead);
     // One of them is the operator's choice.
     const auto lost = state_;
     auto force = made(ChangeKind::kForcePromote, kThree);
@@ -202,7 +202,7 @@ TEST_F(ReplicasTest, ACopyThatWasNeverFilledDoesNotReign) {
     apply(RemovePeer{kOne});
     EXPECT_EQ(set().in_sync_count(), 0U);
     EXPECT_EQ(set().primary, replication::kNoPeer);
-    EXPECT_EQ(set().find(kTwo)->state, CopyState::kDead);
+    EXPECT_EQ(set().find(kTwo)->state, ReplicaState::kDead);
     EXPECT_TRUE(state_.collection("c")->transfers.empty());
 }
 
@@ -220,7 +220,7 @@ TEST_F(ReplicasTest, NobodyReignsInAClusterThatBeginsAnew) {
     create({kOne, kTwo});
     const auto version = set().version;
     auto founded = state_;
-    founded.become_founded(kThree, "http://three/");
+    founded.found_cluster(kThree, "http://three/");
     const auto alone = founded.collection("c")->shards.front();
     EXPECT_TRUE(alone.is_only_on(kThree));
     EXPECT_EQ(alone.set.primary, kThree);
@@ -240,7 +240,7 @@ TEST_F(ReplicasTest, EpochsOfAClusterThatBeginsAnewWereNeverGivenBefore) {
     const auto epoch_in = [](const State& state, std::size_t shard) {
         return state.collection("c")->shards.at(shard).set.epoch;
     };
-    const auto reign = [](State& state, int count) {
+    const auto primary_term = [](State& state, int count) {
         for (int i = 0; i < count; ++i) {
             const auto& now = state.collection("c")->shards.front().set;
             SetChange change;
@@ -252,7 +252,7 @@ TEST_F(ReplicasTest, EpochsOfAClusterThatBeginsAnewWereNeverGivenBefore) {
             ASSERT_TRUE(*state.apply({{}, ChangeReplicas{{one}}}).answer);
         }
     };
-    reign(left, 1000);
+    primary_term(left, 1000);
     state_.become_only_peer(kOne, "http://one/");
     second.become_only_peer(kTwo, "http://two/");
     EXPECT_GT(epoch_in(state_, 0), epoch_in(left, 0));
@@ -299,7 +299,7 @@ TEST(MetaFormats, UnknownWordsAreRefused) {
     EXPECT_EQ(read_set_change(in).error().code, ErrorCode::kFormat);
     bytes.clear();
     ReplicaSet set = ShardPlacement(ShardId(0), {kOne}).set;
-    set.copies.front().state = static_cast<CopyState>(7);
+    set.replicas.front().state = static_cast<ReplicaState>(7);
     write_replica_set(out, set);
     ByteReader of_set(bytes);
     EXPECT_EQ(read_replica_set(of_set).error().code, ErrorCode::kFormat);

@@ -83,7 +83,7 @@ void remove_shard(CollectionRecord& record, ShardId shard) {
 /// Writes that were routed before this step are refused there from now on.
 void close(CollectionRecord& record, const std::vector<ShardId>& shards) {
     for (const auto shard : shards)
-        placement_of(record, shard)->writes_from = record.keys_version;
+        placement_of(record, shard)->min_keys_version = record.keys_version;
 }
 
 void enter(CollectionRecord& record, Stage stage) {
@@ -122,14 +122,14 @@ bool follows(Stage from, Stage to) {
 
 }  // namespace
 
-bool Resharding::leaves_out_shard() const {
+bool Resharding::excludes_shard() const {
     const bool switched = stage == Stage::kReadCommitted || stage == Stage::kWriteCommitted;
     return !over() && up != switched;
 }
-bool Resharding::holds_writes() const {
+bool Resharding::blocks_writes() const {
     return stage == Stage::kClosing || stage == Stage::kReadCommitted;
 }
-bool Resharding::mixes_points() const {
+bool Resharding::has_foreign_points() const {
     const bool switched = stage == Stage::kReadCommitted || stage == Stage::kWriteCommitted;
     return !over() && up == switched;
 }
@@ -170,7 +170,7 @@ Result<bool> apply(CollectionRecord& record, const StartResharding& change,
         }
         placement.shard = ShardId(record.next_shard++);
         placement.key = change.key;
-        begin_set(placement.set, record.config, context);
+        init_replica_set(placement.set, record.config, context);
         resharding.shard = placement.shard;
         record.shards.push_back(std::move(placement));
         count_shards(record);
@@ -194,7 +194,7 @@ Result<bool> apply(CollectionRecord& record, const StartResharding& change,
 
 Result<bool> apply(CollectionRecord& record, const StepResharding& change,
                    const RuleContext& /*context*/) {
-    if (!record.resharding || record.resharding->version != change.seen) return false;
+    if (!record.resharding || record.resharding->version != change.expected_version) return false;
     const auto before = record.resharding->stage;
     if (!follows(before, change.stage)) return false;
     if (before == Stage::kAborting || before == Stage::kFinished) {
@@ -203,7 +203,7 @@ Result<bool> apply(CollectionRecord& record, const StepResharding& change,
         return true;
     }
     enter(record, change.stage);
-    record.resharding->by = change.by;
+    record.resharding->owner_token = change.owner_token;
     // Who copied before does so no more.
     if (change.stage == Stage::kMigrating) close(record, resharding_targets(record));
     if (change.stage == Stage::kClosing) close(record, resharding_sources(record));
@@ -228,7 +228,7 @@ Result<bool> apply(CollectionRecord& record, const AbortResharding& change,
     return true;
 }
 
-void settle_resharding(CollectionRecord& record) {
+void reconcile_resharding(CollectionRecord& record) {
     if (!record.resharding || record.resharding->over()) return;
     if (placement_of(record, record.resharding->shard) == nullptr) {
         record.resharding.reset();  // its key was removed

@@ -16,6 +16,6 @@ Result<bool> apply(CollectionRecord& record, const AbortResharding& change,
                    const RuleContext& context);
 
 /// After copies or keys were taken away: gives it up where points that it needs are lost.
-void settle_resharding(CollectionRecord& record);
+void reconcile_resharding(CollectionRecord& record);
 
 }  // namespace qdrantd::meta

@@ -31,13 +31,13 @@ class ReshardingRulesTest : public ::testing::Test {
         if (up) change.placed.emplace(ShardId(0), std::vector{PeerId(2), PeerId(1)});
         return apply(std::move(change)).answer;
     }
-    std::string refusal(bool up, std::optional<model::ShardKey> key = {}, const char* name = "c") {
+    std::string rejection(bool up, std::optional<model::ShardKey> key = {}, const char* name = "c") {
         const auto answer = start(up, std::move(key), name);
         return answer.ok() ? "" : answer.error().message;
     }
     bool step(Stage stage) { return step(stage, resharding().version); }
-    bool step(Stage stage, std::uint64_t seen) {
-        return *apply(StepResharding{"c", 7, seen, stage}).answer;
+    bool step(Stage stage, std::uint64_t expected_version) {
+        return *apply(StepResharding{"c", 7, expected_version, stage}).answer;
     }
     [[nodiscard]] CollectionPtr record(const char* name = "c") const {
         return state_.collection(name);
@@ -57,25 +57,25 @@ TEST_F(ReshardingRulesTest, UpAddsAShardThatServesOnceReadsUseIt) {
     ASSERT_TRUE(start(true).ok());
     EXPECT_EQ(shards(), (Numbers{0, 1, 2}));
     EXPECT_EQ(record()->config.params.shard_number, 3U);
-    EXPECT_TRUE(resharding().leaves_out_shard());
-    EXPECT_FALSE(resharding().mixes_points());
+    EXPECT_TRUE(resharding().excludes_shard());
+    EXPECT_FALSE(resharding().has_foreign_points());
     EXPECT_TRUE(step(Stage::kMigrating)) << "somebody begins to copy";
-    EXPECT_EQ(record()->shards[2].writes_from, record()->keys_version);
+    EXPECT_EQ(record()->shards[2].min_keys_version, record()->keys_version);
     const auto copied = resharding().version;
     EXPECT_FALSE(step(Stage::kReadCommitted)) << "not everything is copied";
     EXPECT_TRUE(step(Stage::kClosing));
-    EXPECT_TRUE(resharding().holds_writes());
-    EXPECT_EQ(record()->shards[0].writes_from, record()->keys_version);
-    EXPECT_EQ(record()->shards[1].writes_from, record()->keys_version);
+    EXPECT_TRUE(resharding().blocks_writes());
+    EXPECT_EQ(record()->shards[0].min_keys_version, record()->keys_version);
+    EXPECT_EQ(record()->shards[1].min_keys_version, record()->keys_version);
     EXPECT_FALSE(step(Stage::kMigrating, copied)) << "of one who does not know of the last step";
     EXPECT_TRUE(step(Stage::kReadCommitted));
-    EXPECT_FALSE(resharding().leaves_out_shard());
-    EXPECT_TRUE(resharding().mixes_points());
-    EXPECT_TRUE(resharding().holds_writes());
+    EXPECT_FALSE(resharding().excludes_shard());
+    EXPECT_TRUE(resharding().has_foreign_points());
+    EXPECT_TRUE(resharding().blocks_writes());
     EXPECT_EQ(State::decode(state_.encode()).value(), state_);
     EXPECT_FALSE(apply(AbortResharding{"c", 7}).answer.ok());
     EXPECT_TRUE(step(Stage::kWriteCommitted));
-    EXPECT_FALSE(resharding().holds_writes());
+    EXPECT_FALSE(resharding().blocks_writes());
     EXPECT_TRUE(step(Stage::kFinished));
     EXPECT_EQ(shards(), (Numbers{0, 1, 2}));
     EXPECT_TRUE(resharding().over());
@@ -87,18 +87,18 @@ TEST_F(ReshardingRulesTest, DownTakesTheLastShardAway) {
     ASSERT_TRUE(start(false).ok());
     EXPECT_EQ(resharding().shard, ShardId(1));
     EXPECT_EQ(resharding().peer, PeerId(2));
-    EXPECT_TRUE(resharding().mixes_points());
-    EXPECT_FALSE(resharding().leaves_out_shard());
+    EXPECT_TRUE(resharding().has_foreign_points());
+    EXPECT_FALSE(resharding().excludes_shard());
     EXPECT_EQ(resharding_sources(*record()), std::vector{ShardId(1)});
     EXPECT_EQ(resharding_targets(*record()), std::vector{ShardId(0)});
     for (const auto stage : {Stage::kClosing, Stage::kReadCommitted, Stage::kWriteCommitted})
         EXPECT_TRUE(step(stage));
-    EXPECT_TRUE(resharding().leaves_out_shard());
+    EXPECT_TRUE(resharding().excludes_shard());
     EXPECT_EQ(shards(), (Numbers{0, 1}));
     EXPECT_TRUE(step(Stage::kFinished));
     EXPECT_EQ(shards(), Numbers{0});
     EXPECT_EQ(record()->config.params.shard_number, 1U);
-    EXPECT_EQ(refusal(false), "cannot remove shard 0 by resharding down, it is the last shard");
+    EXPECT_EQ(rejection(false), "cannot remove shard 0 by resharding down, it is the last shard");
     ASSERT_TRUE(start(true).ok());
     EXPECT_EQ(shards(), (Numbers{0, 2})) << "a number is never used twice";
 }
@@ -117,8 +117,8 @@ TEST_F(ReshardingRulesTest, AnAbortBringsEverythingBack) {
     ASSERT_TRUE(start(false).ok());
     EXPECT_TRUE(*apply(AbortResharding{"c", 7}).answer);
     EXPECT_EQ(resharding().stage, Stage::kAborting);
-    EXPECT_EQ(record()->shards[0].writes_from, record()->keys_version);
-    EXPECT_TRUE(resharding().mixes_points());
+    EXPECT_EQ(record()->shards[0].min_keys_version, record()->keys_version);
+    EXPECT_TRUE(resharding().has_foreign_points());
     EXPECT_FALSE(start(false).ok());
     EXPECT_TRUE(step(Stage::kFinished));
     EXPECT_FALSE(record()->resharding);
@@ -126,10 +126,10 @@ TEST_F(ReshardingRulesTest, AnAbortBringsEverythingBack) {
 }
 
 TEST_F(ReshardingRulesTest, KeysHaveShardsOfTheirOwn) {
-    EXPECT_EQ(refusal(true, model::ShardKey("a")),
+    EXPECT_EQ(rejection(true, model::ShardKey("a")),
               "cannot specify shard key \"a\" on collection with auto sharding");
-    EXPECT_EQ(refusal(true, {}, "k"), "must specify shard key on collection with custom sharding");
-    EXPECT_EQ(refusal(true, model::ShardKey("x"), "k"),
+    EXPECT_EQ(rejection(true, {}, "k"), "must specify shard key on collection with custom sharding");
+    EXPECT_EQ(rejection(true, model::ShardKey("x"), "k"),
               "sharding key \"x\" does not exist for collection k");
     ASSERT_TRUE(start(true, model::ShardKey("a"), "k").ok());
     EXPECT_EQ(shards("k"), (Numbers{1, 2, 3, 4}));

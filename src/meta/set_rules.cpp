@@ -10,8 +10,8 @@
 namespace qdrantd::meta {
 
 using replication::ChangeKind;
-using replication::CopyRecord;
-using replication::CopyState;
+using replication::ReplicaRecord;
+using replication::ReplicaState;
 using replication::Incarnation;
 using replication::kNoPeer;
 using replication::ReplicaSet;
@@ -32,12 +32,12 @@ SetChange made_for(const ReplicaSet& set, ChangeKind kind, PeerId peer) {
 
 /// The member that reigns after `leaving`, if possible one whose index is complete; null when there
 /// is none.
-const CopyRecord* successor(const ReplicaSet& set, PeerId leaving) {
-    const CopyRecord* best = nullptr;
-    for (const auto& copy : set.copies) {
+const ReplicaRecord* successor(const ReplicaSet& set, PeerId leaving) {
+    const ReplicaRecord* best = nullptr;
+    for (const auto& copy : set.replicas) {
         if (!copy.in_sync || copy.peer == leaving) continue;
-        const bool better = copy.state == CopyState::kActive && best != nullptr &&
-                            best->state != CopyState::kActive;
+        const bool better = copy.state == ReplicaState::kActive && best != nullptr &&
+                            best->state != ReplicaState::kActive;
         if (best == nullptr || better) best = &copy;
     }
     return best;
@@ -45,13 +45,13 @@ const CopyRecord* successor(const ReplicaSet& set, PeerId leaving) {
 
 /// The last member: what it held is lost. The copies that are left miss an unknown part of it, so
 /// that none reigns by itself; the set without members says so.
-void lose(ReplicaSet& set, CopyRecord& last) {
+void lose(ReplicaSet& set, ReplicaRecord& last) {
     if (last.in_sync) last.lease_ms = kLongestLeaseMs;
     last.in_sync = false;
-    last.state = CopyState::kGone;
+    last.state = ReplicaState::kDropped;
     last.incarnation.value += 1;
-    for (auto& copy : set.copies) {
-        if (copy.state != CopyState::kGone) copy.state = CopyState::kDead;
+    for (auto& copy : set.replicas) {
+        if (copy.state != ReplicaState::kDropped) copy.state = ReplicaState::kDead;
     }
     set.primary = kNoPeer;
     set.primary_start = {};
@@ -67,9 +67,9 @@ replication::ProcessStart start_of(const StartTable& starts, PeerId peer) {
     return found == starts.end() ? replication::ProcessStart{} : found->second;
 }
 
-bool take_copy(ReplicaSet& set, PeerId peer, const StartTable& starts) {
+bool drop_replica_from_set(ReplicaSet& set, PeerId peer, const StartTable& starts) {
     auto* copy = set.find(peer);
-    if (copy == nullptr || copy->state == CopyState::kGone) return false;
+    if (copy == nullptr || copy->state == ReplicaState::kDropped) return false;
     if (copy->in_sync || set.primary == peer) {
         const auto* next = successor(set, peer);
         if (next == nullptr) {
@@ -85,7 +85,7 @@ bool take_copy(ReplicaSet& set, PeerId peer, const StartTable& starts) {
         QD_ASSERT(replication::apply(set, change));
     }
     auto gone = made_for(set, ChangeKind::kSetState, peer);
-    gone.state = CopyState::kGone;
+    gone.state = ReplicaState::kDropped;
     QD_ASSERT(replication::apply(set, gone));
     return true;
 }
@@ -94,20 +94,20 @@ bool remove_member(ReplicaSet& set, PeerId peer) {
     return replication::apply(set, made_for(set, ChangeKind::kRemove, peer));
 }
 
-void leave_only(ReplicaSet& set, PeerId self) {
+void keep_only_replica(ReplicaSet& set, PeerId self) {
     depose(set);
     auto* own = set.find(self);
-    const bool others = set.copies.size() > 1 || own == nullptr || !own->in_sync;
+    const bool others = set.replicas.size() > 1 || own == nullptr || !own->in_sync;
     if (!others) {
         set.primary = self;
         return;
     }
-    CopyRecord copy;
+    ReplicaRecord copy;
     copy.peer = self;
     if (own != nullptr) copy.incarnation.value = own->incarnation.value + 1;
     copy.in_sync = true;
-    copy.state = CopyState::kActive;
-    set.copies = {copy};
+    copy.state = ReplicaState::kActive;
+    set.replicas = {copy};
     set.primary = self;
     set.epoch.value += 1;
 }
@@ -117,7 +117,7 @@ void depose(ReplicaSet& set) {
     set.version.value += 1;
 }
 
-Epoch epoch_of_new_line(Epoch last, PeerId survivor) {
+Epoch first_epoch_after_reinit(Epoch last, PeerId survivor) {
     constexpr std::uint64_t kReigns = std::uint64_t{1} << 32U;  // of one line
     constexpr std::uint64_t kSurvivors = std::uint64_t{1} << 20U;
     const auto own = checksum64(std::to_string(survivor.value)) % kSurvivors;

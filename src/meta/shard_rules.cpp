@@ -13,7 +13,7 @@
 namespace qdrantd::meta {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::ReplicaSet;
 using replication::SetChange;
 
@@ -34,7 +34,7 @@ Result<ShardPlacement*> find_shard(CollectionRecord& record, ShardId shard,
 }
 
 /// False when the set does not take the state: members keep theirs.
-bool set_state(ReplicaSet& set, PeerId peer, CopyState state) {
+bool set_state(ReplicaSet& set, PeerId peer, ReplicaState state) {
     SetChange change;
     change.kind = ChangeKind::kSetState;
     change.epoch = set.epoch;
@@ -76,7 +76,7 @@ Error last_active(ShardId shard, PeerId peer) {
 /// The copy that will not be filled goes, or waits for its recovery.
 void give_up(ReplicaSet& set, const Transfer& transfer) {
     (void)set_state(set, transfer.key.to,
-                    transfer.keep_source ? CopyState::kDead : CopyState::kGone);
+                    transfer.keep_source ? ReplicaState::kDead : ReplicaState::kDropped);
 }
 
 /// So does one that has everything, while its index catches up.
@@ -88,13 +88,13 @@ Status call_off(ReplicaSet& set, const Transfer& transfer, const StartTable& sta
     }
     if (set.in_sync_count() == 1) return last_active(transfer.key.shard, target);
     const bool done =
-        transfer.keep_source ? remove_member(set, target) : take_copy(set, target, starts);
+        transfer.keep_source ? remove_member(set, target) : drop_replica_from_set(set, target, starts);
     return done ? Status() : last_active(transfer.key.shard, target);
 }
 
 }  // namespace
 
-void begin_set(ReplicaSet& set, const model::CollectionConfig& config, const RuleContext& context) {
+void init_replica_set(ReplicaSet& set, const model::CollectionConfig& config, const RuleContext& context) {
     set.write_consistency_factor = config.params.write_consistency_factor;
     set.epoch = context.first_epoch;
     set.primary_start = start_of(context.starts, set.primary);
@@ -122,7 +122,7 @@ Result<bool> apply(CollectionRecord& record, const CreateShardKey& change,
         }
         placement.shard = ShardId(record.next_shard++);
         placement.key = change.key;
-        begin_set(placement.set, record.config, context);
+        init_replica_set(placement.set, record.config, context);
         record.shards.push_back(std::move(placement));
     }
     ++record.keys_version;
@@ -146,7 +146,7 @@ Result<bool> apply(CollectionRecord& record, const RemoveShardKey& change,
         return !is_there(transfer.key.shard) ||
                (transfer.key.to_shard && !is_there(*transfer.key.to_shard));
     });
-    settle_resharding(record);
+    reconcile_resharding(record);
     return true;
 }
 
@@ -160,7 +160,7 @@ Result<bool> apply(CollectionRecord& record, const StartTransfer& change,
     }
     auto& set = placement->set;
     const auto* source = set.find(key.from);
-    if (source == nullptr || !source->in_sync || source->state != CopyState::kActive ||
+    if (source == nullptr || !source->in_sync || source->state != ReplicaState::kActive ||
         placement->stage != ShardStage::kActive)
         return bad_request("Shard {} is not active on peer {}", key.shard.value, key.from.value);
     if (const auto* other = rival_of(record, key)) {
@@ -171,14 +171,14 @@ Result<bool> apply(CollectionRecord& record, const StartTransfer& change,
         QD_ASSIGN(auto* target, find_shard(record, *key.to_shard, change.collection));
         if (record.resharding && !record.resharding->over())
             return bad_request("the number of shards of {} is being changed", change.collection);
-        begin_points(record, *target);
+        begin_point_migration(record, *target);
         record.transfers.push_back(change.transfer);
         return true;
     }
     // Where it catches up already it goes on.
-    (void)set_state(set, key.to, CopyState::kCatchingUp);
+    (void)set_state(set, key.to, ReplicaState::kCatchingUp);
     record.transfers.push_back(change.transfer);
-    settle_transfers(record, context.starts);
+    reconcile_transfers(record, context.starts);
     return true;
 }
 
@@ -189,7 +189,7 @@ Result<bool> apply(CollectionRecord& record, const AbortTransfer& change,
     const auto transfer = std::move(*found);
     record.transfers.erase(found);
     if (transfer.key.to_shard) {
-        give_up_points(record, transfer);
+        abort_point_migration(record, transfer);
         return true;
     }
     QD_ASSIGN(auto* placement, find_shard(record, change.key.shard, change.collection));
@@ -221,18 +221,18 @@ Result<bool> apply(CollectionRecord& record, const DropReplica& change,
     }
     const auto members_left = set.in_sync_count() - (set.in_sync(change.peer) ? 1 : 0);
     if (members_left == 0) return last_active(change.shard, change.peer);
-    QD_ASSERT(take_copy(set, change.peer, context.starts));
+    QD_ASSERT(drop_replica_from_set(set, change.peer, context.starts));
     end_transfers(record, [&change](const Transfer& transfer) {
         const auto& key = transfer.key;
         return key.shard == change.shard &&
                (key.from == change.peer || (!key.to_shard && key.to == change.peer));
     });
     // Another one reigns now, which may have been the target of one that is left.
-    settle_transfers(record, context.starts);
+    reconcile_transfers(record, context.starts);
     return true;
 }
 
-Result<bool> apply(CollectionRecord& record, const FillTransfer& change,
+Result<bool> apply(CollectionRecord& record, const MarkTransferFilled& change,
                    const RuleContext& /*context*/) {
     const auto found = find_transfer(record, change.key);
     if (found == record.transfers.end() || found->filled) return false;
@@ -240,11 +240,11 @@ Result<bool> apply(CollectionRecord& record, const FillTransfer& change,
     return true;
 }
 
-void settle_transfers(CollectionRecord& record, const StartTable& starts) {
+void reconcile_transfers(CollectionRecord& record, const StartTable& starts) {
     std::vector<Transfer> left;
     for (auto& transfer : record.transfers) {
         if (transfer.key.to_shard) {
-            if (settle_points(record, transfer)) left.push_back(std::move(transfer));
+            if (reconcile_point_migration(record, transfer)) left.push_back(std::move(transfer));
             continue;
         }
         const auto placed = std::find_if(
@@ -253,22 +253,22 @@ void settle_transfers(CollectionRecord& record, const StartTable& starts) {
         if (placed == record.shards.end()) continue;
         auto& set = placed->set;
         const auto* target = set.find(transfer.key.to);
-        const bool listens = target != nullptr && target->state == CopyState::kListener;
+        const bool listens = target != nullptr && target->state == ReplicaState::kListener;
         if (listens ||
-            (target != nullptr && target->in_sync && target->state == CopyState::kActive)) {
+            (target != nullptr && target->in_sync && target->state == ReplicaState::kActive)) {
             // A listener takes the place of no copy that serves: the others may be away.
-            if (!transfer.keep_source && !listens) (void)take_copy(set, transfer.key.from, starts);
-        } else if (target == nullptr || target->state != CopyState::kCatchingUp) {
+            if (!transfer.keep_source && !listens) (void)drop_replica_from_set(set, transfer.key.from, starts);
+        } else if (target == nullptr || target->state != ReplicaState::kCatchingUp) {
             give_up(set, transfer);
         } else {
             left.push_back(std::move(transfer));
         }
     }
     record.transfers = std::move(left);
-    settle_resharding(record);
+    reconcile_resharding(record);
 }
 
-void list_recovery(CollectionRecord& record, const ShardPlacement& placement, PeerId target) {
+void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement, PeerId target) {
     for (const auto& transfer : record.transfers) {
         const auto& key = transfer.key;
         if (key.shard == placement.shard && key.to == target && !key.to_shard) return;

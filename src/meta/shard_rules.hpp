@@ -19,7 +19,7 @@ struct RuleContext {
 };
 
 /// What a new shard's set begins with.
-void begin_set(replication::ReplicaSet& set, const model::CollectionConfig& config,
+void init_replica_set(replication::ReplicaSet& set, const model::CollectionConfig& config,
                const RuleContext& context);
 
 Result<bool> apply(CollectionRecord& record, const CreateShardKey& change,
@@ -35,15 +35,15 @@ Result<bool> apply(CollectionRecord& record, const RestartTransfer& change,
 Result<bool> apply(CollectionRecord& record, const DropReplica& change, const RuleContext& context);
 Result<bool> apply(CollectionRecord& record, const SetShardStage& change,
                    const RuleContext& context);
-Result<bool> apply(CollectionRecord& record, const FillTransfer& change,
+Result<bool> apply(CollectionRecord& record, const MarkTransferFilled& change,
                    const RuleContext& context);
 
 /// Ends the transfers whose target is active by now (a moved source goes), and those whose target
 /// is given up. A copying of points ends where its source lost the copy that it comes from, and is
 /// opened again where that copy fell behind. Call it after every change of a set.
-void settle_transfers(CollectionRecord& record, const StartTable& starts);
+void reconcile_transfers(CollectionRecord& record, const StartTable& starts);
 
 /// Lists that a dead copy catches up now; nothing if it is listed already.
-void list_recovery(CollectionRecord& record, const ShardPlacement& placement, PeerId target);
+void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement, PeerId target);
 
 }  // namespace qdrantd::meta

@@ -8,7 +8,7 @@ namespace qdrantd::meta {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::SetChange;
 
 constexpr PeerId kOne(1);
@@ -28,7 +28,7 @@ class ShardRulesTest : public ::testing::Test {
         apply(CreateCollection{"custom", config, {}, 78});
     }
     Outcome apply(Change change) { return state_.apply({{}, std::move(change)}); }
-    std::string refusal(Change change) {
+    std::string rejection(Change change) {
         const auto before = state_;
         const auto outcome = apply(std::move(change));
         EXPECT_EQ(state_, before);
@@ -50,7 +50,7 @@ class ShardRulesTest : public ::testing::Test {
     static Transfer transfer(PeerId from, PeerId to, bool keep = true) {
         return {{ShardId(0), std::nullopt, from, to}, keep, TransferMethod::kSnapshot, ""};
     }
-    bool change(ChangeKind kind, PeerId peer, CopyState state = CopyState::kCatchingUp) {
+    bool change(ChangeKind kind, PeerId peer, ReplicaState state = ReplicaState::kCatchingUp) {
         SetChange made;
         made.kind = kind;
         made.epoch = shard().set.epoch;
@@ -80,33 +80,33 @@ TEST_F(ShardRulesTest, KeysGetShardsWhoseNumbersAreNeverUsedTwice) {
 
 TEST_F(ShardRulesTest, KeysAreRefusedWithTheTextsOfTheApi) {
     key("a");
-    EXPECT_EQ(refusal(CreateShardKey{"custom", 78, "a", {{ShardId(0), {kOne}}}}),
+    EXPECT_EQ(rejection(CreateShardKey{"custom", 78, "a", {{ShardId(0), {kOne}}}}),
               "Sharding key \"a\" already exists for collection custom");
-    EXPECT_EQ(refusal(CreateShardKey{"auto", 77, "a", {{ShardId(0), {kOne}}}}),
+    EXPECT_EQ(rejection(CreateShardKey{"auto", 77, "a", {{ShardId(0), {kOne}}}}),
               "Shard Key cannot be created with Auto sharding method");
-    EXPECT_EQ(refusal(CreateShardKey{"custom", 78, "b", {{ShardId(0), {PeerId(9)}}}}),
+    EXPECT_EQ(rejection(CreateShardKey{"custom", 78, "b", {{ShardId(0), {PeerId(9)}}}}),
               "Peer 9 does not exist");
-    EXPECT_EQ(refusal(RemoveShardKey{"custom", 78, 7U}),
+    EXPECT_EQ(rejection(RemoveShardKey{"custom", 78, 7U}),
               "Sharding key 7 does not exist for collection custom");
-    EXPECT_EQ(refusal(RemoveShardKey{"none", 78, 7U}), "Collection `none` doesn't exist!");
+    EXPECT_EQ(rejection(RemoveShardKey{"none", 78, 7U}), "Collection `none` doesn't exist!");
     EXPECT_FALSE(*apply(RemoveShardKey{"custom", 79, "a"}).answer);
 }
 
 TEST_F(ShardRulesTest, AReplicationEndsWhenItsTargetIsActive) {
     EXPECT_TRUE(*start(kOne, kThree).answer);
     EXPECT_EQ(listed(), std::vector{transfer(kOne, kThree)});
-    EXPECT_EQ(shard().set.find(kThree)->state, CopyState::kCatchingUp);
-    EXPECT_EQ(refusal(StartTransfer{"auto", 77, transfer(kTwo, kThree)}),
+    EXPECT_EQ(shard().set.find(kThree)->state, ReplicaState::kCatchingUp);
+    EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kTwo, kThree)}),
               "Shard 0 is already involved in transfer 1 -> 3");
     EXPECT_TRUE(change(ChangeKind::kAdmit, kThree));
     // It counts from here on; what it lacks is the index.
     EXPECT_EQ(shard().set.in_sync_count(), 3U);
     EXPECT_EQ(listed().size(), 1U);
-    EXPECT_EQ(refusal(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
+    EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
               "Shard 0 is not active on peer 3");
-    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, CopyState::kActive));
+    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, ReplicaState::kActive));
     EXPECT_TRUE(listed().empty());
-    EXPECT_FALSE(change(ChangeKind::kSetState, kThree, CopyState::kActive));
+    EXPECT_FALSE(change(ChangeKind::kSetState, kThree, ReplicaState::kActive));
 }
 
 TEST_F(ShardRulesTest, ATransferIsAbortedUntilItsTargetIsActive) {
@@ -117,7 +117,7 @@ TEST_F(ShardRulesTest, ATransferIsAbortedUntilItsTargetIsActive) {
         EXPECT_TRUE(*apply(AbortTransfer{"auto", 77, transfer(kOne, kThree).key}).answer);
         EXPECT_EQ(shard().set.in_sync_count(), 2U);
         EXPECT_EQ(shard().set.epoch, epoch);
-        EXPECT_EQ(shard().set.find(kThree)->state, keep ? CopyState::kDead : CopyState::kGone);
+        EXPECT_EQ(shard().set.find(kThree)->state, keep ? ReplicaState::kDead : ReplicaState::kDropped);
         EXPECT_EQ(shard().set.find(kThree)->lease_ms, kLongestLeaseMs);
     }
 }
@@ -126,7 +126,7 @@ TEST_F(ShardRulesTest, AMoveEndsWithoutItsSourceAndWithAnotherPrimary) {
     start(kOne, kThree, false);
     EXPECT_TRUE(change(ChangeKind::kAdmit, kThree));
     EXPECT_TRUE(shard().has(kOne));
-    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, CopyState::kActive));
+    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, ReplicaState::kActive));
     EXPECT_TRUE(listed().empty());
     EXPECT_FALSE(shard().has(kOne));
     EXPECT_NE(shard().set.primary, kOne);
@@ -148,14 +148,14 @@ TEST_F(ShardRulesTest, AnAbortedTransferLeavesADeadCopyOrNone) {
     start(kOne, kThree);
     const AbortTransfer abort{"auto", 77, transfer(kOne, kThree).key};
     EXPECT_TRUE(*apply(abort).answer);
-    EXPECT_EQ(shard().set.find(kThree)->state, CopyState::kDead);
-    EXPECT_EQ(refusal(abort), "Shard transfer 1 -> 3 for collection auto:0 does not exist");
+    EXPECT_EQ(shard().set.find(kThree)->state, ReplicaState::kDead);
+    EXPECT_EQ(rejection(abort), "Shard transfer 1 -> 3 for collection auto:0 does not exist");
     start(kOne, kThree, false);
     EXPECT_TRUE(*apply(abort).answer);
     EXPECT_FALSE(shard().has(kThree));
     // So does a target that the controller gives up.
     start(kOne, kThree);
-    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, CopyState::kDead));
+    EXPECT_TRUE(change(ChangeKind::kSetState, kThree, ReplicaState::kDead));
     EXPECT_TRUE(listed().empty());
 }
 
@@ -167,14 +167,14 @@ TEST_F(ShardRulesTest, TheRecoveryOfADeadCopyIsListed) {
     EXPECT_EQ(listed().front().key, transfer(kOne, kTwo).key);
     EXPECT_EQ(listed().front().method, TransferMethod::kWalDelta);
     EXPECT_TRUE(change(ChangeKind::kAdmit, kTwo));
-    EXPECT_TRUE(change(ChangeKind::kSetState, kTwo, CopyState::kActive));
+    EXPECT_TRUE(change(ChangeKind::kSetState, kTwo, ReplicaState::kActive));
     EXPECT_TRUE(listed().empty());
 }
 
 TEST_F(ShardRulesTest, ATransferRestartsWithAnotherMethodOnly) {
     start(kOne, kThree);
     const auto key = transfer(kOne, kThree).key;
-    EXPECT_NE(refusal(RestartTransfer{"auto", 77, key, TransferMethod::kSnapshot}), "");
+    EXPECT_NE(rejection(RestartTransfer{"auto", 77, key, TransferMethod::kSnapshot}), "");
     EXPECT_TRUE(*apply(RestartTransfer{"auto", 77, key, TransferMethod::kStreamRecords}).answer);
     EXPECT_EQ(listed().front().method, TransferMethod::kStreamRecords);
     apply(RemovePeer{kThree});
@@ -182,23 +182,23 @@ TEST_F(ShardRulesTest, ATransferRestartsWithAnotherMethodOnly) {
 }
 
 TEST_F(ShardRulesTest, TransfersAreRefusedWithTheTextsOfTheApi) {
-    EXPECT_EQ(refusal(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
+    EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
               "Shard 0 is not active on peer 3");
-    EXPECT_EQ(refusal(StartTransfer{"auto", 77, transfer(kOne, PeerId(9))}),
+    EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kOne, PeerId(9))}),
               "Peer 9 does not exist");
     auto other = transfer(kOne, kThree);
     other.key.shard = ShardId(5);
-    EXPECT_EQ(refusal(StartTransfer{"auto", 77, other}), "Shard 5 of auto does not exist");
+    EXPECT_EQ(rejection(StartTransfer{"auto", 77, other}), "Shard 5 of auto does not exist");
 }
 
 TEST_F(ShardRulesTest, ACopyIsDroppedUnlessItIsTheLastOneInSync) {
-    EXPECT_EQ(refusal(DropReplica{"auto", 77, ShardId(0), kThree}),
+    EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kThree}),
               "Peer 3 has no replica of shard 0");
     EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kOne}).answer);
     EXPECT_EQ(shard().peers(), std::vector{kTwo});
     EXPECT_EQ(shard().set.primary, kTwo);
     start(kTwo, kThree);
-    EXPECT_EQ(refusal(DropReplica{"auto", 77, ShardId(0), kTwo}),
+    EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kTwo}),
               "Shard 0 must have at least one active replica after removing 2");
     // One that catches up goes, and its transfer with it.
     EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kThree}).answer);

@@ -22,22 +22,22 @@ ShardPlacement* placement_of(CollectionRecord& record, ShardId shard) {
     return found == record.shards.end() ? nullptr : &*found;
 }
 
-void begin_points(CollectionRecord& record, ShardPlacement& target) {
+void begin_point_migration(CollectionRecord& record, ShardPlacement& target) {
     if (target.stage != ShardStage::kActive) set_stage(record, target, ShardStage::kPartial);
 }
 
-void give_up_points(CollectionRecord& record, const Transfer& transfer) {
+void abort_point_migration(CollectionRecord& record, const Transfer& transfer) {
     auto* target = placement_of(record, *transfer.key.to_shard);
     if (target != nullptr && target->stage != ShardStage::kActive)
         set_stage(record, *target, ShardStage::kAbandoned);
 }
 
-bool settle_points(CollectionRecord& record, const Transfer& transfer) {
+bool reconcile_point_migration(CollectionRecord& record, const Transfer& transfer) {
     const auto* source = placement_of(record, transfer.key.shard);
     auto* target = placement_of(record, *transfer.key.to_shard);
     if (source == nullptr || target == nullptr || !source->has(transfer.key.from) ||
         target->peers().empty()) {
-        give_up_points(record, transfer);
+        abort_point_migration(record, transfer);
         return false;
     }
     // Who closed it does not follow the log any more: others must be able to write.
@@ -52,7 +52,7 @@ void end_transfers(CollectionRecord& record, const std::function<bool(const Tran
         if (!ended(transfer)) {
             left.push_back(std::move(transfer));
         } else if (transfer.key.to_shard) {
-            give_up_points(record, transfer);
+            abort_point_migration(record, transfer);
         }
     }
     record.transfers = std::move(left);
@@ -67,9 +67,9 @@ Result<bool> apply(CollectionRecord& record, const SetShardStage& change,
     auto* source = placement_of(record, change.key.shard);
     auto* target = placement_of(record, *change.key.to_shard);
     if (source == nullptr || target == nullptr || target->stage != change.before) return false;
-    if (change.writes_from != 0 && change.writes_from != source->writes_from) return false;
+    if (change.min_keys_version != 0 && change.min_keys_version != source->min_keys_version) return false;
     set_stage(record, *target, change.stage);
-    if (change.stage == ShardStage::kClosing) source->writes_from = record.keys_version;
+    if (change.stage == ShardStage::kClosing) source->min_keys_version = record.keys_version;
     if (change.stage == ShardStage::kActive) record.transfers.erase(listed);
     return true;
 }

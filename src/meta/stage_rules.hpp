@@ -14,11 +14,11 @@ namespace qdrantd::meta {
 ShardPlacement* placement_of(CollectionRecord& record, ShardId shard);
 
 /// Points will be copied to `target`. One that is active stays so: it has points of its own.
-void begin_points(CollectionRecord& record, ShardPlacement& target);
+void begin_point_migration(CollectionRecord& record, ShardPlacement& target);
 /// The copying ended before it was complete.
-void give_up_points(CollectionRecord& record, const Transfer& transfer);
+void abort_point_migration(CollectionRecord& record, const Transfer& transfer);
 /// After a change of a set: false when the copying cannot go on, and then it is given up.
-bool settle_points(CollectionRecord& record, const Transfer& transfer);
+bool reconcile_point_migration(CollectionRecord& record, const Transfer& transfer);
 /// Takes the transfers off the list that `ended` names.
 void end_transfers(CollectionRecord& record, const std::function<bool(const Transfer&)>& ended);
 

@@ -8,7 +8,7 @@ namespace qdrantd::meta {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 
 constexpr PeerId kOne(1);
 constexpr PeerId kTwo(2);
@@ -32,15 +32,15 @@ class StageRulesTest : public ::testing::Test {
     }
     Outcome apply(Change change) { return state_.apply({{}, std::move(change)}); }
     bool start() { return apply(StartTransfer{"c", 7, transfer()}).answer.ok(); }
-    bool step(ShardStage before, ShardStage stage, std::uint64_t writes_from = 0) {
-        return *apply(SetShardStage{"c", 7, transfer().key, before, stage, writes_from}).answer;
+    bool step(ShardStage before, ShardStage stage, std::uint64_t min_keys_version = 0) {
+        return *apply(SetShardStage{"c", 7, transfer().key, before, stage, min_keys_version}).answer;
     }
     static Transfer transfer() {
         return {{kSource, kTarget, kOne, kTwo}, true, TransferMethod::kStreamRecords, "filter"};
     }
     [[nodiscard]] CollectionPtr record() const { return state_.collection("c"); }
     [[nodiscard]] ShardStage stage() const { return record()->shards[1].stage; }
-    [[nodiscard]] std::uint64_t writes_from() const { return record()->shards[0].writes_from; }
+    [[nodiscard]] std::uint64_t min_keys_version() const { return record()->shards[0].min_keys_version; }
     void remove_source_copy() {
         replication::SetChange change;
         change.kind = ChangeKind::kPromote;
@@ -58,11 +58,11 @@ TEST_F(StageRulesTest, ACopyingGoesThroughItsStages) {
     ASSERT_TRUE(start());
     EXPECT_EQ(record()->transfers, std::vector{transfer()});
     EXPECT_TRUE(step(ShardStage::kPartial, ShardStage::kClosing));
-    EXPECT_EQ(writes_from(), record()->keys_version);
+    EXPECT_EQ(min_keys_version(), record()->keys_version);
     EXPECT_FALSE(step(ShardStage::kPartial, ShardStage::kClosing)) << "it is not partial any more";
-    EXPECT_FALSE(step(ShardStage::kClosing, ShardStage::kActiveRead, writes_from() - 1))
+    EXPECT_FALSE(step(ShardStage::kClosing, ShardStage::kActiveRead, min_keys_version() - 1))
         << "it was closed again since";
-    EXPECT_TRUE(step(ShardStage::kClosing, ShardStage::kActiveRead, writes_from()));
+    EXPECT_TRUE(step(ShardStage::kClosing, ShardStage::kActiveRead, min_keys_version()));
     EXPECT_EQ(State::decode(state_.encode()).value(), state_);
     EXPECT_TRUE(step(ShardStage::kActiveRead, ShardStage::kActive));
     EXPECT_EQ(stage(), ShardStage::kActive);
@@ -83,7 +83,7 @@ TEST_F(StageRulesTest, AnAbortedCopyingLeavesADeadShardThatMayBeginAgain) {
 TEST_F(StageRulesTest, WritesGoOnWhereTheCopierFellBehind) {
     start();
     step(ShardStage::kPartial, ShardStage::kClosing);
-    const auto closed = writes_from();
+    const auto closed = min_keys_version();
     remove_source_copy();
     EXPECT_EQ(stage(), ShardStage::kPartial);
     EXPECT_EQ(record()->transfers.size(), 1U) << "it goes on when the copy is back";
@@ -119,9 +119,9 @@ TEST_F(StageRulesTest, ATransferIsFilledOnce) {
     start();
     step(ShardStage::kPartial, ShardStage::kActive);
     ASSERT_TRUE(apply(StartTransfer{"c", 7, copy}).answer.ok());
-    EXPECT_TRUE(*apply(FillTransfer{"c", 7, copy.key}).answer);
+    EXPECT_TRUE(*apply(MarkTransferFilled{"c", 7, copy.key}).answer);
     EXPECT_TRUE(record()->transfers.front().filled);
-    EXPECT_FALSE(*apply(FillTransfer{"c", 7, copy.key}).answer);
+    EXPECT_FALSE(*apply(MarkTransferFilled{"c", 7, copy.key}).answer);
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ struct State::Applier {
     std::vector<Delta>& deltas;
     std::uint64_t term;  // of the entry
 
-    Result<bool> operator()(const Nothing&) const { return true; }
+    Result<bool> operator()(const NoOp&) const { return true; }
 
     Result<bool> operator()(const PutPeer& change) const {
         if (state.removed_peers_->contains(change.peer)) {
@@ -91,11 +91,11 @@ struct State::Applier {
             if (changed == nullptr) continue;
             auto& record = edit(changed->name);
             for (auto& placement : record.shards)
-                (void)take_copy(placement.set, change.peer, *state.starts_);
+                (void)drop_replica_from_set(placement.set, change.peer, *state.starts_);
             end_transfers(record, [&change](const Transfer& transfer) {
                 return transfer.key.from == change.peer || transfer.key.to == change.peer;
             });
-            settle_transfers(record, *state.starts_);
+            reconcile_transfers(record, *state.starts_);
         }
         return true;
     }
@@ -141,7 +141,7 @@ struct State::Applier {
         // As if its keys had been made one after the other.
         if (change.config.params.custom_sharding && !change.shards.empty()) record.keys_version = 1;
         for (auto& placement : record.shards)
-            begin_set(placement.set, change.config,
+            init_replica_set(placement.set, change.config,
                       {*state.peers_, *state.starts_, state.first_epoch_});
         state.collections_.edit()[change.name] =
             std::make_shared<const CollectionRecord>(std::move(record));
@@ -276,16 +276,16 @@ struct State::Applier {
         if (placed == shards.end() || !may_have_copy(change)) return false;
         auto set = placed->set;
         const auto* before = set.find(change.peer);
-        const bool was_dead = before != nullptr && before->state == replication::CopyState::kDead;
+        const bool was_dead = before != nullptr && before->state == replication::ReplicaState::kDead;
         if (!replication::apply(set, change)) return false;
         const auto at = static_cast<std::size_t>(placed - shards.begin());
         auto& record = edit(one.collection);
         auto& placement = record.shards[at];
         placement.set = std::move(set);
         const bool recovers = was_dead && change.kind == replication::ChangeKind::kSetState &&
-                              change.state == replication::CopyState::kCatchingUp;
-        if (recovers) list_recovery(record, placement, change.peer);
-        settle_transfers(record, *state.starts_);
+                              change.state == replication::ReplicaState::kCatchingUp;
+        if (recovers) add_recovery_transfer(record, placement, change.peer);
+        reconcile_transfers(record, *state.starts_);
         return true;
     }
 
@@ -296,7 +296,7 @@ struct State::Applier {
     Result<bool> operator()(const RestartTransfer& change) const { return by_rules(change); }
     Result<bool> operator()(const DropReplica& change) const { return by_rules(change); }
     Result<bool> operator()(const SetShardStage& change) const { return by_rules(change); }
-    Result<bool> operator()(const FillTransfer& change) const { return by_rules(change); }
+    Result<bool> operator()(const MarkTransferFilled& change) const { return by_rules(change); }
     Result<bool> operator()(const StartResharding& change) const { return by_rules(change); }
     Result<bool> operator()(const StepResharding& change) const { return by_rules(change); }
     Result<bool> operator()(const AbortResharding& change) const { return by_rules(change); }
@@ -321,19 +321,19 @@ struct State::Applier {
     [[nodiscard]] bool may_have_copy(const replication::SetChange& change) const {
         using replication::ChangeKind;
         if (change.kind == ChangeKind::kRemove) return true;
-        if (change.kind == ChangeKind::kSetState && change.state == replication::CopyState::kGone)
+        if (change.kind == ChangeKind::kSetState && change.state == replication::ReplicaState::kDropped)
             return true;
         return state.peers_->contains(change.peer);
     }
 
-    Result<bool> operator()(const RaiseLevel& change) const {
+    Result<bool> operator()(const RaiseFeatureVersion& change) const {
         const auto has_said = [&change](const auto& member) {
             return std::find(change.peers.begin(), change.peers.end(), member.first) !=
                    change.peers.end();
         };
         if (!std::all_of(state.peers_->begin(), state.peers_->end(), has_said)) return false;
-        if (change.level <= state.level_) return true;
-        state.level_ = change.level;
+        if (change.feature_version <= state.feature_version_) return true;
+        state.feature_version_ = change.feature_version;
         deltas.emplace_back(PeersChanged{});
         return true;
     }
@@ -409,20 +409,20 @@ struct State::Applier {
 Outcome State::apply(const Command& command, std::uint64_t term) {
     const bool named = command.id != ProposalId{};
     if (named) {
-        if (const auto* earlier = answers_.find(command.id)) return {earlier->result(), {}};
+        if (const auto* earlier = proposal_results_.find(command.id)) return {earlier->result(), {}};
     }
     Outcome outcome;
     outcome.answer = std::visit(Applier{*this, outcome.deltas, term}, command.change);
     if (!named) return outcome;
 
-    RememberedAnswer entry{command.id};
+    ProposalResult entry{command.id};
     if (outcome.answer.ok()) {
         entry.answer = *outcome.answer;
     } else {
         entry.error_code = static_cast<std::uint8_t>(outcome.answer.error().code);
         entry.error = outcome.answer.error().message;
     }
-    answers_.add(std::move(entry));
+    proposal_results_.add(std::move(entry));
     return outcome;
 }
 
@@ -443,35 +443,35 @@ bool State::has_replicas(PeerId peer) const {
                        [peer](const auto& item) { return has_replica(*item.second, peer); });
 }
 
-void State::become_founded(PeerId self, const std::string& uri) {
-    forget_others(self, uri);
-    level_ = kMetadataLevel;
+void State::found_cluster(PeerId self, const std::string& uri) {
+    remove_other_peers(self, uri);
+    feature_version_ = kCurrentFeatureVersion;
     admitted_ = {};
     for (auto& [name, place] : collections_.edit()) {
         auto record = std::make_shared<CollectionRecord>(*place);
         for (auto& placement : record->shards)
-            leave_only(placement.set, self);
+            keep_only_replica(placement.set, self);
         end_transfers(*record, [](const Transfer&) { return true; });
         place = std::move(record);
     }
 }
 
-void State::become_alone(PeerId self) {
+void State::become_standalone(PeerId self) {
     // Shards of collections that are older than the peer's admission are not made anew.
     const auto admitted = admitted_at(self);
-    become_founded(self, "");
+    found_cluster(self, "");
     if (admitted != 0) admitted_.edit()[self] = admitted;
     peers_ = {};
 }
 
 void State::become_only_peer(PeerId self, const std::string& uri) {
-    forget_others(self, uri);
-    level_ = kMetadataLevel;
+    remove_other_peers(self, uri);
+    feature_version_ = kCurrentFeatureVersion;
     for (const auto& [name, record] : *collections_) {
         for (const auto& placement : record->shards)
             first_epoch_ = std::max(first_epoch_, placement.set.epoch);
     }
-    first_epoch_ = epoch_of_new_line(first_epoch_, self);
+    first_epoch_ = first_epoch_after_reinit(first_epoch_, self);
     for (auto& [name, place] : collections_.edit()) {
         auto record = std::make_shared<CollectionRecord>(*place);
         for (auto& placement : record->shards)
@@ -481,7 +481,7 @@ void State::become_only_peer(PeerId self, const std::string& uri) {
 }
 
 /// Nobody reigns from then on.
-void State::forget_others(PeerId self, const std::string& uri) {
+void State::remove_other_peers(PeerId self, const std::string& uri) {
     peers_ = SharedTable(std::map<PeerId, std::string>{{self, uri}});
     removed_peers_ = {};
     const auto admitted = admitted_at(self);
@@ -503,8 +503,8 @@ bool State::operator==(const State& other) const {
     return peers_ == other.peers_ && removed_peers_ == other.removed_peers_ &&
            admitted_ == other.admitted_ && starts_ == other.starts_ && aliases_ == other.aliases_ &&
            cluster_keys_ == other.cluster_keys_ && next_uid_ == other.next_uid_ &&
-           first_epoch_ == other.first_epoch_ && level_ == other.level_ &&
-           answers_ == other.answers_ &&
+           first_epoch_ == other.first_epoch_ && feature_version_ == other.feature_version_ &&
+           proposal_results_ == other.proposal_results_ &&
            std::equal(collections_->begin(), collections_->end(), other.collections_->begin(),
                       other.collections_->end(), same_collection);
 }

@@ -25,7 +25,7 @@ std::string State::encode() const {
     std::string bytes;
     ByteWriter out(bytes);
     // Members that know of no levels read what is said to them.
-    out.u8(level_ == 0 ? kBeforeLevels : kVersion);
+    out.u8(feature_version_ == 0 ? kBeforeLevels : kVersion);
     out.varint(peers_->size());
     for (const auto& [peer, uri] : *peers_) {
         out.u64(peer.value);
@@ -46,27 +46,27 @@ std::string State::encode() const {
     }
     out.varint(next_uid_);
     out.varint(first_epoch_.value);
-    if (level_ != 0) out.varint(level_);
+    if (feature_version_ != 0) out.varint(feature_version_);
     out.varint(collections_->size());
     for (const auto& [name, record] : *collections_) {
         out.str(name);
         write_collection(out, *record);
     }
-    write_texts(out, *aliases_);
-    write_texts(out, *cluster_keys_);
-    out.varint(answers_.next() - answers_.first());
-    for (auto number = answers_.first(); number < answers_.next(); ++number)
-        write_answer(out, answers_.at(number));
+    write_string_map(out, *aliases_);
+    write_string_map(out, *cluster_keys_);
+    out.varint(proposal_results_.next() - proposal_results_.first());
+    for (auto number = proposal_results_.first(); number < proposal_results_.next(); ++number)
+        write_proposal_result(out, proposal_results_.at(number));
     out.u64(checksum64(bytes));
     return bytes;
 }
 
 Result<State> State::decode(std::string_view bytes) {
-    const Error damaged{ErrorCode::kChecksum, "a metadata snapshot is damaged"};
-    if (bytes.size() < kChecksumBytes + 1) return damaged;
+    const Error corrupt{ErrorCode::kChecksum, "a metadata snapshot is damaged"};
+    if (bytes.size() < kChecksumBytes + 1) return corrupt;
     const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);
     ByteReader tail(bytes.substr(body.size()));
-    if (tail.u64() != checksum64(body)) return damaged;
+    if (tail.u64() != checksum64(body)) return corrupt;
 
     ByteReader in(body);
     const auto version = in.u8();
@@ -92,19 +92,19 @@ Result<State> State::decode(std::string_view bytes) {
     }
     state.next_uid_ = in.varint();
     if (version > 2) state.first_epoch_ = Epoch(in.varint());
-    if (version > kBeforeLevels) state.level_ = static_cast<std::uint32_t>(in.varint());
+    if (version > kBeforeLevels) state.feature_version_ = static_cast<std::uint32_t>(in.varint());
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         auto name = std::string(in.str());
         QD_ASSIGN(auto record, read_collection(in));
         state.collections_.edit().emplace(
             std::move(name), std::make_shared<const CollectionRecord>(std::move(record)));
     }
-    state.aliases_.edit() = read_texts(in);
-    state.cluster_keys_.edit() = read_texts(in);
+    state.aliases_.edit() = read_string_map(in);
+    state.cluster_keys_.edit() = read_string_map(in);
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        state.answers_.add(read_answer(in));
+        state.proposal_results_.add(read_proposal_result(in));
     }
-    if (!in.ok() || !in.at_end()) return damaged;
+    if (!in.ok() || !in.at_end()) return corrupt;
     return state;
 }
 

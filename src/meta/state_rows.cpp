@@ -133,17 +133,17 @@ std::vector<Row> State::rows_since(const State& before) const {
     }
     if (first_epoch_ != before.first_epoch_)
         rows.push_back({std::string(1, kFirstEpochKey), number_value(first_epoch_.value)});
-    if (level_ != before.level_) rows.push_back({std::string(1, kLevelKey), number_value(level_)});
+    if (feature_version_ != before.feature_version_) rows.push_back({std::string(1, kLevelKey), number_value(feature_version_)});
     // A number never names another answer, so that only the newer ones differ, and the row of the
     // one that was forgotten is written over.
-    for (auto number = std::max(before.answers_.next(), answers_.first()); number < answers_.next();
+    for (auto number = std::max(before.proposal_results_.next(), proposal_results_.first()); number < proposal_results_.next();
          ++number) {
         std::string bytes;
         ByteWriter out(bytes);
         out.varint(number);
-        write_answer(out, answers_.at(number));
+        write_proposal_result(out, proposal_results_.at(number));
         rows.push_back(
-            {number_key(kAnswerKey, number % AnswerMemory::kCapacity), std::move(bytes)});
+            {number_key(kAnswerKey, number % ProposalResultCache::kCapacity), std::move(bytes)});
     }
     return rows;
 }
@@ -188,11 +188,11 @@ Status State::load_row(std::string_view key, std::string_view value) {
             first_epoch_ = Epoch(in.u64());
             break;
         case kLevelKey:
-            level_ = static_cast<std::uint32_t>(in.u64());
+            feature_version_ = static_cast<std::uint32_t>(in.u64());
             break;
         case kAnswerKey: {
             const auto at = in.varint();
-            answers_.restore(at, read_answer(in));
+            proposal_results_.restore(at, read_proposal_result(in));
             break;
         }
         default:

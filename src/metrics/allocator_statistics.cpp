@@ -13,7 +13,7 @@ std::atomic<AllocatorReader> allocator_reader{nullptr};
 
 void set_allocator_reader(AllocatorReader reader) { allocator_reader.store(reader); }
 
-std::optional<AllocatorStatistics> read_allocator() {
+std::optional<AllocatorStatistics> read_allocator_statistics() {
     const auto reader = allocator_reader.load();
     return reader != nullptr ? reader() : std::nullopt;
 }

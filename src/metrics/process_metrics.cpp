@@ -125,7 +125,7 @@ void append_usage(MetricText& out) {
 }
 
 void append_allocator(MetricText& out) {
-    const auto memory = read_allocator();
+    const auto memory = read_allocator_statistics();
     if (!memory) return;
     out.gauge("memory_active_bytes", "pages of the allocator that have something in use",
               memory->active);

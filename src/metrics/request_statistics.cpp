@@ -22,16 +22,16 @@ constexpr std::size_t kRememberedMax = 4096;
 /// How often idle collections are looked for while there is no room.
 constexpr Duration kSweepEvery = std::chrono::seconds(10);
 
-std::uint32_t micros_of(Duration took) {
-    const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(took).count();
+std::uint32_t micros_of(Duration latency) {
+    const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(latency).count();
     constexpr std::int64_t kMost = std::numeric_limits<std::uint32_t>::max();
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(micros, 0, kMost));
 }
 
 std::size_t part_of(std::uint32_t micros) {
     const auto seconds = static_cast<double>(micros) / 1e6;
-    const auto* found = std::lower_bound(kDurationBounds.begin(), kDurationBounds.end(), seconds);
-    return static_cast<std::size_t>(found - kDurationBounds.begin());
+    const auto* found = std::lower_bound(kLatencyBucketBounds.begin(), kLatencyBucketBounds.end(), seconds);
+    return static_cast<std::size_t>(found - kLatencyBucketBounds.begin());
 }
 
 /// The answers of one kind. Its numbers are written without a lock, so that a reader may see one of
@@ -52,27 +52,27 @@ class Series {
         }
     }
 
-    [[nodiscard]] Durations read() const {
-        Durations took;
+    [[nodiscard]] LatencyStatistics read() const {
+        LatencyStatistics latency;
         for (std::size_t i = 0; i < in_.size(); ++i)
-            took.count += took.in[i] = in_[i].load(std::memory_order_relaxed);
-        took.total = total_.load(std::memory_order_relaxed);
-        took.last = last_.load(std::memory_order_relaxed);
-        took.longest = longest_.load(std::memory_order_relaxed);
-        took.shortest =
-            std::min<std::uint64_t>(took.longest, shortest_.load(std::memory_order_relaxed));
+            latency.count += latency.buckets[i] = in_[i].load(std::memory_order_relaxed);
+        latency.total = total_.load(std::memory_order_relaxed);
+        latency.last = last_.load(std::memory_order_relaxed);
+        latency.longest = longest_.load(std::memory_order_relaxed);
+        latency.shortest =
+            std::min<std::uint64_t>(latency.longest, shortest_.load(std::memory_order_relaxed));
         const auto known = std::min<std::uint64_t>(next_.load(), kAveraged);
         std::uint64_t sum = 0;
         for (std::size_t i = 0; i < known; ++i)
             sum += recent_[i].load(std::memory_order_relaxed);
-        took.average = known > 0 ? sum / known : 0;
-        return took;
+        latency.average = known > 0 ? sum / known : 0;
+        return latency;
     }
 
     [[nodiscard]] std::int64_t last() const { return last_.load(std::memory_order_relaxed); }
 
   private:
-    std::array<std::atomic<std::uint64_t>, kDurationBounds.size() + 1> in_{};
+    std::array<std::atomic<std::uint64_t>, kLatencyBucketBounds.size() + 1> in_{};
     std::atomic<std::uint64_t> total_{0};
     std::atomic<std::uint64_t> next_{0};
     std::atomic<std::int64_t> last_{0};
@@ -137,8 +137,8 @@ std::size_t place_of_thread() {
     return mine % kPlaces;
 }
 
-std::vector<Answers> list(std::string_view collection, const Kinds& kinds) {
-    std::vector<Answers> all;
+std::vector<EndpointStatistics> list(std::string_view collection, const Kinds& kinds) {
+    std::vector<EndpointStatistics> all;
     all.reserve(kinds.size());
     for (const auto& [kind, series] : kinds) {
         all.push_back({std::string(kind.method), std::string(kind.endpoint), kind.status,
@@ -181,7 +181,7 @@ struct RequestStatistics::Impl {
         }
     }
 
-    SeriesPtr find_of_collection(const Answered& answered, const Kind& kind) {
+    SeriesPtr find_of_collection(const RequestSample& answered, const Kind& kind) {
         auto known = collections.find(answered.collection);
         if (known != collections.end()) {
             const auto found = known->second.find(kind);
@@ -192,7 +192,7 @@ struct RequestStatistics::Impl {
             known = collections.find(answered.collection);
         }
         const bool is_new = known == collections.end();
-        if (kept >= limits.series || (is_new && !answered.good)) return find(others, kind);
+        if (kept >= limits.series || (is_new && !answered.succeeded)) return find(others, kind);
         if (is_new) {
             known = collections.emplace(answered.collection, Kinds()).first;
             // Its failures are no longer counted with those of others.
@@ -202,7 +202,7 @@ struct RequestStatistics::Impl {
         return find(known->second, kind);
     }
 
-    Found find_both(const Answered& answered) {
+    Found find_both(const RequestSample& answered) {
         const Kind kind{answered.endpoint, answered.method, answered.status};
         const std::lock_guard lock(mutex);
         return {find(all, kind),
@@ -227,8 +227,8 @@ RequestStatistics::RequestStatistics(Limits limits, const Clock& clock)
     : impl_(std::make_unique<Impl>(limits, clock)) {}
 RequestStatistics::~RequestStatistics() = default;
 
-void RequestStatistics::record(const Answered& answered) {
-    const auto micros = micros_of(answered.took);
+void RequestStatistics::record(const RequestSample& answered) {
+    const auto micros = micros_of(answered.latency);
     const auto now = impl_->clock.wall_micros();
     const AskedName name{answered.endpoint.data(), answered.method.data(), answered.status,
                          answered.collection};
@@ -248,12 +248,12 @@ void RequestStatistics::record(const Answered& answered) {
     if (found->second.of_collection) found->second.of_collection->add(micros, now);
 }
 
-std::vector<Answers> RequestStatistics::read() const {
+std::vector<EndpointStatistics> RequestStatistics::read() const {
     const std::lock_guard lock(impl_->mutex);
     return list({}, impl_->all);
 }
 
-std::vector<Answers> RequestStatistics::read_by_collection() const {
+std::vector<EndpointStatistics> RequestStatistics::read_by_collection() const {
     const std::lock_guard lock(impl_->mutex);
     auto answers = list(kOtherCollections, impl_->others);
     for (const auto& [collection, kinds] : impl_->collections) {

@@ -13,14 +13,14 @@ using std::chrono::milliseconds;
 constexpr std::string_view kSearch = "/search";
 constexpr std::string_view kPost = "POST";
 
-Answered answer(std::string_view collection, int status = 200, Duration took = milliseconds(2)) {
-    return {kPost, kSearch, status, status == 200, collection, took};
+RequestSample answer(std::string_view collection, int status = 200, Duration latency = milliseconds(2)) {
+    return {kPost, kSearch, status, status == 200, collection, latency};
 }
 
 /// Those of one collection and status.
-Durations of(const RequestStatistics& statistics, std::string_view collection, int status = 200) {
+LatencyStatistics of(const RequestStatistics& statistics, std::string_view collection, int status = 200) {
     for (const auto& answers : statistics.read_by_collection()) {
-        if (answers.collection == collection && answers.status == status) return answers.took;
+        if (answers.collection == collection && answers.status == status) return answers.latency;
     }
     return {};
 }
@@ -38,7 +38,7 @@ TEST(RequestStatisticsTest, CountsByEndpointAndStatus) {
     EXPECT_EQ(all[1].method, kPost);
     EXPECT_EQ(all[1].status, 200);
     EXPECT_EQ(all[1].collection, "");
-    EXPECT_EQ(all[1].took.count, 2U);
+    EXPECT_EQ(all[1].latency.count, 2U);
     EXPECT_EQ(all[2].status, 404);
     EXPECT_EQ(of(statistics, "a").count, 1U);
     EXPECT_EQ(of(statistics, "a", 404).count, 1U);
@@ -50,25 +50,25 @@ TEST(RequestStatisticsTest, AveragesTheLast128) {
     statistics.record(answer({}, 200, milliseconds(900)));
     for (int i = 0; i < 64; ++i)
         statistics.record(answer({}, 200, milliseconds(10)));
-    EXPECT_EQ(statistics.read()[0].took.average, (900'000U + 64 * 10'000U) / 65);
+    EXPECT_EQ(statistics.read()[0].latency.average, (900'000U + 64 * 10'000U) / 65);
     for (int i = 0; i < 64; ++i)
         statistics.record(answer({}, 200, milliseconds(20)));
-    const auto took = statistics.read()[0].took;
-    EXPECT_EQ(took.average, 15'000U);
-    EXPECT_EQ(took.shortest, 10'000U);
-    EXPECT_EQ(took.longest, 900'000U);
-    EXPECT_EQ(took.total, 900'000U + 64 * 30'000U);
+    const auto latency = statistics.read()[0].latency;
+    EXPECT_EQ(latency.average, 15'000U);
+    EXPECT_EQ(latency.shortest, 10'000U);
+    EXPECT_EQ(latency.longest, 900'000U);
+    EXPECT_EQ(latency.total, 900'000U + 64 * 30'000U);
 }
 
 TEST(RequestStatisticsTest, PutsAnswersIntoTheHistogram) {
     RequestStatistics statistics;
-    for (const auto took :
+    for (const auto latency :
          {milliseconds(1), milliseconds(2), milliseconds(5), milliseconds(70'000)})
-        statistics.record(answer({}, 200, took));
-    const auto in = statistics.read()[0].took.in;
-    EXPECT_EQ(in[0], 1U);  // a bound belongs to what is below it
-    EXPECT_EQ(in[1], 2U);
-    EXPECT_EQ(in.back(), 1U);
+        statistics.record(answer({}, 200, latency));
+    const auto buckets = statistics.read()[0].latency.buckets;
+    EXPECT_EQ(buckets[0], 1U);  // a bound belongs to what is below it
+    EXPECT_EQ(buckets[1], 2U);
+    EXPECT_EQ(buckets.back(), 1U);
 }
 
 TEST(RequestStatisticsTest, CountsNamesTogetherThatNobodyUsedWithSuccess) {
@@ -97,7 +97,7 @@ TEST(RequestStatisticsTest, KeepsSoManySeriesAndForgetsIdleOnes) {
     EXPECT_EQ(of(statistics, "a").count, 0U);
     EXPECT_EQ(of(statistics, "b").count, 2U);
     EXPECT_EQ(of(statistics, "e").count, 1U);
-    EXPECT_EQ(statistics.read()[0].took.count, 6U);
+    EXPECT_EQ(statistics.read()[0].latency.count, 6U);
 }
 
 TEST(RequestStatisticsTest, LosesNothingBetweenThreads) {
@@ -113,7 +113,7 @@ TEST(RequestStatisticsTest, LosesNothingBetweenThreads) {
     }
     for (auto& thread : threads)
         thread.join();
-    EXPECT_EQ(statistics.read()[0].took.count, kThreads * kEach);
+    EXPECT_EQ(statistics.read()[0].latency.count, kThreads * kEach);
     EXPECT_EQ(of(statistics, "odd").count, kThreads * kEach / 2);
 }
 

@@ -5,14 +5,14 @@ namespace qdrantd::model {
 
 namespace {
 
-void add(const std::optional<Filter>& filter, AskedFields& asked) {
+void add(const std::optional<Filter>& filter, ReferencedFields& asked) {
     if (filter && !filter->empty()) asked.filters.push_back(&*filter);
 }
 
 }  // namespace
 
-AskedFields asked_fields(const QueryRequest& request) {
-    AskedFields asked;
+ReferencedFields referenced_fields(const QueryRequest& request) {
+    ReferencedFields asked;
     add(request.filter, asked);
     add(request.params.idf_corpus, asked);
     if (const auto* order = std::get_if<OrderBy>(&request.ranking)) {
@@ -25,26 +25,26 @@ AskedFields asked_fields(const QueryRequest& request) {
     return asked;
 }
 
-AskedFields asked_fields(const ScrollRequest& request) {
-    AskedFields asked;
+ReferencedFields referenced_fields(const ScrollRequest& request) {
+    ReferencedFields asked;
     add(request.filter, asked);
     if (request.order_by) asked.fields.push_back(request.order_by->key);
     return asked;
 }
 
-AskedFields asked_fields(const CountRequest& request) {
-    AskedFields asked;
+ReferencedFields referenced_fields(const CountRequest& request) {
+    ReferencedFields asked;
     add(request.filter, asked);
     return asked;
 }
 
-AskedFields asked_fields(const FacetRequest& request) {
-    AskedFields asked;
+ReferencedFields referenced_fields(const FacetRequest& request) {
+    ReferencedFields asked;
     add(request.filter, asked);
     asked.fields.push_back(request.key);
     return asked;
 }
 
-AskedFields asked_fields(const RetrieveRequest& /*request*/) { return {}; }
+ReferencedFields referenced_fields(const RetrieveRequest& /*request*/) { return {}; }
 
 }  // namespace qdrantd::model

@@ -140,7 +140,7 @@ Status read_stemmer(const Options& options, const std::string& language, std::st
 
 }  // namespace
 
-Result<text::Bm25Options> read_bm25_options(std::string_view json) {
+Result<text::Bm25Options> parse_bm25_options(std::string_view json) {
     JsonDocument document;
     if (document.parse(json.empty() ? "{}" : json) || !document.root().is_object())
         return bad_option("options", "an object");

@@ -25,7 +25,7 @@ text::AnalyzerOptions TextIndexParams::analyzer() const {
     return options;
 }
 
-HnswConfig HnswConfigDiff::over(HnswConfig base) const {
+HnswConfig HnswConfigDiff::applied_to(HnswConfig base) const {
     take(base.m, m);
     take(base.ef_construct, ef_construct);
     take(base.full_scan_threshold, full_scan_threshold);

@@ -10,37 +10,37 @@ namespace qdrantd::model {
 
 namespace {
 
-constexpr Words<Datatype, 6> kDatatypeWords{{{Datatype::kFloat32, "float32"},
+constexpr EnumNames<Datatype, 6> kDatatypeWords{{{Datatype::kFloat32, "float32"},
                                              {Datatype::kFloat16, "float16"},
                                              {Datatype::kUint8, "uint8"},
                                              {Datatype::kTurbo4, "turbo4"},
                                              {Datatype::kTurbo8, "turbo8"},
                                              {Datatype::kTurbo16, "turbo16"}}};
-constexpr Words<Distance, 4> kDistanceWords{{{Distance::kCosine, "Cosine"},
+constexpr EnumNames<Distance, 4> kDistanceWords{{{Distance::kCosine, "Cosine"},
                                              {Distance::kEuclid, "Euclid"},
                                              {Distance::kDot, "Dot"},
                                              {Distance::kManhattan, "Manhattan"}}};
-constexpr Words<SparseModifier, 2> kModifierWords{
+constexpr EnumNames<SparseModifier, 2> kModifierWords{
     {{SparseModifier::kNone, "none"}, {SparseModifier::kIdf, "idf"}}};
 
 using Compression = ProductQuantization::Compression;
-constexpr Words<Compression, 5> kCompressionWords{{{Compression::kX4, "x4"},
+constexpr EnumNames<Compression, 5> kCompressionWords{{{Compression::kX4, "x4"},
                                                    {Compression::kX8, "x8"},
                                                    {Compression::kX16, "x16"},
                                                    {Compression::kX32, "x32"},
                                                    {Compression::kX64, "x64"}}};
 using Encoding = BinaryQuantization::Encoding;
-constexpr Words<Encoding, 3> kEncodingWords{{{Encoding::kOneBit, "one_bit"},
+constexpr EnumNames<Encoding, 3> kEncodingWords{{{Encoding::kOneBit, "one_bit"},
                                              {Encoding::kTwoBits, "two_bits"},
                                              {Encoding::kOneAndHalfBits, "one_and_half_bits"}}};
 using QueryEncoding = BinaryQuantization::QueryEncoding;
-constexpr Words<QueryEncoding, 4> kQueryEncodingWords{
+constexpr EnumNames<QueryEncoding, 4> kQueryEncodingWords{
     {{QueryEncoding::kDefault, "default"},
      {QueryEncoding::kBinary, "binary"},
      {QueryEncoding::kScalar4Bits, "scalar4bits"},
      {QueryEncoding::kScalar8Bits, "scalar8bits"}}};
 using Bits = TurboQuantization::Bits;
-constexpr Words<Bits, 5> kBitsWords{{{Bits::k1, "bits1"},
+constexpr EnumNames<Bits, 5> kBitsWords{{{Bits::k1, "bits1"},
                                      {Bits::k1_5, "bits1_5"},
                                      {Bits::k2, "bits2"},
                                      {Bits::k4, "bits4"},
@@ -115,7 +115,7 @@ struct MethodWriter {
     }
     Json& operator()(const ProductQuantization& product) const {
         auto& own = json["product"];
-        own["compression"] = word_of(kCompressionWords, product.compression);
+        own["compression"] = enum_name(kCompressionWords, product.compression);
         return own;
     }
     Json& operator()(const BinaryQuantization& binary) const {
@@ -148,7 +148,7 @@ QuantizationConfig decode_quantization(const Json& json) {
         FieldReader{*own}("quantile", config.method.emplace<ScalarQuantization>().quantile);
     } else if (methods.given("product") != nullptr) {
         own = methods.given("product");
-        config.method = ProductQuantization{value_of(kCompressionWords, own->at("compression"))};
+        config.method = ProductQuantization{enum_value(kCompressionWords, own->at("compression"))};
     } else if (methods.given("binary") != nullptr) {
         own = methods.given("binary");
         auto& binary = config.method.emplace<BinaryQuantization>();
@@ -158,7 +158,7 @@ QuantizationConfig decode_quantization(const Json& json) {
         own = methods.given("turbo");
         FieldReader{*own}("bits", config.method.emplace<TurboQuantization>().bits, kBitsWords);
     } else {
-        throw Undecodable{"unknown method of quantization"};
+        throw DecodeError{"unknown method of quantization"};
     }
     const FieldReader read{*own};
     read("always_ram", config.always_ram);
@@ -169,7 +169,7 @@ QuantizationConfig decode_quantization(const Json& json) {
 Json encode_vector(const VectorParams& params) {
     Json json;
     json["size"] = params.size;
-    json["distance"] = word_of(kDistanceWords, params.distance);
+    json["distance"] = enum_name(kDistanceWords, params.distance);
     if (params.hnsw_config) json["hnsw_config"] = encode_hnsw(*params.hnsw_config);
     if (params.quantization)
         json["quantization_config"] = encode_quantization(*params.quantization);
@@ -184,7 +184,7 @@ Json encode_vector(const VectorParams& params) {
 VectorParams decode_vector(const Json& json) {
     VectorParams params;
     params.size = value_as<std::uint32_t>(json.at("size"));
-    params.distance = value_of(kDistanceWords, json.at("distance"));
+    params.distance = enum_value(kDistanceWords, json.at("distance"));
     const FieldReader read{json};
     if (const auto* hnsw = read.given("hnsw_config")) params.hnsw_config = decode_hnsw(*hnsw);
     if (const auto* codes = read.given("quantization_config"))
@@ -302,7 +302,7 @@ Json encode_segment_vector(const CollectionConfig& config, const VectorParams& p
         json.erase(moved);
     json["storage_type"] =
         is_cold(params.memory, params.on_disk.value_or(false)) ? "ChunkedMmap" : "InRamChunkedMmap";
-    const auto hnsw = params.hnsw_config.value_or(HnswConfigDiff()).over(config.hnsw);
+    const auto hnsw = params.hnsw_config.value_or(HnswConfigDiff()).applied_to(config.hnsw);
     json["index"]["type"] = has_graph ? "hnsw" : "plain";
     json["index"]["options"] = has_graph ? encode_hnsw(hnsw) : Json::object();
     if (!params.quantization && config.quantization)
@@ -322,13 +322,13 @@ Json encode_segment_sparse(const SparseVectorParams& params) {
 
 }  // namespace
 
-std::string show_segment_config(const CollectionConfig& config,
-                                const std::set<std::string>& linked) {
+std::string segment_config_api_json(const CollectionConfig& config,
+                                const std::set<std::string>& indexed) {
     const auto& params = config.params;
     Json json;
     auto& vectors = json["vector_data"] = Json::object();
     for (const auto& [name, vector] : params.vectors.by_name)
-        vectors[name] = encode_segment_vector(config, vector, linked.contains(name));
+        vectors[name] = encode_segment_vector(config, vector, indexed.contains(name));
     for (const auto& [name, vector] : params.sparse_vectors)
         json["sparse_vector_data"][name] = encode_segment_sparse(vector);
     json["payload_storage_type"]["type"] =
@@ -337,21 +337,21 @@ std::string show_segment_config(const CollectionConfig& config,
     return json.dump();
 }
 
-std::string show_collection_config(const CollectionConfig& config) {
+std::string collection_config_api_json(const CollectionConfig& config) {
     auto json = encode_config(config);
     // Stored configurations and the defaults of the settings may hold unknown keys.
     if (!config.strict_mode_json.empty())
-        json["strict_mode_config"] = Json::parse(without_unknown_limits(config.strict_mode_json));
+        json["strict_mode_config"] = Json::parse(strip_unknown_limits(config.strict_mode_json));
     return json.dump();
 }
 
 std::string encode_collection_config(const CollectionConfig& config) {
     auto json = encode_config(config);
     if (config.created_at) json["created_at"] = *config.created_at;
-    if (const auto& lives = config.params.vector_lives; lives.changes > 0) {
+    if (const auto& lives = config.params.vector_generations; lives.changes > 0) {
         auto& own = json["vector_lives"];
         own["changes"] = lives.changes;
-        own["born"] = lives.born;
+        own["born"] = lives.added_at;
     }
     return json.dump();
 }
@@ -360,7 +360,7 @@ Result<CollectionConfig> decode_collection_config(std::string_view text) {
     return decode_guarded<CollectionConfig>(text, [](const Json& json) {
         CollectionConfig config;
         config.params = decode_params(json.at("params"));
-        config.hnsw = decode_hnsw(json.at("hnsw_config")).over(HnswConfig{});
+        config.hnsw = decode_hnsw(json.at("hnsw_config")).applied_to(HnswConfig{});
         each_optimizers_field(config.optimizers, FieldReader{json.at("optimizer_config")});
         each_wal_field(config.wal, FieldReader{json.at("wal_config")});
         const FieldReader read{json};
@@ -371,8 +371,8 @@ Result<CollectionConfig> decode_collection_config(std::string_view text) {
         if (json.contains("metadata")) config.metadata_json = json["metadata"].dump();
         read("created_at", config.created_at);
         if (const auto* lives = read.given("vector_lives")) {
-            FieldReader{*lives}("changes", config.params.vector_lives.changes);
-            FieldReader{*lives}("born", config.params.vector_lives.born);
+            FieldReader{*lives}("changes", config.params.vector_generations.changes);
+            FieldReader{*lives}("born", config.params.vector_generations.added_at);
         }
         return config;
     });
@@ -383,7 +383,7 @@ Result<QuantizationConfig> decode_quantization_config(std::string_view text) {
         text, [](const Json& json) { return decode_quantization(json); });
 }
 
-std::string_view datatype_name(Datatype datatype) { return word_of(kDatatypeWords, datatype); }
-std::string_view distance_name(Distance distance) { return word_of(kDistanceWords, distance); }
+std::string_view datatype_name(Datatype datatype) { return enum_name(kDatatypeWords, datatype); }
+std::string_view distance_name(Distance distance) { return enum_name(kDistanceWords, distance); }
 
 }  // namespace qdrantd::model

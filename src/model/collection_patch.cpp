@@ -117,7 +117,7 @@ Result<bool> add_named_vector(CollectionParams& params, const std::string& name,
 
 Result<CollectionConfig> apply_patch(CollectionConfig config, const CollectionPatch& patch) {
     QD_TRY(apply(config.params, patch));
-    config.hnsw = patch.hnsw.over(config.hnsw);
+    config.hnsw = patch.hnsw.applied_to(config.hnsw);
     patch.optimizers.apply_to(config.optimizers);
     if (patch.quantization) config.quantization = *patch.quantization;
     try {

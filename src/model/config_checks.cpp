@@ -19,7 +19,7 @@ constexpr std::size_t kNameCharactersMax = 255;
 
 /// Where the checked fields are.
 struct Section {
-    const NoteIssue& note;
+    const IssueSink& note;
     std::string path = {};  // empty, or with a dot at its end
 
     [[nodiscard]] Section in(std::string_view name) const {
@@ -30,13 +30,13 @@ struct Section {
     }
     void at_least(std::uint64_t least, std::string_view field, const auto& value) const {
         if (!value) return;
-        if (const auto fault = fault_of(std::uint64_t{*value}, CountBounds{least}))
+        if (const auto fault = validation_issue(std::uint64_t{*value}, CountBounds{least}))
             issue(field, *fault);
     }
     void within(const NumberBounds& bounds, std::string_view field,
                 const std::optional<double>& value) const {
         if (!value) return;
-        if (const auto fault = fault_of(*value, bounds)) issue(field, *fault);
+        if (const auto fault = validation_issue(*value, bounds)) issue(field, *fault);
     }
     void not_pinned(const std::optional<Memory>& memory, std::string_view what) const {
         if (memory == Memory::kPinned) {
@@ -89,7 +89,7 @@ void add_unique(std::vector<std::string>& list, std::string_view word) {
 
 }  // namespace
 
-void check(const CreateCollection& request, const NoteIssue& note) {
+void check(const CreateCollection& request, const IssueSink& note) {
     const Section root{note};
     const auto vectors = root.in("vectors");
     // Names that the client gave are not told in paths.
@@ -107,7 +107,7 @@ void check(const CreateCollection& request, const NoteIssue& note) {
     check_section(request.quantization, root.in("quantization_config"));
 }
 
-void check(const CollectionPatch& patch, const NoteIssue& note) {
+void check(const CollectionPatch& patch, const IssueSink& note) {
     const Section root{note};
     for (const auto& [name, vector] : patch.vectors)
         check_section(vector, root.in("vectors").in("?"));
@@ -120,12 +120,12 @@ void check(const CollectionPatch& patch, const NoteIssue& note) {
     if (patch.quantization) check_section(*patch.quantization, root.in("quantization_config"));
 }
 
-void check(const NewVector& vector, const NoteIssue& note) {
+void check(const NewVector& vector, const IssueSink& note) {
     if (const auto* dense = std::get_if<VectorParams>(&vector))
         check_section(*dense, Section{note}.in("dense"));
 }
 
-void check(const FieldSchema& schema, const NoteIssue& note) {
+void check(const FieldSchema& schema, const IssueSink& note) {
     if (schema.type == FieldType::kInteger && !schema.lookup.value_or(true) &&
         !schema.range.value_or(true)) {
         note({}, "the 'lookup' and 'range' capabilities can't be both disabled");
@@ -135,19 +135,19 @@ void check(const FieldSchema& schema, const NoteIssue& note) {
         note({}, "min_token_len can't be greater than max_token_len");
 }
 
-Result<std::string> known_stemmer(std::string_view language) {
+Result<std::string> resolve_stemmer_language(std::string_view language) {
     return known_language(language, text::stemmer_language(language));
 }
 
-Status add_language(text::Stopwords& words, std::string_view language) {
+Status add_stopword_language(text::Stopwords& words, std::string_view language) {
     QD_ASSIGN(const auto known, known_language(language, text::stopwords_language(language)));
     add_unique(words.languages, known);
     return {};
 }
 
-void add_word(text::Stopwords& words, std::string_view word) { add_unique(words.custom, word); }
+void add_stopword(text::Stopwords& words, std::string_view word) { add_unique(words.custom, word); }
 
-Error no_field_type() {
+Error missing_field_type_error() {
     return {ErrorCode::kBadRequest,
             "Can't auto-detect field type, please specify `field_schema` in the request"};
 }
@@ -180,13 +180,13 @@ std::uint32_t vector_size(std::uint64_t given) {
     return static_cast<std::uint32_t>(std::min(given, kMost));
 }
 
-std::vector<std::string> warnings_of(const CollectionConfig& config) {
+std::vector<std::string> config_warnings(const CollectionConfig& config) {
     std::string names;
     std::size_t count = 0;
     bool unquantized = false;
     bool multivector = false;
     for (const auto& [name, vector] : config.params.vectors.by_name) {
-        const auto hnsw = vector.hnsw_config.value_or(HnswConfigDiff()).over(config.hnsw);
+        const auto hnsw = vector.hnsw_config.value_or(HnswConfigDiff()).applied_to(config.hnsw);
         const bool quantized = vector.quantization || config.quantization;
         if (!hnsw.inline_storage.value_or(false) || (quantized && !vector.multivector)) continue;
         names += fmt::format("{}`{}`", count++ > 0 ? ", " : "", name);

@@ -105,7 +105,7 @@ std::string stage_json(const StageReport& stage) {
     out.text(R"({"name":)");
     out.string(stage.name());
     write_number(out, "query", stage.query());
-    write_seconds(out, std::chrono::duration<double>(stage.took()).count());
+    write_seconds(out, std::chrono::duration<double>(stage.elapsed()).count());
     out.text(R"(,"shards":[]})");
     return std::string(out.text());
 }
@@ -156,7 +156,7 @@ struct StageSum {
 
 }  // namespace
 
-std::vector<std::string> advice_of(const RequestReport& report) {
+std::vector<std::string> explain_advice(const RequestReport& report) {
     std::vector<std::string> advice;
     const auto say = [&advice](std::string sentence) {
         if (std::find(advice.begin(), advice.end(), sentence) == advice.end())
@@ -182,7 +182,7 @@ std::vector<std::string> advice_of(const RequestReport& report) {
 std::string explain_json(const RequestReport& report, std::size_t bytes_max) {
     Pieces pieces(bytes_max - kFrameBytes);
     std::string out = R"({"advice":[)";
-    for (const auto& sentence : advice_of(report)) {
+    for (const auto& sentence : explain_advice(report)) {
         JsonWriter quoted;
         quoted.string(sentence);
         pieces.add(out, quoted.text());

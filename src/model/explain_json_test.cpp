@@ -12,7 +12,7 @@ using Advice = std::vector<std::string>;
 
 ReadReport unindexed_read(std::uint64_t payloads) {
     ReadReport read;
-    read.strategy = ReadStrategy::kPayloads;
+    read.strategy = ReadStrategy::kPayloadScan;
     read.payloads_read = read.payloads_checked = payloads;
     read.add_missing("city");
     return read;
@@ -23,7 +23,7 @@ TEST(ExplainJson, SaysWhichIndexIsMissingAndWhatItCost) {
     const auto stage = report.stage("scroll");
     stage->add({std::nullopt, ShardId(0), unindexed_read(60'000)});
     stage->add({std::nullopt, ShardId(1), unindexed_read(3'666)});
-    EXPECT_EQ(advice_of(report), Advice{"no index on `city`: 63,666 payloads were read"});
+    EXPECT_EQ(explain_advice(report), Advice{"no index on `city`: 63,666 payloads were read"});
 }
 
 TEST(ExplainJson, SaysWhenVectorsWereComparedOneByOne) {
@@ -32,17 +32,17 @@ TEST(ExplainJson, SaysWhenVectorsWereComparedOneByOne) {
     read.strategy = ReadStrategy::kScan;
     read.vectors_read = 9'999;
     report.stage("query")->add({std::nullopt, ShardId(0), read});
-    EXPECT_EQ(advice_of(report), Advice{});
+    EXPECT_EQ(explain_advice(report), Advice{});
     read.vectors_read = 1'000'000;
     report.stage("query")->add({std::nullopt, ShardId(0), read});
-    EXPECT_EQ(advice_of(report),
+    EXPECT_EQ(explain_advice(report),
               Advice{"no graph was used: 1,000,000 vectors were compared one by one"});
 }
 
 TEST(ExplainJson, NamesPeersThatTellNothing) {
     RequestReport report(true);
     report.stage("count")->add({PeerId(7), ShardId(0), std::nullopt});
-    EXPECT_EQ(advice_of(report),
+    EXPECT_EQ(explain_advice(report),
               Advice{"peer 7 runs an older version, which does not tell what it did"});
     const auto json = explain_json(report);
     EXPECT_NE(json.find(R"({"peer_id":7,"shard_id":0,"strategy":null})"), std::string::npos)

@@ -20,7 +20,7 @@ using simdjson::dom::element_type;
 template <typename Fn>
 bool any_element(const element& value, Fn&& fn) {
     if (!value.is_array()) return fn(value);
-    for (const auto item : sure(value.get_array())) {
+    for (const auto item : unwrap(value.get_array())) {
         if (fn(item)) return true;
     }
     return false;
@@ -30,7 +30,7 @@ bool any_element(const element& value, Fn&& fn) {
 std::uint64_t count_of(const element& value) {
     if (!value.is_array()) return value.is_null() ? 0 : 1;
     // size() is capped at 0xFFFFFF by the tape; longer arrays are counted by walking.
-    const auto array = sure(value.get_array());
+    const auto array = unwrap(value.get_array());
     if (array.size() < 0xFFFFFF) return array.size();
     return static_cast<std::uint64_t>(std::distance(array.begin(), array.end()));
 }
@@ -82,7 +82,7 @@ struct ClauseOf {
     bool operator()(const ExactRange& range) const { return in_range(range); }
     bool operator()(const DatetimeRange& range) const {
         if (!item.is_string()) return false;
-        const auto micros = parse_datetime(sure(item.get_string()));
+        const auto micros = parse_datetime(unwrap(item.get_string()));
         return micros && within(range, *micros);
     }
     bool operator()(const GeoRadius& circle) const { return is_inside(circle); }
@@ -96,23 +96,23 @@ struct ClauseOf {
   private:
     [[nodiscard]] bool equals(const std::variant<std::string, std::int64_t, bool>& wanted) const {
         if (const auto* text = std::get_if<std::string>(&wanted)) {
-            return item.is_string() && sure(item.get_string()) == *text;
+            return item.is_string() && unwrap(item.get_string()) == *text;
         }
         if (const auto* number = std::get_if<std::int64_t>(&wanted)) {
-            return item.type() == element_type::INT64 && sure(item.get_int64()) == *number;
+            return item.type() == element_type::INT64 && unwrap(item.get_int64()) == *number;
         }
-        return item.is_bool() && sure(item.get_bool()) == std::get<bool>(wanted);
+        return item.is_bool() && unwrap(item.get_bool()) == std::get<bool>(wanted);
     }
 
     template <typename Bounds>
     [[nodiscard]] bool in_range(const Bounds& bounds) const {
         switch (item.type()) {
             case element_type::INT64:
-                return within(bounds, sure(item.get_int64()));
+                return within(bounds, unwrap(item.get_int64()));
             case element_type::UINT64:
-                return within(bounds, sure(item.get_uint64()));
+                return within(bounds, unwrap(item.get_uint64()));
             case element_type::DOUBLE:
-                return within(bounds, sure(item.get_double()));
+                return within(bounds, unwrap(item.get_double()));
             default:
                 return false;
         }
@@ -140,12 +140,12 @@ ValueList::ValueList(const Values& values, bool uuids) : uuids_(uuids) {
 
 bool ValueList::contains(const element& value) const {
     if (value.is_string() && !strings_.empty()) {
-        const auto text = sure(value.get_string());
+        const auto text = unwrap(value.get_string());
         if (uuids_) return std::binary_search(strings_.begin(), strings_.end(), as_uuid(text));
         return std::binary_search(strings_.begin(), strings_.end(), text, std::less<>());
     }
     if (value.type() == element_type::INT64 && !integers_.empty()) {
-        const auto number = sure(value.get_int64());
+        const auto number = unwrap(value.get_int64());
         return std::binary_search(integers_.begin(), integers_.end(), number);
     }
     return false;
@@ -171,26 +171,26 @@ TextClause::TextClause(const JsonPath& key, const MatchText& match, const Indexe
     }
 }
 
-bool TextClause::together(const element& root, PathSteps steps) {
+bool TextClause::matches_combined(const element& root, PathSteps steps) {
     matcher_->begin();
     return any_value_at(root, steps, [this](const element& value) {
         return any_element(value, [this](const element& item) {
-            return item.is_string() && matcher_->add(sure(item.get_string()));
+            return item.is_string() && matcher_->add(unwrap(item.get_string()));
         });
     });
 }
 
 bool TextClause::holds(const element& root) {
     if (!matcher_) return false;
-    if (unit_ == Unit::kObject) return together(root, steps_);
+    if (unit_ == Unit::kObject) return matches_combined(root, steps_);
     if (unit_ == Unit::kElement) {
         return any_value_at(root, steps_.first(array_steps_), [this](const element& item) {
-            return item.is_object() && together(item, steps_.subspan(array_steps_));
+            return item.is_object() && matches_combined(item, steps_.subspan(array_steps_));
         });
     }
     return any_value_at(root, steps_, [this](const element& value) {
         return any_element(value, [this](const element& item) {
-            return item.is_string() && matcher_->matches(sure(item.get_string()));
+            return item.is_string() && matcher_->matches(unwrap(item.get_string()));
         });
     });
 }
@@ -198,11 +198,11 @@ bool TextClause::holds(const element& root) {
 FieldClause::FieldClause(const FieldCondition& field, const IndexedFields* indexed,
                          const JsonPath* outer)
     : field_(&field) {
-    using Asks = PresenceClause::Asks;
+    using Predicate = PresenceClause::Predicate;
     if (const auto* empty = std::get_if<FieldIsEmpty>(&field.clause))
-        presence_.emplace(field.key, Asks::kEmpty, empty->wanted, indexed, outer);
+        presence_.emplace(field.key, Predicate::kEmpty, empty->wanted, indexed, outer);
     if (const auto* null = std::get_if<FieldIsNull>(&field.clause))
-        presence_.emplace(field.key, Asks::kNull, null->wanted, indexed, outer);
+        presence_.emplace(field.key, Predicate::kNull, null->wanted, indexed, outer);
     const auto* match = std::get_if<Match>(&field.clause);
     if (match == nullptr) return;
     const auto* known = find_field(indexed, field.key, outer);
@@ -230,23 +230,23 @@ bool FieldClause::holds(const element& root) {
     });
 }
 
-PresenceClause::PresenceClause(const JsonPath& key, Asks asks, bool wanted,
+PresenceClause::PresenceClause(const JsonPath& key, Predicate asks, bool wanted,
                                const IndexedFields* indexed, const JsonPath* outer)
-    : steps_(key.steps()), asks_(asks), wanted_(wanted) {
+    : steps_(key.steps()), predicate_(asks), wanted_(wanted) {
     const auto* field = outer == nullptr ? find_field(indexed, key, outer) : nullptr;
     if (field && field->nested) array_steps_ = field->nested->steps().size();
 }
 
-bool PresenceClause::holds_of(const element& object, PathSteps steps) const {
+bool PresenceClause::holds_for(const element& object, PathSteps steps) const {
     const bool found =
-        asks_ == Asks::kEmpty ? is_empty_at(object, steps) : is_null_at(object, steps);
+        predicate_ == Predicate::kEmpty ? is_empty_at(object, steps) : is_null_at(object, steps);
     return found == wanted_;
 }
 
 bool PresenceClause::holds(const element& root) const {
-    if (array_steps_ == 0) return holds_of(root, steps_);
+    if (array_steps_ == 0) return holds_for(root, steps_);
     return any_value_at(root, steps_.first(array_steps_), [this](const element& item) {
-        return item.is_object() && holds_of(item, steps_.subspan(array_steps_));
+        return item.is_object() && holds_for(item, steps_.subspan(array_steps_));
     });
 }
 

@@ -38,19 +38,19 @@ class ValueList {
 /// Whether values are missing, or null.
 class PresenceClause {
   public:
-    enum class Asks : std::uint8_t { kEmpty, kNull };
+    enum class Predicate : std::uint8_t { kEmpty, kNull };
     /// As FieldClause.
-    PresenceClause(const JsonPath& key, Asks asks, bool wanted, const IndexedFields* indexed,
+    PresenceClause(const JsonPath& key, Predicate asks, bool wanted, const IndexedFields* indexed,
                    const JsonPath* outer);
     [[nodiscard]] bool holds(const simdjson::dom::element& root) const;
 
   private:
-    [[nodiscard]] bool holds_of(const simdjson::dom::element& object, PathSteps steps) const;
+    [[nodiscard]] bool holds_for(const simdjson::dom::element& object, PathSteps steps) const;
 
     PathSteps steps_;
     /// Where more than 0: an element of the array that they lead to has to satisfy it.
     std::size_t array_steps_ = 0;
-    Asks asks_;
+    Predicate predicate_;
     bool wanted_;
 };
 
@@ -62,7 +62,7 @@ class TextClause {
     [[nodiscard]] bool holds(const simdjson::dom::element& root);
 
   private:
-    [[nodiscard]] bool together(const simdjson::dom::element& root, PathSteps steps);
+    [[nodiscard]] bool matches_combined(const simdjson::dom::element& root, PathSteps steps);
 
     PathSteps steps_;
     /// What has to satisfy the clause: a string, or all strings of the object that is asked, or

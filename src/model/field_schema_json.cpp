@@ -8,7 +8,7 @@ namespace qdrantd::model {
 
 namespace {
 
-constexpr Words<FieldType, 8> kFieldTypeWords{{{FieldType::kKeyword, "keyword"},
+constexpr EnumNames<FieldType, 8> kFieldTypeWords{{{FieldType::kKeyword, "keyword"},
                                                {FieldType::kInteger, "integer"},
                                                {FieldType::kFloat, "float"},
                                                {FieldType::kBool, "bool"},
@@ -16,7 +16,7 @@ constexpr Words<FieldType, 8> kFieldTypeWords{{{FieldType::kKeyword, "keyword"},
                                                {FieldType::kDatetime, "datetime"},
                                                {FieldType::kUuid, "uuid"},
                                                {FieldType::kText, "text"}}};
-constexpr Words<text::Tokenizer, 5> kTokenizerWords{
+constexpr EnumNames<text::Tokenizer, 5> kTokenizerWords{
     {{text::Tokenizer::kWord, "word"},
      {text::Tokenizer::kWhitespace, "whitespace"},
      {text::Tokenizer::kPrefix, "prefix"},
@@ -107,7 +107,7 @@ Result<FieldSchema> decode_field_schema(std::string_view text) {
     return decode_guarded<FieldSchema>(text, [](const Json& json) -> Result<FieldSchema> {
         FieldSchema schema;
         schema.object_form = json.is_object();
-        schema.type = value_of(kFieldTypeWords, schema.object_form ? json.at("type") : json);
+        schema.type = enum_value(kFieldTypeWords, schema.object_form ? json.at("type") : json);
         if (!schema.object_form) return schema;
         const FieldReader read{json};
         each_schema_field(schema, read);
@@ -119,6 +119,6 @@ Result<FieldSchema> decode_field_schema(std::string_view text) {
     });
 }
 
-std::string_view field_type_name(FieldType type) { return word_of(kFieldTypeWords, type); }
+std::string_view field_type_name(FieldType type) { return enum_name(kFieldTypeWords, type); }
 
 }  // namespace qdrantd::model

@@ -103,10 +103,10 @@ CompiledCondition::CompiledCondition(const Condition& condition, const AskedOf& 
         sub = std::make_unique<CompiledFilter>(*inner->filter, asked);
         reads_payload = sub->reads_payload();
     } else if (const auto* empty = std::get_if<IsEmptyCondition>(&condition)) {
-        presence.emplace(empty->key, PresenceClause::Asks::kEmpty, true, asked.indexed,
+        presence.emplace(empty->key, PresenceClause::Predicate::kEmpty, true, asked.indexed,
                          asked.outer);
     } else if (const auto* null = std::get_if<IsNullCondition>(&condition)) {
-        presence.emplace(null->key, PresenceClause::Asks::kNull, true, asked.indexed, asked.outer);
+        presence.emplace(null->key, PresenceClause::Predicate::kNull, true, asked.indexed, asked.outer);
     } else {
         reads_payload = false;
     }
@@ -121,7 +121,7 @@ struct FilterEvaluator::Impl {
     /// What a filter is judged on: a point, or an element inside nested (then `point` is null and
     /// conditions on the point never hold).
     struct Subject {
-        const PointFacts* point = nullptr;
+        const PointView* point = nullptr;
         const element* root = nullptr;
     };
 
@@ -148,16 +148,16 @@ struct FilterEvaluator::Impl {
     bool in_time(const CompiledCondition& condition) {
         work += condition.work + (condition.reads_payload ? payload_bytes : 0);
         if (work < kWorkPerDeadlineCheck) return true;
-        gave_up = gave_up || deadline.passed();
-        if (!gave_up) work = 0;
-        return !gave_up;
+        timed_out = timed_out || deadline.passed();
+        if (!timed_out) work = 0;
+        return !timed_out;
     }
 
     bool holds(CompiledCondition& condition, const Subject& subject) {
         if (!in_time(condition)) return false;
         const auto& source = *condition.source;
         if (std::holds_alternative<SubFilter>(source)) return holds(*condition.sub, subject);
-        if (!condition.reads_payload) return subject.point && holds_of(source, *subject.point);
+        if (!condition.reads_payload) return subject.point && holds_for(source, *subject.point);
         const auto* from = root_of(subject);
         if (!from) return false;
         if (condition.field) return condition.field->holds(*from);
@@ -168,14 +168,14 @@ struct FilterEvaluator::Impl {
         });
     }
 
-    static bool holds_of(const Condition& condition, const PointFacts& point) {
+    static bool holds_for(const Condition& condition, const PointView& point) {
         if (const auto* ids = std::get_if<HasIdCondition>(&condition)) {
             return std::binary_search(ids->ids.begin(), ids->ids.end(), point.id);
         }
         if (const auto* vector = std::get_if<HasVectorCondition>(&condition)) {
             return point.has_vector && (*point.has_vector)(vector->name);
         }
-        if (const auto* arcs = std::get_if<HashArcsCondition>(&condition)) {
+        if (const auto* arcs = std::get_if<HashRangesCondition>(&condition)) {
             const auto& bounds = arcs->bounds;
             const auto above =
                 std::upper_bound(bounds.begin(), bounds.end(), point.id.stable_hash());
@@ -192,9 +192,9 @@ struct FilterEvaluator::Impl {
         if (!parsed) {
             parsed = true;
             const auto json = subject.point->payload_json;
-            readable = json.size() < TopKeys::kWorthBytes ? parse(json) : parse_part(json);
+            readable = json.size() < TopLevelKeys::kPayloadBytesMin ? parse(json) : parse_part(json);
             root = document.root();
-            if (!readable && !gave_up && !reported) {
+            if (!readable && !timed_out && !reported) {
                 // Once is enough: a damaged store has more than one such payload.
                 reported = true;
                 log_error("filter", "payload_unreadable", "id={}", subject.point->id.to_string());
@@ -207,13 +207,13 @@ struct FilterEvaluator::Impl {
 
     bool parse_part(std::string_view json) {
         if (!keys) note_keys(keys.emplace(), compiled);
-        const auto part = keys->cut(json);
-        room = room_to_parse(part.size(), deadline);
-        gave_up = !room;
+        const auto part = keys->extract(json);
+        room = reserve_parse_memory(part.size(), deadline);
+        timed_out = !room;
         return room && parse(part);
     }
 
-    static void note_keys(TopKeys& keys, const CompiledFilter& filter) {
+    static void note_keys(TopLevelKeys& keys, const CompiledFilter& filter) {
         for (const auto* list :
              {&filter.must, &filter.should, &filter.must_not, &filter.min_should}) {
             for (const auto& condition : *list) {
@@ -247,11 +247,11 @@ struct FilterEvaluator::Impl {
     bool readable = false;
     bool reported = false;
     const Deadline deadline;
-    bool gave_up = false;
+    bool timed_out = false;
     std::size_t work = 0;                  // since the deadline was last checked
     std::size_t payload_bytes = 0;         // of the current point
-    std::optional<TopKeys> keys;           // of the filter, once there was a large payload
-    std::optional<ByteBudget::Hold> room;  // of the document, when that is large
+    std::optional<TopLevelKeys> keys;           // of the filter, once there was a large payload
+    std::optional<ByteBudget::Reservation> room;  // of the document, when that is large
 };
 
 FilterEvaluator::FilterEvaluator(const Filter& filter, Deadline deadline,
@@ -260,17 +260,17 @@ FilterEvaluator::FilterEvaluator(const Filter& filter, Deadline deadline,
 FilterEvaluator::~FilterEvaluator() = default;
 FilterEvaluator::FilterEvaluator(FilterEvaluator&&) noexcept = default;
 
-bool FilterEvaluator::matches(const PointFacts& point) {
+bool FilterEvaluator::matches(const PointView& point) {
     impl_->parsed = false;
-    impl_->gave_up = false;
+    impl_->timed_out = false;
     impl_->payload_bytes = point.payload_json.size();
     const bool holds = impl_->holds(impl_->compiled, Impl::Subject{&point, nullptr});
     if (impl_->room) impl_->give_back_room();
     // What cannot be read matches nothing, not even a filter of negations.
-    return holds && !impl_->gave_up && (!impl_->parsed || impl_->readable);
+    return holds && !impl_->timed_out && (!impl_->parsed || impl_->readable);
 }
 
-bool FilterEvaluator::gave_up() const { return impl_->gave_up; }
+bool FilterEvaluator::timed_out() const { return impl_->timed_out; }
 
 bool FilterEvaluator::needs_payload() const { return impl_->reads; }
 

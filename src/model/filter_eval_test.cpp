@@ -411,9 +411,9 @@ TEST(FilterEvaluator, LargeValuesAreParsedInTurn) {
     EXPECT_TRUE(holds(large, json));
     {
         FilterEvaluator reads_large(large, Deadline::after(std::chrono::milliseconds(20)));
-        const auto others = room_to_parse(kParsedBytesMax, Deadline::never());
+        const auto others = reserve_parse_memory(kParseBudgetBytes, Deadline::never());
         EXPECT_FALSE(reads_large.matches({PointId(1), json, nullptr}));
-        EXPECT_TRUE(reads_large.gave_up());
+        EXPECT_TRUE(reads_large.timed_out());
         EXPECT_TRUE(holds(named, json));
         EXPECT_TRUE(holds(large, payload(1000)));
     }
@@ -428,7 +428,7 @@ TEST(FilterEvaluator, GivesUpWithinOnePointWhenCancelled) {
     EXPECT_TRUE(evaluator.matches({PointId(1), R"({"k":"v"})", nullptr}));
     client.request_stop();
     EXPECT_FALSE(evaluator.matches({PointId(1), R"({"k":"v"})", nullptr}));
-    EXPECT_TRUE(evaluator.gave_up());
+    EXPECT_TRUE(evaluator.timed_out());
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ std::vector<std::string> ignored_settings(const CollectionConfig& config) {
     for (const auto& [name, vector] : config.params.vectors.by_name) {
         if (!vector.hnsw_config) continue;
         add_hnsw(name.empty() ? "params.vectors." : "params.vectors." + name + ".",
-                 vector.hnsw_config->over(HnswConfig()));
+                 vector.hnsw_config->applied_to(HnswConfig()));
     }
     add_if(config.params.id_tracker_memory.value_or(Memory::kPinned) != Memory::kPinned,
            "params.id_tracker.memory");

@@ -88,7 +88,7 @@ Result<VectorValue> read_embedding(const element& value) {
 
 }  // namespace
 
-std::string inference_request_json(const std::vector<PendingVector>& objects, InferenceUse use,
+std::string inference_request_json(const std::vector<PendingVector>& objects, InferencePurpose use,
                                    std::string_view token) {
     JsonWriter out;
     out.text(R"({"inputs":[)");
@@ -108,7 +108,7 @@ std::string inference_request_json(const std::vector<PendingVector>& objects, In
         out.character('}');
     }
     out.text(R"(],"inference":)");
-    out.string(use == InferenceUse::kSearch ? "search" : "update");
+    out.string(use == InferencePurpose::kSearch ? "search" : "update");
     if (!token.empty()) {
         out.text(R"(,"token":)");
         out.string(token);
@@ -117,10 +117,10 @@ std::string inference_request_json(const std::vector<PendingVector>& objects, In
     return std::string(out.text());
 }
 
-Result<InferenceAnswer> read_inference_answer(std::string_view json) {
+Result<InferenceResponse> parse_inference_response(std::string_view json) {
     JsonDocument document;
     if (document.parse(json)) return bad_answer("no JSON");
-    InferenceAnswer answer;
+    InferenceResponse answer;
     simdjson::dom::array embeddings;
     if (document.root().at_key("embeddings").get(embeddings))
         return bad_answer("without `embeddings`");

@@ -19,16 +19,16 @@ TEST(InferenceJson, ObjectsAreSentAsTheyCame) {
     using Kind = InferenceObject::Kind;
     EXPECT_EQ(inference_request_json({object(Kind::kText, R"("hi")", R"({"x":1})"),
                                       object(Kind::kObject, R"({"y":[2]})")},
-                                     InferenceUse::kSearch, "t"),
+                                     InferencePurpose::kSearch, "t"),
               R"({"inputs":[{"data":"hi","data_type":"text","model":"a \"b\"","options":{"x":1}},)"
               R"({"data":{"y":[2]},"data_type":"object","model":"a \"b\""}],)"
               R"("inference":"search","token":"t"})");
-    EXPECT_EQ(inference_request_json({}, InferenceUse::kUpdate, ""),
+    EXPECT_EQ(inference_request_json({}, InferencePurpose::kUpdate, ""),
               R"({"inputs":[],"inference":"update"})");
 }
 
 TEST(InferenceJson, AnswersHaveVectorsOfEveryKind) {
-    const auto answer = read_inference_answer(
+    const auto answer = parse_inference_response(
         R"({"embeddings":[[1,2.5],{"indices":[3,1],"values":[1,2]},[[1,2],[3,4]]],)"
         R"("usage":{"models":{"m":{"tokens":7}}}})");
     ASSERT_TRUE(answer.ok());
@@ -44,19 +44,19 @@ TEST(InferenceJson, OtherAnswersAreErrorsOfTheService) {
          {"", "{}", R"({"embeddings":[5]})", R"({"embeddings":[["x"]]})",
           R"({"embeddings":[[[1],[1,2]]]})", R"({"embeddings":[{"indices":[1],"values":[]}]})",
           R"({"embeddings":[{"indices":[1,1],"values":[1,2]}]})"}) {
-        const auto answer = read_inference_answer(json);
+        const auto answer = parse_inference_response(json);
         ASSERT_FALSE(answer.ok()) << json;
         EXPECT_EQ(answer.error().code, ErrorCode::kInternal);
     }
 }
 
 TEST(Bm25Options, LanguageBringsStemmerAndStopwords) {
-    const auto defaults = read_bm25_options("");
+    const auto defaults = parse_bm25_options("");
     ASSERT_TRUE(defaults.ok());
     EXPECT_EQ(defaults->k, 1.2);
     EXPECT_EQ(defaults->analyzer.stemmer, "english");
     EXPECT_EQ(defaults->analyzer.stopwords.languages, std::vector<std::string>{"english"});
-    const auto none = read_bm25_options(R"({"language":"none","avg_len":10})");
+    const auto none = parse_bm25_options(R"({"language":"none","avg_len":10})");
     ASSERT_TRUE(none.ok());
     EXPECT_EQ(none->avg_len, 10);
     EXPECT_EQ(none->analyzer.stemmer, "");
@@ -64,7 +64,7 @@ TEST(Bm25Options, LanguageBringsStemmerAndStopwords) {
 }
 
 TEST(Bm25Options, EachPartCanBeChosen) {
-    const auto options = read_bm25_options(
+    const auto options = parse_bm25_options(
         R"({"stopwords":{"languages":["de"],"custom":["x"]},"stemmer":{"type":"none"},)"
         R"("tokenizer":"prefix","min_token_len":2,"lowercase":false})");
     ASSERT_TRUE(options.ok()) << options.error().message;
@@ -79,7 +79,7 @@ TEST(Bm25Options, EachPartCanBeChosen) {
 TEST(Bm25Options, MistakesAreNamed) {
     for (const auto* json : {"[]", R"({"k":"x"})", R"({"tokenizer":"y"})", R"({"stemmer":"x"})",
                              R"({"stopwords":"klingon"})", R"({"max_token_len":-1})"}) {
-        const auto options = read_bm25_options(json);
+        const auto options = parse_bm25_options(json);
         ASSERT_FALSE(options.ok()) << json;
         EXPECT_EQ(options.error().code, ErrorCode::kBadInput);
         EXPECT_TRUE(options.error().message.starts_with("Invalid BM25 config: ")) << json;

@@ -3,7 +3,7 @@
 
 namespace qdrantd::model {
 
-bool nests_within(std::string_view json, std::size_t most) {
+bool is_depth_within(std::string_view json, std::size_t most) {
     std::size_t depth = 0;
     bool in_string = false;
     for (std::size_t at = 0; at < json.size(); ++at) {

@@ -27,7 +27,7 @@ class JsonDocument {
 
 /// The value of a getter whose type was asked for before.
 template <typename T>
-T sure(simdjson::simdjson_result<T>&& result) {
+T unwrap(simdjson::simdjson_result<T>&& result) {
     return std::move(result).value_unsafe();
 }
 

@@ -9,15 +9,15 @@ void write_scalar(JsonWriter& out, const simdjson::dom::element& value) {
     using simdjson::dom::element_type;
     switch (value.type()) {
         case element_type::STRING:
-            return out.string(sure(value.get_string()));
+            return out.string(unwrap(value.get_string()));
         case element_type::INT64:
-            return out.integer(sure(value.get_int64()));
+            return out.integer(unwrap(value.get_int64()));
         case element_type::UINT64:
-            return out.integer(sure(value.get_uint64()));
+            return out.integer(unwrap(value.get_uint64()));
         case element_type::DOUBLE:
-            return out.real(sure(value.get_double()));
+            return out.real(unwrap(value.get_double()));
         case element_type::BOOL:
-            return out.text(sure(value.get_bool()) ? "true" : "false");
+            return out.text(unwrap(value.get_bool()) ? "true" : "false");
         default:
             return out.text("null");
     }
@@ -26,7 +26,7 @@ void write_scalar(JsonWriter& out, const simdjson::dom::element& value) {
 void write_element(JsonWriter& out, const simdjson::dom::element& value) {
     if (value.is_object()) {
         char before = '{';
-        for (const auto field : sure(value.get_object())) {
+        for (const auto field : unwrap(value.get_object())) {
             out.character(before);
             before = ',';
             out.string(field.key);
@@ -37,7 +37,7 @@ void write_element(JsonWriter& out, const simdjson::dom::element& value) {
     }
     if (value.is_array()) {
         char before = '[';
-        for (const auto item : sure(value.get_array())) {
+        for (const auto item : unwrap(value.get_array())) {
             out.character(before);
             before = ',';
             write_element(out, item);

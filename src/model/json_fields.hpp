@@ -24,17 +24,17 @@ namespace qdrantd::model {
 using Json = nlohmann::ordered_json;
 
 template <typename E, std::size_t N>
-using Words = std::array<std::pair<E, std::string_view>, N>;
+using EnumNames = std::array<std::pair<E, std::string_view>, N>;
 
-inline constexpr Words<Memory, 3> kMemoryWords{
+inline constexpr EnumNames<Memory, 3> kMemoryNames{
     {{Memory::kCold, "cold"}, {Memory::kCached, "cached"}, {Memory::kPinned, "pinned"}}};
 
-struct Undecodable {
+struct DecodeError {
     std::string what;
 };
 
 template <typename E, std::size_t N>
-std::string_view word_of(const Words<E, N>& words, E value) {
+std::string_view enum_name(const EnumNames<E, N>& words, E value) {
     for (const auto& [candidate, word] : words) {
         if (candidate == value) return word;
     }
@@ -43,12 +43,12 @@ std::string_view word_of(const Words<E, N>& words, E value) {
 }
 
 template <typename E, std::size_t N>
-E value_of(const Words<E, N>& words, const Json& json) {
+E enum_value(const EnumNames<E, N>& words, const Json& json) {
     const auto text = json.get<std::string>();
     for (const auto& [candidate, word] : words) {
         if (word == text) return candidate;
     }
-    throw Undecodable{fmt::format("unknown word '{}'", text)};
+    throw DecodeError{fmt::format("unknown word '{}'", text)};
 }
 
 /// Writes fields under their keys; absent ones are left out, or written as null.
@@ -61,7 +61,7 @@ struct FieldWriter {
         json[key] = value;
     }
     void operator()(const char* key, Memory value) const {
-        json[key] = word_of(kMemoryWords, value);
+        json[key] = enum_name(kMemoryNames, value);
     }
     template <typename T>
     void operator()(const char* key, const std::optional<T>& value) const {
@@ -73,8 +73,8 @@ struct FieldWriter {
     }
     template <typename E, std::size_t N>
     void operator()(const char* key, const std::optional<E>& value,
-                    const Words<E, N>& words) const {
-        if (value) json[key] = word_of(words, *value);
+                    const EnumNames<E, N>& words) const {
+        if (value) json[key] = enum_name(words, *value);
     }
 };
 
@@ -86,7 +86,7 @@ T value_as(const Json& json) {
             json.is_number_unsigned()
                 ? std::in_range<T>(json.get<std::uint64_t>())
                 : json.is_number_integer() && std::in_range<T>(json.get<std::int64_t>());
-        if (!held) throw Undecodable{fmt::format("a number cannot be {}", json.dump())};
+        if (!held) throw DecodeError{fmt::format("a number cannot be {}", json.dump())};
     }
     return json.get<T>();
 }
@@ -104,11 +104,11 @@ struct FieldReader {
         if (const auto* value = given(key)) out = value_as<T>(*value);
     }
     void operator()(const char* key, std::optional<Memory>& out) const {
-        (*this)(key, out, kMemoryWords);
+        (*this)(key, out, kMemoryNames);
     }
     template <typename E, std::size_t N>
-    void operator()(const char* key, std::optional<E>& out, const Words<E, N>& words) const {
-        if (const auto* value = given(key)) out = value_of(words, *value);
+    void operator()(const char* key, std::optional<E>& out, const EnumNames<E, N>& words) const {
+        if (const auto* value = given(key)) out = enum_value(words, *value);
     }
     [[nodiscard]] const Json* given(const char* key) const {
         const auto found = json.find(key);
@@ -118,10 +118,10 @@ struct FieldReader {
 
 template <typename T, typename Decode>
 Result<T> decode_guarded(std::string_view text, Decode decode) {
-    if (!nests_within(text)) return Error{ErrorCode::kFormat, "the JSON is nested too deeply"};
+    if (!is_depth_within(text)) return Error{ErrorCode::kFormat, "the JSON is nested too deeply"};
     try {
         return decode(Json::parse(text));
-    } catch (const Undecodable& error) {
+    } catch (const DecodeError& error) {
         return Error{ErrorCode::kFormat, error.what};
     } catch (const Json::exception& error) {
         return Error{ErrorCode::kFormat, error.what()};

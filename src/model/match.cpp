@@ -38,10 +38,10 @@ TextMatcher::TextMatcher(const MatchText& match, std::shared_ptr<const text::Ana
     analyzer_ = std::move(analyzer);
     if (!analyzer_) analyzer_ = plain_words();
     const bool phrase = kind_ == MatchText::Kind::kPhrase;
-    const auto use = kind_ == MatchText::Kind::kText ? text::Use::kFilter : text::Use::kAnyWord;
-    words_ = analyzer_->tokens(match.text, phrase ? text::Use::kPhrase : use);
+    const auto use = kind_ == MatchText::Kind::kText ? text::AnalysisMode::kFilter : text::AnalysisMode::kAnyWord;
+    words_ = analyzer_->tokens(match.text, phrase ? text::AnalysisMode::kPhrase : use);
     if (phrase) {
-        borders_ = borders_of(words_);
+        failure_table_ = borders_of(words_);
     } else {
         std::sort(words_.begin(), words_.end());
         words_.erase(std::unique(words_.begin(), words_.end()), words_.end());
@@ -69,7 +69,7 @@ bool TextMatcher::add(std::string_view value) {
 
 bool TextMatcher::add_words(std::string_view value) {
     bool holds = false;
-    analyzer_->each(value, text::Use::kDocument, [&](std::string_view token, std::uint32_t) {
+    analyzer_->for_each_token(value, text::AnalysisMode::kDocument, [&](std::string_view token, std::uint32_t) {
         if (holds) return;
         const auto word = std::lower_bound(words_.begin(), words_.end(), token);
         if (word == words_.end() || *word != token) return;
@@ -87,14 +87,14 @@ bool TextMatcher::add_words(std::string_view value) {
 bool TextMatcher::has_phrase(std::string_view value) const {
     bool holds = false;
     std::size_t length = 0;  // of the phrase's front part that ends at the token
-    analyzer_->each(value, text::Use::kDocument, [&](std::string_view token, std::uint32_t place) {
+    analyzer_->for_each_token(value, text::AnalysisMode::kDocument, [&](std::string_view token, std::uint32_t place) {
         if (holds) return;
-        if (place == text::Analyzer::Token::kApart) {
+        if (place == text::Analyzer::Token::kNoPosition) {
             holds = words_.size() == 1 && words_.front() == token;
             return;
         }
         while (length > 0 && token != words_[length])
-            length = borders_[length - 1];
+            length = failure_table_[length - 1];
         if (token == words_[length]) ++length;
         holds = length == words_.size();
     });

@@ -152,7 +152,7 @@ TEST(CollectionConfig, ShowsVectorsOfEveryKindAsTheyWereGiven) {
     ASSERT_TRUE(decoded.ok()) << describe(decoded.error());
     EXPECT_EQ(*decoded, config);
     for (const auto* hidden : {"created_at", "vector_lives"})
-        EXPECT_EQ(show_collection_config(config).find(hidden), std::string::npos);
+        EXPECT_EQ(collection_config_api_json(config).find(hidden), std::string::npos);
 
     for (const auto& method :
          {QuantizationConfig{ProductQuantization{ProductQuantization::Compression::kX32}, {}, {}},
@@ -200,16 +200,16 @@ TEST(CollectionConfig, TakesNewVectorsOnce) {
     params.vectors.by_name["more"].on_disk = true;  // patched since
     EXPECT_FALSE(*add_named_vector(params, "more", dense));
     params = before;
-    const auto refusal = [&](const std::string& name, const NewVector& vector) {
+    const auto rejection = [&](const std::string& name, const NewVector& vector) {
         const auto added = add_named_vector(params, name, vector);
         return added.ok() ? std::string() : added.error().message;
     };
     same.size = 4;
-    EXPECT_EQ(refusal("more", same), "Vector `more` already exists with a different configuration");
-    EXPECT_EQ(refusal("words", dense), "Vector `words` already exists as a sparse vector");
-    EXPECT_EQ(refusal("more", SparseVectorParams{}),
+    EXPECT_EQ(rejection("more", same), "Vector `more` already exists with a different configuration");
+    EXPECT_EQ(rejection("words", dense), "Vector `words` already exists as a sparse vector");
+    EXPECT_EQ(rejection("more", SparseVectorParams{}),
               "Vector `more` already exists as a dense vector");
-    EXPECT_EQ(refusal("words", SparseVectorParams{.modifier = SparseModifier::kIdf}),
+    EXPECT_EQ(rejection("words", SparseVectorParams{.modifier = SparseModifier::kIdf}),
               "Vector `words` already exists with a different configuration");
     EXPECT_EQ(params, before);
 }
@@ -323,26 +323,26 @@ TEST(Validate, KnowsTheKindsOfVectors) {
 }
 
 TEST(Validate, NamesAndTypesOfVectors) {
-    const auto refusal = [](const std::function<void(CollectionParams&)>& change) {
+    const auto rejection = [](const std::function<void(CollectionParams&)>& change) {
         auto config = full_config();
         change(config.params);
         const auto status = validate_config(config);
         return status.ok() ? std::string() : status.error().message;
     };
-    EXPECT_EQ(refusal([](auto&) {}), "");
-    EXPECT_EQ(refusal([](auto& p) { p.sparse_vectors["rows"] = {}; }),
+    EXPECT_EQ(rejection([](auto&) {}), "");
+    EXPECT_EQ(rejection([](auto& p) { p.sparse_vectors["rows"] = {}; }),
               "Dense and sparse vector names must be unique - duplicate found with 'rows'");
-    EXPECT_EQ(refusal([](auto& p) { p.sparse_vectors[""] = {}; }),
+    EXPECT_EQ(rejection([](auto& p) { p.sparse_vectors[""] = {}; }),
               "Sparse vector name cannot be empty");
-    EXPECT_EQ(refusal([](auto& p) { p.sparse_vectors["a/b"] = {}; }),
+    EXPECT_EQ(rejection([](auto& p) { p.sparse_vectors["a/b"] = {}; }),
               "Invalid sparse vector name `a/b`: vector name cannot contain \"/\" char");
-    EXPECT_EQ(refusal([](auto& p) { p.vectors.by_name[".."].size = 1; }),
+    EXPECT_EQ(rejection([](auto& p) { p.vectors.by_name[".."].size = 1; }),
               "Invalid dense vector name `..`: vector name cannot be \"..\", it is used as a "
               "directory name on disk");
     EXPECT_EQ(
-        refusal([](auto& p) { p.sparse_vectors["words"].index->datatype = Datatype::kTurbo8; }),
+        rejection([](auto& p) { p.sparse_vectors["words"].index->datatype = Datatype::kTurbo8; }),
         "sparse vectors do not support the `turbo8` datatype");
-    EXPECT_NE(refusal([](auto& p) { p.vectors.by_name["large"].size = 65537; }), "");
+    EXPECT_NE(rejection([](auto& p) { p.vectors.by_name["large"].size = 65537; }), "");
 }
 
 TEST(Validate, IndexesOfArrayElements) {
@@ -385,13 +385,13 @@ TEST(Validate, CollectionNames) {
 
 TEST(Normalise, LeavesZeroAndUnitVectorsAlone) {
     std::array zero{0.0F, 0.0F};
-    normalise(zero);
+    normalize(zero);
     EXPECT_EQ(zero, (std::array{0.0F, 0.0F}));
     std::array unit{0.6F, 0.8F};
-    normalise(unit);
+    normalize(unit);
     EXPECT_EQ(unit, (std::array{0.6F, 0.8F}));
     std::array longer{3.0F, 4.0F};
-    normalise(longer);
+    normalize(longer);
     EXPECT_FLOAT_EQ(longer[0], 0.6F);
     EXPECT_FLOAT_EQ(longer[1], 0.8F);
 }

@@ -25,7 +25,7 @@ bool any_value_at(const simdjson::dom::element& from, PathSteps steps, Fn&& fn) 
         return any_value_at(value, rest, fn);
     }
     if (!from.is_array()) return false;
-    const auto array = sure(from.get_array());
+    const auto array = unwrap(from.get_array());
     if (const auto* index = std::get_if<JsonPath::Index>(&step)) {
         simdjson::dom::element value;
         if (array.at(static_cast<std::size_t>(index->at)).get(value)) return false;

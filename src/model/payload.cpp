@@ -74,7 +74,7 @@ class WatchfulWriter {
         if (!depth_is_fine(depth)) return false;
         const auto base = hashes_.size();
         char before = '{';
-        for (const auto field : sure(value.get_object())) {
+        for (const auto field : unwrap(value.get_object())) {
             const auto hash = key_hash(field.key);
             const auto seen = hashes_.size() - base;
             if (seen < kLinearKeys && repeated(base, hash)) return false;
@@ -94,7 +94,7 @@ class WatchfulWriter {
     bool array(const element& value, std::size_t depth) {
         if (!depth_is_fine(depth)) return false;
         char before = '[';
-        for (const auto item : sure(value.get_array())) {
+        for (const auto item : unwrap(value.get_array())) {
             out_.character(before);
             before = ',';
             if (!write(item, depth)) return false;
@@ -138,7 +138,7 @@ class NormalisingWriter {
         }
         if (depth + 1 > Payload::kMaxDepth) return false;
         char before = '[';
-        for (const auto item : sure(value.get_array())) {
+        for (const auto item : unwrap(value.get_array())) {
             out_.character(before);
             before = ',';
             if (!write(item, depth + 1)) return false;
@@ -157,7 +157,7 @@ class NormalisingWriter {
     bool object(const element& value, std::size_t depth) {
         if (depth > Payload::kMaxDepth) return false;
         std::vector<Field> fields;
-        for (const auto field : sure(value.get_object()))
+        for (const auto field : unwrap(value.get_object()))
             fields.push_back({field.key, fields.size(), field.value});
         std::sort(fields.begin(), fields.end(), [](const Field& a, const Field& b) {
             return a.key != b.key ? a.key < b.key : a.place < b.place;

@@ -63,7 +63,7 @@ bool is_all(const JsonPath::Step& step) {
 class Merger {
   public:
     Merger(JsonWriter& out, const element& patch) : out_(out) {
-        for (const auto field : sure(patch.get_object())) {
+        for (const auto field : unwrap(patch.get_object())) {
             order_.push_back(field.key);
             patch_.emplace(field.key, Patch{field.value, false});
         }
@@ -87,7 +87,7 @@ class Merger {
         for (auto& [key, patch] : patch_)
             patch.was_there = false;
         if (old && old->is_object()) {
-            for (const auto field : sure(old->get_object())) {
+            for (const auto field : unwrap(old->get_object())) {
                 const auto patched = patch_.find(field.key);
                 if (patched == patch_.end()) {
                     write_element(object.field(field.key), field.value);
@@ -110,7 +110,7 @@ class Merger {
         ObjectWriter object(out_);
         bool was_there = false;
         if (old && old->is_object()) {
-            for (const auto field : sure(old->get_object())) {
+            for (const auto field : unwrap(old->get_object())) {
                 object.field(field.key);
                 if (field.key == key) {
                     was_there = true;
@@ -132,7 +132,7 @@ class Merger {
         if (old && old->is_array()) {
             const auto* index = std::get_if<JsonPath::Index>(&steps.front());
             std::uint64_t at = 0;
-            for (const auto item : sure(old->get_array())) {
+            for (const auto item : unwrap(old->get_array())) {
                 array.item();
                 if (!index || index->at == at) {
                     write(&item, steps.subspan(1));
@@ -175,7 +175,7 @@ class PathFilter {
 
     void object(const element& value, std::size_t begin, std::size_t end) {
         ObjectWriter object(out_);
-        for (const auto field : sure(value.get_object())) {
+        for (const auto field : unwrap(value.get_object())) {
             const auto verdict = descend(begin, end, [&](const JsonPath::Step& step) {
                 const auto* key = key_of(step);
                 return key && *key == field.key;
@@ -189,7 +189,7 @@ class PathFilter {
     void array(const element& value, std::size_t begin, std::size_t end) {
         ArrayWriter array(out_);
         std::uint64_t at = 0;
-        for (const auto item : sure(value.get_array())) {
+        for (const auto item : unwrap(value.get_array())) {
             const auto verdict = descend(begin, end, [&](const JsonPath::Step& step) {
                 if (is_all(step)) return true;
                 const auto* index = std::get_if<JsonPath::Index>(&step);
@@ -302,14 +302,14 @@ std::string select_payload(std::string_view payload_json, const PayloadSelector&
     if (selector.kind == Kind::kAll) return std::string(payload_json);
     const bool include = selector.kind == Kind::kInclude;
     std::string part;
-    if (include && payload_json.size() >= TopKeys::kWorthBytes) {
-        TopKeys keys;
+    if (include && payload_json.size() >= TopLevelKeys::kPayloadBytesMin) {
+        TopLevelKeys keys;
         keys.add(selector.paths);
-        part = keys.cut(payload_json);
+        part = keys.extract(payload_json);
         payload_json = part;
     }
     // Others that have room are parsing, too: it comes free.
-    const auto room = room_to_parse(payload_json.size(), Deadline::never());
+    const auto room = reserve_parse_memory(payload_json.size(), Deadline::never());
     auto& use = scratch();
     parse_trusted(use.old, payload_json);
     PathFilter(use.writer, selector.paths)

@@ -20,25 +20,25 @@ ValueView view_of(const element& value) {
             break;
         case element_type::BOOL:
             view.kind = Kind::kBool;
-            view.boolean = sure(value.get_bool());
+            view.boolean = unwrap(value.get_bool());
             break;
         case element_type::INT64:
             view.kind = Kind::kInteger;
-            view.integer = sure(value.get_int64());
+            view.integer = unwrap(value.get_int64());
             view.number = static_cast<double>(view.integer);
             break;
         case element_type::UINT64:
             view.kind = Kind::kUnsigned;
-            view.large = sure(value.get_uint64());
+            view.large = unwrap(value.get_uint64());
             view.number = static_cast<double>(view.large);
             break;
         case element_type::DOUBLE:
             view.kind = Kind::kFloat;
-            view.number = sure(value.get_double());
+            view.number = unwrap(value.get_double());
             break;
         case element_type::STRING:
             view.kind = Kind::kString;
-            view.string = sure(value.get_string());
+            view.string = unwrap(value.get_string());
             break;
         case element_type::ARRAY:
             view.kind = Kind::kArray;
@@ -56,7 +56,7 @@ void values_from(const element& from, const JsonPath& path, PathValues& out) {
     any_value_at(from, path.steps(), [&](const element& value) {
         if (value.is_array()) {
             std::uint64_t count = 0;
-            for (const auto item : sure(value.get_array())) {
+            for (const auto item : unwrap(value.get_array())) {
                 out.elements.push_back(view_of(item));
                 ++count;
             }

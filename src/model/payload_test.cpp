@@ -21,7 +21,7 @@ std::string kept(std::string_view json) {
     return payload.ok() ? payload->json() : "";
 }
 
-std::string refusal(std::string_view json) {
+std::string rejection(std::string_view json) {
     const auto payload = Payload::parse(json);
     EXPECT_FALSE(payload.ok()) << json;
     if (payload.ok()) return "";
@@ -59,8 +59,8 @@ TEST(Payload, TurnsHugeIntegersIntoFloats) {
         R"({"a":18446744073709551616.0,"s":"9999999999999999999999","b":-9223372036854775808.0})");
     EXPECT_EQ(kept(R"({"a":[12,123456789012345678901234567890]})"),
               R"({"a":[12,1.2345678901234568e+29]})");
-    EXPECT_NE(refusal("{\"a\":1e400}"), "");
-    EXPECT_NE(refusal("{\"a\":" + std::string(400, '9') + "}"), "");
+    EXPECT_NE(rejection("{\"a\":1e400}"), "");
+    EXPECT_NE(rejection("{\"a\":" + std::string(400, '9') + "}"), "");
 }
 
 TEST(Payload, WritesStringsInOneForm) {
@@ -111,9 +111,9 @@ TEST(Payload, RefusesWhatIsNoObject) {
                              "{\"\\udfff\":1}",
                              "{\"a\":\"\xED\xA0\x80\"}",
                              "{\"a\":tru}"}) {
-        EXPECT_NE(refusal(json), "") << json;
+        EXPECT_NE(rejection(json), "") << json;
     }
-    EXPECT_NE(refusal("{\"a\":1,}").find("offset 8"), std::string::npos) << refusal("{\"a\":1,}");
+    EXPECT_NE(rejection("{\"a\":1,}").find("offset 8"), std::string::npos) << rejection("{\"a\":1,}");
 }
 
 std::string nested(std::size_t arrays) {
@@ -122,11 +122,11 @@ std::string nested(std::size_t arrays) {
 
 TEST(Payload, LimitsDepth) {
     EXPECT_EQ(kept(nested(Payload::kMaxDepth - 1)), nested(Payload::kMaxDepth - 1));
-    EXPECT_NE(refusal(nested(Payload::kMaxDepth)).find("recursion limit"), std::string::npos);
-    EXPECT_NE(refusal(nested(5000)).find("recursion limit"), std::string::npos);
-    EXPECT_NE(refusal("{\"a\":1,\"a\":" + nested(Payload::kMaxDepth) + "}").find("recursion limit"),
+    EXPECT_NE(rejection(nested(Payload::kMaxDepth)).find("recursion limit"), std::string::npos);
+    EXPECT_NE(rejection(nested(5000)).find("recursion limit"), std::string::npos);
+    EXPECT_NE(rejection("{\"a\":1,\"a\":" + nested(Payload::kMaxDepth) + "}").find("recursion limit"),
               std::string::npos);
-    refusal(std::string(1'000'000, '['));
+    rejection(std::string(1'000'000, '['));
 }
 
 /// A random JSON value; `budget` bounds its size.
@@ -189,7 +189,7 @@ TEST(Payload, ReadsWhatAnotherParserReads) {
 }
 
 /// Bytes of `text` changed, dropped, doubled or cut off.
-std::string damaged(std::string text, Random& random) {
+std::string corrupt(std::string text, Random& random) {
     for (auto n = 1 + random.below(4); n > 0 && !text.empty(); --n) {
         const auto at = random.below(text.size());
         switch (random.below(5)) {
@@ -225,7 +225,7 @@ TEST(Payload, DamagedTextNeitherCrashesNorPassesInvalid) {
     PathValues values;
     int accepted = 0;
     for (int round = 0; round < 5000; ++round) {
-        const auto text = damaged(random_object(random).dump(), random);
+        const auto text = corrupt(random_object(random).dump(), random);
         const auto payload = Payload::parse(text);
         if (payload.ok()) {
             ++accepted;

@@ -27,28 +27,28 @@ std::string text_of(double value) {
 
 }  // namespace
 
-std::optional<std::string> fault_of(std::uint64_t value, const CountBounds& bounds) {
-    if (value < bounds.least) {
-        return fmt::format("value {} invalid, must be {} or larger", value, bounds.least);
+std::optional<std::string> validation_issue(std::uint64_t value, const CountBounds& bounds) {
+    if (value < bounds.min) {
+        return fmt::format("value {} invalid, must be {} or larger", value, bounds.min);
     }
-    if (value > bounds.most) {
-        return fmt::format("value {} invalid, must be {} or smaller", value, bounds.most);
+    if (value > bounds.max) {
+        return fmt::format("value {} invalid, must be {} or smaller", value, bounds.max);
     }
     return std::nullopt;
 }
 
-std::optional<std::string> fault_of(double value, const NumberBounds& bounds) {
+std::optional<std::string> validation_issue(double value, const NumberBounds& bounds) {
     // What is no number is in no bounds.
-    if (value >= bounds.least && value <= bounds.most) return std::nullopt;
-    if (std::isinf(bounds.most)) {
+    if (value >= bounds.min && value <= bounds.max) return std::nullopt;
+    if (std::isinf(bounds.max)) {
         return fmt::format("value {} invalid, must be {:.1f} or larger", text_of(value),
-                           bounds.least);
+                           bounds.min);
     }
     return fmt::format("value {} invalid, must be from {:.1f} to {:.1f}", text_of(value),
-                       bounds.least, bounds.most);
+                       bounds.min, bounds.max);
 }
 
-std::optional<std::string> fault_of(const std::vector<FeedbackInput::Item>& feedback) {
+std::optional<std::string> validation_issue(const std::vector<FeedbackInput::Item>& feedback) {
     if (!feedback.empty()) return std::nullopt;
     return "feedback elements must be non-empty";
 }
@@ -61,15 +61,15 @@ Status check_prefetch_depth(const QueryStage& root) {
                              kPrefetchDepthMax)};
 }
 
-Status SearchesLeft::take(std::size_t count) {
-    if (count > left_) {
-        return Error{ErrorCode::kFormat, fmt::format("more than {} searches", kMost)};
+Status SearchCountBudget::take(std::size_t count) {
+    if (count > remaining_) {
+        return Error{ErrorCode::kFormat, fmt::format("more than {} searches", kSearchesMax)};
     }
-    left_ -= count;
+    remaining_ -= count;
     return {};
 }
 
-Status check_page_start(const ScrollRequest& request) {
+Status check_scroll_offset(const ScrollRequest& request) {
     if (!request.order_by || !request.offset) return {};
     return Error{ErrorCode::kBadRequest,
                  "Cannot use an `offset` when using `order_by`. The alternative for paging is to "
@@ -77,7 +77,7 @@ Status check_page_start(const ScrollRequest& request) {
                  "seen for the `order_by.start_from` value"};
 }
 
-void read_examples_as_older_calls(Query& query) {
+void apply_legacy_example_rules(Query& query) {
     query.lenient_examples = true;
     auto& lookup = query.root.lookup_from;
     if (lookup && !lookup->vector) lookup->vector = "";

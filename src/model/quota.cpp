@@ -92,19 +92,19 @@ Result<QuotaConfig> decode_quotas(std::string_view text) {
     return config;
 }
 
-QuotaVerdict judge(const QuotaConfig& config, const QuotaUsage& usage, QuotaVerdict before) {
+QuotaState evaluate_quotas(const QuotaConfig& config, const QuotaUsage& usage, QuotaState before) {
     return {is_over(config, config.max_resident_memory_percent, usage.resident_memory_percent,
                     before.memory),
             is_over(config, config.max_disk_usage_percent, usage.disk_usage_percent, before.disk)};
 }
 
-bool far_over(const QuotaConfig& config, const QuotaUsage& usage) {
+bool is_far_over_quota(const QuotaConfig& config, const QuotaUsage& usage) {
     return config.enabled &&
            (is_far_over(config.max_resident_memory_percent, usage.resident_memory_percent) ||
             is_far_over(config.max_disk_usage_percent, usage.disk_usage_percent));
 }
 
-Error over_quota(const QuotaConfig& config, const QuotaUsage& usage, QuotaVerdict verdict) {
+Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState verdict) {
     const auto& resource = verdict.memory ? kMemory : kDisk;
     const auto limit =
         (verdict.memory ? config.max_resident_memory_percent : config.max_disk_usage_percent)

@@ -17,7 +17,7 @@ Json id_json(const PointId& id) { return id.is_uuid() ? Json(id.to_string()) : J
 template <typename List, typename ToJson>
 Json cut_list(const List& list, ToJson to_json) {
     auto out = Json::array();
-    const auto shown = std::min<std::size_t>(list.size(), kShownElements);
+    const auto shown = std::min<std::size_t>(list.size(), kListElementsMax);
     for (std::size_t i = 0; i < shown; ++i)
         out.push_back(to_json(list[i]));
     return out;
@@ -128,7 +128,7 @@ struct ConditionJson {
     Json operator()(const SliceCondition& slice) const {
         return {{"slice", {{"total", slice.total}, {"index", slice.index}}}};
     }
-    Json operator()(const HashArcsCondition& /*arcs*/) const {
+    Json operator()(const HashRangesCondition& /*arcs*/) const {
         return {{"shard_part", true}};  // put there by the server while points move
     }
     Json operator()(const NestedCondition& nested) const {

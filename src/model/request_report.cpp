@@ -55,7 +55,7 @@ std::vector<ShardReport> StageReport::shards() const {
     return shards_;
 }
 
-Duration StageReport::took() const {
+Duration StageReport::elapsed() const {
     const std::lock_guard lock(mutex_);
     return ended_ - began_;
 }

@@ -19,12 +19,12 @@ QD_FUZZ_TARGET(stored_json_fuzz) {
         const auto again = decode_field_schema(encode_field_schema(*schema));
         QD_HOLDS(again.ok() && *again == *schema);
     }
-    if (const auto answer = read_inference_answer(input); answer.ok()) {
+    if (const auto answer = parse_inference_response(input); answer.ok()) {
         for (const auto& vector : answer->vectors)
             QD_HOLDS(!std::holds_alternative<PendingVector>(vector));
     }
     static_cast<void>(parse_strict_mode(input));
-    static_cast<void>(read_bm25_options(input));
+    static_cast<void>(parse_bm25_options(input));
     static_cast<void>(parse_datetime(input));
 }
 

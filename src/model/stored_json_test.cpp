@@ -19,10 +19,10 @@ std::string brackets(std::size_t depth) {
 }
 
 TEST(StoredJson, DepthCountsBracketsOutsideOfStrings) {
-    EXPECT_TRUE(nests_within(R"({"[[[[":["\"[[[",1]})", 2));
-    EXPECT_FALSE(nests_within(R"({"a":[{}]})", 2));
-    EXPECT_TRUE(nests_within("[],[],{}", 1));
-    EXPECT_TRUE(nests_within("]]]\"\\", 0));
+    EXPECT_TRUE(is_depth_within(R"({"[[[[":["\"[[[",1]})", 2));
+    EXPECT_FALSE(is_depth_within(R"({"a":[{}]})", 2));
+    EXPECT_TRUE(is_depth_within("[],[],{}", 1));
+    EXPECT_TRUE(is_depth_within("]]]\"\\", 0));
 }
 
 TEST(StoredJson, RefusesADocumentThatWouldTakeTheWholeStack) {

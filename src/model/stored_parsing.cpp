@@ -10,10 +10,10 @@ constexpr std::size_t kParsedFactor = 16;
 
 }  // namespace
 
-std::optional<ByteBudget::Hold> room_to_parse(std::size_t text_bytes, Deadline deadline) {
-    static const auto budget = ByteBudget::make(kParsedBytesMax);
-    if (text_bytes < kFreelyParsedBytes) return ByteBudget::Hold();
-    return budget->take_by(kParsedFactor * text_bytes, deadline);
+std::optional<ByteBudget::Reservation> reserve_parse_memory(std::size_t text_bytes, Deadline deadline) {
+    static const auto budget = ByteBudget::make(kParseBudgetBytes);
+    if (text_bytes < kUnbudgetedParseBytesMax) return ByteBudget::Reservation();
+    return budget->take_until(kParsedFactor * text_bytes, deadline);
 }
 
 }  // namespace qdrantd::model

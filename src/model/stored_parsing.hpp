@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Room for parsing stored payloads while reading: a parsed document takes a dozen times its text
-// and more, and every thread that searches may have one. How to use: room_to_parse() before
+// and more, and every thread that searches may have one. How to use: reserve_parse_memory() before
 // parsing, keep the Hold as long as the document is. Thread safety: free functions; whoever waits
-// must hold no such room. Errors: none; see room_to_parse().
+// must hold no such room. Errors: none; see reserve_parse_memory().
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,11 @@
 namespace qdrantd::model {
 
 /// Texts below it take no room: there are no more of them at once than threads.
-inline constexpr std::size_t kFreelyParsedBytes = std::size_t{1} << 20;
+inline constexpr std::size_t kUnbudgetedParseBytesMax = std::size_t{1} << 20;
 /// Of all documents together; a larger one is parsed when there is no other.
-inline constexpr std::size_t kParsedBytesMax = std::size_t{512} << 20;
+inline constexpr std::size_t kParseBudgetBytes = std::size_t{512} << 20;
 
 /// Room for the parsed form of a text of `text_bytes`; nothing when none came free in time.
-std::optional<ByteBudget::Hold> room_to_parse(std::size_t text_bytes, Deadline deadline);
+std::optional<ByteBudget::Reservation> reserve_parse_memory(std::size_t text_bytes, Deadline deadline);
 
 }  // namespace qdrantd::model

@@ -158,7 +158,7 @@ Result<StrictMode> parse_strict_mode(std::string_view text) {
     return limits;
 }
 
-std::string without_unknown_limits(std::string_view strict_mode_json) {
+std::string strip_unknown_limits(std::string_view strict_mode_json) {
     auto json = Json::parse(strict_mode_json, nullptr, false);
     if (!json.is_object()) return std::string(strict_mode_json);
     keep_keys(json, is_enforced_limit);
@@ -171,7 +171,7 @@ std::string without_unknown_limits(std::string_view strict_mode_json) {
     return json.dump();
 }
 
-bool has_newer_limits(const StrictMode& limits) {
+bool has_vector_or_memory_limits(const StrictMode& limits) {
     return limits.max_resident_memory_percent || !limits.max_rows.empty() ||
            !limits.max_indices.empty();
 }

@@ -15,14 +15,14 @@ namespace qdrantd::model {
 
 namespace {
 
-Error refusal(std::string_view what, std::string_view help) {
+Error rejection(std::string_view what, std::string_view help) {
     return {ErrorCode::kBadRequest, fmt::format("{}. Help: {}", what, help)};
 }
 
 template <typename T>
 Status check_most(std::optional<T> most, T value, std::string_view name) {
     if (!most || value <= *most) return {};
-    return refusal(fmt::format("Limit exceeded {} > {} for \"{}\"", value, *most, name),
+    return rejection(fmt::format("Limit exceeded {} > {} for \"{}\"", value, *most, name),
                    fmt::format("Reduce the \"{}\" parameter to or below {}.", name, *most));
 }
 
@@ -138,7 +138,7 @@ Status each_condition(const Filter& filter, Visit&& visit) {
 }
 
 Error not_indexed(const JsonPath& path, const IndexNeed& need) {
-    return refusal(
+    return rejection(
         fmt::format("Index required but not found for \"{}\" of one of the following types: [{}]",
                     path.to_string(), fmt::join(need.types, ", ")),
         "Create an index for this key or use a different filter.");
@@ -162,7 +162,7 @@ struct IndexCheck {
     Status operator()(const HasIdCondition&) const { return {}; }
     Status operator()(const HasVectorCondition&) const { return {}; }
     Status operator()(const SliceCondition&) const { return {}; }
-    Status operator()(const HashArcsCondition&) const { return {}; }
+    Status operator()(const HashRangesCondition&) const { return {}; }
     Status operator()(const NestedCondition& condition) const {
         const auto path = full(condition.key).with_all_elements();
         return IndexCheck{schema, &path, missing}.check(*condition.filter);
@@ -206,15 +206,15 @@ FieldSchema schema_of(const std::string& type) {
     return schema;
 }
 
-IndexNeed need_of(FieldUse use) {
+IndexNeed need_of(FieldUsage use) {
     switch (use) {
-        case FieldUse::kNumber:
+        case FieldUsage::kNumber:
             return {true, {"float", "integer"}};
-        case FieldUse::kGeoPoint:
+        case FieldUsage::kGeoPoint:
             return {true, {"geo"}};
-        case FieldUse::kDatetime:
+        case FieldUsage::kDatetime:
             return {true, {"datetime"}};
-        case FieldUse::kGroups:
+        case FieldUsage::kGroups:
             break;
     }
     return {true, {"bool", kIntegerLookup, kKeyword, "uuid"}};
@@ -258,19 +258,19 @@ Status check_condition_sizes(const Filter& filter, std::uint64_t most) {
         if (const auto* inner = inner_filter(condition)) return check_condition_sizes(*inner, most);
         const auto size = condition_size(condition);
         if (size <= most) return {};
-        return refusal(fmt::format("Condition size limit reached ({} > {})", size, most),
+        return rejection(fmt::format("Condition size limit reached ({} > {})", size, most),
                        "Reduce the number of values of the condition.");
     });
 }
 
 /// `free`: filters need no index.
-Status check_filter(const StrictContext& context, const Filter& filter, bool free) {
+Status check_filter(const StrictModeContext& context, const Filter& filter, bool free) {
     const auto& limits = context.limits;
     if (!free) QD_TRY(IndexCheck{context.schema}.check(filter));
     if (limits.filter_max_conditions) {
         const auto count = count_conditions(filter);
         if (count > *limits.filter_max_conditions) {
-            return refusal(fmt::format("Filter condition limit reached ({} > {})", count,
+            return rejection(fmt::format("Filter condition limit reached ({} > {})", count,
                                        *limits.filter_max_conditions),
                            "Reduce the number of conditions of the filter.");
         }
@@ -280,18 +280,18 @@ Status check_filter(const StrictContext& context, const Filter& filter, bool fre
     return {};
 }
 
-Status check_read_filter(const StrictContext& context, const std::optional<Filter>& filter) {
+Status check_read_filter(const StrictModeContext& context, const std::optional<Filter>& filter) {
     if (!filter) return {};
     return check_filter(context, *filter, context.limits.unindexed_filtering_retrieve);
 }
 
 Status check_exact(const StrictMode& limits, bool exact) {
     if (!exact || limits.search_allow_exact) return {};
-    return refusal("Exact search disabled!", "Set exact=false.");
+    return rejection("Exact search disabled!", "Set exact=false.");
 }
 
 /// Does a filter name a tenant, by whose links the graph can be searched?
-bool names_tenant(const StrictContext& context, const std::optional<Filter>& filter) {
+bool names_tenant(const StrictModeContext& context, const std::optional<Filter>& filter) {
     if (!filter) return false;
     return std::any_of(filter->must.begin(), filter->must.end(), [&](const Condition& condition) {
         const auto* field = std::get_if<FieldCondition>(&condition);
@@ -302,34 +302,34 @@ bool names_tenant(const StrictContext& context, const std::optional<Filter>& fil
 }
 
 /// A vector without a graph is searched exactly, whatever the request says.
-Status check_has_graph(const StrictContext& context, const QueryRequest& request) {
+Status check_has_graph(const StrictModeContext& context, const QueryRequest& request) {
     if (context.limits.search_allow_exact || !request.nearest) return {};
     const auto& vectors = context.config.params.vectors.by_name;
     const auto found = vectors.find(request.using_vector);
     if (found == vectors.end()) return {};  // refused by validate_query
     const auto hnsw =
-        found->second.hnsw_config.value_or(HnswConfigDiff{}).over(context.config.hnsw);
+        found->second.hnsw_config.value_or(HnswConfigDiff{}).applied_to(context.config.hnsw);
     if (hnsw.m > 0) return {};
     if (!names_tenant(context, request.filter)) {
-        return refusal(
+        return rejection(
             "Request is forbidden because global vector indexing is disabled (hnsw_config.m = 0)",
             "Filter by a tenant, set hnsw_config.m, or allow exact search.");
     }
     if (hnsw.payload_m.value_or(0) > 0) return {};
-    return refusal(
+    return rejection(
         "Request is forbidden because vector indexing is disabled (hnsw_config.m = 0 and "
         "hnsw_config.payload_m = 0)",
         "Set hnsw_config.payload_m, or allow exact search.");
 }
 
-Status check_selector(const StrictContext& context, const PointSelector& selector) {
+Status check_selector(const StrictModeContext& context, const PointSelector& selector) {
     const auto* filter = std::get_if<Filter>(&selector);
     if (filter == nullptr) return {};
     return check_filter(context, *filter, context.limits.unindexed_filtering_update);
 }
 
 struct UpdateCheck {
-    const StrictContext& context;
+    const StrictModeContext& context;
 
     Status operator()(const UpsertPoints& upsert) const {
         QD_TRY(check_most<std::uint64_t>(context.limits.upsert_max_batchsize, upsert.points.size(),
@@ -407,7 +407,7 @@ Status check_timeout(const StrictMode& limits, std::optional<std::uint64_t> time
     return check_most(limits.max_timeout, *timeout_sec, "timeout");
 }
 
-Status check_queries(const StrictContext& context, const std::vector<QueryRequest>& requests) {
+Status check_queries(const StrictModeContext& context, const std::vector<QueryRequest>& requests) {
     QD_TRY(check_batch_size(context.limits, requests.size()));
     for (const auto& request : requests)
         QD_TRY(check_query_stage(context, request));
@@ -418,7 +418,7 @@ Status check_batch_size(const StrictMode& limits, std::size_t queries) {
     return check_most<std::uint64_t>(limits.search_max_batchsize, queries, "search batch size");
 }
 
-Status check_query_stage(const StrictContext& context, const QueryRequest& request) {
+Status check_query_stage(const StrictModeContext& context, const QueryRequest& request) {
     const auto& limits = context.limits;
     QD_TRY(check_most(limits.max_query_limit, request.limit, "limit"));
     QD_TRY(check_read_filter(context, request.filter));
@@ -433,12 +433,12 @@ Status check_query_stage(const StrictContext& context, const QueryRequest& reque
     return check_has_graph(context, request);
 }
 
-Status check_field_use(const StrictContext& context, const JsonPath& key, FieldUse use) {
+Status check_field_use(const StrictModeContext& context, const JsonPath& key, FieldUsage use) {
     if (context.limits.unindexed_filtering_retrieve) return {};
     const auto need = need_of(use);
     const auto found = context.schema.find(key);
     const bool indexed = found != context.schema.end();
-    const bool groups = use == FieldUse::kGroups;
+    const bool groups = use == FieldUsage::kGroups;
     if (indexed && serves(found->second, need) && !(groups && hides_lookup(found->second)))
         return {};
     if (!groups) return not_indexed(key, need);
@@ -446,32 +446,32 @@ Status check_field_use(const StrictContext& context, const JsonPath& key, FieldU
                           ? fmt::format("Index of type \"{}\" found for \"{}\"",
                                         field_type_name(found->second.type), key.to_string())
                           : fmt::format("Index required but not found for \"{}\"", key.to_string());
-    return refusal(what, "Create an index that supports match for this key.");
+    return rejection(what, "Create an index that supports match for this key.");
 }
 
-Status check_scroll(const StrictContext& context, const ScrollRequest& request) {
+Status check_scroll(const StrictModeContext& context, const ScrollRequest& request) {
     QD_TRY(check_most(context.limits.max_query_limit, request.limit, "limit"));
     return check_read_filter(context, request.filter);
 }
 
-Status check_count(const StrictContext& context, const CountRequest& request) {
+Status check_count(const StrictModeContext& context, const CountRequest& request) {
     QD_TRY(check_read_filter(context, request.filter));
     return check_exact(context.limits, request.exact);
 }
 
-Status check_update(const StrictContext& context, const UpdateOperation& operation) {
+Status check_update(const StrictModeContext& context, const UpdateOperation& operation) {
     QD_TRY(check_vector_lengths(context.limits, operation));
     return std::visit(UpdateCheck{context}, operation);
 }
 
 Status check_index_count(const StrictMode& limits, std::size_t existing) {
     if (!limits.max_payload_index_count || existing < *limits.max_payload_index_count) return {};
-    return refusal(fmt::format("Collection already has the maximum number of payload indices ({})",
+    return rejection(fmt::format("Collection already has the maximum number of payload indices ({})",
                                *limits.max_payload_index_count),
                    "Delete an existing index before creating a new one.");
 }
 
-bool grows(const StrictMode& limits, const UpdateOperation& operation) {
+bool is_subject_to_size_limits(const StrictMode& limits, const UpdateOperation& operation) {
     if (limits.max_resident_memory_percent && (adds_vectors(operation) || adds_payload(operation)))
         return true;
     if (adds_vectors(operation)) {
@@ -481,7 +481,7 @@ bool grows(const StrictMode& limits, const UpdateOperation& operation) {
     return adds_payload(operation) && limits.max_collection_payload_size_bytes;
 }
 
-Status check_growth(const StrictMode& limits, const UpdateOperation& operation,
+Status check_size_limits(const StrictMode& limits, const UpdateOperation& operation,
                     const StoredSizes& stored) {
     const auto& vector_bytes = limits.max_collection_vector_size_bytes;
     const auto& payload_bytes = limits.max_collection_payload_size_bytes;
@@ -489,7 +489,7 @@ Status check_growth(const StrictMode& limits, const UpdateOperation& operation,
     const bool vectors = adds_vectors(operation);
     if (const auto percent = limits.max_resident_memory_percent;
         percent && stored.resident_percent > *percent) {
-        return refusal(fmt::format("Resident memory usage is at {}% of total memory, exceeding the "
+        return rejection(fmt::format("Resident memory usage is at {}% of total memory, exceeding the "
                                    "configured limit of {}%",
                                    stored.resident_percent, *percent),
                        "Free memory or raise the limit.");

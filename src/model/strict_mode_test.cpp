@@ -38,7 +38,7 @@ class StrictModeCheck : public ::testing::Test {
     [[nodiscard]] std::string update(const UpdateOperation& operation) {
         return text(check_update(context(), operation));
     }
-    [[nodiscard]] StrictContext context() const { return {limits_, config_, schema_}; }
+    [[nodiscard]] StrictModeContext context() const { return {limits_, config_, schema_}; }
     static std::string text(const Status& status) {
         if (status.ok()) return "";
         EXPECT_EQ(status.error().code, ErrorCode::kBadRequest);
@@ -67,21 +67,21 @@ TEST(StrictMode, ReadsAllLimits) {
 }
 
 TEST(StrictMode, RefusesWhatItCannotKeep) {
-    const auto refusal = [](std::string_view json) {
+    const auto rejection = [](std::string_view json) {
         CollectionConfig config;
         config.strict_mode_json = json;
         auto status = validate_config(config);
         EXPECT_FALSE(status.ok()) << json;
         return status.ok() ? Error{} : status.error();
     };
-    EXPECT_EQ(refusal(R"({"max_query_limit":0})"),
+    EXPECT_EQ(rejection(R"({"max_query_limit":0})"),
               (Error{ErrorCode::kValidation,
                      "strict_mode_config.max_query_limit: value 0 invalid, must be 1 or larger"}));
-    EXPECT_EQ(refusal(R"({"max_timeout":-1})").code, ErrorCode::kFormat);
-    EXPECT_EQ(refusal(R"({"enabled":1})").code, ErrorCode::kFormat);
-    EXPECT_EQ(refusal(R"({"max_resident_memory_percent":101})").code, ErrorCode::kValidation);
-    EXPECT_EQ(refusal(R"({"sparse_config":{"s":{"max_length":0}}})").code, ErrorCode::kValidation);
-    EXPECT_EQ(refusal(R"({"multivector_config":{"s":5}})").code, ErrorCode::kFormat);
+    EXPECT_EQ(rejection(R"({"max_timeout":-1})").code, ErrorCode::kFormat);
+    EXPECT_EQ(rejection(R"({"enabled":1})").code, ErrorCode::kFormat);
+    EXPECT_EQ(rejection(R"({"max_resident_memory_percent":101})").code, ErrorCode::kValidation);
+    EXPECT_EQ(rejection(R"({"sparse_config":{"s":{"max_length":0}}})").code, ErrorCode::kValidation);
+    EXPECT_EQ(rejection(R"({"multivector_config":{"s":5}})").code, ErrorCode::kFormat);
 }
 
 TEST_F(StrictModeCheck, BoundsQueries) {
@@ -164,7 +164,7 @@ TEST_F(StrictModeCheck, NamesTheIndexThatAConditionNeeds) {
 TEST_F(StrictModeCheck, GroupsNeedAnIndexThatFindsValues) {
     limits_.unindexed_filtering_retrieve = false;
     const auto groups = [&] {
-        return text(check_field_use(context(), path("a"), FieldUse::kGroups));
+        return text(check_field_use(context(), path("a"), FieldUsage::kGroups));
     };
     EXPECT_TRUE(groups().starts_with("Index required but not found for \"a\". Help: "));
     auto& schema = schema_[path("a")];
@@ -257,7 +257,7 @@ TEST_F(StrictModeCheck, BoundsUpdates) {
 TEST_F(StrictModeCheck, BoundsSingleVectors) {
     limits_ = *parse_strict_mode(
         R"({"multivector_config":{"rows":{"max_vectors":2}},"sparse_config":{"words":{"max_length":1}}})");
-    EXPECT_TRUE(has_newer_limits(limits_));
+    EXPECT_TRUE(has_vector_or_memory_limits(limits_));
     const auto put = [this](const std::string& name, VectorValue value) {
         return update(UpsertPoints{{Point{PointId(1), {{name, std::move(value)}}, {}}}, {}, {}});
     };
@@ -273,10 +273,10 @@ TEST_F(StrictModeCheck, BoundsSingleVectors) {
 TEST_F(StrictModeCheck, BoundsMemory) {
     limits_.max_resident_memory_percent = 50;
     const UpdateOperation upsert = UpsertPoints{};
-    EXPECT_TRUE(grows(limits_, upsert));
-    EXPECT_FALSE(grows(limits_, DeletePoints{}));
-    EXPECT_EQ(text(check_growth(limits_, upsert, {0, 0, 0, 50})), "");
-    EXPECT_TRUE(text(check_growth(limits_, upsert, {0, 0, 0, 51}))
+    EXPECT_TRUE(is_subject_to_size_limits(limits_, upsert));
+    EXPECT_FALSE(is_subject_to_size_limits(limits_, DeletePoints{}));
+    EXPECT_EQ(text(check_size_limits(limits_, upsert, {0, 0, 0, 50})), "");
+    EXPECT_TRUE(text(check_size_limits(limits_, upsert, {0, 0, 0, 51}))
                     .starts_with("Resident memory usage is at 51% of total memory, exceeding the "
                                  "configured limit of 50%. Help: "));
 }
@@ -304,21 +304,21 @@ TEST_F(StrictModeCheck, BoundsGrowth) {
     const UpdateOperation upsert = UpsertPoints{};
     const UpdateOperation payload = SetPayload{};
     const UpdateOperation removal = DeletePoints{};
-    EXPECT_FALSE(grows(limits_, upsert));
+    EXPECT_FALSE(is_subject_to_size_limits(limits_, upsert));
     limits_.max_points_count = 100;
-    EXPECT_TRUE(grows(limits_, upsert));
-    EXPECT_FALSE(grows(limits_, payload));
-    EXPECT_EQ(text(check_growth(limits_, upsert, {99, 0, 0})), "");
-    EXPECT_EQ(text(check_growth(limits_, upsert, {100, 0, 0})),
+    EXPECT_TRUE(is_subject_to_size_limits(limits_, upsert));
+    EXPECT_FALSE(is_subject_to_size_limits(limits_, payload));
+    EXPECT_EQ(text(check_size_limits(limits_, upsert, {99, 0, 0})), "");
+    EXPECT_EQ(text(check_size_limits(limits_, upsert, {100, 0, 0})),
               "Max points count limit of 100 reached!");
     limits_.max_collection_vector_size_bytes = 1U << 20;
     limits_.max_collection_payload_size_bytes = 3U << 19;
-    EXPECT_EQ(text(check_growth(limits_, upsert, {0, 1U << 20, 0})),
+    EXPECT_EQ(text(check_size_limits(limits_, upsert, {0, 1U << 20, 0})),
               "Max vector storage size limit of 1MB reached!");
-    EXPECT_TRUE(grows(limits_, payload));
-    EXPECT_EQ(text(check_growth(limits_, payload, {500, 1U << 30, 3U << 19})),
+    EXPECT_TRUE(is_subject_to_size_limits(limits_, payload));
+    EXPECT_EQ(text(check_size_limits(limits_, payload, {500, 1U << 30, 3U << 19})),
               "Max payload storage size limit of 1.5MB reached!");
-    EXPECT_FALSE(grows(limits_, removal));
+    EXPECT_FALSE(is_subject_to_size_limits(limits_, removal));
 }
 
 }  // namespace

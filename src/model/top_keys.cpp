@@ -61,7 +61,7 @@ class Walker {
 
 }  // namespace
 
-void TopKeys::add(const JsonPath& path) {
+void TopLevelKeys::add(const JsonPath& path) {
     JsonWriter writer;
     writer.reset();
     writer.string(std::get<JsonPath::Key>(path.steps().front()).name);
@@ -69,7 +69,7 @@ void TopKeys::add(const JsonPath& path) {
     if (std::find(keys_.begin(), keys_.end(), key) == keys_.end()) keys_.push_back(key);
 }
 
-std::string TopKeys::cut(std::string_view payload_json) const {
+std::string TopLevelKeys::extract(std::string_view payload_json) const {
     const Walker walker(payload_json);
     std::string out = "{";
     const auto size = payload_json.size();

@@ -228,7 +228,7 @@ Status validate_vector_selector(const CollectionParams& params, const VectorSele
     return CheckUpdate::check_names(params, selector.names);
 }
 
-void normalise(std::span<float> vector) {
+void normalize(std::span<float> vector) {
     float sum = 0;
     for (const float value : vector)
         sum += value * value;

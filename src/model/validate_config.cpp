@@ -142,7 +142,7 @@ Status validate_config(const CollectionConfig& config) {
             return bad_input(
                 fmt::format("Vector size {} is not from 1 to {}", vector.size, kVectorSizeMax));
         }
-        if (vector.hnsw_config) QD_TRY(check_hnsw(vector.hnsw_config->over(config.hnsw)));
+        if (vector.hnsw_config) QD_TRY(check_hnsw(vector.hnsw_config->applied_to(config.hnsw)));
     }
     for (const auto& [name, vector] : params.sparse_vectors)
         QD_TRY(check_sparse(name, vector, params.vectors));

@@ -13,27 +13,27 @@ CollectionParams made_with(const std::string& name) {
     return params;
 }
 
-TEST(VectorLives, NamesOfTheBeginningAreStoredAsTheyAre) {
+TEST(VectorGenerations, NamesOfTheBeginningAreStoredAsTheyAre) {
     const auto params = made_with("image");
     EXPECT_EQ(stored_name(params, "image"), "image");
-    EXPECT_EQ(plain_name("image"), "image");
-    EXPECT_EQ(state_of(params, "image"), VectorState::kConfigured);
-    EXPECT_EQ(state_of(params, "text"), VectorState::kUnknown);
+    EXPECT_EQ(configured_name("image"), "image");
+    EXPECT_EQ(vector_state(params, "image"), VectorState::kConfigured);
+    EXPECT_EQ(vector_state(params, "text"), VectorState::kUnknown);
 }
 
-TEST(VectorLives, ANameThatIsCreatedAgainIsAnotherOne) {
+TEST(VectorGenerations, ANameThatIsCreatedAgainIsAnotherOne) {
     auto params = made_with("");
     const auto before = params;
     add_vector(params, "text", SparseVectorParams());
     EXPECT_TRUE(params.vectors.single);
     const auto first = stored_name(params, "text");
-    EXPECT_EQ(plain_name(first), "text");
-    EXPECT_EQ(state_of(params, first), VectorState::kConfigured);
-    EXPECT_EQ(state_of(before, first), VectorState::kAhead);
+    EXPECT_EQ(configured_name(first), "text");
+    EXPECT_EQ(vector_state(params, first), VectorState::kConfigured);
+    EXPECT_EQ(vector_state(before, first), VectorState::kNewerThanConfig);
 
     ASSERT_TRUE(remove_vector(params, "text"));
     EXPECT_FALSE(remove_vector(params, "text"));
-    EXPECT_EQ(state_of(params, first), VectorState::kRemoved);
+    EXPECT_EQ(vector_state(params, first), VectorState::kRemoved);
 
     VectorParams dense;
     dense.size = 8;
@@ -41,20 +41,20 @@ TEST(VectorLives, ANameThatIsCreatedAgainIsAnotherOne) {
     EXPECT_FALSE(params.vectors.single);
     const auto second = stored_name(params, "text");
     EXPECT_NE(second, first);
-    EXPECT_EQ(state_of(params, first), VectorState::kRemoved);
-    EXPECT_EQ(state_of(params, second), VectorState::kConfigured);
-    EXPECT_EQ(state_of(params, ""), VectorState::kConfigured);
+    EXPECT_EQ(vector_state(params, first), VectorState::kRemoved);
+    EXPECT_EQ(vector_state(params, second), VectorState::kConfigured);
+    EXPECT_EQ(vector_state(params, ""), VectorState::kConfigured);
 
     ASSERT_TRUE(remove_vector(params, ""));
-    EXPECT_EQ(state_of(params, ""), VectorState::kRemoved);
+    EXPECT_EQ(vector_state(params, ""), VectorState::kRemoved);
 }
 
-TEST(VectorLives, WhatNobodyStoredIsUnknown) {
+TEST(VectorGenerations, WhatNobodyStoredIsUnknown) {
     auto params = made_with("a");
     add_vector(params, "b", SparseVectorParams());
-    EXPECT_EQ(state_of(params, "b\x1F"), VectorState::kUnknown);
-    EXPECT_EQ(state_of(params, "b\x1Fx"), VectorState::kUnknown);
-    EXPECT_EQ(state_of(params, std::string("b\x1F") + "0"), VectorState::kUnknown);
+    EXPECT_EQ(vector_state(params, "b\x1F"), VectorState::kUnknown);
+    EXPECT_EQ(vector_state(params, "b\x1Fx"), VectorState::kUnknown);
+    EXPECT_EQ(vector_state(params, std::string("b\x1F") + "0"), VectorState::kUnknown);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ namespace qdrantd::model {
 
 /// T, const or not.
 template <typename T, typename U>
-concept Is = std::same_as<std::remove_const_t<T>, U>;
+concept MaybeConst = std::same_as<std::remove_const_t<T>, U>;
 
 class WireWriter {
   public:
@@ -170,12 +170,12 @@ class WireReader {
     }
     void take(std::monostate& /*nothing*/) {}
     void take(PendingVector& /*pending*/) { ok_ = false; }
-    /// The enumerators are numbered from 0 to last_of(E).
+    /// The enumerators are numbered from 0 to last_enumerator(E).
     template <typename E>
     requires std::is_enum_v<E>
     void take(E& value) {
         const auto number = bytes_.u8();
-        if (number > static_cast<std::uint8_t>(last_of(E{}))) {
+        if (number > static_cast<std::uint8_t>(last_enumerator(E{}))) {
             ok_ = false;
         } else {
             value = static_cast<E>(number);
@@ -212,8 +212,8 @@ class WireReader {
     requires requires(T& value) { members(value); }
     void take(T& value) {
         std::apply([this](auto&... fields) { (take(fields), ...); }, members(value));
-        if constexpr (requires { is_sound(value); }) {
-            if (!is_sound(value)) ok_ = false;
+        if constexpr (requires { is_valid(value); }) {
+            if (!is_valid(value)) ok_ = false;
         }
     }
 

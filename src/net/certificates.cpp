@@ -46,11 +46,11 @@ Result<std::string> read_pem(const PemFile& file) {
     return Error{ErrorCode::kBadInput, fmt::format("{}: {}", file.setting, text.error().message)};
 }
 
-Result<CertificateTexts> read_texts(const CertificateOptions& options) {
-    CertificateTexts texts;
+Result<PemBundle> read_texts(const CertificateOptions& options) {
+    PemBundle texts;
     QD_ASSIGN(texts.certificate, read_pem(options.certificate));
     QD_ASSIGN(texts.key, read_pem(options.key));
-    QD_ASSIGN(texts.authorities, read_pem(options.authorities));
+    QD_ASSIGN(texts.ca_certificates, read_pem(options.ca_certificates));
     return texts;
 }
 
@@ -118,7 +118,7 @@ void tell_end(const CertificateOptions& options, const SSL_CTX* context) {
 }  // namespace
 
 Result<Certificates::Read> Certificates::check(const CertificateOptions& options,
-                                               CertificateTexts texts) {
+                                               PemBundle texts) {
     error_code code;
     auto context = std::make_shared<ssl::context>(ssl::context::tls_server);
     auto* handle = context->native_handle();
@@ -135,16 +135,16 @@ Result<Certificates::Read> Certificates::check(const CertificateOptions& options
     if (code || SSL_CTX_check_private_key(handle) != 1)
         return wrong_file(options.key, "is not the key of the certificate",
                           options.certificate.path);
-    if (!options.authorities.path.empty()) {
-        context->add_certificate_authority(boost::asio::buffer(texts.authorities), code);
+    if (!options.ca_certificates.path.empty()) {
+        context->add_certificate_authority(boost::asio::buffer(texts.ca_certificates), code);
         // A file without any counts as read.
         const auto* known = X509_STORE_get0_objects(SSL_CTX_get_cert_store(handle));
         if (code || sk_X509_OBJECT_num(known) == 0)
-            return wrong_file(options.authorities, "holds no certificate", code.message());
+            return wrong_file(options.ca_certificates, "holds no certificate", code.message());
     }
-    if (options.demand_of_clients) demand_certificates(handle);
+    if (options.require_client_certificate) demand_certificates(handle);
     ERR_clear_error();
-    return Read{std::make_shared<const CertificateTexts>(std::move(texts)),
+    return Read{std::make_shared<const PemBundle>(std::move(texts)),
                 std::shared_ptr<SSL_CTX>(context, handle)};
 }
 
@@ -156,35 +156,35 @@ Result<std::shared_ptr<Certificates>> Certificates::load(CertificateOptions opti
 
 Certificates::Certificates(CertificateOptions options, Read read)
     : options_(std::move(options)), read_(std::move(read)) {
-    tell_end(options_, read_.for_http.get());
+    tell_end(options_, read_.http_context.get());
 }
 
 Certificates::~Certificates() = default;
 
-std::shared_ptr<const CertificateTexts> Certificates::texts() const {
+std::shared_ptr<const PemBundle> Certificates::texts() const {
     const std::lock_guard lock(mutex_);
     return read_.texts;
 }
 
-std::shared_ptr<ssl_ctx_st> Certificates::for_http() const {
+std::shared_ptr<ssl_ctx_st> Certificates::http_context() const {
     const std::lock_guard lock(mutex_);
-    return read_.for_http;
+    return read_.http_context;
 }
 
-Status Certificates::renew() {
+Status Certificates::reload() {
     QD_ASSIGN(auto found, read_texts(options_));
     // Clients go on with what they know of the old context.
     if (found == *texts()) return {};
     QD_ASSIGN(auto read, check(options_, std::move(found)));
-    tell_end(options_, read.for_http.get());
+    tell_end(options_, read.http_context.get());
     log_info("net", "certificate_renewed", "file={}", options_.certificate.path);
     const std::lock_guard lock(mutex_);
     read_ = std::move(read);
     return {};
 }
 
-void Certificates::renew_every(std::chrono::seconds period) {
-    renewer_ =
+void Certificates::reload_every(std::chrono::seconds period) {
+    reloader_ =
         std::jthread([this, period = std::min(period, kLongestPause)](const std::stop_token& stop) {
             ::pthread_setname_np(::pthread_self(), "certificates");
             std::mutex mutex;
@@ -193,7 +193,7 @@ void Certificates::renew_every(std::chrono::seconds period) {
             for (auto pause = period;;) {
                 wake.wait_for(lock, stop, pause, [] { return false; });
                 if (stop.stop_requested()) return;
-                const auto renewed = renew();
+                const auto renewed = reload();
                 pause = renewed.ok() ? period : std::min(period, kRetry);
                 if (renewed.ok()) continue;
                 log_error("net", "the certificate that was read before stays in use", "error={:?}",

@@ -41,10 +41,10 @@ void set_option(CURL* handle, CURLoption option, T value) {
 }
 
 /// Certificates are checked, whatever was asked for. `trust` lives as long as the transfer.
-void set_trust(CURL* handle, const Trust& trust);
+void set_tls_options(CURL* handle, const TlsClientConfig& trust);
 /// Whether certificates are at fault, which no repetition mends.
-bool is_of_certificates(CURLcode code);
+bool is_certificate_error(CURLcode code);
 /// For the caller, with what he may do about it.
-std::string reason_of(CURLcode code, const Trust& trust);
+std::string describe_curl_error(CURLcode code, const TlsClientConfig& trust);
 
 }  // namespace qdrantd::net

@@ -45,42 +45,42 @@ const SystemAuthorities& system_authorities() {
 }
 
 /// libcurl reports the same error for the system's bundle and for the additional file.
-std::string unloadable_authorities(const Trust& trust) {
+std::string unloadable_authorities(const TlsClientConfig& trust) {
     const std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store(X509_STORE_new(),
                                                                    X509_STORE_free);
-    const bool additional = store && !trust.authorities.empty() &&
-                            X509_STORE_load_file(store.get(), trust.authorities.c_str()) != 1;
+    const bool additional = store && !trust.ca_certificates.empty() &&
+                            X509_STORE_load_file(store.get(), trust.ca_certificates.c_str()) != 1;
     ERR_clear_error();
-    if (additional) return trust.authorities;
+    if (additional) return trust.ca_certificates;
     const auto& system = system_authorities();
     return system.bundle + (system.bundle_from_environment ? " (SSL_CERT_FILE)" : "");
 }
 
 }  // namespace
 
-void set_trust(CURL* handle, const Trust& trust) {
+void set_tls_options(CURL* handle, const TlsClientConfig& trust) {
     const auto& system = system_authorities();
     set_option(handle, CURLOPT_CAINFO, system.bundle.empty() ? nullptr : system.bundle.c_str());
     if (!system.directory.empty()) set_option(handle, CURLOPT_CAPATH, system.directory.c_str());
     set_option(handle, CURLOPT_SSL_VERIFYPEER, 1L);
     set_option(handle, CURLOPT_SSL_VERIFYHOST, 2L);
     set_option(handle, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-    if (!trust.authorities.empty()) {
+    if (!trust.ca_certificates.empty()) {
         set_option(handle, CURLOPT_SSL_CTX_FUNCTION, add_authorities);
         set_option(handle, CURLOPT_SSL_CTX_DATA,
-                   const_cast<void*>(static_cast<const void*>(trust.authorities.c_str())));
+                   const_cast<void*>(static_cast<const void*>(trust.ca_certificates.c_str())));
     }
     if (trust.certificate.empty()) return;
     set_option(handle, CURLOPT_SSLCERT, trust.certificate.c_str());
     set_option(handle, CURLOPT_SSLKEY, trust.key.c_str());
 }
 
-bool is_of_certificates(CURLcode code) {
+bool is_certificate_error(CURLcode code) {
     return code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CERTPROBLEM ||
            code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_ISSUER_ERROR;
 }
 
-std::string reason_of(CURLcode code, const Trust& trust) {
+std::string describe_curl_error(CURLcode code, const TlsClientConfig& trust) {
     std::string text = curl_easy_strerror(code);
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         text += ": no authority of the system or of tls.ca_cert signed it for this host";

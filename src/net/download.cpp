@@ -27,7 +27,7 @@ struct Target {
     int file = -1;
     std::string path;
     std::optional<Error> error;
-    const std::function<Status()>* keep_going = nullptr;
+    const std::function<Status()>* check_cancelled = nullptr;
     curl_off_t bytes = 0;
     TimePoint moved{};                                  // when the last of them came
     std::optional<std::chrono::seconds> stall_timeout;  // where the library does not look after it
@@ -56,8 +56,8 @@ int progress(void* self, curl_off_t, curl_off_t bytes, curl_off_t, curl_off_t) {
         target.error = Error{ErrorCode::kInternal, "Failed to download tar: no more of it comes"};
         return 1;
     }
-    if (!*target.keep_going) return 0;
-    auto going = (*target.keep_going)();
+    if (!*target.check_cancelled) return 0;
+    auto going = (*target.check_cancelled)();
     if (going.ok()) return 0;
     target.error = going.error();
     return 1;
@@ -74,7 +74,7 @@ void set_up(CURL* handle, const std::string& url, const DownloadOptions& options
     set_option(handle, CURLOPT_CONNECTTIMEOUT, static_cast<long>(options.connect_timeout.count()));
     set_option(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
     set_option(handle, CURLOPT_LOW_SPEED_TIME,
-               static_cast<long>(options.answer_timeout.value_or(options.stall_timeout).count()));
+               static_cast<long>(options.response_timeout.value_or(options.stall_timeout).count()));
     set_option(handle, CURLOPT_TCP_KEEPALIVE, 1L);  // finds a host that is gone while it is silent
     set_option(handle, CURLOPT_WRITEFUNCTION, take);
     set_option(handle, CURLOPT_WRITEDATA, &target);
@@ -82,18 +82,18 @@ void set_up(CURL* handle, const std::string& url, const DownloadOptions& options
     set_option(handle, CURLOPT_XFERINFOFUNCTION, progress);
     set_option(handle, CURLOPT_XFERINFODATA, &target);
     set_option(handle, CURLOPT_USERAGENT, "qdrantd");
-    set_trust(handle, options.trust);
+    set_tls_options(handle, options.trust);
 }
 
-Error error_of(CURLcode code, CURL* handle, const std::string& url, const Trust& trust) {
+Error error_of(CURLcode code, CURL* handle, const std::string& url, const TlsClientConfig& trust) {
     long status = 0;
     static_cast<void>(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
     if (code == CURLE_HTTP_RETURNED_ERROR || code == CURLE_OK) {
         return {ErrorCode::kBadInput, fmt::format("Failed to download tar from {}: status - {}",
-                                                  without_passwords(url), status)};
+                                                  redact_credentials(url), status)};
     }
-    const auto text = fmt::format("Failed to download tar from {}: {}", without_passwords(url),
-                                  reason_of(code, trust));
+    const auto text = fmt::format("Failed to download tar from {}: {}", redact_credentials(url),
+                                  describe_curl_error(code, trust));
     const bool stalled = code == CURLE_OPERATION_TIMEDOUT || code == CURLE_PARTIAL_FILE ||
                          code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING;
     return {stalled ? ErrorCode::kInternal : ErrorCode::kBadInput, text};
@@ -132,15 +132,15 @@ Result<bool> transfer(const std::string& url, const DownloadOptions& options, Ta
 
 Result<bool> download_if_newer(const std::string& url, const std::string& path,
                                const DownloadOptions& options) {
-    const auto scheme = scheme_of(url);
+    const auto scheme = url_scheme(url);
     if (scheme != "http" && scheme != "https") {
         return Error{ErrorCode::kBadInput,
                      fmt::format("URL {} with scheme {} is not supported", url, scheme)};
     }
     Target target;
     target.path = path;
-    target.keep_going = &options.keep_going;
-    if (options.answer_timeout) target.stall_timeout = options.stall_timeout;
+    target.check_cancelled = &options.check_cancelled;
+    if (options.response_timeout) target.stall_timeout = options.stall_timeout;
     target.file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (target.file < 0) return store::file_error(errno, "open", path);
     auto done = transfer(url, options, target);
@@ -154,7 +154,7 @@ Status download(const std::string& url, const std::string& path, const DownloadO
     QD_ASSIGN(const bool newer, download_if_newer(url, path, options));
     if (newer) return {};
     return Error{ErrorCode::kBadInput, fmt::format("Failed to download tar from {}: status - {}",
-                                                   without_passwords(url), kNotModified)};
+                                                   redact_credentials(url), kNotModified)};
 }
 
 }  // namespace qdrantd::net

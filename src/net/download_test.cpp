@@ -21,7 +21,7 @@ class DownloadTest : public ::testing::Test {
 };
 
 TEST_F(DownloadTest, WritesTheBodyAndSendsTheKey) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
     const auto done = download(server.url(), path_, {.api_key = "secret"});
     ASSERT_TRUE(done.ok()) << describe(done.error());
     EXPECT_EQ(store::read_file(path_).value(), "hello");
@@ -29,7 +29,7 @@ TEST_F(DownloadTest, WritesTheBodyAndSendsTheKey) {
 }
 
 TEST_F(DownloadTest, TellsTheStatusAndLeavesNothing) {
-    OneAnswer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
+    OneShotServer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
     const auto done = download(server.url(), path_, {});
     ASSERT_FALSE(done.ok());
     EXPECT_EQ(done.error().code, ErrorCode::kBadInput);
@@ -38,13 +38,13 @@ TEST_F(DownloadTest, TellsTheStatusAndLeavesNothing) {
 }
 
 TEST_F(DownloadTest, CutAnswerIsAnError) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\nhello");
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\nhello");
     EXPECT_FALSE(download(server.url(), path_, {}).ok());
     EXPECT_FALSE(std::filesystem::exists(path_));
 }
 
 TEST_F(DownloadTest, FollowsNobodyWithAKey) {
-    OneAnswer server(
+    OneShotServer server(
         "HTTP/1.1 302 Found\r\nlocation: http://127.0.0.1:1/x\r\ncontent-length: 0\r\n\r\n");
     const auto done = download(server.url(), path_, {.api_key = "secret"});
     ASSERT_FALSE(done.ok());
@@ -61,7 +61,7 @@ TEST_F(DownloadTest, OtherSchemesAreRefused) {
 }
 
 TEST_F(DownloadTest, TheCaseOfASchemeMeansNothing) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
     const auto done = download("HTTP" + server.url().substr(4), path_, {});
     EXPECT_TRUE(done.ok()) << describe(done.error());
 }

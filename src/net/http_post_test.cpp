@@ -8,14 +8,14 @@
 namespace qdrantd::net {
 namespace {
 
-Result<HttpAnswer> post_json(const std::string& url, const std::string& body,
-                             const PostOptions& options) {
+Result<HttpResponse> post_json(const std::string& url, const std::string& body,
+                             const HttpRequestOptions& options) {
     return HttpSession().send({"POST", url, body}, options);
 }
 
 TEST(HttpPost, SendsJsonAndHeadersAndGivesTheAnswer) {
-    OneAnswer server("HTTP/1.1 429 Slow\r\ncontent-length: 5\r\n\r\nlater");
-    PostOptions options;
+    OneShotServer server("HTTP/1.1 429 Slow\r\ncontent-length: 5\r\n\r\nlater");
+    HttpRequestOptions options;
     options.headers = {{"x-api-key", "secret"}};
     const auto answer = post_json(server.url(), R"({"a":1})", options);
     ASSERT_TRUE(answer.ok()) << describe(answer.error());
@@ -28,9 +28,9 @@ TEST(HttpPost, SendsJsonAndHeadersAndGivesTheAnswer) {
 }
 
 TEST(HttpPost, AnswersAreBounded) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
-    PostOptions options;
-    options.answer_bytes_max = 4;
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
+    HttpRequestOptions options;
+    options.response_bytes_max = 4;
     const auto answer = post_json(server.url(), "{}", options);
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.error().message, "the answer has more than 4 bytes");
@@ -41,7 +41,7 @@ TEST(HttpPost, SilenceEndsInTime) {
     boost::asio::io_context context;
     const boost::asio::ip::tcp::acceptor silent(context,
                                                 {boost::asio::ip::address_v4::loopback(), 0});
-    PostOptions options;
+    HttpRequestOptions options;
     options.timeout = std::chrono::milliseconds(20);
     const auto answer = post_json(
         fmt::format("http://127.0.0.1:{}", silent.local_endpoint().port()), "{}", options);

@@ -19,7 +19,7 @@ namespace qdrantd::net {
 namespace {
 
 /// Of the request and the headers that its options name.
-Result<HeaderList> headers_of(const HttpRequest& request, const PostOptions& options) {
+Result<HeaderList> headers_of(const HttpRequest& request, const HttpRequestOptions& options) {
     auto headers = make_headers();
     if (request.method != "GET")
         add_header(headers, fmt::format("content-type: {}", request.content_type));
@@ -32,7 +32,7 @@ Result<HeaderList> headers_of(const HttpRequest& request, const PostOptions& opt
     return headers;
 }
 
-void set_times(CURL* curl, const PostOptions& options, Deadline deadline) {
+void set_times(CURL* curl, const HttpRequestOptions& options, Deadline deadline) {
     const auto milliseconds = [](Duration time) {
         return std::max(
             1L, static_cast<long>(std::chrono::ceil<std::chrono::milliseconds>(time).count()));
@@ -71,14 +71,14 @@ std::string safe_redirect(CURL* curl, const std::string& from, long status) {
     return safe ? to : std::string();
 }
 
-Result<HttpAnswer> send_once(CURL* curl, const HttpRequest& request, const PostOptions& options,
+Result<HttpResponse> send_once(CURL* curl, const HttpRequest& request, const HttpRequestOptions& options,
                              Deadline deadline) {
     QD_ASSIGN(const auto headers, headers_of(request, options));
-    ReceivedAnswer received{options.answer_bytes_max, options.keep_going, {}, {}};
+    ResponseBuffer received{options.response_bytes_max, options.check_cancelled, {}, {}};
     set_option(curl, CURLOPT_URL, request.url.c_str());
     set_option(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     set_option(curl, CURLOPT_NOSIGNAL, 1L);
-    set_trust(curl, options.trust);
+    set_tls_options(curl, options.trust);
     set_times(curl, options, deadline);
     receive_into(curl, received);
     set_option(curl, CURLOPT_USERAGENT, "qdrantd");
@@ -90,15 +90,15 @@ Result<HttpAnswer> send_once(CURL* curl, const HttpRequest& request, const PostO
     }
     const auto code = curl_easy_perform(curl);
     if (received.error) return std::move(*received.error);
-    const auto url = code == CURLE_OK ? std::string() : without_passwords(request.url);
+    const auto url = code == CURLE_OK ? std::string() : redact_credentials(request.url);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT)
         return Error{ErrorCode::kBadInput, fmt::format("{} is no URL of http or https", url)};
     if (code == CURLE_OPERATION_TIMEDOUT)
         return Error{ErrorCode::kTimeout, fmt::format("{} did not answer in time", url)};
     if (code != CURLE_OK)
         return Error{
-            is_of_certificates(code) ? ErrorCode::kPreconditionFailed : ErrorCode::kInternal,
-            fmt::format("{}: {}", url, reason_of(code, options.trust))};
+            is_certificate_error(code) ? ErrorCode::kPreconditionFailed : ErrorCode::kInternal,
+            fmt::format("{}: {}", url, describe_curl_error(code, options.trust))};
     return completed_response(curl, received);
 }
 
@@ -109,7 +109,7 @@ HttpSession::~HttpSession() = default;
 HttpSession::HttpSession(HttpSession&&) noexcept = default;
 HttpSession& HttpSession::operator=(HttpSession&&) noexcept = default;
 
-Result<HttpAnswer> HttpSession::send(const HttpRequest& request, const PostOptions& options) const {
+Result<HttpResponse> HttpSession::send(const HttpRequest& request, const HttpRequestOptions& options) const {
     const auto deadline = Deadline::after(options.timeout);
     auto current = request;
     for (unsigned redirects = 0;; ++redirects) {

@@ -9,7 +9,7 @@ namespace qdrantd::net {
 namespace {
 
 TEST(HttpSession, SendsMethodsWithBodiesAndTellsWhenToTryAgain) {
-    OneAnswer server(
+    OneShotServer server(
         "HTTP/1.1 429 Slow\r\nretry-after: 7\r\ncontent-length: 5\r\nconnection: close\r\n\r\n"
         "later");
     HttpSession session;
@@ -21,7 +21,7 @@ TEST(HttpSession, SendsMethodsWithBodiesAndTellsWhenToTryAgain) {
     EXPECT_TRUE(server.request().starts_with("PUT /a.snapshot "));
 
     // The same session, another server, and nothing left of the first request.
-    OneAnswer other("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok");
+    OneShotServer other("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok");
     const auto got = session.send({"GET", other.url(), {}}, {});
     ASSERT_TRUE(got.ok()) << describe(got.error());
     EXPECT_EQ(got->body, "ok");

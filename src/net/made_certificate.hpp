@@ -13,7 +13,7 @@
 
 namespace qdrantd::net {
 
-struct MadeCertificate {
+struct TestCertificate {
     std::string certificate;
     std::string key;
 };
@@ -22,7 +22,7 @@ struct MadeCertificate {
 using CertificateExtensions = std::vector<std::pair<int, std::string>>;
 
 /// Signed by itself, for `name`, with a key of its own.
-inline MadeCertificate make_certificate(const std::string& name, long valid_seconds = 3600,
+inline TestCertificate make_certificate(const std::string& name, long valid_seconds = 3600,
                                         const CertificateExtensions& extensions = {}) {
     const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
     const std::unique_ptr<X509, void (*)(X509*)> made(X509_new(), X509_free);

@@ -13,9 +13,9 @@
 
 namespace qdrantd::net {
 
-class OneAnswer {
+class OneShotServer {
   public:
-    explicit OneAnswer(std::string answer)
+    explicit OneShotServer(std::string answer)
         : acceptor_(context_, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)),
           thread_([this, answer = std::move(answer)] {
               boost::system::error_code code;
@@ -26,9 +26,9 @@ class OneAnswer {
                                       code);
               boost::asio::write(socket, boost::asio::buffer(answer), code);
           }) {}
-    ~OneAnswer() { thread_.join(); }
-    OneAnswer(const OneAnswer&) = delete;
-    OneAnswer& operator=(const OneAnswer&) = delete;
+    ~OneShotServer() { thread_.join(); }
+    OneShotServer(const OneShotServer&) = delete;
+    OneShotServer& operator=(const OneShotServer&) = delete;
 
     [[nodiscard]] std::string url() const {
         return fmt::format("http://127.0.0.1:{}/a.snapshot", acceptor_.local_endpoint().port());

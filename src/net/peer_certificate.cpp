@@ -87,13 +87,13 @@ bool matches_host(std::string_view certified, std::string_view dialed) {
 }
 
 /// Why the chain does not verify against the CAs; empty if it does.
-std::string verification_error(const CertificateList& chain, const CertificateList& authorities) {
+std::string verification_error(const CertificateList& chain, const CertificateList& ca_certificates) {
     const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> context(X509_STORE_CTX_new(),
                                                                              X509_STORE_CTX_free);
     if (!context || X509_STORE_CTX_init(context.get(), nullptr, sk_X509_value(chain.get(), 0),
                                         chain.get()) != 1)
         return "out of memory";
-    X509_STORE_CTX_set0_trusted_stack(context.get(), authorities.get());
+    X509_STORE_CTX_set0_trusted_stack(context.get(), ca_certificates.get());
     X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_PARTIAL_CHAIN);
     if (X509_verify_cert(context.get()) == 1) return {};
     return X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get()));
@@ -101,7 +101,7 @@ std::string verification_error(const CertificateList& chain, const CertificateLi
 
 }  // namespace
 
-std::vector<CertificateProblem> check_peer_certificate(const CertificateTexts& texts,
+std::vector<CertificateProblem> check_peer_certificate(const PemBundle& texts,
                                                        std::string_view host) {
     const auto chain = parse_certificates(texts.certificate);
     auto* own = sk_X509_value(chain.get(), 0);
@@ -128,7 +128,7 @@ std::vector<CertificateProblem> check_peer_certificate(const CertificateTexts& t
             "or change --uri",
             fmt::join(hosts, ", "), host)});
     }
-    const auto error = verification_error(chain, parse_certificates(texts.authorities));
+    const auto error = verification_error(chain, parse_certificates(texts.ca_certificates));
     if (!error.empty()) {
         problems.push_back(
             {fmt::format(

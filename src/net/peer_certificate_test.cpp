@@ -8,12 +8,12 @@
 namespace qdrantd::net {
 namespace {
 
-CertificateTexts self_trusted(const CertificateExtensions& extensions, long valid_seconds = 3600) {
+PemBundle self_trusted(const CertificateExtensions& extensions, long valid_seconds = 3600) {
     const auto made = make_certificate("common-name", valid_seconds, extensions);
     return {made.certificate, made.key, made.certificate};
 }
 
-void expect_problem(const CertificateTexts& texts, std::string_view host, std::string_view part,
+void expect_problem(const PemBundle& texts, std::string_view host, std::string_view part,
                     bool fatal) {
     const auto problems = check_peer_certificate(texts, host);
     ASSERT_EQ(problems.size(), 1U) << host << part;
@@ -43,7 +43,7 @@ TEST(PeerCertificate, MustPermitBothRoles) {
 
 TEST(PeerCertificate, VerificationFailuresAreNotFatal) {
     auto texts = self_trusted({});
-    texts.authorities = make_certificate("another").certificate;
+    texts.ca_certificates = make_certificate("another").certificate;
     expect_problem(texts, "", "does not verify against tls.ca_cert", false);
     expect_problem(self_trusted({}, -60), "", "expired", false);
 }

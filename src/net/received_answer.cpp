@@ -11,7 +11,7 @@ namespace qdrantd::net {
 namespace {
 
 std::size_t take_part(char* bytes, std::size_t size, std::size_t count, void* self) {
-    auto& answer = *static_cast<ReceivedAnswer*>(self);
+    auto& answer = *static_cast<ResponseBuffer*>(self);
     const auto total = size * count;
     if (total > answer.bytes_max - answer.body.size()) {
         answer.error = Error{ErrorCode::kInternal,
@@ -23,9 +23,9 @@ std::size_t take_part(char* bytes, std::size_t size, std::size_t count, void* se
 }
 
 int ask_to_go_on(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    auto& answer = *static_cast<ReceivedAnswer*>(self);
-    if (!answer.keep_going) return 0;
-    auto going = answer.keep_going();
+    auto& answer = *static_cast<ResponseBuffer*>(self);
+    if (!answer.check_cancelled) return 0;
+    auto going = answer.check_cancelled();
     if (going.ok()) return 0;
     answer.error = std::move(going).error();
     return 1;
@@ -33,7 +33,7 @@ int ask_to_go_on(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 
 }  // namespace
 
-void receive_into(CURL* curl, ReceivedAnswer& answer) {
+void receive_into(CURL* curl, ResponseBuffer& answer) {
     set_option(curl, CURLOPT_WRITEFUNCTION, take_part);
     set_option(curl, CURLOPT_WRITEDATA, &answer);
     set_option(curl, CURLOPT_NOPROGRESS, 0L);
@@ -41,9 +41,9 @@ void receive_into(CURL* curl, ReceivedAnswer& answer) {
     set_option(curl, CURLOPT_XFERINFODATA, &answer);
 }
 
-HttpAnswer completed_response(CURL* curl, ReceivedAnswer& received) {
+HttpResponse completed_response(CURL* curl, ResponseBuffer& received) {
     constexpr curl_off_t kRetryAfterSecMax = 24L * 60 * 60;
-    HttpAnswer response;
+    HttpResponse response;
     curl_off_t retry_after = 0;  // negative for a date in the past
     static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response.status));
     static_cast<void>(curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The body of an answer that libcurl hands over in parts, within its limit, and why the transfer
 // was ended. How to use: receive_into() before the transfer. Thread safety: one user. Ownership:
-// borrows `keep_going`; both live as long as the transfer.
+// borrows `check_cancelled`; both live as long as the transfer.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +16,15 @@
 
 namespace qdrantd::net {
 
-struct ReceivedAnswer {
+struct ResponseBuffer {
     std::size_t bytes_max;
-    const std::function<Status()>& keep_going;  // may be empty
+    const std::function<Status()>& check_cancelled;  // may be empty
     std::string body;
     std::optional<Error> error;
 };
 
-void receive_into(CURL* curl, ReceivedAnswer& answer);
+void receive_into(CURL* curl, ResponseBuffer& answer);
 /// The response of a transfer that succeeded. Moves the body out of `received`.
-HttpAnswer completed_response(CURL* curl, ReceivedAnswer& received);
+HttpResponse completed_response(CURL* curl, ResponseBuffer& received);
 
 }  // namespace qdrantd::net

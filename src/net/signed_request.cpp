@@ -54,12 +54,12 @@ Result<HeaderList> signed_headers(const SignedRequest& request) {
 SignedSession::SignedSession() : handles_(std::make_unique<HandlePool>()) {}
 SignedSession::~SignedSession() = default;
 
-Result<HttpAnswer> SignedSession::send(const SignedRequest& request,
-                                       const SignedOptions& options) const {
+Result<HttpResponse> SignedSession::send(const SignedRequest& request,
+                                       const SignedRequestOptions& options) const {
     QD_ASSIGN(const auto headers, signed_headers(request));
     const HandlePool::Lease handle(*handles_);
     if (handle.get() == nullptr) return Error{ErrorCode::kUnavailable, "no memory for a request"};
-    ReceivedAnswer received{options.answer_bytes_max, options.keep_going, {}, {}};
+    ResponseBuffer received{options.response_bytes_max, options.check_cancelled, {}, {}};
     auto* curl = handle.get();
     const auto url =
         request.query.empty() ? request.url : fmt::format("{}?{}", request.url, request.query);
@@ -67,7 +67,7 @@ Result<HttpAnswer> SignedSession::send(const SignedRequest& request,
     set_option(curl, CURLOPT_URL, url.c_str());
     set_option(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     set_option(curl, CURLOPT_NOSIGNAL, 1L);
-    set_trust(curl, options.trust);
+    set_tls_options(curl, options.trust);
     set_option(curl, CURLOPT_AWS_SIGV4, signer.c_str());
     set_option(curl, CURLOPT_USERNAME, request.access_key.c_str());
     set_option(curl, CURLOPT_PASSWORD, request.secret_key.c_str());
@@ -92,7 +92,7 @@ Result<HttpAnswer> SignedSession::send(const SignedRequest& request,
         return Error{ErrorCode::kTimeout, fmt::format("{} did not answer in time", host)};
     if (code != CURLE_OK)
         return Error{ErrorCode::kUnavailable,
-                     fmt::format("{}: {}", host, reason_of(code, options.trust))};
+                     fmt::format("{}: {}", host, describe_curl_error(code, options.trust))};
     return completed_response(curl, received);
 }
 

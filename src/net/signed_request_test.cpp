@@ -19,7 +19,7 @@ SignedRequest to(const std::string& url) {
 }
 
 TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
-    OneAnswer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
+    OneShotServer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
     const auto answer = SignedSession().send(to(server.url()), {});
     ASSERT_TRUE(answer.ok()) << describe(answer.error());
     EXPECT_EQ(answer->status, 404);
@@ -33,7 +33,7 @@ TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
 }
 
 TEST(SignedRequestTest, SignsTheSessionTokenAndTheChecksum) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
     auto put = to(server.url());
     put.method = "PUT";
     put.body = "abc";
@@ -52,7 +52,7 @@ TEST(SignedRequestTest, SignsTheSessionTokenAndTheChecksum) {
 }
 
 TEST(SignedRequestTest, ErrorsHaveNoKeys) {
-    OneAnswer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\ncut");
+    OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\ncut");
     const auto answer = SignedSession().send(to(server.url()), {});
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.error().code, ErrorCode::kUnavailable);

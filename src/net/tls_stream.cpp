@@ -63,7 +63,7 @@ asio::awaitable<bool> TlsStream::again(int result) {
     co_return !code;
 }
 
-asio::awaitable<void> TlsStream::give_way() {
+asio::awaitable<void> TlsStream::yield_to_others() {
     steps_ = 0;
     co_await asio::post(socket_.get_executor(), asio::use_awaitable);
 }
@@ -84,7 +84,7 @@ asio::awaitable<Status> TlsStream::handshake() {
 }
 
 asio::awaitable<std::size_t> TlsStream::read_some(char* into, std::size_t most) {
-    if (++steps_ >= kStepsInTurn) co_await give_way();
+    if (++steps_ >= kStepsInTurn) co_await yield_to_others();
     while (!failed_ && socket_.is_open()) {
         ERR_clear_error();
         std::size_t bytes = 0;
@@ -97,7 +97,7 @@ asio::awaitable<std::size_t> TlsStream::read_some(char* into, std::size_t most) 
 
 asio::awaitable<std::size_t> TlsStream::write_some(std::string_view first,
                                                    std::string_view second) {
-    if (++steps_ >= kStepsInTurn) co_await give_way();
+    if (++steps_ >= kStepsInTurn) co_await yield_to_others();
     while (!failed_ && socket_.is_open()) {
         ERR_clear_error();
         // A short head and its body are one record. It is joined anew for another try, since
@@ -118,9 +118,9 @@ asio::awaitable<std::size_t> TlsStream::write_some(std::string_view first,
     co_return 0;
 }
 
-bool TlsStream::has_part() const { return !failed_ && SSL_has_pending(ssl_.get()) == 1; }
+bool TlsStream::has_partial_record() const { return !failed_ && SSL_has_pending(ssl_.get()) == 1; }
 
-void TlsStream::say_end() {
+void TlsStream::send_close_notify() {
     if (failed_ || !socket_.is_open() || SSL_is_init_finished(ssl_.get()) != 1) return;
     ERR_clear_error();
     static_cast<void>(SSL_shutdown(ssl_.get()));

@@ -10,12 +10,12 @@
 namespace qdrantd::p2p {
 
 /// Of one call or message; below what gRPC is told to take.
-inline constexpr std::size_t kBodyMax = (64U << 20) - (64U << 10);
+inline constexpr std::size_t kRequestBytesMax = (64U << 20) - (64U << 10);
 /// Of one answer, which goes in parts where it is large.
-inline constexpr std::size_t kAnswerMax = 256U << 20;
-inline constexpr std::size_t kAnswerPart = 4U << 20;
+inline constexpr std::size_t kResponseBytesMax = 256U << 20;
+inline constexpr std::size_t kResponseChunkBytes = 4U << 20;
 /// Of all answers that wait for one stream; calls are refused beyond it.
-inline constexpr std::size_t kAnswersMax = 512U << 20;
+inline constexpr std::size_t kQueuedResponseBytesMax = 512U << 20;
 /// Calls under way on one stream.
 inline constexpr std::size_t kCallsMax = 4096;
 /// Small ones by which the cluster lives: they go in front of all others, and are never refused for
@@ -33,11 +33,11 @@ constexpr bool is_cancellable(cluster::CallKind kind) {
 inline constexpr std::size_t kWaitingBytesMax = 128U << 20;
 inline constexpr std::size_t kMessagesMax = 4096;
 /// What goes into one frame, unless a single item is larger.
-inline constexpr int kFrameItems = 64;
+inline constexpr int kFrameItemsMax = 64;
 inline constexpr std::size_t kFrameBytes = 1U << 20;
-inline constexpr std::chrono::milliseconds kLongestCall = std::chrono::hours(24);
+inline constexpr std::chrono::milliseconds kCallTimeoutMax = std::chrono::hours(24);
 
 /// How long the calls of a peer that just joined wait while the called peer does not know it yet.
-inline constexpr std::chrono::milliseconds kCallerUnknownMax{2000};
+inline constexpr std::chrono::milliseconds kCallerUnknownWaitMax{2000};
 
 }  // namespace qdrantd::p2p

@@ -24,7 +24,7 @@ std::uint64_t milliseconds_left(Deadline deadline) {
 
 Result<std::string> result_of(internal::CallAnswer& answer) {
     if (answer.error() == 0) return std::move(*answer.mutable_body());
-    auto error = decode_error(error_code_of(answer.error()), std::move(*answer.mutable_text()),
+    auto error = decode_error(error_code_from_wire(answer.error()), std::move(*answer.mutable_text()),
                               answer.reason());
     if (answer.retry_after() > 0) error.retry_after_sec = answer.retry_after() - 1;
     return error;
@@ -38,40 +38,40 @@ CallLink::CallLink(LinkContext context, PeerId peer, PeerUri uri, Opener opener)
       uri_(std::move(uri)),
       uri_text_(uri_.text()),
       opener_(std::move(opener)),
-      heard_at_(SystemClock::instance().now()) {}
+      last_heard_at_(SystemClock::instance().now()) {}
 
-Error CallLink::away() const {
-    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent,
+Error CallLink::unreachable_error() const {
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
                       fmt::format("peer {} at {} cannot be reached: {}", peer_.value, uri_text_,
                                   last_error_.message));
 }
 
-void CallLink::heard() {
-    heard_at_.store(SystemClock::instance().now(), std::memory_order_relaxed);
+void CallLink::on_peer_heard() {
+    last_heard_at_.store(SystemClock::instance().now(), std::memory_order_relaxed);
 }
 
-CallLink::Standing CallLink::standing() const {
+CallLink::MembershipStatus CallLink::membership_status() const {
     const std::lock_guard lock(mutex_);
-    if (stage_ == Stage::kOpen) return Standing::kTaken;
-    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemoved;
-    return removed ? Standing::kRemoved : Standing::kUnknown;
+    if (stage_ == Stage::kOpen) return MembershipStatus::kAccepted;
+    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemovedText;
+    return removed ? MembershipStatus::kRemoved : MembershipStatus::kUnknown;
 }
 
 /// A try that ends within a moment, and is not made all the time.
-bool CallLink::worth_a_try() const {
+bool CallLink::should_retry_now() const {
     if (!failing_) return true;
-    return refuses_ && (stage_ == Stage::kConnecting ||
-                        SystemClock::instance().now() - last_end_ >= context_.options.pause_min);
+    return connection_refused_ && (stage_ == Stage::kConnecting ||
+                        SystemClock::instance().now() - last_end_ >= context_.options.backoff_min);
 }
 
-std::optional<Error> CallLink::cannot_call(cluster::CallKind kind, const std::string& body) const {
+std::optional<Error> CallLink::call_rejection(cluster::CallKind kind, const std::string& body) const {
     if (stage_ == Stage::kClosed) return Error{ErrorCode::kUnavailable, "this peer is stopping"};
-    if (stage_ != Stage::kOpen && !worth_a_try()) return away();
-    if (body.size() > kBodyMax) {
+    if (stage_ != Stage::kOpen && !should_retry_now()) return unreachable_error();
+    if (body.size() > kRequestBytesMax) {
         return Error{ErrorCode::kBadRequest,
                      fmt::format("the request for peer {} has {} bytes, more than the {} that "
                                  "peers send each other",
-                                 peer_.value, body.size(), kBodyMax)};
+                                 peer_.value, body.size(), kRequestBytesMax)};
     }
     const bool full = waiting_.size() >= kCallsMax || call_bytes_ + body.size() > kWaitingBytesMax;
     if (full && !is_urgent(kind)) {
@@ -84,7 +84,7 @@ std::optional<Error> CallLink::cannot_call(cluster::CallKind kind, const std::st
 void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
                     Reply<std::string> reply) {
     Lock lock(mutex_);
-    if (auto why = cannot_call(kind, body)) {
+    if (auto why = call_rejection(kind, body)) {
         lock.unlock();
         reply(std::move(*why));
         return;
@@ -117,10 +117,10 @@ void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
     pump(std::move(lock));
 }
 
-void CallLink::tell(std::string message) {
+void CallLink::send_message(std::string message) {
     Lock lock(mutex_);
-    if (stage_ == Stage::kClosed || (stage_ != Stage::kOpen && !worth_a_try())) return;
-    if (message.size() > kBodyMax || messages_.size() >= kMessagesMax ||
+    if (stage_ == Stage::kClosed || (stage_ != Stage::kOpen && !should_retry_now())) return;
+    if (message.size() > kRequestBytesMax || messages_.size() >= kMessagesMax ||
         message_bytes_ + message.size() > kWaitingBytesMax) {
         static auto& dropped =
             counter("qdrantd_p2p_messages_dropped_total",
@@ -153,7 +153,7 @@ void CallLink::expire(std::uint64_t id) {
 
 void CallLink::dial() {
     const std::lock_guard lock(mutex_);
-    if (dialling_ || (stage_ != Stage::kIdle && stage_ != Stage::kPausing)) return;
+    if (dialling_ || (stage_ != Stage::kIdle && stage_ != Stage::kBackoff)) return;
     dialling_ = true;
     context_.loop.post([self = shared_from_this()] { self->connect(); });
 }
@@ -162,14 +162,14 @@ void CallLink::dial() {
 void CallLink::connect() {
     Lock lock(mutex_);
     dialling_ = false;
-    if (stage_ != Stage::kIdle && stage_ != Stage::kPausing) return;
+    if (stage_ != Stage::kIdle && stage_ != Stage::kBackoff) return;
     if (context_.identity.cluster_id == 0) return;
     auto pass = context_.gate.enter();
     if (!pass) return;
     stage_ = Stage::kConnecting;
     broken_ = false;
     writing_ = true;  // the hello
-    began_ = SystemClock::instance().now();
+    attempt_started_at_ = SystemClock::instance().now();
     const auto attempt = ++attempt_;
     const Route route{context_.identity.cluster_id, context_.identity.peer, peer_};
     stream_ = opener_(uri_, context_.options.dial, context_.loop, route, shared_from_this(),
@@ -196,7 +196,7 @@ void CallLink::fill(internal::CallFrame& frame) {
     std::size_t bytes = 0;
     int items = 0;
     const auto fits = [&](std::size_t next) {
-        if (items == kFrameItems || (items > 0 && bytes + next > kFrameBytes)) return false;
+        if (items == kFrameItemsMax || (items > 0 && bytes + next > kFrameBytes)) return false;
         bytes += next;
         ++items;
         return true;
@@ -239,7 +239,7 @@ void CallLink::fill(internal::CallFrame& frame) {
 
 /// The stream is not held by a pointer that might be the last one to it (call_stream.hpp).
 void CallLink::pump(Lock lock) {
-    if (stage_ == Stage::kIdle || stage_ == Stage::kPausing) {
+    if (stage_ == Stage::kIdle || stage_ == Stage::kBackoff) {
         lock.unlock();
         return dial();
     }
@@ -253,18 +253,18 @@ void CallLink::pump(Lock lock) {
     stream.write();
 }
 
-void CallLink::keep_parts(const internal::CallFrame& frame) {
+void CallLink::collect_chunks(const internal::CallFrame& frame) {
     for (const auto& answer : frame.answers()) {
         if (!answer.more()) continue;
         const std::lock_guard lock(mutex_);
         const auto found = waiting_.find(answer.id());
-        if (found != waiting_.end() && found->second.body.size() < kAnswerMax)
+        if (found != waiting_.end() && found->second.body.size() < kResponseBytesMax)
             found->second.body += answer.body();
     }
 }
 
 void CallLink::on_frame(internal::CallFrame frame) {
-    heard();
+    on_peer_heard();
     if (frame.has_hello()) {
         Lock lock(mutex_);
         if (stage_ != Stage::kConnecting) return;
@@ -274,8 +274,8 @@ void CallLink::on_frame(internal::CallFrame frame) {
         failing_ = false;
         outage_.end();
         unknown_since_.reset();
-        failures_in_row_ = 0;
-        refuses_ = false;
+        consecutive_failures_ = 0;
+        connection_refused_ = false;
         pump(std::move(lock));
         return;
     }
@@ -332,11 +332,11 @@ std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
     return replies;
 }
 
-bool CallLink::joined_lately(const Error& refusal) {
-    if (refusal.reason != ErrorReason::kCallerUnknown) return false;
+bool CallLink::is_join_race(const Error& rejection) {
+    if (rejection.reason != ErrorReason::kCallerUnknownText) return false;
     const auto now = SystemClock::instance().now();
     if (!unknown_since_) unknown_since_ = now;
-    return now - *unknown_since_ < kCallerUnknownMax;
+    return now - *unknown_since_ < kCallerUnknownWaitMax;
 }
 
 /// On the loop.
@@ -345,29 +345,29 @@ void CallLink::on_ended(Error error) {
     stream_.reset();
     if (stage_ == Stage::kClosed) return;
     const bool was_open = stage_ == Stage::kBroken;
-    const bool waits = !was_open && joined_lately(error);
-    stage_ = Stage::kPausing;
+    const bool waits = !was_open && is_join_race(error);
+    stage_ = Stage::kBackoff;
     last_error_ = std::move(error);
     last_end_ = SystemClock::instance().now();
-    const auto level = outage_.lasts(last_end_) ? LogLevel::kWarn : LogLevel::kDebug;
+    const auto level = outage_.should_warn(last_end_) ? LogLevel::kWarn : LogLevel::kDebug;
     log_at(level, "p2p", was_open ? "stream of calls broke" : "calls do not reach peer",
            "peer={} uri={} error={:?}", peer_.value, uri_text_, last_error_.message);
     failing_ = !was_open && !waits;
-    refuses_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
-    refused_at_ = began_;  // a sign of life may have come since
+    connection_refused_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
+    refused_at_ = attempt_started_at_;  // a sign of life may have come since
     auto replies = take_replies(was_open || waits);
     // Those that are told now were sent where the stream was open.
     const auto why = was_open ? Error{ErrorCode::kUnavailable,
                                       fmt::format("the connection to peer {} at {} broke: {}",
                                                   peer_.value, uri_text_, last_error_.message)}
-                              : away();
-    const bool gone = refuses_;
+                              : unreachable_error();
+    const bool on_connection_refused = connection_refused_;
     const auto attempt = attempt_;
     const auto pause = was_open ? Duration::zero()
-                       : waits  ? context_.options.pause_min
-                                : context_.pause_after(failures_in_row_++);
+                       : waits  ? context_.options.backoff_min
+                                : context_.backoff_after(consecutive_failures_++);
     lock.unlock();
-    if (gone) context_.options.gone(peer_);
+    if (on_connection_refused) context_.options.on_connection_refused(peer_);
     for (auto& reply : replies)
         reply(why);
     context_.loop.after(pause, [weak = weak_from_this(), attempt] {

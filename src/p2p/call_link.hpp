@@ -3,7 +3,7 @@
 // that carries both. A broken stream is opened again at once, then with pauses; calls under way
 // when it broke are answered kUnavailable. While a peer is away calls are refused at once, unless
 // a try to reach it is quick: its port refused the last one. A peer that does not know this one as
-// a member yet will in a moment: calls wait for that, for kCallerUnknownMax.
+// a member yet will in a moment: calls wait for that, for kCallerUnknownWaitMax.
 //
 //   idle, pausing --dial--> connecting --accepted--> open --broken--> broken
 //     connecting, broken --stream ended--> pausing
@@ -40,30 +40,30 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
 
     void call(cluster::CallKind kind, std::string body, Deadline deadline,
               Reply<std::string> reply);
-    void tell(std::string message);
+    void send_message(std::string message);
     /// Not where it has given a sign of life since: it has just been started.
-    [[nodiscard]] bool refuses() const {
-        return refuses_.load() && heard_at() <= refused_at_.load();
+    [[nodiscard]] bool connection_refused() const {
+        return connection_refused_.load() && last_heard_at() <= refused_at_.load();
     }
     /// When the peer gave its last sign of life, as far as this link was told; at first its making.
-    [[nodiscard]] TimePoint heard_at() const { return heard_at_.load(std::memory_order_relaxed); }
-    void heard();
+    [[nodiscard]] TimePoint last_heard_at() const { return last_heard_at_.load(std::memory_order_relaxed); }
+    void on_peer_heard();
     /// What became of the last try to open a stream.
-    enum class Standing : std::uint8_t { kUnknown, kTaken, kRemoved };
-    [[nodiscard]] Standing standing() const;
+    enum class MembershipStatus : std::uint8_t { kUnknown, kAccepted, kRemoved };
+    [[nodiscard]] MembershipStatus membership_status() const;
     /// Dials, unless it is at it or done: the peer is thought to be there.
     void dial();
     /// Ends the stream and answers all; nothing is sent any more. On the loop.
     void close();
 
-    void keep_parts(const internal::CallFrame& frame) override;
+    void collect_chunks(const internal::CallFrame& frame) override;
     void on_frame(internal::CallFrame frame) override;
     void on_written(bool ok) override;
     void on_broken() override;
     void on_ended(Error error) override;  // on the loop
 
   private:
-    enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kBroken, kPausing, kClosed };
+    enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kBroken, kBackoff, kClosed };
     using Lock = std::unique_lock<std::mutex>;
     using OnCancel = std::stop_callback<std::function<void()>>;
     struct Waiting {
@@ -80,10 +80,10 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
         std::string body;
     };
 
-    [[nodiscard]] std::optional<Error> cannot_call(cluster::CallKind kind,
+    [[nodiscard]] std::optional<Error> call_rejection(cluster::CallKind kind,
                                                    const std::string& body) const;
-    [[nodiscard]] bool worth_a_try() const;
-    [[nodiscard]] Error away() const;
+    [[nodiscard]] bool should_retry_now() const;
+    [[nodiscard]] Error unreachable_error() const;
     /// Writes what waits, unless a write is under way; releases the lock.
     void pump(Lock lock);
     void fill(internal::CallFrame& frame);
@@ -93,15 +93,15 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     /// Forgets what waits, unless it was not sent yet and is to be kept.
     std::vector<Reply<std::string>> take_replies(bool keep_unsent);
     /// This peer joined a moment ago, and the refusal says that the other one has yet to learn it.
-    bool joined_lately(const Error& refusal);
+    bool is_join_race(const Error& rejection);
 
     const LinkContext context_;
     const PeerId peer_;
     const PeerUri uri_;
     const std::string uri_text_;
     const Opener opener_;
-    std::atomic<bool> refuses_{false};
-    std::atomic<TimePoint> heard_at_;
+    std::atomic<bool> connection_refused_{false};
+    std::atomic<TimePoint> last_heard_at_;
     std::atomic<TimePoint> refused_at_{TimePoint{}};
 
     mutable std::mutex mutex_;  // guards what follows
@@ -111,7 +111,7 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     bool writing_ = false;
     bool failing_ = false;  // since the last stream that was accepted
     Error last_error_;      // why the last stream ended
-    TimePoint began_{};     // the last try
+    TimePoint attempt_started_at_{};     // the last try
     TimePoint last_end_{};
     std::optional<TimePoint> unknown_since_;  // until a stream is accepted
     std::uint64_t next_id_ = 1;
@@ -123,8 +123,8 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     std::size_t message_bytes_ = 0;
     std::shared_ptr<CallStream> stream_;
     std::uint64_t attempt_ = 0;
-    unsigned failures_in_row_ = 0;
-    Outage outage_;
+    unsigned consecutive_failures_ = 0;
+    OutageTracker outage_;
 };
 
 }  // namespace qdrantd::p2p

@@ -44,7 +44,7 @@ class AnswerBox : public std::enable_shared_from_this<AnswerBox> {
     /// stream, and go on: the calls may be waiting for them.
     [[nodiscard]] bool is_overloaded() {
         const std::lock_guard lock(mutex_);
-        return waiting_bytes_ >= kAnswersMax || under_way_ >= kCallsMax;
+        return waiting_bytes_ >= kQueuedResponseBytesMax || under_way_ >= kCallsMax;
     }
     void finish(grpc::Status status);
 
@@ -88,7 +88,7 @@ class AnswerBox : public std::enable_shared_from_this<AnswerBox> {
 
 class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, internal::CallFrame> {
   public:
-    CallReactor(Incoming& incoming, grpc::CallbackServerContext* context)
+    CallReactor(InboundContext& incoming, grpc::CallbackServerContext* context)
         : incoming_(incoming),
           context_(context),
           box_(std::make_shared<AnswerBox>(incoming.options, this)) {
@@ -102,7 +102,7 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
 
     void OnReadDone(bool ok) override {
         if (!ok) return box_->finish(grpc::Status::OK);
-        if (auto status = take(); !status.ok()) return refuse(status.error());
+        if (auto status = on_message(); !status.ok()) return refuse(status.error());
         box_->read_on();
     }
     void OnCancel() override { box_->finish(grpc::Status::CANCELLED); }
@@ -129,20 +129,20 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
         box_->finish(to_grpc(error));
     }
 
-    Status take() {
+    Status on_message() {
         QD_TRY(check_address(incoming_, in_.address()));
         const PeerId sender(in_.address().from());
         // A new member is known here a moment later: it tries again.
-        if (incoming_.handler.standing(sender) != Standing::kMember) {
+        if (incoming_.handler.membership_status(sender) != MembershipStatus::kMember) {
             return make_error(
-                ErrorCode::kUnavailable, ErrorReason::kCallerUnknown,
+                ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText,
                 fmt::format("peer {} is not known as a member of the cluster", sender.value));
         }
         if (sender_ == PeerId()) return greet(sender);
-        if (sender != sender_) return wrong_input("another sender on the same stream");
-        if (in_.has_hello()) return wrong_input("a second hello");
+        if (sender != sender_) return bad_input_error("another sender on the same stream");
+        if (in_.has_hello()) return bad_input_error("a second hello");
         for (auto& message : *in_.mutable_messages())
-            incoming_.calls->take(sender_, std::move(message));
+            incoming_.calls->on_message(sender_, std::move(message));
         const bool overloaded = in_.calls_size() > 0 && box_->is_overloaded();
         for (auto& call : *in_.mutable_calls()) {
             const auto kind = static_cast<cluster::CallKind>(call.kind());
@@ -161,7 +161,7 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
             auto deadline = call.left_ms() == 0
                                 ? Deadline::never()
                                 : Deadline::after(std::chrono::milliseconds(std::min<std::uint64_t>(
-                                      call.left_ms(), kLongestCall.count())));
+                                      call.left_ms(), kCallTimeoutMax.count())));
             if (is_cancellable(kind))
                 deadline = deadline.cancelled_by(box_->make_cancellable(call.id()));
             incoming_.calls->handle(sender_, kind, std::move(*call.mutable_body()), deadline,
@@ -171,18 +171,18 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
     }
 
     Status greet(PeerId sender) {
-        if (!in_.has_hello()) return wrong_input("the first frame carries no hello");
+        if (!in_.has_hello()) return bad_input_error("the first frame carries no hello");
         QD_TRY(check_protocol(in_.hello().protocol()));
         if (incoming_.calls == nullptr) return refused("this peer takes no calls");
         sender_ = sender;
         box_->set_sender(sender);
         incoming_.call_streams.add(sender, context_);
-        incoming_.handler.heard(sender);
+        incoming_.handler.on_peer_heard(sender);
         box_->greet();
         return {};
     }
 
-    Incoming& incoming_;
+    InboundContext& incoming_;
     grpc::CallbackServerContext* const context_;
     const std::shared_ptr<AnswerBox> box_;
     internal::CallFrame in_;
@@ -212,12 +212,12 @@ void AnswerBox::cancel(std::uint64_t id) {
 }
 
 void AnswerBox::answer(std::uint64_t id, Result<std::string> result) {
-    if (result.ok() && result->size() > kAnswerMax) {
+    if (result.ok() && result->size() > kResponseBytesMax) {
         result =
             Error{ErrorCode::kBadRequest,
                   fmt::format("the answer of peer {} has {} bytes, more than the {} that peers "
                               "send each other; ask for less at a time",
-                              self_.value, result->size(), kAnswerMax)};
+                              self_.value, result->size(), kResponseBytesMax)};
     }
     internal::CallAnswer answer;
     answer.set_id(id);
@@ -225,7 +225,7 @@ void AnswerBox::answer(std::uint64_t id, Result<std::string> result) {
         answer.set_body(std::move(*result));
     } else {
         const auto& error = result.error();
-        answer.set_error(wire_number(error.code));
+        answer.set_error(error_code_to_wire(error.code));
         auto wire = encode_error(error);
         answer.set_text(std::move(wire.text));
         answer.set_reason(std::move(wire.reason));
@@ -246,7 +246,7 @@ void AnswerBox::greet() {
     writing_ = true;
     auto& frame = reactor_->out();
     begin(frame);
-    frame.mutable_hello()->set_protocol(kProtocol);
+    frame.mutable_hello()->set_protocol(kProtocolVersion);
     auto* reactor = reactor_;
     lock.unlock();
     reactor->write();
@@ -256,7 +256,7 @@ void AnswerBox::greet() {
 /// holds one in part at a time.
 const internal::CallAnswer& AnswerBox::next_answer() {
     while (in_parts_ && waiting_.front().sent == 0 &&
-           waiting_.front().answer.body().size() > kAnswerPart) {
+           waiting_.front().answer.body().size() > kResponseChunkBytes) {
         waiting_.push_back(std::move(waiting_.front()));
         waiting_.pop_front();
     }
@@ -267,7 +267,7 @@ void AnswerBox::take_next(internal::CallFrame& frame) {
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
     const auto& body = next.answer.body();
-    const auto bytes = std::min(body.size() - next.sent, kAnswerPart);
+    const auto bytes = std::min(body.size() - next.sent, kResponseChunkBytes);
     if (next.sent + bytes == body.size()) waiting_bytes_ -= body.size();
     if (bytes == body.size()) {
         frame.mutable_answers()->Add(std::move(next.answer));
@@ -289,7 +289,7 @@ void AnswerBox::pump(std::unique_lock<std::mutex> lock) {
     if (writing_ || reactor == nullptr) return;
     internal::CallFrame* frame = nullptr;
     std::size_t bytes = 0;
-    while (!waiting_.empty() && (frame == nullptr || frame->answers_size() < kFrameItems)) {
+    while (!waiting_.empty() && (frame == nullptr || frame->answers_size() < kFrameItemsMax)) {
         const auto next = next_answer().body().size();
         if (frame != nullptr && bytes + next > kFrameBytes) break;
         if (frame == nullptr) begin(*(frame = &reactor->out()));
@@ -332,7 +332,7 @@ void AnswerBox::finish(grpc::Status status) {
 
 class CallService final : public internal::Calls::CallbackService {
   public:
-    explicit CallService(Incoming& incoming) : incoming_(incoming) {}
+    explicit CallService(InboundContext& incoming) : incoming_(incoming) {}
 
     grpc::ServerBidiReactor<internal::CallFrame, internal::CallFrame>* Exchange(
         grpc::CallbackServerContext* context) override {
@@ -340,12 +340,12 @@ class CallService final : public internal::Calls::CallbackService {
     }
 
   private:
-    Incoming& incoming_;
+    InboundContext& incoming_;
 };
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> make_call_service(Incoming& incoming) {
+std::unique_ptr<grpc::Service> make_call_service(InboundContext& incoming) {
     return std::make_unique<CallService>(incoming);
 }
 

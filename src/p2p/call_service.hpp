@@ -15,6 +15,6 @@
 
 namespace qdrantd::p2p {
 
-std::unique_ptr<grpc::Service> make_call_service(Incoming& incoming);
+std::unique_ptr<grpc::Service> make_call_service(InboundContext& incoming);
 
 }  // namespace qdrantd::p2p

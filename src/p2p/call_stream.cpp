@@ -30,7 +30,7 @@ class GrpcCallStream final
           stub_(internal::Calls::NewStub(make_channel(uri, options))),
           owner_(std::move(owner)),
           pass_(std::move(pass)) {
-        add_key(options.api_key, context_);
+        add_api_key(options.api_key, context_);
     }
 
     void start() {
@@ -38,7 +38,7 @@ class GrpcCallStream final
         stub_->async()->Exchange(&context_, this);
         AddHold();
         address(out_);
-        out_.mutable_hello()->set_protocol(kProtocol);
+        out_.mutable_hello()->set_protocol(kProtocolVersion);
         StartWrite(&out_);
         StartRead(&in_);
         StartCall();
@@ -78,7 +78,7 @@ class GrpcCallStream final
             StartRead(&in_);  // ends with the stream
             return;
         }
-        owner_->keep_parts(frame);
+        owner_->collect_chunks(frame);
         StartRead(&in_);
         owner_->on_frame(std::move(frame));
     }

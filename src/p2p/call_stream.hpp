@@ -19,7 +19,7 @@ class CallStreamOwner {
   public:
     virtual ~CallStreamOwner() = default;
     /// Comes before on_frame() with the same frame, and returns before the next frame comes.
-    virtual void keep_parts(const internal::CallFrame& frame) = 0;
+    virtual void collect_chunks(const internal::CallFrame& frame) = 0;
     /// `frame` may be emptied. The next one may come before this returns.
     virtual void on_frame(internal::CallFrame frame) = 0;
     virtual void on_written(bool ok) = 0;

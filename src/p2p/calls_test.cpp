@@ -45,7 +45,7 @@ class Callee final : public cluster::PeerCallHandler {
         held_.push_back({kind, std::move(body), deadline, std::move(reply)});
         changed_.notify_all();
     }
-    void take(PeerId from, std::string message) override {
+    void on_message(PeerId from, std::string message) override {
         EXPECT_EQ(from, kA);
         const std::lock_guard lock(mutex_);
         messages_.push_back(std::move(message));
@@ -86,9 +86,9 @@ class CallsTest : public ::testing::Test {
         door_.reset();
         door_ = start_server(inbox_, kB, port, {}, &callee_);
     }
-    Expected<std::string> call(std::string body, Deadline deadline = Deadline::after(kPatience),
+    ReplyWaiter<std::string> call(std::string body, Deadline deadline = Deadline::after(kPatience),
                                CallKind kind = CallKind::kQuery) {
-        Expected<std::string> answer;
+        ReplyWaiter<std::string> answer;
         calls_.call(kB, kind, std::move(body), deadline, answer.reply());
         return answer;
     }
@@ -135,7 +135,7 @@ TEST_F(CallsTest, CancellationReachesReadsButNotWrites) {
 }
 
 TEST_F(CallsTest, EachAnswerFindsItsCall) {
-    std::vector<Expected<std::string>> answers;
+    std::vector<ReplyWaiter<std::string>> answers;
     for (int i = 0; i < 500; ++i)
         answers.push_back(call(fmt::format(
             "echo {} {}", i, std::string(static_cast<std::size_t>(i % 7) * 1000, 'y'))));
@@ -186,7 +186,7 @@ TEST_F(CallsTest, ACallEndsAtItsDeadline) {
 TEST_F(CallsTest, MessagesKeepTheirOrder) {
     ASSERT_TRUE(call("echo open").wait().ok());
     for (int i = 0; i < 1000; ++i)
-        calls_.tell(kB, std::to_string(i));
+        calls_.send_message(kB, std::to_string(i));
     const auto messages = callee_.wait_messages(1000);
     for (int i = 0; i < 1000; ++i)
         EXPECT_EQ(messages[static_cast<std::size_t>(i)], std::to_string(i));
@@ -194,16 +194,16 @@ TEST_F(CallsTest, MessagesKeepTheirOrder) {
 
 TEST_F(CallsTest, LargeBodiesAreBounded) {
     ASSERT_TRUE(call("echo open").wait().ok());
-    EXPECT_EQ(call(std::string(kBodyMax + 1, 'x')).wait().error().code, ErrorCode::kBadRequest);
-    const auto refused = call(fmt::format("size {}", kAnswerMax + 1)).wait();
+    EXPECT_EQ(call(std::string(kRequestBytesMax + 1, 'x')).wait().error().code, ErrorCode::kBadRequest);
+    const auto refused = call(fmt::format("size {}", kResponseBytesMax + 1)).wait();
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
     // A large one in parts, and small ones between them.
-    auto large = call(fmt::format("size {}", 2 * kBodyMax));
+    auto large = call(fmt::format("size {}", 2 * kRequestBytesMax));
     EXPECT_EQ(*call("echo small").wait(), "echo small");
-    EXPECT_TRUE(*large.wait() == text_of(2 * kBodyMax));
+    EXPECT_TRUE(*large.wait() == text_of(2 * kRequestBytesMax));
     // More than may wait on the stream: reading stops meanwhile.
-    std::vector<Expected<std::string>> answers;
+    std::vector<ReplyWaiter<std::string>> answers;
     for (int i = 0; i < 20; ++i)
         answers.push_back(call(fmt::format("size {}", 10U << 20)));
     for (auto& answer : answers)
@@ -219,9 +219,9 @@ TEST_F(CallsTest, ABrokenStreamAnswersAllAndIsOpenedAgain) {
     ASSERT_FALSE(broken.ok());
     EXPECT_EQ(broken.error().code, ErrorCode::kUnavailable);
     const auto end = Deadline::after(kPatience);
-    while (!calls_.refuses(kB) && !end.passed())
+    while (!calls_.connection_refused(kB) && !end.passed())
         std::this_thread::yield();
-    EXPECT_TRUE(calls_.refuses(kB));
+    EXPECT_TRUE(calls_.connection_refused(kB));
     // Nobody waits for a process that is gone.
     int slow = 0;  // on a busy machine one may be
     for (int i = 0; i < 20; ++i) {
@@ -232,14 +232,14 @@ TEST_F(CallsTest, ABrokenStreamAnswersAllAndIsOpenedAgain) {
     EXPECT_LE(slow, 2);
     open_door(port);
     EXPECT_TRUE(call_in_the_end("echo back").ok());
-    EXPECT_FALSE(calls_.refuses(kB));
+    EXPECT_FALSE(calls_.connection_refused(kB));
 }
 
 TEST_F(CallsTest, APeerThatIsHeardIsDialledAtOnce) {
     ASSERT_TRUE(call("echo open").wait().ok());
     const auto port = door_->port();
     door_->stop();
-    while (!calls_.refuses(kB))
+    while (!calls_.connection_refused(kB))
         std::this_thread::yield();
     open_door(port);
     // A try that was under way may still fail.
@@ -256,14 +256,14 @@ TEST_F(CallsTest, APeerThatConsensusReachesIsDialledAtOnce) {
     const auto port = door_->port();
     door_->stop();
     auto options = CallsTest::options();
-    options.pause_min = options.pause_max = 10 * kPatience;
+    options.backoff_min = options.backoff_max = 10 * kPatience;
     channels_->stop();
     channels_ = Channels::make(std::move(options));
     channels_->set_identity({kA, kCluster, "http://127.0.0.1:1/"});
     channels_->set_peers({{kB, uri_of(port)}});
     auto& calls = channels_->peer_calls();
     const auto end = Deadline::after(kPatience);
-    while (!calls.refuses(kB) && !end.passed())
+    while (!calls.connection_refused(kB) && !end.passed())
         std::this_thread::yield();
     open_door(port);
     raft::Message message;
@@ -271,10 +271,10 @@ TEST_F(CallsTest, APeerThatConsensusReachesIsDialledAtOnce) {
     message.to = kB;
     channels_->send(message);
     ASSERT_TRUE(inbox_.wait_messages(1));
-    EXPECT_FALSE(calls.refuses(kB));
+    EXPECT_FALSE(calls.connection_refused(kB));
     Result<std::string> answer = std::string();
     do {
-        Expected<std::string> asked;
+        ReplyWaiter<std::string> asked;
         calls.call(kB, CallKind::kQuery, "echo back", end, asked.reply());
         answer = asked.wait();
     } while (!answer.ok() && !end.passed());
@@ -285,53 +285,53 @@ TEST_F(CallsTest, SilenceIsNotWaitedForAgain) {
     const SilentPort silent;
     auto options = CallsTest::options();
     options.dial.connection_timeout = std::chrono::milliseconds(100);
-    options.pause_min = options.pause_max = kPatience;
+    options.backoff_min = options.backoff_max = kPatience;
     const auto channels = Channels::make(std::move(options));
     channels->set_identity({kA, kCluster, "http://127.0.0.1:1/"});
     channels->set_peers({{kB, uri_of(silent.port())}});
     for (int i = 0; i < 5; ++i) {
-        Expected<std::string> answer;
+        ReplyWaiter<std::string> answer;
         channels->peer_calls().call(kB, CallKind::kQuery, "x", Deadline::never(), answer.reply());
         EXPECT_EQ(answer.wait().error().code, ErrorCode::kUnavailable);
     }
-    EXPECT_FALSE(channels->peer_calls().refuses(kB));
+    EXPECT_FALSE(channels->peer_calls().connection_refused(kB));
     channels->stop();
 }
 
 TEST_F(CallsTest, StrangersAreRefused) {
-    const auto refusal = [&](const consensus::Identity& self, PeerId to) {
+    const auto rejection = [&](const consensus::Identity& self, PeerId to) {
         const auto channels = Channels::make(options());
         channels->set_identity(self);
         channels->set_peers({{to, uri_of(door_->port())}});
-        Expected<std::string> answer;
+        ReplyWaiter<std::string> answer;
         channels->peer_calls().call(to, CallKind::kQuery, "echo", Deadline::after(kPatience),
                                     answer.reply());
         auto result = answer.wait();
         channels->stop();
         return result.ok() ? "taken" : result.error().message;
     };
-    EXPECT_NE(refusal({kA, kCluster + 1, ""}, kB).find("another cluster"), std::string::npos);
-    EXPECT_NE(refusal({kA, kCluster, ""}, PeerId(3)).find("not peer 3"), std::string::npos);
-    inbox_.set_standing(PeerId(4), Standing::kRemoved);
-    EXPECT_NE(refusal({PeerId(4), kCluster, ""}, kB).find("removed"), std::string::npos);
-    Expected<std::string> answer;
+    EXPECT_NE(rejection({kA, kCluster + 1, ""}, kB).find("another cluster"), std::string::npos);
+    EXPECT_NE(rejection({kA, kCluster, ""}, PeerId(3)).find("not peer 3"), std::string::npos);
+    inbox_.set_membership_status(PeerId(4), MembershipStatus::kRemoved);
+    EXPECT_NE(rejection({PeerId(4), kCluster, ""}, kB).find("removed"), std::string::npos);
+    ReplyWaiter<std::string> answer;
     calls_.call(PeerId(9), CallKind::kQuery, "x", Deadline::never(), answer.reply());
     EXPECT_EQ(answer.wait().error().code, ErrorCode::kUnavailable);
 }
 
 TEST_F(CallsTest, OnlyMembersAreServed) {
-    inbox_.set_standing(kA, Standing::kUnknown);
+    inbox_.set_membership_status(kA, MembershipStatus::kUnknown);
     const auto refused = call("echo x").wait();
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
     EXPECT_NE(refused.error().message.find("not known as a member"), std::string::npos)
         << refused.error().message;
-    EXPECT_FALSE(calls_.refuses(kB)) << "it runs";
+    EXPECT_FALSE(calls_.connection_refused(kB)) << "it runs";
     // It is dialled again until it knows the caller.
-    inbox_.set_standing(kA, Standing::kMember);
+    inbox_.set_membership_status(kA, MembershipStatus::kMember);
     ASSERT_TRUE(call_in_the_end("echo x").ok());
     // One that is a member no more is not served on the stream it has.
-    inbox_.set_standing(kA, Standing::kUnknown);
+    inbox_.set_membership_status(kA, MembershipStatus::kUnknown);
     EXPECT_FALSE(call("echo x").wait().ok());
 }
 
@@ -374,14 +374,14 @@ class CallLinkTest : public ::testing::Test {
         EXPECT_TRUE(come);
         return come ? streams_[number - 1] : std::make_shared<FakeStream>();
     }
-    Expected<std::string> call() {
-        Expected<std::string> answer;
+    ReplyWaiter<std::string> call() {
+        ReplyWaiter<std::string> answer;
         link_->call(CallKind::kQuery, "x", Deadline::never(), answer.reply());
         return answer;
     }
     static internal::CallFrame hello() {
         internal::CallFrame frame;
-        frame.mutable_hello()->set_protocol(kProtocol);
+        frame.mutable_hello()->set_protocol(kProtocolVersion);
         return frame;
     }
 
@@ -431,7 +431,7 @@ TEST_F(CallLinkTest, AStreamWhoseEndIsToldBeforeItsHelloIsNotWrittenTo) {
 
 TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
     const auto unknown =
-        make_error(ErrorCode::kUnavailable, ErrorReason::kCallerUnknown, "who is peer 1?");
+        make_error(ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText, "who is peer 1?");
     auto first = call();
     wait_stream(1);
     loop_.post([&] { link_->on_ended(unknown); });
@@ -450,7 +450,7 @@ TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
     auto third = call();
     for (std::size_t number = 3; third.answers() == 0; ++number) {
         wait_stream(number);
-        Expected<bool> told;
+        ReplyWaiter<bool> told;
         loop_.post([&, reply = told.reply()]() mutable {
             link_->on_ended(unknown);
             reply(true);
@@ -459,7 +459,7 @@ TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
     }
     EXPECT_EQ(third.wait().error().code, ErrorCode::kUnavailable);
     const auto unsent = call().wait().error();
-    EXPECT_EQ(unsent.reason, ErrorReason::kNotSent);
+    EXPECT_EQ(unsent.reason, ErrorReason::kNotSentText);
     EXPECT_NE(unsent.message.find(unknown.message), std::string::npos);
 }
 
@@ -468,11 +468,11 @@ TEST_F(CallLinkTest, LearnsFromTheReasonThatThisPeerWasRemoved) {
     wait_stream(1);
     loop_.post([this] {
         link_->on_ended(
-            make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved, ""));
+            make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText, ""));
     });
-    EXPECT_EQ(first.wait().error().reason, ErrorReason::kNotSent);
-    EXPECT_EQ(link_->standing(), CallLink::Standing::kRemoved);
-    EXPECT_FALSE(link_->refuses());
+    EXPECT_EQ(first.wait().error().reason, ErrorReason::kNotSentText);
+    EXPECT_EQ(link_->membership_status(), CallLink::MembershipStatus::kRemoved);
+    EXPECT_FALSE(link_->connection_refused());
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
     void introduce(PeerId peer, const std::string& uri) override;
     void redirect(PeerId peer, const std::string& uri) override;
     void send(raft::Message message) override;
-    void report_of(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) override;
+    void request_report(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) override;
     void wait_applied(PeerId peer, std::uint64_t index, Deadline deadline,
                       Reply<std::uint64_t> reply) override;
     [[nodiscard]] std::map<std::string, consensus::SendFailure> send_failures() const override;
@@ -45,14 +45,14 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
 
     void call(PeerId to, cluster::CallKind kind, std::string body, Deadline deadline,
               Reply<std::string> reply) override;
-    void tell(PeerId to, std::string message) override;
-    [[nodiscard]] bool refuses(PeerId peer) const override;
-    [[nodiscard]] bool silent(PeerId peer) const override;
-    [[nodiscard]] bool says_removed() const override;
+    void send_message(PeerId to, std::string message) override;
+    [[nodiscard]] bool connection_refused(PeerId peer) const override;
+    [[nodiscard]] bool unresponsive(PeerId peer) const override;
+    [[nodiscard]] bool rejected_as_removed() const override;
 
   private:
     struct Way {
-        std::shared_ptr<Link> link;
+        std::shared_ptr<RaftLink> link;
         std::shared_ptr<CallLink> calls;
         bool guest = false;
     };
@@ -87,8 +87,8 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
 GrpcChannels::Way GrpcChannels::make_way(PeerId peer, const PeerUri& uri, bool guest) {
     const LinkContext context{options_, loop_, gate_, calls_, random_, identity_};
     // Whom consensus reaches takes calls, too: no pause after a failure is waited for.
-    const auto reached = [this, peer] { wake(peer); };
-    Way way{std::make_shared<Link>(context, peer, uri, reached),
+    const auto on_connected = [this, peer] { wake(peer); };
+    Way way{std::make_shared<RaftLink>(context, peer, uri, on_connected),
             std::make_shared<CallLink>(context, peer, uri), guest};
     // Members are reached before there is something to ask them.
     if (!guest) way.calls->dial();
@@ -124,7 +124,7 @@ void GrpcChannels::set_identity(const consensus::Identity& self) {
             way.calls->dial();
             // A follower has nothing to send until it misses its leader, which does not find it
             // where its address changed unnoticed.
-            if (options_.dial.composed_uri) way.link->dial();
+            if (options_.dial.uri_is_inferred) way.link->dial();
         }
     });
     close_ways(std::move(obsolete));
@@ -137,9 +137,9 @@ void GrpcChannels::set_peers(const std::map<PeerId, std::string>& uris) {
         if (table->stopped) return;
         auto& ways = table->ways;
         for (auto way = ways.begin(); way != ways.end();) {
-            const bool gone = !way->second.guest && !uris.contains(way->first);
-            if (gone) obsolete.push_back(std::move(way->second));
-            way = gone ? ways.erase(way) : std::next(way);
+            const bool on_connection_refused = !way->second.guest && !uris.contains(way->first);
+            if (on_connection_refused) obsolete.push_back(std::move(way->second));
+            way = on_connection_refused ? ways.erase(way) : std::next(way);
         }
         for (const auto& [peer, text] : uris) {
             if (peer == table->self) continue;
@@ -203,7 +203,7 @@ void GrpcChannels::redirect(PeerId peer, const std::string& text) {
 }
 
 void GrpcChannels::send(raft::Message message) {
-    std::shared_ptr<Link> link;
+    std::shared_ptr<RaftLink> link;
     {
         const auto table = table_.read();
         const auto way = table->ways.find(message.to);
@@ -227,13 +227,13 @@ void GrpcChannels::call(PeerId to, cluster::CallKind kind, std::string body, Dea
                 fmt::format("the address of peer {} is not known", to.value)});
 }
 
-void GrpcChannels::tell(PeerId to, std::string message) {
-    if (const auto link = call_link(to)) link->tell(std::move(message));
+void GrpcChannels::send_message(PeerId to, std::string message) {
+    if (const auto link = call_link(to)) link->send_message(std::move(message));
 }
 
-bool GrpcChannels::refuses(PeerId peer) const {
+bool GrpcChannels::connection_refused(PeerId peer) const {
     const auto link = call_link(peer);
-    return link && link->refuses();
+    return link && link->connection_refused();
 }
 
 /// On the loop. Asked beside the stream of calls, where a large answer may be on its way.
@@ -245,8 +245,8 @@ void GrpcChannels::pulse() {
         const auto table = table_.read();
         for (const auto& [peer, way] : table->ways) {
             if (way.guest) continue;
-            if (stood_still) way.calls->heard();
-            if (now - way.calls->heard_at() >= kPulse) quiet.emplace_back(peer, way.calls);
+            if (stood_still) way.calls->on_peer_heard();
+            if (now - way.calls->last_heard_at() >= kPulse) quiet.emplace_back(peer, way.calls);
         }
     }
     for (const auto& [peer, link] : quiet) {
@@ -255,7 +255,7 @@ void GrpcChannels::pulse() {
                          // A refusal is a sign of life, too.
                          const bool came =
                              answer.ok() || answer.error().code == ErrorCode::kPreconditionFailed;
-                         if (came) link->heard();
+                         if (came) link->on_peer_heard();
                      });
     }
     watch_removal();
@@ -265,7 +265,7 @@ void GrpcChannels::pulse() {
 /// On the loop. Told once, and not for the moment in which one member has yet to learn that this
 /// peer was taken in again.
 void GrpcChannels::watch_removal() {
-    if (!says_removed()) {
+    if (!rejected_as_removed()) {
         removed_pulses_ = 0;
     } else if (++removed_pulses_ == kRemovedPulses) {
         log_error("p2p", "this peer was removed from the cluster while it was away",
@@ -275,21 +275,21 @@ void GrpcChannels::watch_removal() {
     }
 }
 
-bool GrpcChannels::silent(PeerId peer) const {
+bool GrpcChannels::unresponsive(PeerId peer) const {
     const auto link = call_link(peer);
     const auto now = SystemClock::instance().now();
-    return link && now - link->heard_at() >= options_.dial.connection_timeout &&
+    return link && now - link->last_heard_at() >= options_.dial.connection_timeout &&
            now - pulsed_.load() < kPulseLate;
 }
 
-bool GrpcChannels::says_removed() const {
-    using Standing = CallLink::Standing;
+bool GrpcChannels::rejected_as_removed() const {
+    using MembershipStatus = CallLink::MembershipStatus;
     bool removed = false;
     const auto table = table_.read();
     for (const auto& [peer, way] : table->ways) {
-        const auto standing = way.calls->standing();
-        if (standing == Standing::kTaken) return false;
-        removed = removed || standing == Standing::kRemoved;
+        const auto membership_status = way.calls->membership_status();
+        if (membership_status == MembershipStatus::kAccepted) return false;
+        removed = removed || membership_status == MembershipStatus::kRemoved;
     }
     return removed;
 }
@@ -302,14 +302,14 @@ void GrpcChannels::wake(PeerId peer) {
         if (known == table->ways.end() || known->second.guest) return;
         way = known->second;
     }
-    way.calls->heard();
+    way.calls->on_peer_heard();
     way.calls->dial();
     loop_.post([link = std::move(way.link)] { link->wake(); });
 }
 
 template <typename Value, typename Start>
 void GrpcChannels::ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start start) {
-    std::shared_ptr<Link> link;
+    std::shared_ptr<RaftLink> link;
     {
         const auto table = table_.read();
         if (const auto way = table->ways.find(peer); way != table->ways.end()) {
@@ -340,7 +340,7 @@ void GrpcChannels::ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start
                 start]() mutable { start(link->client(), link->route(), until, std::move(done)); });
 }
 
-void GrpcChannels::report_of(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) {
+void GrpcChannels::request_report(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) {
     ask<consensus::PeerReport>(peer, deadline, std::move(reply),
                                [](PeerClient& client, const Route& route, Deadline until,
                                   auto done) { client.report(route, until, std::move(done)); });

@@ -22,16 +22,16 @@ class ConsensusHandler final : public PeerHandler {
     ConsensusHandler(consensus::Consensus& consensus, Channels& channels, std::string version)
         : consensus_(consensus), channels_(channels), version_(std::move(version)) {}
 
-    [[nodiscard]] Standing standing(PeerId peer) const override {
+    [[nodiscard]] MembershipStatus membership_status(PeerId peer) const override {
         const auto now = consensus_.published();
-        if (now->state.removed_peers().contains(peer)) return Standing::kRemoved;
-        return now->state.peers().contains(peer) ? Standing::kMember : Standing::kUnknown;
+        if (now->state.removed_peers().contains(peer)) return MembershipStatus::kRemoved;
+        return now->state.peers().contains(peer) ? MembershipStatus::kMember : MembershipStatus::kUnknown;
     }
-    void met(PeerId peer, std::string uri) override { channels_.introduce(peer, uri); }
-    void heard(PeerId peer) override { channels_.wake(peer); }
+    void on_unknown_peer(PeerId peer, std::string uri) override { channels_.introduce(peer, uri); }
+    void on_peer_heard(PeerId peer) override { channels_.wake(peer); }
     bool receive(raft::Message message) override { return consensus_.receive(std::move(message)); }
     void admit(consensus::JoinRequest request, Deadline deadline,
-               Reply<consensus::JoinAnswer> reply) override {
+               Reply<consensus::JoinResult> reply) override {
         const auto peer = request.peer;
         const auto in_use = [peer] {
             return Error{ErrorCode::kPreconditionFailed,
@@ -40,16 +40,16 @@ class ConsensusHandler final : public PeerHandler {
                                      peer.value)};
         };
         if (peer == consensus_.status().identity.peer) return reply(in_use());
-        if (request.metadata_level < consensus_.published()->state.level()) {
+        if (request.metadata_level < consensus_.published()->state.feature_version()) {
             return reply(Error{ErrorCode::kPreconditionFailed,
                                "this cluster is of a newer version than the joining peer, which "
                                "could not read its metadata: start the peer with that version"});
         }
-        if (standing(peer) != Standing::kMember)
+        if (membership_status(peer) != MembershipStatus::kMember)
             return consensus_.admit(std::move(request), deadline, std::move(reply));
         // One that lost its disk has no open door yet.
         const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kLook).when()));
-        channels_.report_of(
+        channels_.request_report(
             peer, until,
             [this, in_use, request = std::move(request), deadline,
              reply = std::move(reply)](const Result<consensus::PeerReport>& report) mutable {
@@ -62,7 +62,7 @@ class ConsensusHandler final : public PeerHandler {
         // takes note of it.
         channels_.redirect(peer, uri);
         consensus_.admit({peer, std::move(uri), true}, deadline,
-                         [reply = std::move(reply)](Result<consensus::JoinAnswer> result) mutable {
+                         [reply = std::move(reply)](Result<consensus::JoinResult> result) mutable {
                              if (!result.ok()) {
                                  reply(std::move(result).error());
                              } else {
@@ -71,11 +71,11 @@ class ConsensusHandler final : public PeerHandler {
                          });
     }
     /// From another network interface it may call, too, so it only moves from where it is silent.
-    void called_from(PeerId peer, std::string uri) override {
+    void on_inferred_uri_changed(PeerId peer, std::string uri) override {
         const auto now = consensus_.published();
         const auto known = now->state.peers().find(peer);
         if (known == now->state.peers().end() || known->second == uri) return;
-        channels_.report_of(
+        channels_.request_report(
             peer, Deadline::after(kLook),
             [this, peer, uri = std::move(uri)](const Result<consensus::PeerReport>& report) {
                 if (report.ok()) return;

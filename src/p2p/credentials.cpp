@@ -20,7 +20,7 @@ std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const PeerUri& uri
         return uri.tls ? grpc::SslCredentials({}) : grpc::InsecureChannelCredentials();
     // As they are now: a connection that is made anew shows the renewed one.
     const auto texts = options.certificates->texts();
-    return grpc::SslCredentials({texts->authorities, texts->key, texts->certificate});
+    return grpc::SslCredentials({texts->ca_certificates, texts->key, texts->certificate});
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ std::shared_ptr<grpc::Channel> make_channel(const PeerUri& uri, const DialOption
     return grpc::CreateCustomChannel(uri.target(), channel_credentials(uri, options), arguments);
 }
 
-void add_key(const std::string& api_key, grpc::ClientContext& context) {
+void add_api_key(const std::string& api_key, grpc::ClientContext& context) {
     if (!api_key.empty()) context.AddMetadata("api-key", api_key);
 }
 

@@ -19,7 +19,7 @@ namespace qdrantd::p2p {
 /// turns it on keeps its addresses. Without them `https` fails: no key is sent in the open.
 std::shared_ptr<grpc::Channel> make_channel(const PeerUri& uri, const DialOptions& options);
 /// Sends the key with the call that is about to begin.
-void add_key(const std::string& api_key, grpc::ClientContext& context);
+void add_api_key(const std::string& api_key, grpc::ClientContext& context);
 void apply_limits(const ServerOptions& options, grpc::ServerBuilder& builder);
 
 }  // namespace qdrantd::p2p

@@ -20,17 +20,17 @@ struct LegacyCase {
 
 std::vector<LegacyCase> phrase_cases() {
     return {
-        {ErrorCode::kUnavailable, ErrorReason::kNotSent, "cannot be reached",
+        {ErrorCode::kUnavailable, ErrorReason::kNotSentText, "cannot be reached",
          "peer 2 at http://b:6335/ cannot be reached: peer 1 is not known as a member of the "
          "cluster"},
         {ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer, "is not on peer",
          "shard 3 of collection 1 is not on peer 2"},
         {ErrorCode::kUnavailable, ErrorReason::kCollectionClosing, "the collection is being closed",
          "the collection is being closed"},
-        {ErrorCode::kUnavailable, ErrorReason::kCallerUnknown,
+        {ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText,
          "is not known as a member of the cluster",
          "peer 1 is not known as a member of the cluster"},
-        {ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
+        {ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText,
          "was removed from the cluster", "peer 1 was removed from the cluster"},
         {ErrorCode::kPreconditionFailed, ErrorReason::kShardKeysChanged,
          "the shard keys of the collection have changed meanwhile",
@@ -63,7 +63,7 @@ Error through_answer(const Error& error) {
 
 /// The details of a released peer's status: version, error code, and no retry delay.
 std::string legacy_details(ErrorCode code) {
-    return {1, static_cast<char>(wire_number(code)), 0, 0, 0, 0, 0};
+    return {1, static_cast<char>(error_code_to_wire(code)), 0, 0, 0, 0, 0};
 }
 
 TEST(ErrorWire, EveryReasonSurvivesWithAnyWording) {

@@ -38,7 +38,7 @@ class StreamTable {
     Guarded<std::map<PeerId, grpc::CallbackServerContext*>> streams_;
 };
 
-struct Incoming {
+struct InboundContext {
     const ServerOptions options;
     PeerHandler& handler;
     cluster::PeerCallHandler* calls = nullptr;  // null: calls are refused
@@ -46,19 +46,19 @@ struct Incoming {
     StreamTable call_streams;
 };
 
-inline Error wrong_input(std::string why) { return {ErrorCode::kBadInput, std::move(why)}; }
+inline Error bad_input_error(std::string why) { return {ErrorCode::kBadInput, std::move(why)}; }
 inline Error refused(std::string why) { return {ErrorCode::kPreconditionFailed, std::move(why)}; }
 
 Status check_protocol(std::uint32_t protocol);
 /// Whether the caller has a key that peers have. Tokens and keys for reading are none.
-Status check_key(const Incoming& incoming, const grpc::ServerContextBase& context);
+Status check_key(const InboundContext& incoming, const grpc::ServerContextBase& context);
 /// Whether this peer is meant, by one of its cluster.
-Status check_meant(const Incoming& incoming, const internal::Address& address);
-inline Error caller_removed(PeerId peer) {
-    return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
+Status check_recipient(const InboundContext& incoming, const internal::Address& address);
+inline Error caller_removed_error(PeerId peer) {
+    return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText,
                       fmt::format("peer {} was removed from the cluster", peer.value));
 }
 /// The same, and by one that was not removed.
-Status check_address(const Incoming& incoming, const internal::Address& address);
+Status check_address(const InboundContext& incoming, const internal::Address& address);
 
 }  // namespace qdrantd::p2p

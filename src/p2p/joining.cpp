@@ -17,7 +17,7 @@ namespace qdrantd::p2p {
 
 namespace {
 
-constexpr Duration kLongestCall = std::chrono::seconds(60);
+constexpr Duration kCallTimeoutMax = std::chrono::seconds(60);
 
 Error stopped() { return {ErrorCode::kCancelled, "the start was stopped"}; }
 
@@ -65,7 +65,7 @@ bool is_final(ErrorCode code) {
            code == ErrorCode::kUnauthenticated;
 }
 
-Result<consensus::JoinAnswer> check_answer(Result<consensus::JoinAnswer> answer, PeerId self) {
+Result<consensus::JoinResult> check_answer(Result<consensus::JoinResult> answer, PeerId self) {
     if (!answer.ok()) return answer;
     if (answer->cluster_id == 0 || answer->founder == PeerId() || !answer->uris.contains(self)) {
         return Error{ErrorCode::kFormat, "the answer to the join is incomplete"};
@@ -75,7 +75,7 @@ Result<consensus::JoinAnswer> check_answer(Result<consensus::JoinAnswer> answer,
 
 }  // namespace
 
-Result<consensus::JoinAnswer> join(const std::vector<std::string>& bootstrap, const Joiner& joiner,
+Result<consensus::JoinResult> join(const std::vector<std::string>& bootstrap, const JoiningPeer& joiner,
                                    const JoinOptions& options) {
     if (bootstrap.empty()) return Error{ErrorCode::kBadInput, "no peer to join was named"};
     std::vector<PeerUri> uris;
@@ -94,10 +94,10 @@ Result<consensus::JoinAnswer> join(const std::vector<std::string>& bootstrap, co
             // What is left is shared by those that were not asked yet in this round: one that
             // takes the call and is silent must not use up the time of the others.
             const auto share = deadline.left() / static_cast<std::int64_t>(uris.size() - i);
-            Answer<consensus::JoinAnswer> answer;
+            Answer<consensus::JoinResult> answer;
             const auto client = PeerClient::make(uris[i], options.dial, loop, registry);
             client->join(joiner, options.dial.certificates != nullptr,
-                         Deadline::after(std::min<Duration>(share, kLongestCall)), answer.reply());
+                         Deadline::after(std::min<Duration>(share, kCallTimeoutMax)), answer.reply());
             auto result = check_answer(answer.wait(options.stop, *registry), joiner.peer);
             if (result.ok() || is_final(result.error().code)) return result;
             if (options.stop.stop_requested()) return stopped();
@@ -176,7 +176,7 @@ std::map<PeerId, std::string> locate(const std::map<PeerId, std::string>& known,
     return found;
 }
 
-bool runs_elsewhere(const consensus::Identity& self, DialOptions dial, Duration patience,
+bool is_duplicate_running(const consensus::Identity& self, DialOptions dial, Duration patience,
                     const std::stop_token& stop) {
     const auto uri = PeerUri::parse(self.uri);
     if (!uri.ok()) return false;

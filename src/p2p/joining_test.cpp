@@ -49,7 +49,7 @@ TEST(Join, RefusesAtOnceWhatWouldNotHelpToRepeat) {
     EXPECT_EQ(join({member.uri()}, {PeerId(), "", 1}, quick()).error().code, ErrorCode::kBadInput);
     EXPECT_EQ(join({}, {kNew, "", 1}, quick()).error().code, ErrorCode::kBadInput);
     const Error used{ErrorCode::kPreconditionFailed, "the URI is used by peer 5"};
-    member.inbox.refuse_joiners(used);
+    member.inbox.reject_joiners(used);
     EXPECT_EQ(join({member.uri()}, {kNew, "", 1}, quick()).error(), used);
     EXPECT_EQ(member.inbox.joiners().size(), 1U);
 }
@@ -57,12 +57,12 @@ TEST(Join, RefusesAtOnceWhatWouldNotHelpToRepeat) {
 TEST(Join, TriesEveryAddressUntilOneTakesIt) {
     Peer member(1);
     const auto dead = uri_of(free_port());
-    member.inbox.refuse_joiners(Error{ErrorCode::kTimeout, "no leader"});
+    member.inbox.reject_joiners(Error{ErrorCode::kTimeout, "no leader"});
     std::thread later([&] {
         const auto end = Deadline::after(kPatience);
         while (member.inbox.joiners().size() < 3 && !end.passed())
             std::this_thread::yield();
-        member.inbox.refuse_joiners(std::nullopt);
+        member.inbox.reject_joiners(std::nullopt);
     });
     const auto answer = join({dead, member.uri()}, {kNew, "", 7000}, quick());
     later.join();
@@ -111,7 +111,7 @@ TEST(Join, EndsAtOnceWhenToldToStop) {
 TEST(RunsElsewhere, IsKnownByWhoHasTheSameId) {
     Peer member(1);
     const auto runs = [](PeerId peer, const std::string& uri) {
-        return runs_elsewhere({peer, kCluster, uri}, {}, std::chrono::seconds(2), {});
+        return is_duplicate_running({peer, kCluster, uri}, {}, std::chrono::seconds(2), {});
     };
     EXPECT_TRUE(runs(PeerId(1), member.uri()));
     EXPECT_FALSE(runs(PeerId(2), member.uri()));
@@ -170,7 +170,7 @@ TEST(Announce, IsForMembersOnly) {
     Peer member(1);
     AnnounceOptions options;
     options.pauses.assign(1, std::chrono::milliseconds(1));
-    member.inbox.set_standing(kNew, Standing::kUnknown);
+    member.inbox.set_membership_status(kNew, MembershipStatus::kUnknown);
     EXPECT_FALSE(
         announce({{PeerId(1), member.uri()}}, {kNew, kCluster, "http://new:1"}, options).ok());
     EXPECT_TRUE(member.inbox.met_peers().empty());

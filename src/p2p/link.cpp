@@ -22,16 +22,16 @@ std::size_t weight(const raft::Message& message) {
 
 }  // namespace
 
-Link::Link(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> reached)
+RaftLink::RaftLink(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> on_connected)
     : context_(std::move(context)),
       peer_(peer),
       uri_(std::move(uri)),
       uri_text_(uri_.text()),
-      reached_(std::move(reached)) {}
+      reached_(std::move(on_connected)) {}
 
-Route Link::route() const { return {context_.identity.cluster_id, context_.identity.peer, peer_}; }
+Route RaftLink::route() const { return {context_.identity.cluster_id, context_.identity.peer, peer_}; }
 
-PeerClient& Link::client() {
+PeerClient& RaftLink::client() {
     // A gRPC channel reconnects by itself, with the credentials that it was created with. Streams
     // and calls in flight keep the old channel alive until they end.
     const auto& certificates = context_.options.dial.certificates;
@@ -43,7 +43,7 @@ PeerClient& Link::client() {
     return *client_;
 }
 
-std::string Link::cannot_take(const Shared& shared, const raft::Message& message,
+std::string RaftLink::drop_reason(const Shared& shared, const raft::Message& message,
                               std::size_t bytes) const {
     const auto& options = context_.options;
     if (message.snapshot) {
@@ -64,28 +64,28 @@ std::string Link::cannot_take(const Shared& shared, const raft::Message& message
     return {};
 }
 
-void Link::count_failure(Shared& shared, std::uint64_t lost, std::string error) {
+void RaftLink::count_failure(Shared& shared, std::uint64_t lost, std::string error) {
     if (!shared.failure) shared.failure.emplace();
     shared.failure->count += lost;
     shared.failure->latest_error = std::move(error);
     shared.failure->latest_error_unix_ms = SystemClock::instance().wall_micros() / 1000;
 }
 
-void Link::push(raft::Message message) {
+void RaftLink::push(raft::Message message) {
     const auto bytes = weight(message);
     bool report = false;
     bool post = false;
     {
         const std::lock_guard lock(mutex_);
         if (shared_.closed) return;
-        if (auto why = cannot_take(shared_, message, bytes); !why.empty()) {
+        if (auto why = drop_reason(shared_, message, bytes); !why.empty()) {
             count_failure(shared_, 1, std::move(why));
             report = !std::exchange(shared_.full_reported, true);
         } else if (message.snapshot) {
             // Kept even while the peer is away: nobody sends it again for a long time.
             shared_.new_snapshot = std::move(message);
             post = !std::exchange(shared_.pump_posted, true);
-        } else if (shared_.refusing) {
+        } else if (shared_.rejecting) {
             // The pause began with a report and ends with an attempt.
             if (shared_.failure) ++shared_.failure->count;
         } else {
@@ -101,12 +101,12 @@ void Link::push(raft::Message message) {
     }
 }
 
-std::optional<consensus::SendFailure> Link::failure() const {
+std::optional<consensus::SendFailure> RaftLink::failure() const {
     const std::lock_guard lock(mutex_);
     return shared_.failure;
 }
 
-void Link::take_new_snapshot() {
+void RaftLink::take_new_snapshot() {
     std::optional<raft::Message> fresh;
     {
         const std::lock_guard lock(mutex_);
@@ -119,7 +119,7 @@ void Link::take_new_snapshot() {
     if (stage_ == Stage::kOpen && !same) stream_->start_snapshot(*snapshot_);
 }
 
-std::vector<raft::Message> Link::take_batch() {
+std::vector<raft::Message> RaftLink::take_batch() {
     std::vector<raft::Message> batch;
     std::size_t bytes = 0;
     const std::lock_guard lock(mutex_);
@@ -137,7 +137,7 @@ std::vector<raft::Message> Link::take_batch() {
     return batch;
 }
 
-void Link::pump() {
+void RaftLink::pump() {
     {
         const std::lock_guard lock(mutex_);
         shared_.pump_posted = false;
@@ -147,8 +147,8 @@ void Link::pump() {
     if (stage_ == Stage::kIdle) connect();
     if (stage_ != Stage::kOpen || writing_) return;
     // Messages and parts take turns, so that neither waits for the other's end.
-    const bool part = stream_->has_snapshot() && part_next_;
-    part_next_ = !part_next_;
+    const bool part = stream_->has_snapshot() && snapshot_part_next_;
+    snapshot_part_next_ = !snapshot_part_next_;
     if (!part) {
         if (auto batch = take_batch(); !batch.empty()) {
             writing_ = true;
@@ -161,18 +161,18 @@ void Link::pump() {
     stream_->write_snapshot_part();
 }
 
-void Link::dial() {
+void RaftLink::dial() {
     if (stage_ == Stage::kIdle) connect();
 }
 
-void Link::connect() {
+void RaftLink::connect() {
     if (context_.identity.cluster_id == 0) return;
     auto pass = context_.gate.enter();
     if (!pass) return;
     stage_ = Stage::kConnecting;
     ++attempt_;
     // A new connection, that owes nothing to the pauses and names of the one before.
-    if (failures_in_row_ > 0) client_.reset();
+    if (consecutive_failures_ > 0) client_.reset();
     stream_ =
         client().open_stream(route(), context_.identity.uri, shared_from_this(), std::move(pass));
     const auto limit = context_.options.dial.connection_timeout;
@@ -184,7 +184,7 @@ void Link::connect() {
     });
 }
 
-void Link::on_accepted() {
+void RaftLink::on_accepted() {
     {
         const std::lock_guard lock(mutex_);
         if (shared_.closed) return;
@@ -194,14 +194,14 @@ void Link::on_accepted() {
     log_info("p2p", "peer reached", "peer={} uri={}", peer_.value, uri_text_);
     reached_();
     stage_ = Stage::kOpen;
-    failures_in_row_ = 0;
+    consecutive_failures_ = 0;
     writing_ = false;
     if (snapshot_) stream_->start_snapshot(*snapshot_);
     pump();
-    context_.options.reached(peer_);
+    context_.options.on_connected(peer_);
 }
 
-void Link::on_written() {
+void RaftLink::on_written() {
     writing_ = false;
     if (snapshot_ && !stream_->has_snapshot()) snapshot_.reset();
     {
@@ -211,50 +211,50 @@ void Link::on_written() {
     pump();
 }
 
-Duration LinkContext::pause_after(unsigned failures) const {
-    auto pause = options.pause_min;
-    for (unsigned i = 0; i < failures && pause < options.pause_max; ++i)
+Duration LinkContext::backoff_after(unsigned failures) const {
+    auto pause = options.backoff_min;
+    for (unsigned i = 0; i < failures && pause < options.backoff_max; ++i)
         pause *= 2;
-    const auto half = std::min(pause, options.pause_max).count() / 2;
+    const auto half = std::min(pause, options.backoff_max).count() / 2;
     return Duration(half + random.between(0, half));
 }
 
-void Link::on_ended(Error error) {
+void RaftLink::on_ended(Error error) {
     stream_.reset();
-    const bool was_open = std::exchange(stage_, Stage::kPausing) == Stage::kOpen;
+    const bool was_open = std::exchange(stage_, Stage::kBackoff) == Stage::kOpen;
     {
         const std::lock_guard lock(mutex_);
         if (shared_.closed) return;
         count_failure(shared_, std::max<std::size_t>(1, shared_.waiting.size()), describe(error));
         shared_.waiting.clear();
         shared_.waiting_bytes = 0;
-        shared_.refusing = true;
+        shared_.rejecting = true;
     }
-    const auto level = outage_.lasts(SystemClock::instance().now()) ? LogLevel::kWarn
+    const auto level = outage_.should_warn(SystemClock::instance().now()) ? LogLevel::kWarn
                        : was_open                                   ? LogLevel::kInfo
                                                                     : LogLevel::kDebug;
     log_at(level, "p2p", was_open ? "peer lost" : "peer out of reach", "peer={} uri={} error={:?}",
            peer_.value, uri_text_, describe(error));
     context_.options.unreachable(peer_);
-    context_.loop.after(context_.pause_after(failures_in_row_++),
+    context_.loop.after(context_.backoff_after(consecutive_failures_++),
                         [weak = weak_from_this(), attempt = attempt_] {
                             const auto self = weak.lock();
                             if (self && self->attempt_ == attempt) self->wake();
                         });
 }
 
-void Link::wake() {
-    if (stage_ != Stage::kPausing) return;
+void RaftLink::wake() {
+    if (stage_ != Stage::kBackoff) return;
     {
         const std::lock_guard lock(mutex_);
         if (shared_.closed) return;
-        shared_.refusing = false;
+        shared_.rejecting = false;
     }
     stage_ = Stage::kIdle;
     connect();
 }
 
-void Link::close() {
+void RaftLink::close() {
     {
         const std::lock_guard lock(mutex_);
         shared_.closed = true;

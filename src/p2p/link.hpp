@@ -38,13 +38,13 @@ struct LinkContext {
 
     /// Before the next dial after `failures` in a row: doubled up to a bound, with jitter. On the
     /// loop.
-    [[nodiscard]] Duration pause_after(unsigned failures) const;
+    [[nodiscard]] Duration backoff_after(unsigned failures) const;
 };
 
-class Link final : public StreamOwner, public std::enable_shared_from_this<Link> {
+class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_this<RaftLink> {
   public:
-    /// `reached` is told each time the peer takes a stream, on the loop.
-    Link(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> reached);
+    /// `on_connected` is told each time the peer takes a stream, on the loop.
+    RaftLink(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> on_connected);
 
     /// Takes or drops; never blocks.
     void push(raft::Message message);
@@ -66,12 +66,12 @@ class Link final : public StreamOwner, public std::enable_shared_from_this<Link>
     void on_ended(Error error) override;
 
   private:
-    enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kPausing };
+    enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kBackoff };
     struct Shared {
         std::deque<raft::Message> waiting;
         std::size_t waiting_bytes = 0;
         std::optional<raft::Message> new_snapshot;
-        bool refusing = false;  // pausing: nothing waits
+        bool rejecting = false;  // pausing: nothing waits
         bool closed = false;
         bool pump_posted = false;
         bool full_reported = false;
@@ -79,7 +79,7 @@ class Link final : public StreamOwner, public std::enable_shared_from_this<Link>
     };
 
     /// Why `message` cannot wait; empty when it can.
-    [[nodiscard]] std::string cannot_take(const Shared& shared, const raft::Message& message,
+    [[nodiscard]] std::string drop_reason(const Shared& shared, const raft::Message& message,
                                           std::size_t bytes) const;
     static void count_failure(Shared& shared, std::uint64_t lost, std::string error);
     void pump();
@@ -98,15 +98,15 @@ class Link final : public StreamOwner, public std::enable_shared_from_this<Link>
 
     Stage stage_ = Stage::kIdle;
     std::shared_ptr<PeerClient> client_;
-    std::shared_ptr<const net::CertificateTexts> client_certificates_;  // null without TLS
-    std::shared_ptr<MessageStream> stream_;
+    std::shared_ptr<const net::PemBundle> client_certificates_;  // null without TLS
+    std::shared_ptr<RaftMessageStream> stream_;
     std::optional<raft::Message>
         snapshot_;  // until it is sent whole, over as many streams as needed
     bool writing_ = false;
-    bool part_next_ = false;
+    bool snapshot_part_next_ = false;
     std::uint64_t attempt_ = 0;
-    unsigned failures_in_row_ = 0;
-    Outage outage_;
+    unsigned consecutive_failures_ = 0;
+    OutageTracker outage_;
 };
 
 }  // namespace qdrantd::p2p

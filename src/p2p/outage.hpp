@@ -9,26 +9,26 @@
 
 namespace qdrantd::p2p {
 
-class Outage {
+class OutageTracker {
   public:
     /// Longer than a restart takes.
-    static constexpr Duration kLong = std::chrono::seconds(30);
+    static constexpr Duration kWarnAfter = std::chrono::seconds(30);
 
     /// After each try that failed. True once: it has become long.
-    bool lasts(TimePoint now) {
+    bool should_warn(TimePoint now) {
         if (!since_) since_ = now;
-        if (told_ || now - *since_ < kLong) return false;
-        told_ = true;
+        if (warned_ || now - *since_ < kWarnAfter) return false;
+        warned_ = true;
         return true;
     }
     void end() {
         since_.reset();
-        told_ = false;
+        warned_ = false;
     }
 
   private:
     std::optional<TimePoint> since_;
-    bool told_ = false;
+    bool warned_ = false;
 };
 
 }  // namespace qdrantd::p2p

@@ -6,15 +6,15 @@
 namespace qdrantd::p2p {
 namespace {
 
-TEST(Outage, OnlyALongOneIsToldAndOnce) {
+TEST(OutageTracker, OnlyALongOneIsToldAndOnce) {
     const TimePoint start{std::chrono::hours(1)};
-    Outage outage;
-    EXPECT_FALSE(outage.lasts(start));
-    EXPECT_FALSE(outage.lasts(start + Outage::kLong / 2));
+    OutageTracker outage;
+    EXPECT_FALSE(outage.should_warn(start));
+    EXPECT_FALSE(outage.should_warn(start + OutageTracker::kWarnAfter / 2));
     outage.end();
-    EXPECT_FALSE(outage.lasts(start + Outage::kLong));
-    EXPECT_TRUE(outage.lasts(start + 2 * Outage::kLong));
-    EXPECT_FALSE(outage.lasts(start + 3 * Outage::kLong));
+    EXPECT_FALSE(outage.should_warn(start + OutageTracker::kWarnAfter));
+    EXPECT_TRUE(outage.should_warn(start + 2 * OutageTracker::kWarnAfter));
+    EXPECT_FALSE(outage.should_warn(start + 3 * OutageTracker::kWarnAfter));
 }
 
 }  // namespace

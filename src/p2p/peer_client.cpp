@@ -59,14 +59,14 @@ void fill(const Route& route, internal::Address& out) {
 
 /// gRPC calls the On… methods on its threads; all else happens on the loop, in the order posted.
 /// A hold, given back at the end, lets the loop start operations whenever it likes.
-class GrpcStream final : public MessageStream,
+class GrpcStream final : public RaftMessageStream,
                          public grpc::ClientBidiReactor<internal::Frame, internal::FrameAnswer>,
                          public std::enable_shared_from_this<GrpcStream> {
   public:
     GrpcStream(EventLoop& loop, const std::string& api_key, const Route& route,
-               std::shared_ptr<StreamOwner> owner, Gate::Pass pass)
+               std::shared_ptr<RaftStreamOwner> owner, Gate::Pass pass)
         : loop_(loop), route_(route), owner_(std::move(owner)), pass_(std::move(pass)) {
-        add_key(api_key, context_);
+        add_api_key(api_key, context_);
     }
 
     void start(internal::Peers::Stub& stub, const std::string& own_uri, bool composed) {
@@ -74,7 +74,7 @@ class GrpcStream final : public MessageStream,
         stub.async()->Messages(&context_, this);
         AddHold();
         fill(route_, *frame_.mutable_address());
-        frame_.mutable_hello()->set_protocol(kProtocol);
+        frame_.mutable_hello()->set_protocol(kProtocolVersion);
         frame_.mutable_hello()->set_uri(own_uri);
         frame_.mutable_hello()->set_composed(composed);
         StartWrite(&frame_);
@@ -156,7 +156,7 @@ class GrpcStream final : public MessageStream,
 
     EventLoop& loop_;
     const Route route_;
-    std::shared_ptr<StreamOwner> owner_;
+    std::shared_ptr<RaftStreamOwner> owner_;
     const Gate::Pass pass_;
     grpc::ClientContext context_;
     internal::Frame frame_;
@@ -184,12 +184,12 @@ class GrpcClient final : public PeerClient {
                std::shared_ptr<CallRegistry> registry)
         : loop_(loop),
           registry_(std::move(registry)),
-          composed_uri_(options.composed_uri),
+          composed_uri_(options.uri_is_inferred),
           api_key_(options.api_key),
           stub_(internal::Peers::NewStub(make_channel(uri, options))) {}
 
-    std::shared_ptr<MessageStream> open_stream(const Route& route, const std::string& own_uri,
-                                               std::shared_ptr<StreamOwner> owner,
+    std::shared_ptr<RaftMessageStream> open_stream(const Route& route, const std::string& own_uri,
+                                               std::shared_ptr<RaftStreamOwner> owner,
                                                Gate::Pass pass) override {
         auto stream =
             std::make_shared<GrpcStream>(loop_, api_key_, route, std::move(owner), std::move(pass));
@@ -197,20 +197,20 @@ class GrpcClient final : public PeerClient {
         return stream;
     }
 
-    void join(const Joiner& joiner, bool tls, Deadline deadline,
-              Reply<consensus::JoinAnswer> reply) override {
+    void join(const JoiningPeer& joiner, bool tls, Deadline deadline,
+              Reply<consensus::JoinResult> reply) override {
         internal::JoinRequest request;
-        request.set_protocol(kProtocol);
+        request.set_protocol(kProtocolVersion);
         request.set_peer(joiner.peer.value);
         request.set_uri(joiner.uri);
         request.set_port(joiner.port);
         request.set_tls(tls);
-        request.set_metadata_level(meta::kMetadataLevel);
-        call<internal::JoinRequest, internal::JoinResponse, consensus::JoinAnswer>(
+        request.set_metadata_level(meta::kCurrentFeatureVersion);
+        call<internal::JoinRequest, internal::JoinResponse, consensus::JoinResult>(
             std::move(request), deadline, std::move(reply),
             [](auto* async, auto&&... rest) { async->Join(rest...); },
             [](internal::JoinResponse& response) {
-                consensus::JoinAnswer answer;
+                consensus::JoinResult answer;
                 answer.cluster_id = response.cluster();
                 answer.founder = PeerId(response.founder());
                 for (auto& entry : *response.mutable_peers())
@@ -272,7 +272,7 @@ class GrpcClient final : public PeerClient {
         auto call = std::make_shared<Call<Request, Response, Value>>();
         call->request = std::move(request);
         call->reply = std::move(reply);
-        add_key(api_key_, call->context);
+        add_api_key(api_key_, call->context);
         call->context.set_deadline(gpr_time_from_nanos(deadline.left().count(), GPR_TIMESPAN));
         if (!registry_->add(&call->context)) {
             call->reply(Error{ErrorCode::kUnavailable, "this peer is stopping"});

@@ -25,7 +25,7 @@
 namespace qdrantd::p2p {
 
 /// Of the conversation between peers; a peer with another one is refused.
-inline constexpr std::uint32_t kProtocol = 2;
+inline constexpr std::uint32_t kProtocolVersion = 2;
 
 struct Route {
     std::uint64_t cluster_id = 0;
@@ -33,9 +33,9 @@ struct Route {
 };
 
 /// Told on the loop.
-class StreamOwner {
+class RaftStreamOwner {
   public:
-    virtual ~StreamOwner() = default;
+    virtual ~RaftStreamOwner() = default;
     /// The peer took the stream; the first write may come.
     virtual void on_accepted() = 0;
     /// The last write is on its way; the next may come.
@@ -44,9 +44,9 @@ class StreamOwner {
     virtual void on_ended(Error error) = 0;
 };
 
-class MessageStream {
+class RaftMessageStream {
   public:
-    virtual ~MessageStream() = default;
+    virtual ~RaftMessageStream() = default;
     /// REQUIRES: accepted, no write under way, not empty.
     virtual void write(std::vector<raft::Message> messages) = 0;
     /// Queues a snapshot in place of the one that is under way.
@@ -72,13 +72,13 @@ class PeerClient {
     virtual ~PeerClient() = default;
 
     /// The stream lives until on_ended() was called; the pass is returned then.
-    virtual std::shared_ptr<MessageStream> open_stream(const Route& route,
+    virtual std::shared_ptr<RaftMessageStream> open_stream(const Route& route,
                                                        const std::string& own_uri,
-                                                       std::shared_ptr<StreamOwner> owner,
+                                                       std::shared_ptr<RaftStreamOwner> owner,
                                                        Gate::Pass pass) = 0;
 
-    virtual void join(const Joiner& joiner, bool tls, Deadline deadline,
-                      Reply<consensus::JoinAnswer> reply) = 0;
+    virtual void join(const JoiningPeer& joiner, bool tls, Deadline deadline,
+                      Reply<consensus::JoinResult> reply) = 0;
     virtual void announce(const Route& route, const std::string& uri, Deadline deadline,
                           Reply<bool> reply) = 0;
     virtual void report(const Route& route, Deadline deadline,

@@ -25,7 +25,7 @@ inline constexpr auto kPatience = std::chrono::seconds(20);
 
 /// A reply that a test waits for.
 template <typename T>
-class Expected {
+class ReplyWaiter {
   public:
     Reply<T> reply() {
         return [state = state_](Result<T> result) {
@@ -59,15 +59,15 @@ class Expected {
 
 class Inbox final : public PeerHandler {
   public:
-    [[nodiscard]] Standing standing(PeerId peer) const override {
+    [[nodiscard]] MembershipStatus membership_status(PeerId peer) const override {
         const std::lock_guard lock(mutex_);
-        const auto found = standings_.find(peer);
-        return found == standings_.end() ? Standing::kMember : found->second;
+        const auto found = membership_statuses_.find(peer);
+        return found == membership_statuses_.end() ? MembershipStatus::kMember : found->second;
     }
-    void met(PeerId peer, std::string uri) override {
+    void on_unknown_peer(PeerId peer, std::string uri) override {
         change([&] { met_[peer] = std::move(uri); });
     }
-    void heard(PeerId) override {}
+    void on_peer_heard(PeerId) override {}
     bool receive(raft::Message message) override {
         std::unique_lock lock(mutex_);
         changed_.wait(lock, [&] { return !blocked_; });
@@ -76,7 +76,7 @@ class Inbox final : public PeerHandler {
         return true;
     }
     void admit(consensus::JoinRequest request, Deadline,
-               Reply<consensus::JoinAnswer> reply) override {
+               Reply<consensus::JoinResult> reply) override {
         std::optional<Error> error;
         change([&] {
             joiners_.push_back(request.uri);
@@ -86,7 +86,7 @@ class Inbox final : public PeerHandler {
             reply(*error);
             return;
         }
-        consensus::JoinAnswer answer;
+        consensus::JoinResult answer;
         answer.cluster_id = kCluster;
         answer.founder = PeerId(1);
         answer.uris = {{PeerId(1), "http://founder:1/"}};
@@ -96,7 +96,7 @@ class Inbox final : public PeerHandler {
         change([&] { met_[peer] = std::move(uri); });
         reply(true);
     }
-    void called_from(PeerId peer, std::string uri) override {
+    void on_inferred_uri_changed(PeerId peer, std::string uri) override {
         change([&] { met_[peer] = std::move(uri); });
     }
     void report(Deadline, Reply<consensus::PeerReport> reply) override {
@@ -112,21 +112,21 @@ class Inbox final : public PeerHandler {
         report.state_hash = UINT64_MAX;
         reply(std::move(report));
     }
-    /// Answered by the test: by nobody unless it calls answer_waiters().
+    /// Answered by the test: by nobody unless it calls reply_to_waiters().
     void wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uint64_t> reply) override {
         change([&] { waiters_.push_back({index, deadline, std::move(reply)}); });
     }
 
-    void set_standing(PeerId peer, Standing standing) {
-        change([&] { standings_[peer] = standing; });
+    void set_membership_status(PeerId peer, MembershipStatus membership_status) {
+        change([&] { membership_statuses_[peer] = membership_status; });
     }
     void block(bool blocked) {
         change([&] { blocked_ = blocked; });
     }
-    void refuse_joiners(std::optional<Error> error) {
+    void reject_joiners(std::optional<Error> error) {
         change([&] { admit_error_ = std::move(error); });
     }
-    void answer_waiters() {
+    void reply_to_waiters() {
         std::vector<Waiter> waiters;
         change([&] { waiters.swap(waiters_); });
         for (auto& waiter : waiters)
@@ -175,7 +175,7 @@ class Inbox final : public PeerHandler {
     std::condition_variable changed_;
     bool blocked_ = false;
     std::optional<Error> admit_error_;
-    std::map<PeerId, Standing> standings_;
+    std::map<PeerId, MembershipStatus> membership_statuses_;
     std::vector<raft::Message> messages_;
     std::map<PeerId, std::string> met_;
     std::vector<std::string> joiners_;
@@ -243,7 +243,7 @@ class SilentPort {
 struct Peer {
     PeerId id;
     Reports reports;  // of lost messages
-    Reports reached;
+    Reports on_connected;
     Inbox inbox;
     std::unique_ptr<Server> server;
     std::unique_ptr<Channels> channels;
@@ -251,7 +251,7 @@ struct Peer {
     explicit Peer(std::uint64_t number, ChannelsOptions options = {}) : id(number) {
         server = start_server(inbox, id);
         options.unreachable = [this](PeerId) { reports.add(); };
-        options.reached = [this](PeerId) { reached.add(); };
+        options.on_connected = [this](PeerId) { on_connected.add(); };
         channels = Channels::make(std::move(options));
         channels->set_identity({id, kCluster, uri()});
     }

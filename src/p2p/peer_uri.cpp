@@ -61,7 +61,7 @@ Result<PeerUri> PeerUri::parse(std::string_view text) {
     auto rest = text;
     PeerUri uri;
     if (const auto end = rest.find("://"); end != std::string_view::npos) {
-        const auto scheme = scheme_of(rest);
+        const auto scheme = url_scheme(rest);
         uri.tls = scheme == "https";
         if (!uri.tls && scheme != "http") return refuse("must begin with http:// or https://");
         rest.remove_prefix(end + 3);

@@ -48,7 +48,7 @@ Result<std::shared_ptr<raft::Snapshot>> decode_snapshot(const internal::RaftSnap
 }
 
 /// All but the snapshot.
-Result<raft::Message> decode_head(internal::RaftMessage& in, PeerId from, PeerId to) {
+Result<raft::Message> decode_archive_header(internal::RaftMessage& in, PeerId from, PeerId to) {
     if (in.kind() == 0 || in.kind() > raft::kMessageKinds) {
         return refuse("message of an unknown kind");
     }
@@ -122,7 +122,7 @@ void encode(raft::Message message, internal::RaftMessage& out) {
 }
 
 Result<raft::Message> decode(internal::RaftMessage&& in, PeerId from, PeerId to) {
-    QD_ASSIGN(auto out, decode_head(in, from, to));
+    QD_ASSIGN(auto out, decode_archive_header(in, from, to));
     if (in.has_snapshot()) return refuse("snapshot outside of parts");
     return out;
 }
@@ -145,12 +145,12 @@ void SnapshotSplitter::next(std::size_t bytes_max, internal::SnapshotPart& out) 
     offset_ += bytes;
 }
 
-Result<std::optional<raft::Message>> SnapshotJoiner::add(internal::SnapshotPart&& part, PeerId from,
+Result<std::optional<raft::Message>> SnapshotAssembler::add(internal::SnapshotPart&& part, PeerId from,
                                                          PeerId to) {
     if (part.has_message()) {
         message_.reset();
         auto& head = *part.mutable_message();
-        QD_ASSIGN(auto message, decode_head(head, from, to));
+        QD_ASSIGN(auto message, decode_archive_header(head, from, to));
         if (message.kind != raft::MessageKind::kSnapshot || !head.has_snapshot()) {
             return refuse("parts of a message that has no snapshot");
         }

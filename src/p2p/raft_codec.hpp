@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Raft messages as they travel. A snapshot's bytes travel apart from its message, in parts, so that
-// heartbeats pass between them: SnapshotSplitter makes the parts, SnapshotJoiner puts them
+// heartbeats pass between them: SnapshotSplitter makes the parts, SnapshotAssembler puts them
 // together. Thread safety: none. Errors: kFormat for what no peer of ours sends; kChecksum for a
 // snapshot that does not match its sum. Nothing is reserved by a size that the other side names.
 #pragma once
@@ -41,9 +41,9 @@ class SnapshotSplitter {
     bool started_ = false;
 };
 
-class SnapshotJoiner {
+class SnapshotAssembler {
   public:
-    explicit SnapshotJoiner(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+    explicit SnapshotAssembler(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
     /// The whole message with the last part. A first part ends the snapshot before it.
     Result<std::optional<raft::Message>> add(internal::SnapshotPart&& part, PeerId from, PeerId to);

@@ -38,7 +38,7 @@ QD_FUZZ_TARGET(raft_codec_fuzz) {
         if (decoded.ok()) expect_codec_keeps(*decoded);
     }
     constexpr std::size_t kSnapshotMax = 1 << 20;
-    p2p::SnapshotJoiner joiner(kSnapshotMax);
+    p2p::SnapshotAssembler joiner(kSnapshotMax);
     auto next = frame.part();
     const auto first = joiner.add(std::move(*frame.mutable_part()), kFuzzedFrom, kFuzzedTo);
     if (first.ok() && *first) QD_HOLDS((*first)->snapshot->data.size() <= kSnapshotMax);

@@ -100,7 +100,7 @@ Result<Message> travel(const Message& message, std::size_t part_bytes) {
         return decode(over_the_wire(out), kFrom, kTo);
     }
     SnapshotSplitter splitter(message);
-    SnapshotJoiner joiner(1U << 20);
+    SnapshotAssembler joiner(1U << 20);
     while (!splitter.done()) {
         internal::SnapshotPart part;
         splitter.next(part_bytes, part);
@@ -144,14 +144,14 @@ TEST(RaftCodec, DamagedBytesAreRefusedOrReadWithinTheirRanges) {
         auto bytes = part.SerializeAsString();
         for (auto flips = 1 + random.below(4); flips > 0 && !bytes.empty(); --flips)
             bytes[random.below(bytes.size())] ^= static_cast<char>(1U << random.below(8));
-        internal::SnapshotPart damaged;
-        if (!damaged.ParseFromString(bytes)) {
+        internal::SnapshotPart corrupt;
+        if (!corrupt.ParseFromString(bytes)) {
             ++refused;
             continue;
         }
-        SnapshotJoiner joiner(1U << 16);
-        auto head = damaged.message();
-        ignore_result(joiner.add(std::move(damaged), kFrom, kTo), "only its safety counts");
+        SnapshotAssembler joiner(1U << 16);
+        auto head = corrupt.message();
+        ignore_result(joiner.add(std::move(corrupt), kFrom, kTo), "only its safety counts");
         const auto back = decode(std::move(head), kFrom, kTo);
         if (!back.ok()) {
             ++refused;
@@ -168,30 +168,30 @@ TEST(RaftCodec, DamagedBytesAreRefusedOrReadWithinTheirRanges) {
     EXPECT_GT(read, 0);
 }
 
-Error refusal(internal::RaftMessage message) {
+Error rejection(internal::RaftMessage message) {
     const auto result = decode(std::move(message), kFrom, kTo);
     return result.ok() ? Error{ErrorCode::kInternal, "taken"} : result.error();
 }
 
 TEST(RaftCodec, RefusesWhatNoPeerSends) {
     internal::RaftMessage message;
-    EXPECT_EQ(refusal(message).message, "message of an unknown kind");
+    EXPECT_EQ(rejection(message).message, "message of an unknown kind");
     message.set_kind(raft::kMessageKinds + 1U);
-    EXPECT_EQ(refusal(message).message, "message of an unknown kind");
+    EXPECT_EQ(rejection(message).message, "message of an unknown kind");
     message.set_kind(static_cast<std::uint32_t>(MessageKind::kVote) + 1);
     message.add_entries()->set_kind(1);
-    EXPECT_EQ(refusal(message).message, "entries in a message of a kind that has none");
+    EXPECT_EQ(rejection(message).message, "entries in a message of a kind that has none");
     message.set_kind(static_cast<std::uint32_t>(MessageKind::kAppend) + 1);
-    EXPECT_EQ(refusal(message).message, "taken");
+    EXPECT_EQ(rejection(message).message, "taken");
     for (const std::uint32_t kind : {0U, 4U}) {
         message.mutable_entries(0)->set_kind(kind);
-        EXPECT_EQ(refusal(message).message, "entry of an unknown kind");
+        EXPECT_EQ(rejection(message).message, "entry of an unknown kind");
     }
     message.clear_entries();
     message.set_kind(static_cast<std::uint32_t>(MessageKind::kSnapshot) + 1);
-    EXPECT_EQ(refusal(message).message, "taken");
+    EXPECT_EQ(rejection(message).message, "taken");
     message.mutable_snapshot();
-    EXPECT_EQ(refusal(message).message, "snapshot outside of parts");
+    EXPECT_EQ(rejection(message).message, "snapshot outside of parts");
 }
 
 struct Parts {
@@ -212,7 +212,7 @@ struct Parts {
             splitter.next(400, parts.emplace_back());
     }
     std::string joined(const std::vector<std::size_t>& order, std::size_t limit = 1000) const {
-        SnapshotJoiner joiner(limit);
+        SnapshotAssembler joiner(limit);
         for (const auto i : order) {
             auto part = parts[i];
             const auto whole = joiner.add(std::move(part), kFrom, kTo);
@@ -223,7 +223,7 @@ struct Parts {
     }
 };
 
-TEST(SnapshotJoiner, TakesPartsInTheirOrderOnly) {
+TEST(SnapshotAssembler, TakesPartsInTheirOrderOnly) {
     Parts made;
     ASSERT_EQ(made.parts.size(), 3U);
     EXPECT_EQ(made.joined({0, 1, 2}), "whole");
@@ -235,7 +235,7 @@ TEST(SnapshotJoiner, TakesPartsInTheirOrderOnly) {
     EXPECT_EQ(made.joined({0, 1, 2}, 999), "snapshot above the limit");
 }
 
-TEST(SnapshotJoiner, RefusesDamage) {
+TEST(SnapshotAssembler, RefusesDamage) {
     Parts made;
     made.parts[1].mutable_data()->at(7) = 'y';
     EXPECT_EQ(made.joined({0, 1, 2}), "snapshot does not match its checksum");

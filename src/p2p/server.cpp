@@ -29,7 +29,7 @@ namespace {
 class IncomingStream final
     : public grpc::ServerBidiReactor<internal::Frame, internal::FrameAnswer> {
   public:
-    IncomingStream(Incoming& incoming, grpc::CallbackServerContext* context)
+    IncomingStream(InboundContext& incoming, grpc::CallbackServerContext* context)
         : incoming_(incoming), context_(context), snapshots_(incoming.options.snapshot_bytes) {
         // Before a stranger may send what takes memory.
         if (auto known = check_key(incoming_, *context_); !known.ok()) {
@@ -69,11 +69,11 @@ class IncomingStream final
 
   private:
     Status take() {
-        QD_TRY(check_meant(incoming_, frame_.address()));
+        QD_TRY(check_recipient(incoming_, frame_.address()));
         const PeerId sender(frame_.address().from());
         if (sender_ == PeerId()) return greet(sender);
-        if (sender != sender_) return wrong_input("another sender on the same stream");
-        if (frame_.has_hello()) return wrong_input("a second hello");
+        if (sender != sender_) return bad_input_error("another sender on the same stream");
+        if (frame_.has_hello()) return bad_input_error("a second hello");
         for (auto& message : *frame_.mutable_messages()) {
             QD_ASSIGN(auto decoded, decode(std::move(message), sender_, incoming_.options.self));
             QD_TRY(check_standing(decoded));
@@ -91,36 +91,36 @@ class IncomingStream final
     /// Of a peer that was removed, only a leader is heard: it may have been taken in again since,
     /// and nobody else could tell so. Terms keep out who led before.
     Status check_standing(const raft::Message& message) {
-        if (incoming_.handler.standing(sender_) != Standing::kRemoved) return {};
+        if (incoming_.handler.membership_status(sender_) != MembershipStatus::kRemoved) return {};
         using raft::MessageKind;
         const bool leads = message.kind == MessageKind::kAppend ||
                            message.kind == MessageKind::kHeartbeat ||
                            (message.kind == MessageKind::kSnapshot && message.snapshot);
-        if (!leads) return caller_removed(sender_);
-        if (!uri_.empty()) incoming_.handler.met(sender_, std::exchange(uri_, {}));
+        if (!leads) return caller_removed_error(sender_);
+        if (!uri_.empty()) incoming_.handler.on_unknown_peer(sender_, std::exchange(uri_, {}));
         return {};
     }
 
     Status greet(PeerId sender) {
-        if (!frame_.has_hello()) return wrong_input("the first frame carries no hello");
+        if (!frame_.has_hello()) return bad_input_error("the first frame carries no hello");
         QD_TRY(check_protocol(frame_.hello().protocol()));
-        const auto standing = incoming_.handler.standing(sender);
-        if (standing != Standing::kMember) {
+        const auto membership_status = incoming_.handler.membership_status(sender);
+        if (membership_status != MembershipStatus::kMember) {
             QD_ASSIGN(const auto uri, PeerUri::parse(frame_.hello().uri()));
             uri_ = uri.text();
         }
-        if (standing == Standing::kUnknown) incoming_.handler.met(sender, std::exchange(uri_, {}));
-        if (standing == Standing::kMember && frame_.hello().composed()) {
+        if (membership_status == MembershipStatus::kUnknown) incoming_.handler.on_unknown_peer(sender, std::exchange(uri_, {}));
+        if (membership_status == MembershipStatus::kMember && frame_.hello().composed()) {
             auto uri = PeerUri::parse(frame_.hello().uri());
             auto host = caller_host(context_->peer());
             if (uri.ok() && host.ok()) {
                 uri->host = std::move(*host);
-                incoming_.handler.called_from(sender, uri->text());
+                incoming_.handler.on_inferred_uri_changed(sender, uri->text());
             }
         }
         sender_ = sender;
         incoming_.streams.add(sender, context_);
-        answer_.set_protocol(kProtocol);
+        answer_.set_protocol(kProtocolVersion);
         {
             const std::lock_guard lock(mutex_);
             writing_ = true;
@@ -148,11 +148,11 @@ class IncomingStream final
         Finish(end);
     }
 
-    Incoming& incoming_;
+    InboundContext& incoming_;
     grpc::CallbackServerContext* const context_;
     internal::Frame frame_;
     internal::FrameAnswer answer_;
-    SnapshotJoiner snapshots_;
+    SnapshotAssembler snapshots_;
     PeerId sender_;
     std::string uri_;  // of a removed sender, until it shows that it leads
     std::mutex mutex_;
@@ -162,7 +162,7 @@ class IncomingStream final
 
 class PeersService final : public internal::Peers::CallbackService {
   public:
-    explicit PeersService(Incoming& incoming) : incoming_(incoming) {
+    explicit PeersService(InboundContext& incoming) : incoming_(incoming) {
         // By their places in peers.proto.
         serve(1, &PeersService::join);
         serve(2, &PeersService::announce);
@@ -191,9 +191,9 @@ class PeersService final : public internal::Peers::CallbackService {
     void join(UnaryCall<internal::JoinRequest, internal::JoinResponse>& call,
               const internal::JoinRequest& request) {
         auto joiner = joiner_of(call.context(), request);
-        if (!joiner.ok()) return call.refuse(joiner.error());
-        auto reply = call.reply<consensus::JoinAnswer>(
-            [joiner = *joiner](internal::JoinResponse& response, consensus::JoinAnswer& answer) {
+        if (!joiner.ok()) return call.reject(joiner.error());
+        auto reply = call.reply<consensus::JoinResult>(
+            [joiner = *joiner](internal::JoinResponse& response, consensus::JoinResult& answer) {
                 answer.uris.try_emplace(joiner.peer, joiner.uri);
                 response.set_cluster(answer.cluster_id);
                 response.set_founder(answer.founder.value);
@@ -209,14 +209,14 @@ class PeersService final : public internal::Peers::CallbackService {
     void announce(UnaryCall<internal::AnnounceRequest, internal::AnnounceResponse>& call,
                   const internal::AnnounceRequest& request) {
         if (auto status = check_address(incoming_, request.address()); !status.ok())
-            return call.refuse(status.error());
+            return call.reject(status.error());
         const PeerId sender(request.address().from());
-        if (incoming_.handler.standing(sender) != Standing::kMember) {
-            return call.refuse(
+        if (incoming_.handler.membership_status(sender) != MembershipStatus::kMember) {
+            return call.reject(
                 refused(fmt::format("peer {} is not in the address book", sender.value)));
         }
         const auto uri = PeerUri::parse(request.uri());
-        if (!uri.ok()) return call.refuse(uri.error());
+        if (!uri.ok()) return call.reject(uri.error());
         incoming_.handler.announce(sender, uri->text(), deadline_of(call.context()),
                                    call.reply<bool>([](auto&, bool) {}));
     }
@@ -224,7 +224,7 @@ class PeersService final : public internal::Peers::CallbackService {
     void report(UnaryCall<internal::ReportRequest, internal::ReportResponse>& call,
                 const internal::ReportRequest& request) {
         if (auto status = check_address(incoming_, request.address()); !status.ok())
-            return call.refuse(status.error());
+            return call.reject(status.error());
         incoming_.handler.report(
             deadline_of(call.context()),
             call.reply<consensus::PeerReport>(
@@ -247,7 +247,7 @@ class PeersService final : public internal::Peers::CallbackService {
     void wait_applied(UnaryCall<internal::WaitAppliedRequest, internal::WaitAppliedResponse>& call,
                       const internal::WaitAppliedRequest& request) {
         if (auto status = check_address(incoming_, request.address()); !status.ok())
-            return call.refuse(status.error());
+            return call.reject(status.error());
         incoming_.handler.wait_applied(
             request.index(), deadline_of(call.context()),
             call.reply<std::uint64_t>(
@@ -271,14 +271,14 @@ class PeersService final : public internal::Peers::CallbackService {
     static Result<consensus::JoinRequest> joiner_of(const grpc::CallbackServerContext& context,
                                                     const internal::JoinRequest& request) {
         QD_TRY(check_protocol(request.protocol()));
-        if (request.peer() == 0) return wrong_input("a joining peer needs an id above 0");
+        if (request.peer() == 0) return bad_input_error("a joining peer needs an id above 0");
         if (!request.uri().empty()) {
             QD_ASSIGN(const auto uri, PeerUri::parse(request.uri()));
             return consensus::JoinRequest{PeerId(request.peer()), uri.text(), false,
                                           request.metadata_level()};
         }
         if (request.port() == 0 || request.port() > UINT16_MAX) {
-            return wrong_input("URI or port should be supplied");
+            return bad_input_error("URI or port should be supplied");
         }
         QD_ASSIGN(const auto host, caller_host(context.peer()));
         const PeerUri uri{request.tls(), host, static_cast<std::uint16_t>(request.port())};
@@ -286,7 +286,7 @@ class PeersService final : public internal::Peers::CallbackService {
                                       request.metadata_level()};
     }
 
-    Incoming& incoming_;
+    InboundContext& incoming_;
 };
 
 class GrpcServer final : public Server {
@@ -298,7 +298,7 @@ class GrpcServer final : public Server {
           port_({.host = incoming_.options.host,
                  .port = incoming_.options.port,
                  .certificates = incoming_.options.certificates,
-                 .demand_of_clients = true,
+                 .require_client_certificate = true,
                  .name = "p2p-accept"}) {}
     ~GrpcServer() override { GrpcServer::stop(); }
 
@@ -327,7 +327,7 @@ class GrpcServer final : public Server {
     }
 
   private:
-    Incoming incoming_;
+    InboundContext incoming_;
     PeersService service_;
     const std::unique_ptr<grpc::Service> calls_;
     net::GrpcPort port_;

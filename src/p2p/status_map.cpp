@@ -41,7 +41,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kIo, 17, StatusCode::INTERNAL},
     {ErrorCode::kCancelled, 18, StatusCode::CANCELLED},
     {ErrorCode::kPreconditionFailed, 19, StatusCode::FAILED_PRECONDITION},
-    {ErrorCode::kTokenRefused, 20, StatusCode::PERMISSION_DENIED},
+    {ErrorCode::kTokenRejected, 20, StatusCode::PERMISSION_DENIED},
 };
 
 /// For statuses that gRPC itself or another program made.
@@ -87,14 +87,14 @@ Error transport_error(const grpc::Status& status) {
 
 }  // namespace
 
-std::uint8_t wire_number(ErrorCode code) {
+std::uint8_t error_code_to_wire(ErrorCode code) {
     for (const auto& row : kRows) {
         if (row.code == code) return row.number;
     }
-    return wire_number(ErrorCode::kInternal);
+    return error_code_to_wire(ErrorCode::kInternal);
 }
 
-ErrorCode error_code_of(std::uint32_t number) {
+ErrorCode error_code_from_wire(std::uint32_t number) {
     for (const auto& row : kRows) {
         if (row.number == number) return row.code;
     }

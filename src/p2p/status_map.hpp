@@ -10,9 +10,9 @@
 namespace qdrantd::p2p {
 
 /// Numbers of error classes on the wire; 0 is none of them.
-std::uint8_t wire_number(ErrorCode code);
+std::uint8_t error_code_to_wire(ErrorCode code);
 /// kInternal for a number that this version does not know.
-ErrorCode error_code_of(std::uint32_t number);
+ErrorCode error_code_from_wire(std::uint32_t number);
 
 grpc::Status to_grpc(Error error);
 /// REQUIRES: not ok.

@@ -48,7 +48,7 @@ TEST(Streams, KeepTheOrderOfEachSender) {
     c.send(kA, 77);
     ASSERT_TRUE(a.inbox.wait_messages(1));
     EXPECT_EQ(a.inbox.messages()[0].index, 77U);
-    EXPECT_TRUE(c.reached.wait(1));
+    EXPECT_TRUE(c.on_connected.wait(1));
     EXPECT_TRUE(a.channels->send_failures().empty());
 }
 
@@ -74,8 +74,8 @@ TEST(Streams, RefuseAnotherCluster) {
     EXPECT_TRUE(a.wait_failing("another cluster"));
     EXPECT_TRUE(a.reports.wait(1));
     EXPECT_TRUE(b.inbox.messages().empty());
-    Expected<consensus::PeerReport> report;
-    a.channels->report_of(kB, Deadline::after(kPatience), report.reply());
+    ReplyWaiter<consensus::PeerReport> report;
+    a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
     EXPECT_EQ(report.wait().error().code, ErrorCode::kPreconditionFailed);
 }
 
@@ -94,11 +94,11 @@ TEST(Streams, RefuseARemovedSenderAlsoLater) {
     connect(a, b);
     a.send(kB, 1);
     ASSERT_TRUE(b.inbox.wait_messages(1));
-    b.inbox.set_standing(kA, Standing::kRemoved);
+    b.inbox.set_membership_status(kA, MembershipStatus::kRemoved);
     a.send(kB, 2, raft::MessageKind::kPreVote);
     EXPECT_TRUE(a.wait_failing("removed from the cluster"));
     EXPECT_EQ(b.inbox.messages().size(), 1U);
-    Expected<std::uint64_t> applied;
+    ReplyWaiter<std::uint64_t> applied;
     a.channels->wait_applied(kB, 1, Deadline::after(kPatience), applied.reply());
     EXPECT_EQ(applied.wait().error().code, ErrorCode::kPreconditionFailed);
 }
@@ -107,7 +107,7 @@ TEST(Streams, ARemovedSenderIsHeardAgainWhereItLeads) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
-    b.inbox.set_standing(kA, Standing::kRemoved);
+    b.inbox.set_membership_status(kA, MembershipStatus::kRemoved);
     a.send(kB, 1, raft::MessageKind::kHeartbeat);
     ASSERT_TRUE(b.inbox.wait_messages(1));
     EXPECT_EQ(b.inbox.met_peers().at(kA), a.uri());
@@ -116,14 +116,14 @@ TEST(Streams, ARemovedSenderIsHeardAgainWhereItLeads) {
 TEST(Streams, AnUnknownSenderIsHeardAndCanBeAnswered) {
     Peer a(1);
     Peer b(2);
-    b.inbox.set_standing(kA, Standing::kUnknown);
+    b.inbox.set_membership_status(kA, MembershipStatus::kUnknown);
     a.channels->set_peers({{kB, b.uri()}});
     a.send(kB, 1);
     ASSERT_TRUE(b.inbox.wait_messages(1));
-    const auto met = b.inbox.met_peers();
-    ASSERT_TRUE(met.contains(kA));
-    EXPECT_EQ(met.at(kA), a.uri());
-    b.channels->introduce(kA, met.at(kA));
+    const auto on_unknown_peer = b.inbox.met_peers();
+    ASSERT_TRUE(on_unknown_peer.contains(kA));
+    EXPECT_EQ(on_unknown_peer.at(kA), a.uri());
+    b.channels->introduce(kA, on_unknown_peer.at(kA));
     b.send(kA, 5);
     EXPECT_TRUE(a.inbox.wait_messages(1));
 }
@@ -139,8 +139,8 @@ TEST(Streams, AMovedMemberIsDialledAtItsNewAddress) {
     ASSERT_TRUE(b.inbox.wait_messages(1));
     EXPECT_EQ(b.inbox.messages()[0].index, 5U);
     EXPECT_TRUE(gone.inbox.messages().empty());
-    Expected<consensus::PeerReport> report;
-    a.channels->report_of(kC, Deadline::after(kPatience), report.reply());
+    ReplyWaiter<consensus::PeerReport> report;
+    a.channels->request_report(kC, Deadline::after(kPatience), report.reply());
     EXPECT_EQ(report.wait().error().code, ErrorCode::kNotFound);
 }
 
@@ -204,7 +204,7 @@ TEST(Streams, FindAPeerThatCameBack) {
 
 TEST(Streams, FindAPeerThatGaveASignOfLifeAtOnce) {
     ChannelsOptions options;
-    options.pause_min = options.pause_max = 10 * kPatience;
+    options.backoff_min = options.backoff_max = 10 * kPatience;
     Peer a(1, options);
     Peer b(2);
     connect(a, b);
@@ -227,7 +227,7 @@ TEST(Streams, GiveUpOnAnAddressThatIsSilent) {
     a.send(kB, 1);
     EXPECT_TRUE(a.reports.wait(2));
     EXPECT_TRUE(a.wait_failing(""));
-    Expected<std::uint64_t> applied;
+    ReplyWaiter<std::uint64_t> applied;
     a.channels->wait_applied(kB, 1, Deadline::after(std::chrono::milliseconds(100)),
                              applied.reply());
     EXPECT_FALSE(applied.wait().ok());
@@ -332,8 +332,8 @@ TEST(Calls, AreAnswered) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
-    Expected<consensus::PeerReport> report;
-    a.channels->report_of(kB, Deadline::after(kPatience), report.reply());
+    ReplyWaiter<consensus::PeerReport> report;
+    a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
     const auto told = report.wait();
     ASSERT_TRUE(told.ok()) << describe(told.error());
     EXPECT_EQ(told->id, kB);
@@ -346,13 +346,13 @@ TEST(Calls, AreAnswered) {
     EXPECT_EQ(told->lane_error, "the disk is full");
     EXPECT_EQ(told->last_update_unix_ms, 12345);
 
-    Expected<std::uint64_t> applied;
+    ReplyWaiter<std::uint64_t> applied;
     a.channels->wait_applied(kB, 41, Deadline::after(kPatience), applied.reply());
     ASSERT_TRUE(b.inbox.wait_waiters(1));
-    b.inbox.answer_waiters();
+    b.inbox.reply_to_waiters();
     EXPECT_EQ(*applied.wait(), 42U);
 
-    Expected<std::uint64_t> nobody;
+    ReplyWaiter<std::uint64_t> nobody;
     a.channels->wait_applied(kC, 1, Deadline::after(kPatience), nobody.reply());
     EXPECT_EQ(nobody.wait().error().code, ErrorCode::kNotFound);
 }
@@ -361,13 +361,13 @@ TEST(Calls, EndAtTheirDeadlineAndWhenThePeerIsGone) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
-    Expected<std::uint64_t> late;
+    ReplyWaiter<std::uint64_t> late;
     a.channels->wait_applied(kB, 1, Deadline::after(std::chrono::milliseconds(50)), late.reply());
     EXPECT_EQ(late.wait().error().code, ErrorCode::kTimeout);
     b.server->stop();
     // The server is gone and so is its caller: too late an answer goes nowhere.
-    b.inbox.answer_waiters();
-    Expected<std::uint64_t> gone;
+    b.inbox.reply_to_waiters();
+    ReplyWaiter<std::uint64_t> gone;
     a.channels->wait_applied(kB, 1, Deadline::after(kPatience), gone.reply());
     EXPECT_EQ(gone.wait().error().code, ErrorCode::kUnavailable);
 }
@@ -378,10 +378,10 @@ TEST(Calls, AreBounded) {
     Peer a(1, options);
     Peer b(2);
     connect(a, b);
-    std::vector<Expected<std::uint64_t>> waiting(3);
+    std::vector<ReplyWaiter<std::uint64_t>> waiting(3);
     for (auto& one : waiting)
         a.channels->wait_applied(kB, 1, Deadline::after(kPatience), one.reply());
-    Expected<std::uint64_t> over;
+    ReplyWaiter<std::uint64_t> over;
     a.channels->wait_applied(kB, 1, Deadline::after(kPatience), over.reply());
     EXPECT_EQ(over.wait().error().code, ErrorCode::kUnavailable);
     ASSERT_TRUE(b.inbox.wait_waiters(3));
@@ -389,7 +389,7 @@ TEST(Calls, AreBounded) {
     for (auto& one : waiting)
         EXPECT_EQ(one.wait().error().code, ErrorCode::kUnavailable);
     b.server->stop();
-    b.inbox.answer_waiters();
+    b.inbox.reply_to_waiters();
 }
 
 TEST(Shutdown, UnderLoadAnswersEveryCallOnce) {
@@ -398,7 +398,7 @@ TEST(Shutdown, UnderLoadAnswersEveryCallOnce) {
         Peer b(2);
         connect(a, b);
         std::atomic<bool> stop = false;
-        std::vector<Expected<consensus::PeerReport>> reports(500);
+        std::vector<ReplyWaiter<consensus::PeerReport>> reports(500);
         std::thread messages([&] {
             for (std::uint64_t i = 0; !stop; ++i) {
                 a.send(kB, i, 1000);
@@ -407,7 +407,7 @@ TEST(Shutdown, UnderLoadAnswersEveryCallOnce) {
         });
         std::thread calls([&] {
             for (auto& report : reports)
-                a.channels->report_of(kB, Deadline::after(kPatience), report.reply());
+                a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
         });
         ASSERT_TRUE(b.inbox.wait_messages(50));
         if (server_first) b.server->stop();

@@ -22,27 +22,27 @@ template <typename Request, typename Response>
 class UnaryCall final : public grpc::ServerBidiReactor<Request, Response> {
   public:
     /// Called once with the message, unless the caller is refused before.
-    using Take = std::function<void(UnaryCall&, const Request&)>;
+    using RequestCallback = std::function<void(UnaryCall&, const Request&)>;
 
-    UnaryCall(const Incoming& incoming, const grpc::CallbackServerContext& context, Take take)
-        : context_(context), take_(std::move(take)), open_(std::make_shared<Open>()) {
+    UnaryCall(const InboundContext& incoming, const grpc::CallbackServerContext& context, RequestCallback take)
+        : context_(context), on_request_(std::move(take)), open_(std::make_shared<Open>()) {
         open_->call = this;
         if (auto known = check_key(incoming, context); known.ok()) {
             this->StartRead(&request_);
         } else {
-            refuse(known.error());
+            reject(known.error());
         }
     }
 
     void OnReadDone(bool ok) override {
-        if (!ok) return refuse(wrong_input("the call has no message"));
-        take_(*this, request_);
+        if (!ok) return reject(bad_input_error("the call has no message"));
+        on_request_(*this, request_);
     }
     void OnCancel() override { finish(*open_, {grpc::StatusCode::CANCELLED, "cancelled"}); }
     void OnDone() override { delete this; }
 
     [[nodiscard]] const grpc::CallbackServerContext& context() const { return context_; }
-    void refuse(const Error& error) { finish(*open_, to_grpc(error)); }
+    void reject(const Error& error) { finish(*open_, to_grpc(error)); }
     /// `write` puts the value into the response.
     template <typename Value, typename Write>
     Reply<Value> reply(const Write& write) {
@@ -73,7 +73,7 @@ class UnaryCall final : public grpc::ServerBidiReactor<Request, Response> {
     }
 
     const grpc::CallbackServerContext& context_;
-    const Take take_;
+    const RequestCallback on_request_;
     Request request_;
     Response response_;
     const std::shared_ptr<Open> open_;

@@ -34,22 +34,22 @@ constexpr std::array kPlaces{QD_PAGE_FILES};
 
 }  // namespace
 
-std::span<const PageFile> page_files() {
+std::span<const WebAsset> web_assets() {
     static const auto files = [] {
-        std::array<PageFile, kPlaces.size()> made;
+        std::array<WebAsset, kPlaces.size()> made;
         std::transform(kPlaces.begin(), kPlaces.end(), made.begin(), [](const Place& place) {
-            return PageFile{place.path, {qd_page_content + place.offset, place.size}, place.tag};
+            return WebAsset{place.path, {qd_page_content + place.offset, place.size}, place.tag};
         });
         return made;
     }();
     return files;
 }
 
-const PageFile* find_page_file(std::string_view path) {
-    const auto files = page_files();
+const WebAsset* find_web_asset(std::string_view path) {
+    const auto files = web_assets();
     const auto found = std::lower_bound(
         files.begin(), files.end(), path,
-        [](const PageFile& file, std::string_view wanted) { return file.path < wanted; });
+        [](const WebAsset& file, std::string_view wanted) { return file.path < wanted; });
     return found != files.end() && found->path == path ? &*found : nullptr;
 }
 

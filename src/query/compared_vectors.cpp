@@ -27,12 +27,12 @@ float sparse_dot(const model::SparseVector& a, const model::SparseVector& b) {
             sum += a.values[i++] * b.values[j++];
         }
     }
-    return vec::finite_raw(sum);
+    return vec::clamp_similarity(sum);
 }
 
 }  // namespace
 
-Status ComparedVectors::add(const model::VectorValue& vector) {
+Status PairwiseScorer::add(const model::VectorValue& vector) {
     if (const auto* dense = std::get_if<model::DenseVector>(&vector))
         return add_rows(dense->data(), 1, dense->size());
     if (const auto* multi = std::get_if<model::MultiVector>(&vector)) {
@@ -42,37 +42,37 @@ Status ComparedVectors::add(const model::VectorValue& vector) {
     }
     const auto* sparse = std::get_if<model::SparseVector>(&vector);
     if (sparse == nullptr || dimension_ != 0) return mixed();
-    places_.push_back({sparse_.size(), 1});
+    extents_.push_back({sparse_.size(), 1});
     sparse_.push_back(*sparse);
     return {};
 }
 
-Status ComparedVectors::add_rows(const float* values, std::size_t rows, std::size_t dimension) {
+Status PairwiseScorer::add_rows(const float* values, std::size_t rows, std::size_t dimension) {
     if (dimension == 0 || !sparse_.empty() || (dimension_ != 0 && dimension_ != dimension))
         return mixed();
     dimension_ = dimension;
     width_ = (dimension + kRowStep - 1) / kRowStep * kRowStep;
-    places_.push_back({values_.size() / width_, rows});
+    extents_.push_back({values_.size() / width_, rows});
     for (std::size_t row = 0; row < rows; ++row) {
         const auto begin = values_.size();
         values_.insert(values_.end(), values + row * dimension, values + (row + 1) * dimension);
         values_.resize(begin + width_);
         if (distance_ == model::Distance::kCosine)
-            model::normalise(std::span(values_).subspan(begin, dimension));
+            model::normalize(std::span(values_).subspan(begin, dimension));
     }
     return {};
 }
 
-std::size_t ComparedVectors::cost(std::size_t from, std::size_t to) const {
-    const auto& left = places_[from];
-    const auto& right = places_[to];
+std::size_t PairwiseScorer::cost(std::size_t from, std::size_t to) const {
+    const auto& left = extents_[from];
+    const auto& right = extents_[to];
     if (sparse_.empty()) return left.count * right.count * width_;
     return sparse_[left.first].indices.size() + sparse_[right.first].indices.size();
 }
 
-float ComparedVectors::similarity(std::size_t from, std::size_t to) const {
-    const auto& left = places_[from];
-    const auto& right = places_[to];
+float PairwiseScorer::similarity(std::size_t from, std::size_t to) const {
+    const auto& left = extents_[from];
+    const auto& right = extents_[to];
     if (!sparse_.empty()) return sparse_dot(sparse_[left.first], sparse_[right.first]);
     const auto compare = vec::kernels().similarity(distance_);
     const auto* rows = values_.data();
@@ -87,7 +87,7 @@ float ComparedVectors::similarity(std::size_t from, std::size_t to) const {
         }
         sum += best;
     }
-    return vec::finite_raw(sum);
+    return vec::clamp_similarity(sum);
 }
 
 }  // namespace qdrantd::query

@@ -6,9 +6,9 @@
 
 namespace qdrantd::query {
 
-Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, float diversity,
+Result<std::vector<std::size_t>> select_mmr(const PairwiseScorer& vectors, float diversity,
                                               std::uint64_t limit,
-                                              const std::function<Status()>& keep_going) {
+                                              const std::function<Status()>& check_cancelled) {
     struct Candidate {
         std::size_t place = 0;
         float relevance = 0;
@@ -21,7 +21,7 @@ Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, fl
         cost += vectors.cost(from, to);
         if (cost < kCostPerCheck) return {};
         cost = 0;
-        return keep_going();
+        return check_cancelled();
     };
     std::vector<Candidate> left;
     for (std::size_t i = 1; i < vectors.size(); ++i) {
@@ -31,7 +31,7 @@ Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, fl
     const float closeness = 1.0F - diversity;
     std::vector<std::size_t> picked;
     while (!left.empty() && picked.size() < limit) {
-        QD_TRY(keep_going());
+        QD_TRY(check_cancelled());
         const auto value = [&](const Candidate& one) {
             return picked.empty() ? one.relevance
                                   : closeness * one.relevance - diversity * one.likeness;

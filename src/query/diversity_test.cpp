@@ -12,8 +12,8 @@ using model::MultiVector;
 using model::SparseVector;
 using Picks = std::vector<std::size_t>;
 
-ComparedVectors all_of(Distance distance, const std::vector<model::VectorValue>& vectors) {
-    ComparedVectors compared(distance);
+PairwiseScorer all_of(Distance distance, const std::vector<model::VectorValue>& vectors) {
+    PairwiseScorer compared(distance);
     for (const auto& vector : vectors)
         EXPECT_TRUE(compared.add(vector).ok());
     return compared;
@@ -22,33 +22,33 @@ ComparedVectors all_of(Distance distance, const std::vector<model::VectorValue>&
 Status go() { return {}; }
 
 /// The query, then the points 1, 2, 6, 3, 5 and 4 of the example in new-in-1.20.md §10, best first.
-ComparedVectors example() {
+PairwiseScorer example() {
     return all_of(Distance::kDot, {DenseVector{1, 0}, DenseVector{1, 0}, DenseVector{.99F, .05F},
                                    DenseVector{.98F, 0}, DenseVector{.9F, .3F},
                                    DenseVector{.5F, .5F}, DenseVector{.1F, 1}});
 }
 
 TEST(Diversity, PicksAreCloseToTheQueryAndFarFromEachOther) {
-    const auto picked = pick_diverse(example(), 0.5F, 4, go);
+    const auto picked = select_mmr(example(), 0.5F, 4, go);
     ASSERT_TRUE(picked.ok());
     EXPECT_EQ(*picked, (Picks{0, 4, 3, 2}));
 }
 
 TEST(Diversity, WithoutItOnlyClosenessCounts) {
-    const auto picked = pick_diverse(example(), 0, UINT64_MAX, go);
+    const auto picked = select_mmr(example(), 0, UINT64_MAX, go);
     ASSERT_TRUE(picked.ok());
     EXPECT_EQ(*picked, (Picks{0, 1, 2, 3, 4, 5}));
 }
 
 TEST(Diversity, EndsWithTheErrorOfItsCaller) {
-    const auto picked = pick_diverse(example(), 0.5F, 4, [] {
+    const auto picked = select_mmr(example(), 0.5F, 4, [] {
         return Error{ErrorCode::kTimeout, "late"};
     });
     ASSERT_FALSE(picked.ok());
     EXPECT_EQ(picked.error().code, ErrorCode::kTimeout);
 }
 
-TEST(ComparedVectors, AreComparedByTheirMetric) {
+TEST(PairwiseScorer, AreComparedByTheirMetric) {
     const std::vector<model::VectorValue> vectors{DenseVector{3, 4}, DenseVector{0, 2}};
     EXPECT_FLOAT_EQ(all_of(Distance::kDot, vectors).similarity(0, 1), 8);
     EXPECT_FLOAT_EQ(all_of(Distance::kCosine, vectors).similarity(0, 1), 0.8F);
@@ -56,7 +56,7 @@ TEST(ComparedVectors, AreComparedByTheirMetric) {
     EXPECT_FLOAT_EQ(all_of(Distance::kManhattan, vectors).similarity(0, 1), -5);
 }
 
-TEST(ComparedVectors, RowsFindTheirBestMatch) {
+TEST(PairwiseScorer, RowsFindTheirBestMatch) {
     const auto multi = all_of(Distance::kDot, {MultiVector{2, {1, 0, 0, 1}}, DenseVector{2, 3},
                                                MultiVector{2, {4, 0, 1, 1, 0, 5}}});
     EXPECT_FLOAT_EQ(multi.similarity(0, 1), 5);
@@ -64,13 +64,13 @@ TEST(ComparedVectors, RowsFindTheirBestMatch) {
     EXPECT_FLOAT_EQ(multi.similarity(2, 0), 4 + 1 + 5);
 }
 
-TEST(ComparedVectors, SparseOnesMeetWhereBothHaveValues) {
+TEST(PairwiseScorer, SparseOnesMeetWhereBothHaveValues) {
     const auto sparse = all_of(
         Distance::kDot, {SparseVector{{1, 4, 9}, {1, 2, 3}}, SparseVector{{4, 5, 9}, {5, 7, -1}}});
     EXPECT_FLOAT_EQ(sparse.similarity(0, 1), 7);
 }
 
-TEST(ComparedVectors, RefusesVectorsThatCannotBeCompared) {
+TEST(PairwiseScorer, RefusesVectorsThatCannotBeCompared) {
     auto dense = all_of(Distance::kDot, {DenseVector{1, 2}});
     EXPECT_FALSE(dense.add(DenseVector{1}).ok());
     EXPECT_FALSE(dense.add(SparseVector{{1}, {1}}).ok());

@@ -20,7 +20,7 @@ namespace qdrantd::query {
 
 namespace {
 
-using model::FieldUse;
+using model::FieldUsage;
 using model::ValueView;
 
 constexpr double kMicros = 1e6;
@@ -45,12 +45,12 @@ Error not_finite(const std::string& what, double value) {
             fmt::format("The expression {} = {} produced a non-finite number", what, shown(value))};
 }
 
-std::string_view name_of(FieldUse use) {
-    if (use == FieldUse::kGeoPoint) return "geo point";
-    return use == FieldUse::kDatetime ? "datetime" : "number";
+std::string_view name_of(FieldUsage use) {
+    if (use == FieldUsage::kGeoPoint) return "geo point";
+    return use == FieldUsage::kDatetime ? "datetime" : "number";
 }
 
-Error unusable(const model::JsonPath& key, FieldUse use, std::string_view reason) {
+Error unusable(const model::JsonPath& key, FieldUsage use, std::string_view reason) {
     return {ErrorCode::kBadInput,
             fmt::format("Expected {} value for {} in the payload and/or in the formula defaults. "
                         "Error: {}",
@@ -139,7 +139,7 @@ struct FormulaEvaluator::Impl {
     }
 
     /// The values of a field that count; the default where there is none.
-    Result<std::vector<ValueView>*> look_up(const model::JsonPath& key, FieldUse use) {
+    Result<std::vector<ValueView>*> look_up(const model::JsonPath& key, FieldUsage use) {
         payload.values_at(key, values);
         auto& found = values.elements;
         if (const auto indexed = schema.find(key); indexed != schema.end()) {
@@ -156,7 +156,7 @@ struct FormulaEvaluator::Impl {
         return &found;
     }
 
-    Result<ValueView> only_value(const model::JsonPath& key, FieldUse use) {
+    Result<ValueView> only_value(const model::JsonPath& key, FieldUsage use) {
         QD_ASSIGN(const auto* found, look_up(key, use));
         if (found->size() == 1) return found->front();
         return unusable(key, use, fmt::format("Value is not a {}", name_of(use)));
@@ -179,24 +179,24 @@ struct FormulaEvaluator::Impl {
     }
 
     Result<double> value(const model::PayloadVariable& variable) {
-        QD_ASSIGN(const auto found, only_value(variable.key, FieldUse::kNumber));
+        QD_ASSIGN(const auto found, only_value(variable.key, FieldUsage::kNumber));
         if (found.is_number()) return found.number;
-        return unusable(variable.key, FieldUse::kNumber, "Value is not a number");
+        return unusable(variable.key, FieldUsage::kNumber, "Value is not a number");
     }
 
     Result<double> value(const model::ConditionValue& condition) {
         auto& filter = conditions.at(condition.filter.get());
         const bool matches = filter.matches(*point);
-        if (filter.gave_up()) return formula_timed_out();
+        if (filter.timed_out()) return formula_timed_out();
         return matches ? 1.0 : 0.0;
     }
 
     Result<double> value(const model::GeoDistance& distance) {
-        QD_ASSIGN(const auto* found, look_up(distance.to, FieldUse::kGeoPoint));
+        QD_ASSIGN(const auto* found, look_up(distance.to, FieldUsage::kGeoPoint));
         auto nearest = std::numeric_limits<double>::infinity();
         for (const auto& one : *found) {
             if (!one.place)
-                return unusable(distance.to, FieldUse::kGeoPoint, "Value is not a geo point");
+                return unusable(distance.to, FieldUsage::kGeoPoint, "Value is not a geo point");
             nearest = std::min(nearest, model::geo_distance(distance.origin, *one.place));
         }
         return nearest;
@@ -207,12 +207,12 @@ struct FormulaEvaluator::Impl {
     }
 
     Result<double> value(const model::DatetimeVariable& variable) {
-        QD_ASSIGN(const auto found, only_value(variable.key, FieldUse::kDatetime));
+        QD_ASSIGN(const auto found, only_value(variable.key, FieldUsage::kDatetime));
         const auto micros = found.kind == ValueView::Kind::kString
                                 ? model::parse_datetime(found.string)
                                 : std::nullopt;
         if (micros) return static_cast<double>(*micros) / kMicros;
-        return unusable(variable.key, FieldUse::kDatetime, "Value is not a datetime");
+        return unusable(variable.key, FieldUsage::kDatetime, "Value is not a datetime");
     }
 
     Result<double> value(const model::ListExpression& list) {
@@ -316,7 +316,7 @@ struct FormulaEvaluator::Impl {
     // Of the point at hand.
     model::PayloadReader payload;
     model::PathValues values;
-    const model::PointFacts* point = nullptr;
+    const model::PointView* point = nullptr;
     const std::vector<std::optional<float>>* scores = nullptr;
 };
 
@@ -326,7 +326,7 @@ FormulaEvaluator::FormulaEvaluator(const model::Formula& formula, const model::F
 FormulaEvaluator::~FormulaEvaluator() = default;
 FormulaEvaluator::FormulaEvaluator(FormulaEvaluator&&) noexcept = default;
 
-Result<double> FormulaEvaluator::score(const model::PointFacts& point,
+Result<double> FormulaEvaluator::score(const model::PointView& point,
                                        const std::vector<std::optional<float>>& scores) {
     auto& impl = *impl_;
     if (!impl.payload.read(point.payload_json))

@@ -85,7 +85,7 @@ struct FilterReads {
     }
     void operator()(const model::HasIdCondition& /*condition*/) const {}
     void operator()(const model::SliceCondition& /*condition*/) const {}
-    void operator()(const model::HashArcsCondition& /*condition*/) const {}
+    void operator()(const model::HashRangesCondition& /*condition*/) const {}
     void operator()(const model::HasVectorCondition& condition) const {
         vectors->insert(condition.name);
     }
@@ -106,7 +106,7 @@ Status check_formula(const model::Formula& formula) {
 }
 
 FormulaInputs formula_inputs(const model::Formula& formula) {
-    using Use = model::FieldUse;
+    using Use = model::FieldUsage;
     FormulaInputs inputs;
     const auto visit = [&inputs](const model::Expression& expression) -> Status {
         const auto& node = expression.node;

@@ -72,7 +72,7 @@ GroupSearch::GroupSearch(model::GroupsQuery query)
 GroupSearch::Strategy GroupSearch::strategy_of(const model::QueryStage& root) {
     if (has_fused_scores(root)) return Strategy::kFusedList;
     const auto* nearest = query_as<model::NearestInput>(root);
-    return nearest != nullptr && nearest->mmr ? Strategy::kDiverseList : Strategy::kRounds;
+    return nearest != nullptr && nearest->mmr ? Strategy::kMmrList : Strategy::kRounds;
 }
 
 std::optional<model::Query> GroupSearch::next() {
@@ -86,9 +86,9 @@ std::optional<model::Query> GroupSearch::next() {
         query.root.limit = UINT64_MAX;  // the limits of the prefetches bound the list
         return query;
     }
-    asked_ =
-        saturating_product(saturating_product(query_.query.root.limit, query_.group_size), times_);
-    query.root.limit = asked_;
+    requested_ =
+        saturating_product(saturating_product(query_.query.root.limit, query_.group_size), limit_multiplier_);
+    query.root.limit = requested_;
     widen_prefetches(query.root, query_.group_size);
     add_conditions(*query.root.filter);
     return query;
@@ -110,7 +110,7 @@ void GroupSearch::add_conditions(model::Filter& filter) const {
         values.append<model::MatchExcept>(query_.group_by, filter.must);
         return;
     }
-    for (std::size_t i = 0; i < best_count(); ++i) {
+    for (std::size_t i = 0; i < top_group_count(); ++i) {
         if (!is_full(groups_[i])) values.add(groups_[i].id);
     }
     auto any = std::make_shared<model::Filter>();
@@ -138,33 +138,33 @@ std::vector<model::GroupId> GroupSearch::groups_of(const model::ScoredPoint& hit
 }
 
 void GroupSearch::take(std::vector<model::ScoredPoint> hits) {
-    if (strategy_ == Strategy::kDiverseList) return take_diverse_list(std::move(hits));
+    if (strategy_ == Strategy::kMmrList) return take_mmr_list(std::move(hits));
     // Without prefetches all that there is came; with them, all that they lead to.
     const bool is_all = strategy_ == Strategy::kFusedList || hits.empty() ||
-                        (query_.query.root.prefetch.empty() && hits.size() < asked_);
-    if (!add(std::move(hits))) times_ = saturating_product(times_, 2);
+                        (query_.query.root.prefetch.empty() && hits.size() < requested_);
+    if (!add(std::move(hits))) limit_multiplier_ = saturating_product(limit_multiplier_, 2);
     const bool ends = ++rounds_ == kRoundsMax;
     const bool enough = groups_.size() >= query_.query.root.limit;
-    if (is_all || (enough && best_are_full())) {
+    if (is_all || (enough && top_groups_are_full())) {
         phase_ = Phase::kDone;
     } else if (phase_ == Phase::kFill) {
-        if (ends || best_are_full()) phase_ = Phase::kDone;
+        if (ends || top_groups_are_full()) phase_ = Phase::kDone;
     } else if (enough || ends) {
         phase_ = Phase::kFill;
         rounds_ = 0;
     }
 }
 
-void GroupSearch::take_diverse_list(std::vector<model::ScoredPoint> hits) {
-    const bool is_all = hits.size() < asked_;
+void GroupSearch::take_mmr_list(std::vector<model::ScoredPoint> hits) {
+    const bool is_all = hits.size() < requested_;
     seen_.clear();
     groups_.clear();
-    places_.clear();
+    group_indexes_.clear();
     add(std::move(hits));
-    times_ = saturating_product(times_, 2);
+    limit_multiplier_ = saturating_product(limit_multiplier_, 2);
     const auto& mmr = *query_as<model::NearestInput>(query_.query.root)->mmr;
     const bool ends = ++rounds_ == (mmr.candidates_limit ? kRoundsMax : kUnlimitedDiverseRoundsMax);
-    if (is_all || ends || (groups_.size() >= query_.query.root.limit && best_are_full()))
+    if (is_all || ends || (groups_.size() >= query_.query.root.limit && top_groups_are_full()))
         phase_ = Phase::kDone;
 }
 
@@ -177,7 +177,7 @@ bool GroupSearch::add(std::vector<model::ScoredPoint> hits) {
         const auto ids = groups_of(hit);
         hit.payload_json.reset();
         for (const auto& id : ids) {
-            const auto [place, fresh] = places_.try_emplace(id, groups_.size());
+            const auto [place, fresh] = group_indexes_.try_emplace(id, groups_.size());
             if (fresh) groups_.push_back({id, {}, {}});
             auto& group = groups_[place->second];
             if (is_full(group)) continue;
@@ -192,19 +192,19 @@ bool GroupSearch::is_full(const model::PointGroup& group) const {
     return group.hits.size() >= query_.group_size;
 }
 
-std::size_t GroupSearch::best_count() const {
+std::size_t GroupSearch::top_group_count() const {
     return std::min<std::uint64_t>(groups_.size(), query_.query.root.limit);
 }
 
-bool GroupSearch::best_are_full() const {
-    return std::all_of(groups_.begin(), groups_.begin() + static_cast<std::ptrdiff_t>(best_count()),
+bool GroupSearch::top_groups_are_full() const {
+    return std::all_of(groups_.begin(), groups_.begin() + static_cast<std::ptrdiff_t>(top_group_count()),
                        [this](const auto& group) { return is_full(group); });
 }
 
 std::vector<model::PointGroup> GroupSearch::take_groups(Order order) {
     // A later query may find a better point, because another filter leads a graph search to it.
-    if (order != Order::kAsFound) sort(order);
-    groups_.resize(best_count());
+    if (order != Order::kDiscoveryOrder) sort(order);
+    groups_.resize(top_group_count());
     return std::move(groups_);
 }
 

@@ -90,7 +90,7 @@ class Planner {
         return {};
     }
 
-    void ask(Step& step) { step.work = AskShards{std::move(request_)}; }
+    void ask(Step& step) { step.work = ShardQueryStep{std::move(request_)}; }
     void rank(Step& step, model::Ranking ranking) {
         request_.ranking = std::move(ranking);
         ask(step);
@@ -106,7 +106,7 @@ class Planner {
         request_.limit = query.mmr->candidates_limit.value_or(wanted);
         request_.offset = 0;
         request_.with_vector = {model::VectorSelector::Kind::kNames, {request_.using_vector}};
-        step.work = PickDiverse{std::move(request_), query.mmr->diversity};
+        step.work = MmrStep{std::move(request_), query.mmr->diversity};
         step.score_threshold.reset();  // the shards' work
         return {};
     }
@@ -173,7 +173,7 @@ class Planner {
         const auto seed = seed_ + steps_.size();
         step.score_threshold.reset();
         if (!step.sources.empty()) {
-            step.work = Draw{seed};
+            step.work = SampleStep{seed};
             return {};
         }
         // One part of a random choice is as good as another.
@@ -193,14 +193,14 @@ class Planner {
                 "({})",
                 query.weights->size(), step.sources.size()));
         }
-        step.work = Fuse{std::move(query)};
+        step.work = FusionStep{std::move(query)};
         return {};
     }
 
     Status plan(Step& step, std::shared_ptr<const model::Formula> query) {
         if (step.sources.empty()) return without_prefetches("Formula");
         QD_TRY(check_formula(*query));
-        step.work = Evaluate{std::move(query)};
+        step.work = FormulaStep{std::move(query)};
         return {};
     }
 
@@ -219,7 +219,7 @@ Result<Plan> make_plan(model::Query query, std::vector<model::PointKey> excluded
     Plan plan;
     plan.steps = planner.take();
     plan.excluded = model::ids_by_shard_key(std::move(excluded));
-    if (auto* last = std::get_if<AskShards>(&plan.steps.back().work)) {
+    if (auto* last = std::get_if<ShardQueryStep>(&plan.steps.back().work)) {
         last->request.with_payload = std::move(query.with_payload);
         last->request.with_vector = std::move(query.with_vector);
         return plan;

@@ -57,8 +57,8 @@ TEST(Plan, SearchOfOneStageIsOneQuestionToTheShards) {
     const auto plan = make_plan(std::move(query), {model::PointKey{PointId(9), "a"}}, 1);
     ASSERT_TRUE(plan.ok());
     ASSERT_EQ(plan->steps.size(), 1U);
-    EXPECT_TRUE(plan->shown_by_shards());
-    const auto& request = std::get<AskShards>(plan->steps.front().work).request;
+    EXPECT_TRUE(plan->shards_fetch_fields());
+    const auto& request = std::get<ShardQueryStep>(plan->steps.front().work).request;
     EXPECT_TRUE(request.nearest.has_value());
     EXPECT_EQ(request.limit, 3U);
     EXPECT_EQ(request.offset, 2U);
@@ -77,11 +77,11 @@ TEST(Plan, FiltersApplyWherePointsAreFound) {
     ASSERT_EQ(plan->steps.size(), 4U);
     EXPECT_EQ(plan->steps[1].sources, std::vector<std::size_t>{0});
     EXPECT_EQ(plan->steps[3].sources, (std::vector<std::size_t>{1, 2}));
-    const auto& leaf = std::get<AskShards>(plan->steps[0].work).request.filter;
+    const auto& leaf = std::get<ShardQueryStep>(plan->steps[0].work).request.filter;
     EXPECT_TRUE(matches(*leaf, "{}"));
     EXPECT_FALSE(matches(*leaf, R"({"inner":1})"));
     EXPECT_FALSE(matches(*leaf, R"({"outer":1})"));
-    const auto& other = std::get<AskShards>(plan->steps[2].work).request.filter;
+    const auto& other = std::get<ShardQueryStep>(plan->steps[2].work).request.filter;
     EXPECT_TRUE(matches(*other, R"({"inner":1})"));
     EXPECT_FALSE(matches(*other, R"({"outer":1})"));
 }
@@ -91,7 +91,7 @@ TEST(Plan, ScoringAgainAsksForThePointsOfTheSources) {
     root.filter.emplace().must = {has("a")};
     const auto plan = plan_of(std::move(root));
     ASSERT_TRUE(plan.ok());
-    EXPECT_FALSE(std::get<AskShards>(plan->steps.back().work).request.filter.has_value());
+    EXPECT_FALSE(std::get<ShardQueryStep>(plan->steps.back().work).request.filter.has_value());
 }
 
 TEST(Plan, DiverseResultsAreWantedForAllPages) {
@@ -102,7 +102,7 @@ TEST(Plan, DiverseResultsAreWantedForAllPages) {
     const auto plan = make_plan(query, {}, 1);
     ASSERT_TRUE(plan.ok());
     const auto& step = plan->steps.front();
-    EXPECT_EQ(std::get<PickDiverse>(step.work).candidates.limit, 7U);
+    EXPECT_EQ(std::get<MmrStep>(step.work).candidates.limit, 7U);
     EXPECT_EQ(step.offset, 4U);
     EXPECT_EQ(step.limit, 3U);
 }
@@ -146,13 +146,13 @@ TEST(Plan, OlderEndpointsLeaveExamplesOut) {
     recommend.positive = {PointId(1), VectorValue(DenseVector{1, 0})};
     recommend.negative = {PointId(2)};
     auto stage = over(recommend, {});
-    drop_ids(stage);
+    drop_unresolved_ids(stage);
     const auto plan = plan_of(stage, true);
     ASSERT_TRUE(plan.ok());
-    EXPECT_TRUE(std::get<AskShards>(plan->steps.front().work).request.nearest.has_value());
+    EXPECT_TRUE(std::get<ShardQueryStep>(plan->steps.front().work).request.nearest.has_value());
     recommend.positive.pop_back();
     stage = over(recommend, {});
-    drop_ids(stage);
+    drop_unresolved_ids(stage);
     const auto refused = plan_of(stage, true);
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.error().message,
@@ -168,7 +168,7 @@ TEST(References, AreFoundAtEveryLevel) {
     feedback.items = {{PointId(4), 1.0F}};
     auto root = over(feedback, {over(discover, {}), nearest()});
     std::vector<PointId> ids;
-    const auto visited = each_input(root, [&](const QueryStage&, model::VectorInput& input) {
+    const auto visited = for_each_input(root, [&](const QueryStage&, model::VectorInput& input) {
         if (const auto* id = std::get_if<PointId>(&input)) ids.push_back(*id);
         return Status();
     });

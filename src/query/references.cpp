@@ -44,7 +44,7 @@ bool is_id(const VectorInput& input) { return std::holds_alternative<model::Poin
 
 }  // namespace
 
-Status each_input(model::QueryStage& stage, const VisitInput& visit) {
+Status for_each_input(model::QueryStage& stage, const InputVisitor& visit) {
     if (stage.query) {
         const std::function<Status(VectorInput&)> one = [&](VectorInput& input) {
             return visit(stage, input);
@@ -52,11 +52,11 @@ Status each_input(model::QueryStage& stage, const VisitInput& visit) {
         QD_TRY(std::visit(InputVisit{one}, *stage.query));
     }
     for (auto& prefetch : stage.prefetch)
-        QD_TRY(each_input(prefetch, visit));
+        QD_TRY(for_each_input(prefetch, visit));
     return {};
 }
 
-void drop_ids(model::QueryStage& stage) {
+void drop_unresolved_ids(model::QueryStage& stage) {
     if (stage.query) {
         if (auto* recommend = std::get_if<model::RecommendInput>(&*stage.query)) {
             std::erase_if(recommend->positive, is_id);
@@ -70,14 +70,14 @@ void drop_ids(model::QueryStage& stage) {
         }
     }
     for (auto& prefetch : stage.prefetch)
-        drop_ids(prefetch);
+        drop_unresolved_ids(prefetch);
 }
 
-Status each_stage(const model::QueryStage& stage,
+Status for_each_stage(const model::QueryStage& stage,
                   const std::function<Status(const model::QueryStage&)>& visit) {
     QD_TRY(visit(stage));
     for (const auto& prefetch : stage.prefetch)
-        QD_TRY(each_stage(prefetch, visit));
+        QD_TRY(for_each_stage(prefetch, visit));
     return {};
 }
 

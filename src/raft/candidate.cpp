@@ -25,7 +25,7 @@ void Core::start_campaign(Campaign kind) {
     role_ = Role::kPreCandidate;
     if (!mutant(Mutant::kMatchKeptOverTerms)) tracker_.clear();
     emit(EventKind::kBecamePreCandidate);
-    ask_for_votes(kind);
+    request_votes(kind);
     record_vote(id(), true);
 }
 
@@ -33,15 +33,15 @@ void Core::become_candidate(Campaign kind) {
     reset(term_ + 1, kNoPeer);
     role_ = Role::kCandidate;
     // Others must write their votes down first.
-    if (hurries_ > 0) election_timeout_ += config_.election_ticks / 2;
+    if (fast_election_ticks_ > 0) election_timeout_ += config_.election_ticks / 2;
     vote_ = id();
     // Counted in on_durable(): until then a crash could make this peer forget it, and vote again.
     own_vote_pending_ = true;
     emit(EventKind::kBecameCandidate);
-    ask_for_votes(kind);
+    request_votes(kind);
 }
 
-void Core::ask_for_votes(Campaign kind) {
+void Core::request_votes(Campaign kind) {
     const bool pre = kind == Campaign::kPreVote;
     for (const auto peer : conf().voters) {
         if (peer == id()) continue;

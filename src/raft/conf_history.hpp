@@ -10,7 +10,7 @@
 
 namespace qdrantd::raft {
 
-struct PlacedConf {
+struct IndexedConf {
     Index index = 0;
     ConfState conf;
 };
@@ -19,12 +19,12 @@ class ConfHistory {
   public:
     ConfHistory(Index index, ConfState conf) { reset(index, std::move(conf)); }
 
-    const PlacedConf& latest() const { return placed_.back(); }
+    const IndexedConf& latest() const { return confs_.back(); }
     /// The newest one known to be committed.
-    const PlacedConf& committed() const { return placed_.front(); }
-    bool latest_is_committed() const { return placed_.size() == 1; }
+    const IndexedConf& committed() const { return confs_.front(); }
+    bool latest_is_committed() const { return confs_.size() == 1; }
     /// Member of any membership that may come to hold.
-    bool knows(PeerId peer) const;
+    bool contains_peer(PeerId peer) const;
 
     void reset(Index index, ConfState conf);
     /// REQUIRES: index > latest().index.
@@ -35,7 +35,7 @@ class ConfHistory {
     void commit_to(Index index);
 
   private:
-    std::deque<PlacedConf> placed_;
+    std::deque<IndexedConf> confs_;
 };
 
 }  // namespace qdrantd::raft

@@ -38,9 +38,9 @@ TEST(ConfHistory, CommitForgetsWhatCannotComeBack) {
 TEST(ConfHistory, KnowsMembersOfEveryMembershipThatMayHold) {
     ConfHistory history(0, voters(3));
     history.append(5, voters(2));
-    EXPECT_TRUE(history.knows(PeerId{3}));
+    EXPECT_TRUE(history.contains_peer(PeerId{3}));
     history.commit_to(5);
-    EXPECT_FALSE(history.knows(PeerId{3}));
+    EXPECT_FALSE(history.contains_peer(PeerId{3}));
 }
 
 }  // namespace

@@ -26,8 +26,8 @@ Core::Core(const Config& config, const LogReader& log, EventSink& events,
       joining_(initial.hard_state.joining ||
                (initial.conf.voters.empty() && initial.hard_state == HardState{})),
       tracker_(config_),
-      told_hard_state_(initial.hard_state) {
-    draw_election_timeout();
+      reported_hard_state_(initial.hard_state) {
+    randomize_election_timeout();
 }
 
 void Core::tick() {
@@ -45,9 +45,9 @@ bool Core::promotable() const {
     return voter && !log_.unstable().snapshot() && (!joining_ || mutant(Mutant::kJoiningPeerVotes));
 }
 
-void Core::draw_election_timeout() {
-    if (hurries_ > 0) {
-        election_timeout_ = short_timeout();
+void Core::randomize_election_timeout() {
+    if (fast_election_ticks_ > 0) {
+        election_timeout_ = fast_election_timeout();
         return;
     }
     election_timeout_ =
@@ -55,10 +55,10 @@ void Core::draw_election_timeout() {
 }
 
 /// Those that are left take turns by their ids, so that they do not share the votes between them.
-std::uint32_t Core::short_timeout() {
+std::uint32_t Core::fast_election_timeout() {
     const auto before =
         std::count_if(conf().voters.begin(), conf().voters.end(),
-                      [this](PeerId voter) { return voter != gone_ && voter < config_.id; });
+                      [this](PeerId voter) { return voter != down_leader_ && voter < config_.id; });
     return 1 + 2 * static_cast<std::uint32_t>(before) +
            static_cast<std::uint32_t>(random_.below(2));
 }
@@ -78,7 +78,7 @@ Message Core::make(MessageKind kind, PeerId to) const {
 
 ReadId Core::next_read_id() { return {read_nonce_, ++read_sequence_}; }
 
-void Core::lose_forwarded_reads() {
+void Core::fail_forwarded_reads() {
     for (const auto id : forwarded_.take_all())
         lost_reads_.push_back(id);
 }
@@ -90,10 +90,10 @@ void Core::reset(Term term, PeerId leader) {
         vote_ = kNoPeer;
     }
     leader_ = leader;
-    if (leader != kNoPeer) hurries_ = 0;
+    if (leader != kNoPeer) fast_election_ticks_ = 0;
     election_elapsed_ = 0;
     heartbeat_elapsed_ = 0;
-    draw_election_timeout();
+    randomize_election_timeout();
     votes_.clear();
     own_vote_pending_ = false;
     transfer_target_ = kNoPeer;
@@ -103,7 +103,7 @@ void Core::reset(Term term, PeerId leader) {
     for (const auto& request : reads_.reset()) {
         if (request.from == id()) lost_reads_.push_back(request.id);
     }
-    lose_forwarded_reads();
+    fail_forwarded_reads();
 }
 
 void Core::become_follower(Term term, PeerId leader) {
@@ -116,7 +116,7 @@ void Core::become_follower(Term term, PeerId leader) {
 // Messages that only a member may send with effect. Requests of leaders and candidates are not
 // among them: a peer that is far behind does not know its newest fellow members yet, and must still
 // follow them and vote for them.
-bool Core::speaks_to_members_only(MessageKind kind) const {
+bool Core::requires_membership(MessageKind kind) const {
     switch (kind) {
         case MessageKind::kPreVoteResponse:
         case MessageKind::kVoteResponse:
@@ -186,7 +186,7 @@ Status Core::validate(const Message& message) const {
 
 Status Core::step(const Message& message) {
     QD_TRY(validate(message));
-    if (speaks_to_members_only(message.kind) && !history_.knows(message.from) &&
+    if (requires_membership(message.kind) && !history_.contains_peer(message.from) &&
         tracker_.find(message.from) == nullptr) {
         emit(EventKind::kIgnoredNonMember, message.from);
         return {};
@@ -211,7 +211,7 @@ Status Core::step(const Message& message) {
 bool Core::admit_term(const Message& message) {
     if (message.term > term_) return admit_higher_term(message);
     if (message.term < term_) {
-        answer_lower_term(message);
+        reply_to_lower_term(message);
         return false;
     }
     return true;
@@ -254,7 +254,7 @@ bool Core::admit_higher_term(const Message& message) {
     return true;
 }
 
-void Core::answer_lower_term(const Message& message) {
+void Core::reply_to_lower_term(const Message& message) {
     // Whoever is behind must learn of this term, or a peer that once took it alone could never join
     // again: with pre-vote and check-quorum it neither wins an election nor accepts the leader.
     switch (message.kind) {
@@ -288,7 +288,7 @@ void Core::handle_vote_request(const Message& message) {
         log_.up_to_date({message.index, message.log_term}) || mutant(Mutant::kVoteIgnoresLog);
     // The equal-term case of a joining peer; see admit_higher_term.
     if ((joining_ && !mutant(Mutant::kJoiningPeerVotes)) || !free || !up_to_date) {
-        emit(EventKind::kVoteRefused, message.from, message.index, message.log_term);
+        emit(EventKind::kVoteRejected, message.from, message.index, message.log_term);
         answer.reject = true;
         send_after_sync(std::move(answer));
         return;
@@ -299,7 +299,7 @@ void Core::handle_vote_request(const Message& message) {
         election_elapsed_ = 0;
         vote_ = message.from;
         // Whom it helps to win is heard of in a moment.
-        if (hurries_ > 0)
+        if (fast_election_ticks_ > 0)
             election_timeout_ = std::max(election_timeout_, config_.election_ticks / 2);
     }
     if (mutant(Mutant::kVoteBeforeSync)) {
@@ -337,7 +337,7 @@ Status Core::propose(EntryKind kind, std::string data) {
     if (data.size() > config_.max_entry_bytes) {
         return Error{ErrorCode::kBadInput, "proposal is larger than max_entry_bytes"};
     }
-    if (role_ == Role::kLeader) return append_own(kind, std::move(data));
+    if (role_ == Role::kLeader) return append_local(kind, std::move(data));
     auto message = make(MessageKind::kPropose, leader_);
     Entry entry;
     entry.kind = kind;
@@ -349,7 +349,7 @@ Status Core::propose(EntryKind kind, std::string data) {
 Status Core::propose_conf_change(const ConfChange& change) {
     if (role_ == Role::kLeader) {
         QD_ASSIGN(auto data, checked_conf_entry(change));
-        return append_own(EntryKind::kConfig, std::move(data));
+        return append_local(EntryKind::kConfig, std::move(data));
     }
     // The leader works out the membership; what is forwarded carries only the change.
     return propose(EntryKind::kConfig, encode_conf_entry({change, {}}));

@@ -4,7 +4,7 @@
 // together in core_ready.cpp. RawNode is the face; see there for errors and invariants.
 //
 // Two rules run through everything:
-//   - What this peer promises (a vote, an acknowledgement) goes to after_sync_, so it leaves only
+//   - What this peer promises (a vote, an acknowledgement) goes to messages_after_sync_, so it leaves only
 //   when it is
 //     durable. Promises to itself follow the same rule: a candidate counts its own vote, and a
 //     leader its own entries, in on_durable().
@@ -39,14 +39,14 @@ class Core {
     Result<ReadId> read_index();
     Status transfer_leadership(PeerId target);
     void report_unreachable(PeerId peer);
-    void report_gone(PeerId peer);
-    void report_reached(PeerId peer);
+    void report_peer_down(PeerId peer);
+    void report_reachable(PeerId peer);
     void report_snapshot(PeerId peer, bool delivered);
 
     bool has_ready() const;
     Result<Ready> ready();
     void advance();
-    bool ready_is_out() const { return out_.has_value(); }
+    bool has_outstanding_ready() const { return outstanding_.has_value(); }
 
     PeerId id() const { return config_.id; }
     Role role() const { return role_; }
@@ -75,30 +75,30 @@ class Core {
     // core.cpp: rules for every role
     const ConfState& conf() const { return history_.latest().conf; }
     Status validate(const Message& message) const;
-    bool speaks_to_members_only(MessageKind kind) const;
+    bool requires_membership(MessageKind kind) const;
     /// Applies the term rules. True if the message goes on to the role.
     bool admit_term(const Message& message);
     bool admit_higher_term(const Message& message);
-    void answer_lower_term(const Message& message);
+    void reply_to_lower_term(const Message& message);
     void become_follower(Term term, PeerId leader);
     void reset(Term term, PeerId leader);
-    void draw_election_timeout();
-    [[nodiscard]] std::uint32_t short_timeout();
+    void randomize_election_timeout();
+    [[nodiscard]] std::uint32_t fast_election_timeout();
     void handle_vote_request(const Message& message);
     bool commit_to(Index index);
     void adopt_conf(Index index, ConfState conf);
     void emit(EventKind kind, PeerId peer = kNoPeer, Index index = 0, Term log_term = 0) const;
     Message make(MessageKind kind, PeerId to) const;
-    void send(Message message) { now_.push_back(std::move(message)); }
-    void send_after_sync(Message message) { after_sync_.push_back(std::move(message)); }
+    void send(Message message) { messages_.push_back(std::move(message)); }
+    void send_after_sync(Message message) { messages_after_sync_.push_back(std::move(message)); }
     ReadId next_read_id();
-    void lose_forwarded_reads();
+    void fail_forwarded_reads();
 
     // follower.cpp
     Status step_follower(const Message& message);
     void tick_follower();
     Status handle_append(const Message& message);
-    Status take_entries(const Message& message);
+    Status append_received_entries(const Message& message);
     void handle_heartbeat(const Message& message);
     Status handle_snapshot(const Message& message);
     bool install(const std::shared_ptr<const Snapshot>& snapshot);
@@ -109,18 +109,18 @@ class Core {
     Status step_candidate(const Message& message);
     void start_campaign(Campaign kind);
     void become_candidate(Campaign kind);
-    void ask_for_votes(Campaign kind);
+    void request_votes(Campaign kind);
     void record_vote(PeerId from, bool granted);
 
     // leader.cpp
     Status step_leader(const Message& message);
     void tick_leader();
     void become_leader();
-    Status append_own(EntryKind kind, std::string data);
+    Status append_local(EntryKind kind, std::string data);
     Result<std::string> checked_conf_entry(const ConfChange& change) const;
-    Status check_room(std::size_t bytes) const;
+    Status check_capacity(std::size_t bytes) const;
     void handle_append_response(const Message& message, Progress& progress);
-    void handle_refused_append(const Message& message, Progress& progress);
+    void handle_rejected_append(const Message& message, Progress& progress);
     void handle_heartbeat_response(const Message& message, Progress& progress);
     void handle_forwarded_proposal(const Message& message);
     Status handle_read_request(PeerId from, ReadId id);
@@ -129,12 +129,12 @@ class Core {
     }
     bool maybe_commit();
     /// What follows from a commit. May step down: the last thing to do.
-    void leader_committed();
+    void on_leader_commit();
     void count_uncommitted(const Entry& entry);
-    void count_inherited();
+    void count_inherited_entries();
     void append_to_log(EntryKind kind, std::string data);
     void confirm_reads();
-    void answer_read(const ReadQueue::Request& request);
+    void respond_to_read(const ReadQueue::Request& request);
     void broadcast_append();
     void broadcast_heartbeat();
     Message make_append(PeerId peer, Progress& progress, Term previous_term);
@@ -171,8 +171,8 @@ class Core {
     std::uint32_t heartbeat_elapsed_ = 0;
     std::uint32_t election_timeout_ = 0;
     /// The last leader, whose process is gone, and for how many ticks that shortens elections.
-    PeerId gone_ = kNoPeer;
-    std::uint32_t hurries_ = 0;
+    PeerId down_leader_ = kNoPeer;
+    std::uint32_t fast_election_ticks_ = 0;
 
     // Candidate: votes received so far, the own one once it is durable.
     std::map<PeerId, bool> votes_;
@@ -191,21 +191,21 @@ class Core {
     ForwardedReads forwarded_;
 
     // For the next Ready.
-    std::vector<Message> now_;
-    std::vector<Message> after_sync_;
+    std::vector<Message> messages_;
+    std::vector<Message> messages_after_sync_;
     std::vector<ReadState> read_states_;
     std::vector<ReadId> lost_reads_;
-    HardState told_hard_state_;
-    SoftState told_soft_state_;
+    HardState reported_hard_state_;
+    SoftState reported_soft_state_;
 
     /// What the Ready that is out makes durable and applied.
-    struct Out {
+    struct OutstandingReady {
         HardState hard_state;
         LogPosition last_entry;
         Index snapshot = 0;
         Index applied = 0;
     };
-    std::optional<Out> out_;
+    std::optional<OutstandingReady> outstanding_;
 };
 
 }  // namespace qdrantd::raft

@@ -48,7 +48,7 @@ std::string event_name(EventKind kind) {
             return "became leader";
         case EventKind::kVoteGranted:
             return "granted vote";
-        case EventKind::kVoteRefused:
+        case EventKind::kVoteRejected:
             return "refused vote";
         case EventKind::kIgnoredInLease:
             return "ignored vote request, hears a leader";

@@ -9,16 +9,16 @@ namespace qdrantd::raft {
 
 void Core::tick_follower() {
     ++election_elapsed_;
-    if (hurries_ > 0) --hurries_;
+    if (fast_election_ticks_ > 0) --fast_election_ticks_;
     if (election_elapsed_ < election_timeout_ || !promotable()) return;
     election_elapsed_ = 0;
     start_campaign(mutant(Mutant::kNoPreVote) ? Campaign::kVote : Campaign::kPreVote);
 }
 
-void Core::report_gone(PeerId peer) {
+void Core::report_peer_down(PeerId peer) {
     if (peer == kNoPeer || peer == id() || leader_ != peer) return;
-    gone_ = peer;
-    hurries_ = config_.election_ticks;
+    down_leader_ = peer;
+    fast_election_ticks_ = config_.election_ticks;
     become_follower(term_, kNoPeer);
 }
 
@@ -39,7 +39,7 @@ Status Core::step_follower(const Message& message) {
             leader_ = message.from;
             election_elapsed_ = 0;
             // It is there after all.
-            if (std::exchange(hurries_, 0) > 0) draw_election_timeout();
+            if (std::exchange(fast_election_ticks_, 0) > 0) randomize_election_timeout();
             if (message.kind == MessageKind::kAppend) return handle_append(message);
             if (message.kind == MessageKind::kSnapshot) return handle_snapshot(message);
             handle_heartbeat(message);
@@ -48,7 +48,7 @@ Status Core::step_follower(const Message& message) {
             if (message.from == leader_ && promotable()) start_campaign(Campaign::kForced);
             return {};
         case MessageKind::kReadIndexResponse:
-            if (message.from == leader_ && forwarded_.answered(message.read)) {
+            if (message.from == leader_ && forwarded_.resolve(message.read)) {
                 read_states_.push_back({message.read, message.index});
             }
             return {};
@@ -84,7 +84,7 @@ Status Core::handle_append(const Message& message) {
         return {};
     }
     if (message.index > log_.last_index()) return {};  // only with the check switched off
-    QD_TRY(take_entries(message));
+    QD_TRY(append_received_entries(message));
     const Index last = message.index + message.entries.size();
     // Only what this message covers is known to match the leader's log.
     commit_to(std::min(message.commit, last));
@@ -101,7 +101,7 @@ Status Core::handle_append(const Message& message) {
     return {};
 }
 
-Status Core::take_entries(const Message& message) {
+Status Core::append_received_entries(const Message& message) {
     Index from = log_.find_conflict(message.entries);
     if (mutant(Mutant::kTruncateOnAnyAppend) && from == 0 && !message.entries.empty()) {
         from = std::max(message.entries.front().index, log_.committed() + 1);

@@ -36,7 +36,7 @@ void Core::become_leader() {
     reset(term_, id());
     role_ = Role::kLeader;
     tracker_.reset(conf(), log_.last_index());
-    count_inherited();
+    count_inherited_entries();
     emit(EventKind::kBecameLeader, kNoPeer, log_.last_index());
     term_start_ = log_.last_index() + 1;
     if (auto* own = tracker_.find(id())) own->acknowledged(log_.stable_index());
@@ -81,7 +81,7 @@ Status Core::step_leader(const Message& message) {
         progress->recently_active = true;
         if (message.index == 0) return {};  // says only which term the peer is in
         if (message.reject) {
-            handle_refused_append(message, *progress);
+            handle_rejected_append(message, *progress);
         } else {
             handle_append_response(message, *progress);
         }
@@ -116,17 +116,17 @@ void Core::handle_append_response(const Message& message, Progress& progress) {
     if (message.from == transfer_target_ && progress.match() == log_.last_index()) {
         send_timeout_now(message.from);
     }
-    if (committed) leader_committed();
+    if (committed) on_leader_commit();
 }
 
-void Core::handle_refused_append(const Message& message, Progress& progress) {
+void Core::handle_rejected_append(const Message& message, Progress& progress) {
     if (mutant(Mutant::kRejectIgnored)) return;
     Index hint = std::min(message.hint_index, log_.last_index());
     if (message.hint_term > 0) hint = log_.last_at_or_below(hint, message.hint_term).index;
     if (!progress.trusted() && message.index <= progress.match()) {
         // What it seemed to have belonged to an earlier life of this id.
         progress.regress(hint);
-    } else if (!progress.refused(message.index, hint)) {
+    } else if (!progress.rejected(message.index, hint)) {
         return;
     }
     send_append(message.from, progress, true);
@@ -154,7 +154,7 @@ bool Core::maybe_commit() {
     return commit_to(index);
 }
 
-void Core::leader_committed() {
+void Core::on_leader_commit() {
     while (!uncommitted_.empty() && uncommitted_.front().first <= log_.committed()) {
         uncommitted_bytes_ -= uncommitted_.front().second;
         uncommitted_.pop_front();
@@ -173,7 +173,7 @@ void Core::finish_removal() {
     if (conf().is_voter(id()) || mutant(Mutant::kRemovedLeaderStays)) return;
     emit(EventKind::kRemovedSelf);
     // Only to spare the others an election timeout.
-    const PeerId successor = tracker_.most_complete_voter(conf(), id());
+    const PeerId successor = tracker_.most_up_to_date_voter(conf(), id());
     if (successor != kNoPeer && tracker_.find(successor)->match() == log_.last_index()) {
         send_timeout_now(successor);
     }
@@ -183,7 +183,7 @@ void Core::finish_removal() {
 void Core::broadcast_append() {
     for (auto& [peer, progress] : tracker_.peers()) {
         if (peer == id()) continue;
-        send_append(peer, progress, progress.told_commit < log_.committed());
+        send_append(peer, progress, progress.sent_commit < log_.committed());
     }
 }
 
@@ -208,7 +208,7 @@ Message Core::make_append(PeerId peer, Progress& progress, Term previous_term) {
     message.log_term = previous_term;
     message.commit = log_.committed();
     message.joining = conf().is_learner(peer);
-    progress.told_commit = message.commit;
+    progress.sent_commit = message.commit;
     return message;
 }
 
@@ -266,7 +266,7 @@ void Core::report_unreachable(PeerId peer) {
     if (progress->state() == ProgressState::kReplicate) progress->become_probe();
 }
 
-void Core::report_reached(PeerId peer) {
+void Core::report_reachable(PeerId peer) {
     const auto* progress = tracker_.find(peer);
     if (role_ == Role::kLeader && progress != nullptr) send_heartbeat(peer, *progress);
 }

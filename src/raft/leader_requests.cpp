@@ -14,7 +14,7 @@ void Core::count_uncommitted(const Entry& entry) {
 
 // What earlier leaders left uncommitted takes room, too. A page that cannot be read now ends the
 // count: the limit is then wider than asked for, by what an earlier leader was allowed at most.
-void Core::count_inherited() {
+void Core::count_inherited_entries() {
     Index next = log_.committed() + 1;
     while (next <= log_.last_index()) {
         const auto page = log_.entries(next, log_.last_index(), config_.max_message_bytes);
@@ -25,7 +25,7 @@ void Core::count_inherited() {
     }
 }
 
-Status Core::check_room(std::size_t bytes) const {
+Status Core::check_capacity(std::size_t bytes) const {
     // One proposal is always allowed, or a limit below its size would refuse it for ever.
     if (uncommitted_bytes_ == 0 || uncommitted_bytes_ + bytes <= config_.max_uncommitted_bytes ||
         mutant(Mutant::kUncommittedUnbounded)) {
@@ -34,11 +34,11 @@ Status Core::check_room(std::size_t bytes) const {
     return Error{ErrorCode::kUnavailable, "too many entries wait to be committed"};
 }
 
-Status Core::append_own(EntryKind kind, std::string data) {
+Status Core::append_local(EntryKind kind, std::string data) {
     if (transfer_target_ != kNoPeer) {
         return Error{ErrorCode::kUnavailable, "leadership is being handed over"};
     }
-    QD_TRY(check_room(data.size() + kEntryOverheadBytes));
+    QD_TRY(check_capacity(data.size() + kEntryOverheadBytes));
     append_to_log(kind, std::move(data));
     return {};
 }
@@ -96,13 +96,13 @@ void Core::handle_forwarded_proposal(const Message& message) {
         if (entry.data.size() > config_.max_entry_bytes) {
             done = Error{ErrorCode::kBadInput, "proposal is larger than max_entry_bytes"};
         } else if (entry.kind == EntryKind::kData) {
-            done = append_own(entry.kind, entry.data);
+            done = append_local(entry.kind, entry.data);
         } else if (entry.kind == EntryKind::kConfig) {
             const auto asked = decode_conf_entry(entry.data);
             auto data =
                 asked.ok() ? checked_conf_entry(asked->change) : Result<std::string>(asked.error());
             done =
-                data.ok() ? append_own(entry.kind, std::move(data).value()) : Status(data.error());
+                data.ok() ? append_local(entry.kind, std::move(data).value()) : Status(data.error());
         } else {
             done = Error{ErrorCode::kBadInput, "proposal of an unknown kind"};
         }
@@ -115,7 +115,7 @@ Status Core::handle_read_request(PeerId from, ReadId read) {
         return Error{ErrorCode::kUnavailable, "too many reads are waiting"};
     }
     if (mutant(Mutant::kReadWithoutRound)) {
-        answer_read({from, read, log_.committed(), 0});
+        respond_to_read({from, read, log_.committed(), 0});
         return {};
     }
     if (!committed_in_term() && !mutant(Mutant::kReadBeforeOwnTerm)) {
@@ -132,11 +132,11 @@ Status Core::handle_read_request(PeerId from, ReadId read) {
 
 void Core::confirm_reads() {
     for (const auto& request : reads_.take_confirmed(tracker_.confirmed_round(conf(), id()))) {
-        answer_read(request);
+        respond_to_read(request);
     }
 }
 
-void Core::answer_read(const ReadQueue::Request& request) {
+void Core::respond_to_read(const ReadQueue::Request& request) {
     if (request.from == id()) {
         read_states_.push_back({request.id, request.index});
         return;

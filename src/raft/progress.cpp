@@ -68,15 +68,15 @@ bool Progress::acknowledged(Index index) {
     return true;
 }
 
-bool Progress::refused(Index refused, Index hint) {
+bool Progress::rejected(Index rejected, Index hint) {
     if (state_ == ProgressState::kSnapshot) return false;
     if (state_ == ProgressState::kReplicate) {
-        if (refused <= match_) return false;  // an old answer: that much is known to match
+        if (rejected <= match_) return false;  // an old answer: that much is known to match
         become_probe();
         return true;
     }
-    if (next_ - 1 != refused) return false;  // not the answer to the probe under way
-    next_ = std::max(std::min(refused, hint + 1), match_ + 1);
+    if (next_ - 1 != rejected) return false;  // not the answer to the probe under way
+    next_ = std::max(std::min(rejected, hint + 1), match_ + 1);
     probe_sent_ = false;
     return true;
 }

@@ -41,9 +41,9 @@ class Progress {
 
     /// The follower has everything up to `index`. False if that was known.
     bool acknowledged(Index index);
-    /// The follower refused the append behind `refused`; `hint` is the last place worth trying.
+    /// The follower refused the append behind `rejected`; `hint` is the last place worth trying.
     /// False if the answer is stale.
-    bool refused(Index refused, Index hint);
+    bool rejected(Index rejected, Index hint);
     /// A learner that lost its log starts again behind `hint`.
     void regress(Index hint);
 
@@ -54,7 +54,7 @@ class Progress {
     /// Newest read round the peer has answered, in this leadership.
     std::uint64_t acked_round = 0;
     /// Commit index the peer was last told in an append.
-    Index told_commit = 0;
+    Index sent_commit = 0;
     /// Entry of this leadership that made the peer a member. Answers that reach less far may stem
     /// from an earlier life of a peer with the same id, so they prove nothing.
     Index added_at = 0;

@@ -51,21 +51,21 @@ TEST(Progress, ReplicateRunsAheadWithinItsWindow) {
 
 TEST(Progress, RefusalInProbeJumpsToTheHintButNeverBelowTheMatch) {
     Progress progress(20, Inflights(3, 1000));
-    EXPECT_FALSE(progress.refused(18, 3)) << "not the probe under way";
-    EXPECT_TRUE(progress.refused(19, 3));
+    EXPECT_FALSE(progress.rejected(18, 3)) << "not the probe under way";
+    EXPECT_TRUE(progress.rejected(19, 3));
     EXPECT_EQ(progress.next(), 4U);
     progress.acknowledged(6);
     EXPECT_EQ(progress.next(), 7U);
-    EXPECT_TRUE(progress.refused(6, 2));
+    EXPECT_TRUE(progress.rejected(6, 2));
     EXPECT_EQ(progress.next(), 7U);
 }
 
 TEST(Progress, OldRefusalDoesNotDisturbReplication) {
     auto progress = replicating(10);
-    EXPECT_FALSE(progress.refused(10, 5));
+    EXPECT_FALSE(progress.rejected(10, 5));
     EXPECT_EQ(progress.state(), ProgressState::kReplicate);
     progress.sent_entries(5, 10);
-    EXPECT_TRUE(progress.refused(15, 10));
+    EXPECT_TRUE(progress.rejected(15, 10));
     EXPECT_EQ(progress.state(), ProgressState::kProbe);
     EXPECT_EQ(progress.next(), 11U);
 }
@@ -74,7 +74,7 @@ TEST(Progress, SnapshotPausesUntilItArrivesFailsOrTimesOut) {
     auto progress = replicating(2);
     progress.become_snapshot(10);
     EXPECT_TRUE(progress.paused());
-    EXPECT_FALSE(progress.refused(2, 0));
+    EXPECT_FALSE(progress.rejected(2, 0));
     EXPECT_FALSE(progress.snapshot_timed_out(2));
     EXPECT_TRUE(progress.snapshot_timed_out(2));
     progress.abort_snapshot();

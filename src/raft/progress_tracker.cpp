@@ -16,7 +16,7 @@ std::vector<PeerId> all_members(const ConfState& conf) {
 
 }  // namespace
 
-Progress ProgressTracker::fresh(Index last_index) const {
+Progress ProgressTracker::initial_progress(Index last_index) const {
     Progress progress(last_index + 1,
                       Inflights(config_->max_inflight_messages, config_->max_inflight_bytes));
     // A new member gets one whole period before its silence counts.
@@ -27,12 +27,12 @@ Progress ProgressTracker::fresh(Index last_index) const {
 void ProgressTracker::reset(const ConfState& conf, Index last_index) {
     if (!mutant(Mutant::kMatchKeptOverTerms)) peers_.clear();
     for (const auto peer : all_members(conf))
-        peers_.try_emplace(peer, fresh(last_index));
+        peers_.try_emplace(peer, initial_progress(last_index));
 }
 
 void ProgressTracker::add_members(const ConfState& conf, Index last_index, Index added_at) {
     for (const auto peer : all_members(conf)) {
-        const auto [place, is_new] = peers_.try_emplace(peer, fresh(last_index));
+        const auto [place, is_new] = peers_.try_emplace(peer, initial_progress(last_index));
         if (is_new) place->second.added_at = added_at;
     }
 }
@@ -61,9 +61,9 @@ Index ProgressTracker::committed(const ConfState& conf) const {
     }
     if (mutant(Mutant::kCommitQuorumOffByOne)) {
         std::sort(values.begin(), values.end(), std::greater<>());
-        return values.size() < 2 ? reached_by_majority(values) : values[values.size() / 2 - 1];
+        return values.size() < 2 ? quorum_value(values) : values[values.size() / 2 - 1];
     }
-    return reached_by_majority(std::move(values));
+    return quorum_value(std::move(values));
 }
 
 std::uint64_t ProgressTracker::confirmed_round(const ConfState& conf, PeerId self) const {
@@ -75,7 +75,7 @@ std::uint64_t ProgressTracker::confirmed_round(const ConfState& conf, PeerId sel
         values.push_back(peer == self ? UINT64_MAX
                                       : (progress == nullptr ? 0 : progress->acked_round));
     }
-    return reached_by_majority(std::move(values));
+    return quorum_value(std::move(values));
 }
 
 bool ProgressTracker::quorum_active(const ConfState& conf, PeerId self) {
@@ -89,7 +89,7 @@ bool ProgressTracker::quorum_active(const ConfState& conf, PeerId self) {
     return active >= majority(conf.voters.size());
 }
 
-PeerId ProgressTracker::most_complete_voter(const ConfState& conf, PeerId self) const {
+PeerId ProgressTracker::most_up_to_date_voter(const ConfState& conf, PeerId self) const {
     PeerId best = kNoPeer;
     Index best_match = 0;
     for (const auto peer : conf.voters) {

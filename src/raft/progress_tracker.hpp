@@ -37,10 +37,10 @@ class ProgressTracker {
     /// Whether a majority of the voters was heard since the last call. Starts a new period.
     bool quorum_active(const ConfState& conf, PeerId self);
     /// The voter other than `self` with the longest log, or none.
-    PeerId most_complete_voter(const ConfState& conf, PeerId self) const;
+    PeerId most_up_to_date_voter(const ConfState& conf, PeerId self) const;
 
   private:
-    Progress fresh(Index last_index) const;
+    Progress initial_progress(Index last_index) const;
 
     const Config* config_;
     std::map<PeerId, Progress> peers_;

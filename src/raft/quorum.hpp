@@ -15,9 +15,9 @@ std::size_t majority(std::size_t voters);
 
 /// The largest number that a majority has reached; 0 without voters. Takes the values, one per
 /// voter.
-std::uint64_t reached_by_majority(std::vector<std::uint64_t> values);
+std::uint64_t quorum_value(std::vector<std::uint64_t> values);
 
 /// An election among `voters`. Nobody can win where there are none.
-VoteResult tally(std::size_t voters, std::size_t granted, std::size_t refused);
+VoteResult tally(std::size_t voters, std::size_t granted, std::size_t rejected);
 
 }  // namespace qdrantd::raft

@@ -25,7 +25,7 @@ TEST(Quorum, MajorityIsMoreThanHalf) {
 
 TEST(Quorum, NobodyWinsWithoutVoters) {
     EXPECT_EQ(tally(0, 5, 0), VoteResult::kLost);
-    EXPECT_EQ(reached_by_majority({}), 0U);
+    EXPECT_EQ(quorum_value({}), 0U);
 }
 
 TEST(Quorum, ElectionIsOpenUntilAMajorityIsDecided) {
@@ -51,7 +51,7 @@ TEST(Quorum, AgreesWithADumbModel) {
                 reached += value >= candidate ? 1 : 0;
             if (2 * reached > values.size()) expected = candidate;
         }
-        ASSERT_EQ(reached_by_majority(values), expected);
+        ASSERT_EQ(quorum_value(values), expected);
     }
 }
 

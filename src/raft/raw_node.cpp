@@ -10,27 +10,27 @@ namespace {
 
 constexpr std::size_t kScanPageBytes = 1024 * 1024;
 
-Error damaged(const char* why) { return Error{ErrorCode::kChecksum, why}; }
+Error corrupt(const char* why) { return Error{ErrorCode::kChecksum, why}; }
 
 Status check_initial(const LogReader& log, const InitialState& initial) {
     const Index base = log.first_index() - 1;
     const Index last = log.last_index();
     const auto& hard = initial.hard_state;
-    if (last < base) return damaged("raft log ends before it begins");
-    if (!log.term(base) || !log.term(last)) return damaged("raft log does not know its terms");
-    if (hard.commit > last) return damaged("raft commit index lies behind the end of the log");
+    if (last < base) return corrupt("raft log ends before it begins");
+    if (!log.term(base) || !log.term(last)) return corrupt("raft log does not know its terms");
+    if (hard.commit > last) return corrupt("raft commit index lies behind the end of the log");
     if (hard.commit < base)
-        return damaged("raft commit index lies in the compacted part of the log");
+        return corrupt("raft commit index lies in the compacted part of the log");
     if (*log.term(last) > hard.term)
-        return damaged("raft log has entries of a term that was never begun");
-    if (initial.applied > hard.commit) return damaged("more is applied than raft has committed");
-    if (initial.applied < base) return damaged("the log was compacted beyond what is applied");
+        return corrupt("raft log has entries of a term that was never begun");
+    if (initial.applied > hard.commit) return corrupt("more is applied than raft has committed");
+    if (initial.applied < base) return corrupt("the log was compacted beyond what is applied");
     if (initial.conf_index < base || initial.conf_index > hard.commit) {
-        return damaged("the membership does not belong to the kept log");
+        return corrupt("the membership does not belong to the kept log");
     }
     const bool joining = initial.conf == ConfState{};
     if (!joining && !valid_conf_state(initial.conf))
-        return damaged("the stored membership is not valid");
+        return corrupt("the stored membership is not valid");
     return {};
 }
 
@@ -40,13 +40,13 @@ Result<ConfHistory> scan_history(const LogReader& log, const InitialState& initi
     const Index end = log.last_index() + 1;
     for (Index next = initial.conf_index + 1; next < end;) {
         QD_ASSIGN(const auto page, log.entries(next, end, kScanPageBytes));
-        if (page.empty()) return damaged("raft log has a gap");
+        if (page.empty()) return corrupt("raft log has a gap");
         for (const auto& entry : page) {
-            if (entry.index != next++) return damaged("raft log has a gap");
+            if (entry.index != next++) return corrupt("raft log has a gap");
             if (entry.kind != EntryKind::kConfig) continue;
             QD_ASSIGN(auto decoded, decode_conf_entry(entry.data));
             if (!valid_conf_state(decoded.conf))
-                return damaged("a membership in the log is not valid");
+                return corrupt("a membership in the log is not valid");
             history.append(entry.index, std::move(decoded.conf));
         }
     }
@@ -61,7 +61,7 @@ class SilentEvents final : public EventSink {
 
 }  // namespace
 
-EventSink& silent_events() {
+EventSink& null_event_sink() {
     static SilentEvents events;
     return events;
 }
@@ -97,15 +97,15 @@ Status RawNode::propose_conf_change(const ConfChange& change) {
 Result<ReadId> RawNode::read_index() { return core_->read_index(); }
 Status RawNode::transfer_leadership(PeerId target) { return core_->transfer_leadership(target); }
 void RawNode::report_unreachable(PeerId peer) { core_->report_unreachable(peer); }
-void RawNode::report_gone(PeerId peer) { core_->report_gone(peer); }
-void RawNode::report_reached(PeerId peer) { core_->report_reached(peer); }
+void RawNode::report_peer_down(PeerId peer) { core_->report_peer_down(peer); }
+void RawNode::report_reachable(PeerId peer) { core_->report_reachable(peer); }
 void RawNode::report_snapshot(PeerId peer, bool delivered) {
     core_->report_snapshot(peer, delivered);
 }
 bool RawNode::has_ready() const { return core_->has_ready(); }
 Result<Ready> RawNode::ready() { return core_->ready(); }
 void RawNode::advance() { core_->advance(); }
-bool RawNode::ready_is_out() const { return core_->ready_is_out(); }
+bool RawNode::has_outstanding_ready() const { return core_->has_outstanding_ready(); }
 
 NodeStatus RawNode::status() const {
     NodeStatus status;

@@ -27,7 +27,7 @@ Config config_of(std::uint64_t peer) {
 }
 
 std::unique_ptr<RawNode> start(const MemoryLog& log, const Config& config = config_of(1)) {
-    auto node = RawNode::create(config, log, silent_events());
+    auto node = RawNode::create(config, log, null_event_sink());
     EXPECT_TRUE(node.ok());
     return std::move(node).value();
 }
@@ -62,7 +62,7 @@ void elect(RawNode& node, MemoryLog& log) {
 
 TEST(RawNode, RefusesOptionsThatDoNotValidate) {
     const MemoryLog log(with_voters({1}));
-    const auto node = RawNode::create(Config{}, log, silent_events());
+    const auto node = RawNode::create(Config{}, log, null_event_sink());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kValidation);
 }
@@ -70,7 +70,7 @@ TEST(RawNode, RefusesOptionsThatDoNotValidate) {
 TEST(RawNode, RefusesALogThatContradictsItsHardState) {
     MemoryLog commit_beyond(with_voters({1}));
     commit_beyond.set_hard_state({3, kNoPeer, 5});
-    auto node = RawNode::create(config_of(1), commit_beyond, silent_events());
+    auto node = RawNode::create(config_of(1), commit_beyond, null_event_sink());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kChecksum);
 
@@ -79,13 +79,13 @@ TEST(RawNode, RefusesALogThatContradictsItsHardState) {
     ready.entries = {{1, 4, EntryKind::kData, "x"}};
     ready.hard_state = HardState{3, kNoPeer, 0};
     term_behind.save(ready);
-    node = RawNode::create(config_of(1), term_behind, silent_events());
+    node = RawNode::create(config_of(1), term_behind, null_event_sink());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kChecksum);
 
     MemoryLog applied_beyond(with_voters({1}));
     applied_beyond.set_applied(1);
-    EXPECT_FALSE(RawNode::create(config_of(1), applied_beyond, silent_events()).ok());
+    EXPECT_FALSE(RawNode::create(config_of(1), applied_beyond, null_event_sink()).ok());
 }
 
 TEST(RawNode, FindsTheMembershipInTheLog) {
@@ -224,16 +224,16 @@ TEST(RawNode, RefusesMalformedMessages) {
 TEST(RawNode, APeerThatIsReachedHearsOfItsLeaderAtOnce) {
     MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
-    node->report_reached(PeerId{2});
+    node->report_reachable(PeerId{2});
     EXPECT_FALSE(node->has_ready()) << "it does not lead";
     ASSERT_NO_FATAL_FAILURE(elect(*node, log));
     turn(*node, log);
-    node->report_reached(PeerId{2});
+    node->report_reachable(PeerId{2});
     const auto ready = turn(*node, log);
     ASSERT_EQ(ready.messages.size(), 1U);
     EXPECT_EQ(ready.messages[0].kind, MessageKind::kHeartbeat);
     EXPECT_EQ(ready.messages[0].to, PeerId{2});
-    node->report_reached(PeerId{3});
+    node->report_reachable(PeerId{3});
     EXPECT_FALSE(node->has_ready()) << "it is no member";
 }
 
@@ -242,9 +242,9 @@ TEST(RawNode, WhoFollowedAProcessThatIsGoneAsksForVotesSoon) {
     auto node = start(log);
     ASSERT_TRUE(node->step(message(MessageKind::kHeartbeat, 3, 1)).ok());
     turn(*node, log);
-    node->report_gone(PeerId{2});
+    node->report_peer_down(PeerId{2});
     EXPECT_EQ(node->status().leader, PeerId{3});
-    node->report_gone(PeerId{3});
+    node->report_peer_down(PeerId{3});
     EXPECT_EQ(node->status().leader, kNoPeer);
     // It keeps nobody from an election any more.
     ASSERT_TRUE(node->step(message(MessageKind::kPreVote, 2, 2)).ok());

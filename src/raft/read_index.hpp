@@ -52,7 +52,7 @@ class ForwardedReads {
     std::size_t size() const { return ages_.size(); }
     void add(ReadId id) { ages_.emplace(id, 0); }
     /// True once per id.
-    bool answered(ReadId id) { return ages_.erase(id) > 0; }
+    bool resolve(ReadId id) { return ages_.erase(id) > 0; }
     /// One tick passed; returns the ids that are `limit` ticks old, and forgets them.
     std::vector<ReadId> tick(std::uint32_t limit);
     std::vector<ReadId> take_all();

@@ -41,9 +41,9 @@ TEST(ForwardedReads, AnswersOnceAndExpires) {
     ForwardedReads reads;
     reads.add({7, 1});
     reads.add({7, 2});
-    EXPECT_TRUE(reads.answered({7, 1}));
-    EXPECT_FALSE(reads.answered({7, 1}));
-    EXPECT_FALSE(reads.answered({8, 2})) << "of an earlier start";
+    EXPECT_TRUE(reads.resolve({7, 1}));
+    EXPECT_FALSE(reads.resolve({7, 1}));
+    EXPECT_FALSE(reads.resolve({8, 2})) << "of an earlier start";
     EXPECT_TRUE(reads.tick(2).empty());
     EXPECT_EQ(reads.tick(2), (std::vector<ReadId>{{7, 2}}));
     EXPECT_EQ(reads.size(), 0U);

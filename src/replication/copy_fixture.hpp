@@ -12,7 +12,7 @@
 
 namespace qdrantd::replication {
 
-inline Effect effect(const char* text) { return std::make_shared<const std::string>(text); }
+inline Mutation mutation(const char* text) { return std::make_shared<const std::string>(text); }
 
 inline ReplicaSet set_of(const std::vector<std::uint64_t>& members,
                          const std::vector<std::uint64_t>& others = {}) {
@@ -20,11 +20,11 @@ inline ReplicaSet set_of(const std::vector<std::uint64_t>& members,
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
     const auto add = [&](std::uint64_t peer, bool in_sync) {
-        CopyRecord copy;
+        ReplicaRecord copy;
         copy.peer = PeerId(peer);
         copy.in_sync = in_sync;
-        copy.state = in_sync ? CopyState::kActive : CopyState::kCatchingUp;
-        set.copies.push_back(copy);
+        copy.state = in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(copy);
     };
     for (const auto peer : members)
         add(peer, true);
@@ -40,8 +40,8 @@ inline Config eager() {
 }
 
 /// A copy whose disk and application finish at once unless told otherwise.
-struct Copy {
-    Copy(std::uint64_t self, const ReplicaSet& set, StartState state = {}, Config options = eager())
+struct TestReplica {
+    TestReplica(std::uint64_t self, const ReplicaSet& set, StartState state = {}, Config options = eager())
         : replica(configure(options, self), with_set(std::move(state), set)) {
         settle();
     }
@@ -60,8 +60,8 @@ struct Copy {
             sent.push_back(message);
         for (const auto& change : ready.proposals)
             proposals.push_back(change);
-        for (const auto& one : ready.answers)
-            answers.push_back(one);
+        for (const auto& one : ready.responses)
+            responses.push_back(one);
         for (const auto& one : ready.reads)
             reads.push_back(one);
         for (const auto& one : ready.transfers)
@@ -93,14 +93,14 @@ struct Copy {
         Operation operation;
         operation.ticket = ticket;
         operation.id = id;
-        if (text != nullptr) operation.effect = effect(text);
+        if (text != nullptr) operation.mutation = mutation(text);
         auto status = replica.propose(operation);
         settle();
         return status;
     }
-    Message logged(std::uint64_t from, std::uint64_t match) const {
+    Message appended(std::uint64_t from, std::uint64_t match) const {
         Message message;
-        message.kind = MessageKind::kLogged;
+        message.kind = MessageKind::kAppended;
         message.from = PeerId(from);
         message.to = replica.core().config().self;
         message.epoch = replica.set().epoch;
@@ -109,30 +109,30 @@ struct Copy {
         message.match = OpSeq(match);
         return message;
     }
-    OpSeq confirmed() const { return replica.core().confirmed(); }
+    OpSeq committed() const { return replica.core().committed(); }
     OpSeq applied() const { return replica.core().applied(); }
 
     Replica replica;
     HardState durable;
     std::vector<Message> sent;
     std::vector<SetChange> proposals;
-    std::vector<Answer> answers;
-    std::vector<ReadDone> reads;
-    std::vector<TransferNeeded> transfers;
+    std::vector<WriteResponse> responses;
+    std::vector<ReadResult> reads;
+    std::vector<ResyncRequest> transfers;
 };
 
 inline Message append(std::uint64_t epoch, LogPosition previous,
-                      const std::vector<std::uint64_t>& epochs, std::uint64_t confirmed,
+                      const std::vector<std::uint64_t>& epochs, std::uint64_t committed,
                       std::uint64_t from = 1, std::uint64_t to = 2) {
     Message message;
     message.from = PeerId(from);
     message.to = PeerId(to);
     message.epoch = Epoch(epoch);
     message.previous = previous;
-    message.confirmed = OpSeq(confirmed);
+    message.committed = OpSeq(committed);
     for (const auto one : epochs) {
         const auto seq = message.previous.seq.value + message.entries.size() + 1;
-        message.entries.push_back({{Epoch(one), OpSeq(seq)}, {1, one * 100 + seq}, effect("x")});
+        message.entries.push_back({{Epoch(one), OpSeq(seq)}, {1, one * 100 + seq}, mutation("x")});
     }
     return message;
 }

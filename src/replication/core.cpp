@@ -13,111 +13,111 @@ thread_local Mutant active_mutant = Mutant::kNone;
 
 Core::Core(const Config& config, const StartState& state)
     : config_(config),
-      hard_(state.hard_state),
-      hard_written_(state.hard_state),
-      hard_out_(state.hard_state),
+      hard_state_(state.hard_state),
+      durable_hard_state_(state.hard_state),
+      inflight_hard_state_(state.hard_state),
       log_(state.log_first, state.log_last, EpochHistory(state.history)),
       applied_(state.applied),
-      mark_(state.applied),
-      latest_(state.latest) {
+      commit_seq_(state.applied),
+      latest_write_time_(state.latest) {
     QD_ASSERT(config.validate().empty());
     QD_ASSERT(state.applied <= state.log_last.seq);
     QD_ASSERT(log_.history().epoch_at(state.log_last.seq) == state.log_last.epoch);
     set_.version = SetVersion(0);
     set_.epoch = Epoch(0);
-    if (state.doubtful && !mutant(Mutant::kDoubtIgnored)) {
-        hard_.doubt = true;
+    if (state.may_have_lost_entries && !mutant(Mutant::kFencingIgnored)) {
+        hard_state_.fenced = true;
         ++changes_;
     }
-    if (mutant(Mutant::kMarkLostInRestart)) hard_.branch.reset();
+    if (mutant(Mutant::kMarkerLostInRestart)) hard_state_.divergence.reset();
     learn_epoch(state.log_last.epoch);
-    set_changed(state.set);
-    if (mutant(Mutant::kFenceLostInRestart)) fences_.clear();
+    on_replica_set_changed(state.set);
+    if (mutant(Mutant::kLeaseWaitLostInRestart)) lease_waits_.clear();
 }
 
 void Core::tick() {
-    touched_ = true;
+    dirty_ = true;
     ++ticks_;
     tick_reads();
     tick_membership();
-    if (reign_) {
-        maybe_confirm();
-        fail_without_majority();
+    if (primary_term_) {
+        maybe_commit();
+        fail_without_quorum();
     }
 }
 
 Status Core::step(const Message& message) {
     if (message.to != config_.self || message.from == config_.self || message.from == kNoPeer)
         return Error{ErrorCode::kBadInput, "a message that is not for this copy"};
-    touched_ = true;
+    dirty_ = true;
     // What it lost might be what the message asks about: it neither learns nor answers.
-    if (hard_.doubt) return {};
+    if (hard_state_.fenced) return {};
     if (message.kind == MessageKind::kAppend) return handle_append(message);
     if (message.kind == MessageKind::kReleased) {
         handle_release(message);
         return {};
     }
-    handle_answer(message);
+    handle_response(message);
     return {};
 }
 
-void Core::set_changed(const ReplicaSet& set) {
+void Core::on_replica_set_changed(const ReplicaSet& set) {
     if (set.version <= set_.version) return;
-    touched_ = true;
-    const auto before = stands_in_ ? std::exchange(set_before_, {}) : set_;
+    dirty_ = true;
+    const auto before = degraded_ ? std::exchange(set_before_degraded_, {}) : set_;
     set_ = set;
-    update_fences(before);
+    update_lease_waits(before);
     learn_epoch(set_.epoch);
     // Whatever its epoch: there is a majority again, and it decides on the shard's line.
-    if (std::exchange(stands_in_, false) && reign_) end_reign();
+    if (std::exchange(degraded_, false) && primary_term_) step_down();
     follow_forced_promotions();
-    if (!self_in_sync() || has_branch()) fail_reads();
-    consider_doubt();
-    if (reign_) follow_set();
-    consider_reign();
+    if (!self_in_sync() || has_divergent_log()) fail_reads();
+    maybe_propose_own_removal();
+    if (primary_term_) sync_with_replica_set();
+    maybe_become_primary();
 }
 
-void Core::majority_seen(bool seen) { majority_ = seen; }
+void Core::set_quorum_available(bool seen) { quorum_available_ = seen; }
 
 void Core::written() {
-    QD_ASSERT(write_out_);
-    touched_ = true;
-    write_out_ = false;
-    disk_fails_ = false;
-    hard_written_ = hard_out_;
-    changes_written_ = changes_out_;
-    if (log_.write_out()) log_.written();
-    while (!promises_.empty() && promises_.front().changes <= changes_written_) {
-        send(std::move(promises_.front().message));
-        promises_.pop_front();
+    QD_ASSERT(write_inflight_);
+    dirty_ = true;
+    write_inflight_ = false;
+    disk_failing_ = false;
+    durable_hard_state_ = inflight_hard_state_;
+    changes_written_ = changes_inflight_;
+    if (log_.write_inflight()) log_.written();
+    while (!awaiting_sync_.empty() && awaiting_sync_.front().changes <= changes_written_) {
+        send(std::move(awaiting_sync_.front().message));
+        awaiting_sync_.pop_front();
     }
-    consider_doubt();
-    if (alone_through_) {
+    maybe_propose_own_removal();
+    if (apply_with_write_through_) {
         // Confirmed by being the only copy when it was handed out, and applied with it.
-        const auto through = *std::exchange(alone_through_, std::nullopt);
+        const auto through = *std::exchange(apply_with_write_through_, std::nullopt);
         applied_ = std::max(applied_, through);
-        mark_ = reign_ ? mark_ : std::max(mark_, through);
-        if (reign_) confirm_through(through);
+        commit_seq_ = primary_term_ ? commit_seq_ : std::max(commit_seq_, through);
+        if (primary_term_) commit_through(through);
     }
-    if (reign_) {
-        maybe_confirm();
-        answer_done();
+    if (primary_term_) {
+        maybe_commit();
+        respond_to_completed();
         drain_waiting();
     }
-    settle_reads();
+    complete_reads();
     log_.release(applied_);
 }
 
-void Core::write_failed() {
-    QD_ASSERT(write_out_);
-    touched_ = true;
-    write_out_ = false;
-    alone_through_.reset();
-    disk_fails_ = true;
-    write_again_ = ticks_ + config_.retry_write_ticks;
-    if (log_.write_out()) log_.write_failed();
+void Core::on_write_failed() {
+    QD_ASSERT(write_inflight_);
+    dirty_ = true;
+    write_inflight_ = false;
+    apply_with_write_through_.reset();
+    disk_failing_ = true;
+    retry_write_at_ = ticks_ + config_.retry_write_ticks;
+    if (log_.write_inflight()) log_.on_write_failed();
     // Its answers wait for the disk; the primary must hear why.
-    for (const auto& waiting : promises_) {
+    for (const auto& waiting : awaiting_sync_) {
         auto failed = make(MessageKind::kFailed, waiting.message.to);
         if (messages_.empty() || messages_.back().kind != MessageKind::kFailed)
             messages_.push_back(std::move(failed));
@@ -125,45 +125,45 @@ void Core::write_failed() {
 }
 
 void Core::applied(OpSeq seq) {
-    touched_ = true;
-    QD_ASSERT(apply_out_ && seq == *apply_out_);
+    dirty_ = true;
+    QD_ASSERT(inflight_apply_ && seq == *inflight_apply_);
     applied_ = seq;
-    apply_out_.reset();
+    inflight_apply_.reset();
     log_.release(applied_);
-    settle_reads();
-    if (reign_) {
-        answer_done();
+    complete_reads();
+    if (primary_term_) {
+        respond_to_completed();
         drain_waiting();
     }
 }
 
-void Core::log_cut(OpSeq first) {
+void Core::on_log_compacted(OpSeq first) {
     QD_ASSERT(first <= next(applied_));
     if (first > log_.first()) log_.set_first(first);
 }
 
 void Core::learn_epoch(Epoch epoch) {
-    if (epoch <= hard_.epoch) return;
-    hard_.epoch = epoch;
+    if (epoch <= hard_state_.epoch) return;
+    hard_state_.epoch = epoch;
     ++changes_;
     // Promises to an older epoch rest on a log that the new one may change.
-    std::erase_if(promises_, [&](const Promise& promise) { return promise.message.epoch < epoch; });
-    if (reign_ && reign_->epoch < epoch) end_reign();
+    std::erase_if(awaiting_sync_, [&](const DurableMessage& send_when_durable) { return send_when_durable.message.epoch < epoch; });
+    if (primary_term_ && primary_term_->epoch < epoch) step_down();
 }
 
 void Core::send(Message message) {
-    if (message.kind == MessageKind::kLogged) {
-        message.last = wants_marks() ? log_.last().seq : OpSeq(0);
-        logged_told_ = message;
+    if (message.kind == MessageKind::kAppended) {
+        message.last = wants_commit_updates() ? log_.last().seq : OpSeq(0);
+        last_ack_ = message;
     }
     messages_.push_back(std::move(message));
 }
 
-void Core::promise(Message message) {
+void Core::send_when_durable(Message message) {
     if (changes_written_ == changes_) {
         send(std::move(message));
-    } else if (promises_.size() < kPromisesMax) {
-        promises_.push_back({changes_, std::move(message)});
+    } else if (awaiting_sync_.size() < kAwaitingSyncMax) {
+        awaiting_sync_.push_back({changes_, std::move(message)});
     }
 }
 
@@ -172,7 +172,7 @@ Message Core::make(MessageKind kind, PeerId to) const {
     message.kind = kind;
     message.from = config_.self;
     message.to = to;
-    message.epoch = hard_.epoch;
+    message.epoch = hard_state_.epoch;
     if (kind != MessageKind::kAppend && kind != MessageKind::kStale) {
         const auto* self = set_.find(config_.self);
         message.incarnation = self == nullptr ? Incarnation(0) : self->incarnation;
@@ -181,60 +181,60 @@ Message Core::make(MessageKind kind, PeerId to) const {
     return message;
 }
 
-void Core::cut_after(OpSeq seq) {
+void Core::truncate_after(OpSeq seq) {
     QD_ASSERT(seq >= applied_floor());
-    log_.cut_after(seq);
+    log_.truncate_after(seq);
     ++changes_;
-    mark_ = std::min(mark_, seq);
+    commit_seq_ = std::min(commit_seq_, seq);
     // What was acknowledged is in every line that may follow, so waiting for the rest is needless.
     for (auto& read : reads_)
-        read.noted = std::min(read.noted, seq);
-    settle_reads();
+        read.barrier_seq = std::min(read.barrier_seq, seq);
+    complete_reads();
 }
 
 ReplicaReport Core::report() const {
     ReplicaReport report;
     report.start = config_.start;
-    report.epoch = hard_written_.epoch;
+    report.epoch = durable_hard_state_.epoch;
     // What is durable, and its epoch: a choice by it must outlive a crash.
-    report.logged = {log_.history().epoch_at(log_.durable()).value_or(Epoch(0)), log_.durable()};
+    report.appended = {log_.history().epoch_at(log_.durable()).value_or(Epoch(0)), log_.durable()};
     report.applied = applied_;
-    report.doubt = hard_.doubt;
-    report.resigns = disk_fails_ && reign_.has_value();
-    report.branch = hard_.branch.has_value();
+    report.fenced = hard_state_.fenced;
+    report.resigning = disk_failing_ && primary_term_.has_value();
+    report.divergence = hard_state_.divergence.has_value();
     return report;
 }
 
-std::vector<FedCopy> Core::fed() const {
-    std::vector<FedCopy> found;
-    if (!reign_) return found;
-    for (const auto& [peer, progress] : reign_->copies) {
+std::vector<CatchUpProgress> Core::catching_up_replicas() const {
+    std::vector<CatchUpProgress> found;
+    if (!primary_term_) return found;
+    for (const auto& [peer, progress] : primary_term_->replicas) {
         const auto* copy = set_.find(peer);
-        if (copy != nullptr && !copy->in_sync && copy->state == CopyState::kCatchingUp &&
-            progress.agreed && progress.state != ProgressState::kTransfer)
+        if (copy != nullptr && !copy->in_sync && copy->state == ReplicaState::kCatchingUp &&
+            progress.log_matches && progress.state != ProgressState::kTransfer)
             found.push_back({peer, progress.match, log_.last().seq});
     }
     return found;
 }
 
-OpSeq Core::keep_from() const {
+OpSeq Core::retain_log_from() const {
     auto seq = applied_;
-    if (hard_.branch) seq = std::min(seq, next(hard_.branch->applied));
-    if (reign_) {
-        for (const auto& [peer, at] : reign_->pins)
+    if (hard_state_.divergence) seq = std::min(seq, next(hard_state_.divergence->applied));
+    if (primary_term_) {
+        for (const auto& [peer, at] : primary_term_->pins)
             seq = std::min(seq, next(at));
-        if (keeps_adopted_log()) seq = std::min(seq, *reign_->adopted_from);
-        for (const auto& [peer, progress] : reign_->copies) {
+        if (keeps_adopted_log()) seq = std::min(seq, *primary_term_->adopted_from);
+        for (const auto& [peer, progress] : primary_term_->replicas) {
             // What a dead copy misses may be more than is worth keeping.
             const auto* copy = set_.find(peer);
-            const bool dead = copy == nullptr || copy->state == CopyState::kDead;
+            const bool dead = copy == nullptr || copy->state == ReplicaState::kDead;
             // Nobody gives a listener up that is silent; it gets a whole state then.
-            const bool lost = copy != nullptr && copy->state == CopyState::kListener &&
-                              ticks_ - progress.heard >= config_.silent_ticks;
+            const bool lost = copy != nullptr && copy->state == ReplicaState::kListener &&
+                              ticks_ - progress.last_response_tick >= config_.unresponsive_ticks;
             const bool reads_log = !dead && !lost && progress.state != ProgressState::kTransfer;
-            if (!progress.answered || !(counts(peer) || reads_log)) continue;
+            if (!progress.responded || !(counts_for_commit(peer) || reads_log)) continue;
             // Where the logs agree, and nothing is acknowledged yet, it goes on from there.
-            const bool told = counts(peer) || progress.agreed;
+            const bool told = counts_for_commit(peer) || progress.log_matches;
             seq = std::min(seq, told ? next(progress.match) : progress.next);
         }
     }

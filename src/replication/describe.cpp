@@ -16,10 +16,10 @@ std::string name_of(Enum value, const std::array<const char*, count>& names) {
     return index < count ? names[index] : fmt::format("{}", index);
 }
 
-std::string in_quotes(const Effect& effect) {
-    if (!effect) return "begin";
+std::string in_quotes(const Mutation& mutation) {
+    if (!mutation) return "begin";
     std::string out = "\"";
-    for (const char c : *effect) {
+    for (const char c : *mutation) {
         const bool plain = c >= ' ' && c <= '~' && c != '"' && c != '\\';
         out += plain
                    ? std::string(1, c)
@@ -54,7 +54,7 @@ std::string describe(LogPosition position) {
 std::string describe(const Entry& entry) {
     auto out = describe(entry.position);
     if (entry.id.origin != 0) out += fmt::format(" {}.{}", entry.id.origin, entry.id.counter);
-    return out + " " + in_quotes(entry.effect);
+    return out + " " + in_quotes(entry.mutation);
 }
 
 std::string describe(const std::vector<EpochStart>& history) {
@@ -64,7 +64,7 @@ std::string describe(const std::vector<EpochStart>& history) {
     return "(" + out + ")";
 }
 
-std::string describe(CopyState state) {
+std::string describe(ReplicaState state) {
     static constexpr std::array kNames = {"Active", "CatchingUp", "Dead", "Gone", "Listener"};
     return name_of(state, kNames);
 }
@@ -75,7 +75,7 @@ std::string describe(MessageKind kind) {
     return name_of(kind, kNames);
 }
 
-std::string describe(AnswerKind kind) {
+std::string describe(WriteStatus kind) {
     static constexpr std::array kNames = {"done",        "refused",    "unknown",
                                           "no-majority", "cannot-log", "not-evaluated"};
     return name_of(kind, kNames);
@@ -86,18 +86,18 @@ std::string describe(Role role) {
     return name_of(role, kNames);
 }
 
-std::string describe(const CopyRecord& copy) {
+std::string describe(const ReplicaRecord& copy) {
     auto out = fmt::format("{}.{} {}", copy.peer.value, copy.incarnation.value,
                            copy.in_sync ? "in-sync" : describe(copy.state));
     if (copy.lease_ms != 0) out += fmt::format(" lease={}ms", copy.lease_ms);
-    if (copy.cleared != ProcessStart{}) out += fmt::format(" cleared={}", copy.cleared.value);
+    if (copy.unfenced_start != ProcessStart{}) out += fmt::format(" cleared={}", copy.unfenced_start.value);
     return out;
 }
 
 std::string describe(const ReplicaSet& set) {
     auto out = fmt::format("epoch={} primary={} start={} version={} factor={} copies={}",
                            set.epoch.value, set.primary.value, set.primary_start.value,
-                           set.version.value, set.write_consistency_factor, join(set.copies));
+                           set.version.value, set.write_consistency_factor, join(set.replicas));
     if (set.forced_promotions != 0) out += fmt::format(" forced={}", set.forced_promotions);
     return out;
 }
@@ -108,11 +108,11 @@ std::string describe(const SetChange& change) {
                            change.epoch.value, change.version.value);
     if (change.kind == ChangeKind::kAdmit)
         out += fmt::format(" incarnation={}", change.incarnation.value);
-    if (change.kind == ChangeKind::kSetState || change.state == CopyState::kListener)
+    if (change.kind == ChangeKind::kSetState || change.state == ReplicaState::kListener)
         out += " state=" + describe(change.state);
     if (change.start != ProcessStart{}) out += fmt::format(" start={}", change.start.value);
     if (change.removed != kNoPeer) out += fmt::format(" removed={}", change.removed.value);
-    if (change.above != Epoch(0)) out += fmt::format(" above={}", change.above.value);
+    if (change.epoch_floor != Epoch(0)) out += fmt::format(" above={}", change.epoch_floor.value);
     if (change.lease_ms != 0) out += fmt::format(" lease={}ms", change.lease_ms);
     return out;
 }
@@ -123,13 +123,13 @@ std::string describe(const Message& message) {
     switch (message.kind) {
         case MessageKind::kAppend:
             out += fmt::format(" previous={} confirmed={}", describe(message.previous),
-                               message.confirmed.value);
+                               message.committed.value);
             if (!message.entries.empty()) out += " entries=" + join(message.entries);
             if (message.fill_through.value != 0)
                 out += fmt::format(" fill-through={}", message.fill_through.value);
             if (!message.history.empty()) out += " rebuild history=" + describe(message.history);
             return out;
-        case MessageKind::kLogged:
+        case MessageKind::kAppended:
             out += fmt::format(" incarnation={} match={}", message.incarnation.value,
                                message.match.value);
             return message.last.value == 0 ? out : out + " read";
@@ -142,7 +142,7 @@ std::string describe(const Message& message) {
         case MessageKind::kClosed:
         case MessageKind::kReleased:
             return out + fmt::format(" incarnation={}", message.incarnation.value);
-        case MessageKind::kReleaseWanted:
+        case MessageKind::kReleaseRequest:
         case MessageKind::kStale:
             return out;
     }
@@ -150,14 +150,14 @@ std::string describe(const Message& message) {
 }
 
 std::string describe(const HardState& state) {
-    auto out = fmt::format("epoch={}{}", state.epoch.value, state.doubt ? " doubt" : "");
-    if (state.branch) out += fmt::format(" branch-behind={}", state.branch->applied.value);
+    auto out = fmt::format("epoch={}{}", state.epoch.value, state.fenced ? " doubt" : "");
+    if (state.divergence) out += fmt::format(" branch-behind={}", state.divergence->applied.value);
     return out;
 }
 
 std::string describe(const Write& write) {
     std::string out = "write";
-    if (write.cut_after) out += fmt::format(" cut-after={}", write.cut_after->value);
+    if (write.truncate_after) out += fmt::format(" cut-after={}", write.truncate_after->value);
     if (!write.entries.empty()) out += " entries=" + join(write.entries);
     if (write.hard_state) out += " hard=(" + describe(*write.hard_state) + ")";
     if (write.apply_with_write) out += " and-apply";
@@ -168,27 +168,27 @@ std::string describe(const Apply& apply) {
     return fmt::format("apply {}..{}", apply.first.value, apply.last.value);
 }
 
-std::string describe(const Answer& answer) {
+std::string describe(const WriteResponse& answer) {
     auto out = fmt::format("answer {} {}", answer.ticket, describe(answer.kind));
-    if (answer.kind == AnswerKind::kDone) return out + fmt::format(" seq={}", answer.seq.value);
+    if (answer.kind == WriteStatus::kDone) return out + fmt::format(" seq={}", answer.seq.value);
     return out + fmt::format(" primary={}", answer.primary.value);
 }
 
-std::string describe(const ReadDone& read) {
+std::string describe(const ReadResult& read) {
     return fmt::format("read {} {}", read.ticket, read.settled ? "settled" : "unsettled");
 }
 
-std::string describe(const TransferNeeded& need) {
+std::string describe(const ResyncRequest& need) {
     return fmt::format("transfer to {}.{}{}", need.peer.value, need.incarnation.value,
                        need.rebuild ? " rebuild" : "");
 }
 
 std::string describe(const ReplicaReport& report) {
     return fmt::format("start={} epoch={} logged={} applied={}{}{}{}{}{}", report.start.value,
-                       report.epoch.value, describe(report.logged), report.applied.value,
-                       report.doubt ? " doubt" : "", report.resigns ? " resigns" : "",
-                       report.full ? " full" : "", report.listens ? " listens" : "",
-                       report.branch ? " branch" : "");
+                       report.epoch.value, describe(report.appended), report.applied.value,
+                       report.fenced ? " doubt" : "", report.resigning ? " resigns" : "",
+                       report.full ? " full" : "", report.is_listener ? " listens" : "",
+                       report.divergence ? " branch" : "");
 }
 
 std::string describe(const Replica& replica) {
@@ -198,17 +198,17 @@ std::string describe(const Replica& replica) {
         fmt::format("{} {} {} log={}..{} durable={} confirmed={} applied={} history={}",
                     core.config().self.value, describe(replica.role()), describe(core.hard_state()),
                     log.first().value, describe(log.last()), log.durable().value,
-                    core.confirmed().value, core.applied().value, describe(log.history().starts()));
-    for (const auto& fence : core.fences()) {
+                    core.committed().value, core.applied().value, describe(log.history().starts()));
+    for (const auto& fence : core.lease_waits()) {
         if (fence.until > core.ticks())
-            out += fmt::format(" fence={} logged={} ticks={}", fence.peer.value, fence.logged.value,
+            out += fmt::format(" fence={} logged={} ticks={}", fence.peer.value, fence.appended.value,
                                fence.until - core.ticks());
     }
     if (core.installing()) out += " installing";
-    if (!core.reign()) return out;
-    for (const auto& [peer, progress] : core.reign()->copies)
+    if (!core.primary_term()) return out;
+    for (const auto& [peer, progress] : core.primary_term()->replicas)
         out += "; " + describe_progress(peer, progress);
-    for (const auto& pending : core.reign()->pending)
+    for (const auto& pending : core.primary_term()->pending)
         out += "; proposed " + describe(pending.change);
     return out;
 }

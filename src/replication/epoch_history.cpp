@@ -21,7 +21,7 @@ void EpochHistory::add(LogPosition position) {
         starts_.push_back({position.epoch, position.seq});
 }
 
-void EpochHistory::cut_after(OpSeq seq) {
+void EpochHistory::truncate_after(OpSeq seq) {
     while (!starts_.empty() && starts_.back().first > seq)
         starts_.pop_back();
 }
@@ -50,7 +50,7 @@ std::vector<EpochStart> EpochHistory::newest(std::size_t count) const {
     return {starts_.begin() + static_cast<std::ptrdiff_t>(skip), starts_.end()};
 }
 
-std::optional<OpSeq> agreement(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
+std::optional<OpSeq> last_common_seq(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
                                OpSeq other_last) {
     auto seq = std::min(one_last, other_last);
     while (seq.value > 0) {

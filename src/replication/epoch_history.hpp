@@ -19,7 +19,7 @@ class EpochHistory {
 
     /// An entry of `epoch` stands at `seq`, behind all others.
     void add(LogPosition position);
-    void cut_after(OpSeq seq);
+    void truncate_after(OpSeq seq);
     /// Epoch(0) for seq 0; nothing for a number in front of what is known.
     [[nodiscard]] std::optional<Epoch> epoch_at(OpSeq seq) const;
     /// First number of the epoch that `seq` is in. REQUIRES: epoch_at(seq) is a value, seq not 0.
@@ -34,7 +34,7 @@ class EpochHistory {
 
 /// The highest number at which both logs hold the same entry, 0 if none; nothing if one of the
 /// histories does not reach back far enough to tell.
-std::optional<OpSeq> agreement(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
+std::optional<OpSeq> last_common_seq(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
                                OpSeq other_last);
 
 }  // namespace qdrantd::replication

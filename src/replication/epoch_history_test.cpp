@@ -29,9 +29,9 @@ TEST(EpochHistory, DoesNotGuessInFrontOfWhatItKnows) {
 
 TEST(EpochHistory, CuttingForgetsEpochsThatBeganBehind) {
     auto history = make({{1, 1}, {3, 5}, {4, 6}});
-    history.cut_after(OpSeq(5));
+    history.truncate_after(OpSeq(5));
     EXPECT_EQ(history.starts().size(), 2U);
-    history.cut_after(OpSeq(0));
+    history.truncate_after(OpSeq(0));
     EXPECT_TRUE(history.starts().empty());
 }
 
@@ -43,20 +43,20 @@ TEST(Agreement, EndsWhereTheLogsPart) {
     // 1 1 1 2 2 against 1 1 1 1 3
     const auto one = make({{1, 1}, {2, 4}});
     const auto other = make({{1, 1}, {3, 5}});
-    EXPECT_EQ(agreement(one, OpSeq(5), other, OpSeq(5)), OpSeq(3));
-    EXPECT_EQ(agreement(other, OpSeq(5), one, OpSeq(5)), OpSeq(3));
+    EXPECT_EQ(last_common_seq(one, OpSeq(5), other, OpSeq(5)), OpSeq(3));
+    EXPECT_EQ(last_common_seq(other, OpSeq(5), one, OpSeq(5)), OpSeq(3));
 }
 
 TEST(Agreement, OfAShorterLogIsItsEnd) {
     const auto history = make({{1, 1}, {2, 4}});
-    EXPECT_EQ(agreement(history, OpSeq(9), make({{1, 1}}), OpSeq(2)), OpSeq(2));
-    EXPECT_EQ(agreement(history, OpSeq(9), EpochHistory(), OpSeq(0)), OpSeq(0));
+    EXPECT_EQ(last_common_seq(history, OpSeq(9), make({{1, 1}}), OpSeq(2)), OpSeq(2));
+    EXPECT_EQ(last_common_seq(history, OpSeq(9), EpochHistory(), OpSeq(0)), OpSeq(0));
 }
 
 TEST(Agreement, IsUnknownWhereHistoryWasLeftOut) {
     const auto one = make({{1, 1}, {2, 4}});
     const auto told = make({{9, 8}});
-    EXPECT_EQ(agreement(one, OpSeq(9), told, OpSeq(9)), std::nullopt);
+    EXPECT_EQ(last_common_seq(one, OpSeq(9), told, OpSeq(9)), std::nullopt);
 }
 
 }  // namespace

@@ -27,73 +27,73 @@ Status Core::handle_append(const Message& message) {
     auto sender = message.epoch;
     if (mutant(Mutant::kEpochOfEntries) && !message.entries.empty())
         sender = message.entries.back().position.epoch;
-    if (sender < hard_.epoch && !mutant(Mutant::kStaleAppendTaken)) {
-        promise(make(MessageKind::kStale, message.from));
+    if (sender < hard_state_.epoch && !mutant(Mutant::kStaleAppendTaken)) {
+        send_when_durable(make(MessageKind::kStale, message.from));
         return {};
     }
-    if (reign_ && reign_->epoch == message.epoch)
+    if (primary_term_ && primary_term_->epoch == message.epoch)
         return Error{ErrorCode::kInternal, "another primary of the same epoch"};
     learn_epoch(message.epoch);
     if (installing_) return {};
-    if (has_branch() && !mutant(Mutant::kMarkedTakesEntries)) {
+    if (has_divergent_log() && !mutant(Mutant::kDivergedAcceptsEntries)) {
         // It is removed for it, so that nobody waits, and then has its branch merged.
         messages_.push_back(make(MessageKind::kFailed, message.from));
         return {};
     }
-    if (!message.history.empty()) consider_rebuild(message);
-    if (disk_fails_) {
+    if (!message.history.empty()) maybe_request_rebuild(message);
+    if (disk_failing_) {
         messages_.push_back(make(MessageKind::kFailed, message.from));
         // The limit of what a primary may have under way also bounds what is kept here.
-        if (log_.memory_bytes() > config_.unconfirmed_bytes_max) return {};
+        if (log_.memory_bytes() > config_.uncommitted_bytes_max) return {};
     }
     if (!log_.holds(message.previous) && !mutant(Mutant::kPreviousNotChecked)) {
-        answer_mismatch(message);
+        send_mismatch(message);
         return {};
     }
     if (message.previous.seq > log_.last().seq) {
-        answer_mismatch(message);
+        send_mismatch(message);
         return {};
     }
-    take_entries(message);
+    append_received_entries(message);
     return {};
 }
 
-void Core::take_entries(const Message& message) {
+void Core::append_received_entries(const Message& message) {
     for (const auto& entry : message.entries) {
         if (entry.position.seq <= log_.last().seq) {
             if (log_.holds(entry.position) || mutant(Mutant::kConflictKept)) continue;
             if (entry.position.seq <= applied_floor()) {
                 // Only a forced promotion makes a line without what is applied here.
-                answer_mismatch(message);
+                send_mismatch(message);
                 return;
             }
-            cut_after(previous(entry.position.seq));
+            truncate_after(previous(entry.position.seq));
         }
         // Without the check of the previous entry (a planted bug) epochs might even fall.
         if (entry.position.epoch < log_.last().epoch) return;
-        latest_ = std::max(latest_, entry.time);
+        latest_write_time_ = std::max(latest_write_time_, entry.time);
         log_.append(entry);
         ++changes_;
     }
     const auto end = OpSeq(message.previous.seq.value + message.entries.size());
-    const auto covered = mutant(Mutant::kMarkUnbounded) ? log_.last().seq : end;
-    mark_ = std::max(mark_, std::min(message.confirmed, covered));
-    auto answer = make(MessageKind::kLogged, message.from);
-    answer.match = mutant(Mutant::kAnswerNamesLogEnd) ? log_.last().seq : end;
-    if (mutant(Mutant::kAckBeforeLogged)) {
+    const auto covered = mutant(Mutant::kCommitUnbounded) ? log_.last().seq : end;
+    commit_seq_ = std::max(commit_seq_, std::min(message.committed, covered));
+    auto answer = make(MessageKind::kAppended, message.from);
+    answer.match = mutant(Mutant::kAckNamesLogEnd) ? log_.last().seq : end;
+    if (mutant(Mutant::kAckBeforeDurable)) {
         messages_.push_back(std::move(answer));
     } else {
-        promise(std::move(answer));
+        send_when_durable(std::move(answer));
     }
 }
 
-void Core::answer_mismatch(const Message& message) {
+void Core::send_mismatch(const Message& message) {
     auto answer = make(MessageKind::kMismatch, message.from);
     answer.match = message.previous.seq;
     answer.last = log_.last().seq;
     answer.applied = applied_floor();
-    answer.history = log_.history().newest(config_.history_told_max);
-    promise(std::move(answer));
+    answer.history = log_.history().newest(config_.reported_epochs_max);
+    send_when_durable(std::move(answer));
 }
 
 }  // namespace qdrantd::replication

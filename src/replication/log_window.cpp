@@ -24,7 +24,7 @@ void LogWindow::append(Entry entry) {
     memory_.push_back(std::move(entry));
 }
 
-void LogWindow::cut_after(OpSeq seq) {
+void LogWindow::truncate_after(OpSeq seq) {
     QD_ASSERT(seq <= last_.seq);
     if (seq == last_.seq) return;
     while (!memory_.empty() && memory_.back().position.seq > seq) {
@@ -32,18 +32,18 @@ void LogWindow::cut_after(OpSeq seq) {
         memory_bytes_ -= entry_bytes(memory_.back());
         memory_.pop_back();
     }
-    history_.cut_after(seq);
+    history_.truncate_after(seq);
     const auto epoch = history_.epoch_at(seq);
     QD_ASSERT(epoch.has_value());
     last_ = {*epoch, seq};
     durable_ = std::min(durable_, seq);
-    if (out_) out_->valid = std::min(out_->valid, seq);
-    if (seq < std::max(disk_last_, out_ ? out_->last : OpSeq(0)))
-        cut_pending_ = cut_pending_ ? std::min(*cut_pending_, seq) : seq;
+    if (outstanding_) outstanding_->valid = std::min(outstanding_->valid, seq);
+    if (seq < std::max(disk_last_, outstanding_ ? outstanding_->last : OpSeq(0)))
+        pending_truncation_ = pending_truncation_ ? std::min(*pending_truncation_, seq) : seq;
 }
 
 void LogWindow::reset(LogPosition last, EpochHistory history) {
-    QD_ASSERT(!out_);
+    QD_ASSERT(!outstanding_);
     *this = LogWindow(next(last.seq), last, std::move(history));
 }
 
@@ -57,34 +57,34 @@ void LogWindow::release(OpSeq applied) {
 }
 
 bool LogWindow::needs_write() const {
-    return !out_ && (cut_pending_.has_value() || durable_ < last_.seq);
+    return !outstanding_ && (pending_truncation_.has_value() || durable_ < last_.seq);
 }
 
 Write LogWindow::take_write() {
-    QD_ASSERT(!out_);
+    QD_ASSERT(!outstanding_);
     Write write;
-    write.cut_after = cut_pending_;
+    write.truncate_after = pending_truncation_;
     QD_ASSERT(memory_first() <= next(durable_) || durable_ == last_.seq);
     for (auto seq = next(durable_); seq <= last_.seq; seq = next(seq))
         write.entries.push_back(*find(seq));
-    out_ = Out{cut_pending_, last_.seq, last_.seq};
-    cut_pending_.reset();
+    outstanding_ = InflightWrite{pending_truncation_, last_.seq, last_.seq};
+    pending_truncation_.reset();
     return write;
 }
 
 void LogWindow::written() {
-    QD_ASSERT(out_);
-    disk_last_ = out_->last;
-    durable_ = out_->valid;
-    out_.reset();
+    QD_ASSERT(outstanding_);
+    disk_last_ = outstanding_->last;
+    durable_ = outstanding_->valid;
+    outstanding_.reset();
 }
 
-void LogWindow::write_failed() {
-    QD_ASSERT(out_);
-    if (out_->cut_after)
-        cut_pending_ = cut_pending_ ? std::min(*cut_pending_, *out_->cut_after) : *out_->cut_after;
-    if (cut_pending_ && *cut_pending_ >= disk_last_) cut_pending_.reset();
-    out_.reset();
+void LogWindow::on_write_failed() {
+    QD_ASSERT(outstanding_);
+    if (outstanding_->truncate_after)
+        pending_truncation_ = pending_truncation_ ? std::min(*pending_truncation_, *outstanding_->truncate_after) : *outstanding_->truncate_after;
+    if (pending_truncation_ && *pending_truncation_ >= disk_last_) pending_truncation_.reset();
+    outstanding_.reset();
 }
 
 bool LogWindow::holds(LogPosition position) const {
@@ -119,9 +119,9 @@ void LogWindow::add_to(StateHash& hash) const {
     hash.add(last_.seq.value);
     hash.add(durable_.value);
     hash.add(disk_last_.value);
-    hash.add(cut_pending_ ? cut_pending_->value + 1 : 0);
-    hash.add(out_ ? out_->last.value + 1 : 0);
-    hash.add(out_ ? out_->valid.value + 1 : 0);
+    hash.add(pending_truncation_ ? pending_truncation_->value + 1 : 0);
+    hash.add(outstanding_ ? outstanding_->last.value + 1 : 0);
+    hash.add(outstanding_ ? outstanding_->valid.value + 1 : 0);
     for (const auto& start : history_.starts()) {
         hash.add(start.epoch.value);
         hash.add(start.first.value);
@@ -130,7 +130,7 @@ void LogWindow::add_to(StateHash& hash) const {
         hash.add(entry.position.seq.value);
         hash.add(entry.id.origin);
         hash.add(entry.id.counter);
-        if (entry.effect) hash.add(*entry.effect);
+        if (entry.mutation) hash.add(*entry.mutation);
     }
 }
 

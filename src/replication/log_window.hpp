@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log as this replica means it to be, and how far the disk has come with it. Entries stay in
 // memory until they are both durable and applied. At most one write is out. How to use: append()
-// and cut_after() at once; take_write() when needs_write(), then written() or write_failed().
+// and truncate_after() at once; take_write() when needs_write(), then written() or on_write_failed().
 // Thread safety: none. Ownership: a value. Invariants: durable() <= last(); everything up to
 // durable() is on the disk and is not going to be cut by a write that is pending or out.
 #pragma once
@@ -23,7 +23,7 @@ class LogWindow {
 
     void append(Entry entry);
     /// REQUIRES: seq is not in front of what is kept, nor behind the end.
-    void cut_after(OpSeq seq);
+    void truncate_after(OpSeq seq);
     /// The records in front of it are gone from the disk.
     void set_first(OpSeq first) { first_ = first; }
     /// Everything is replaced by a state at `last`. REQUIRES: nothing is out.
@@ -34,8 +34,8 @@ class LogWindow {
     [[nodiscard]] bool needs_write() const;
     Write take_write();
     void written();
-    void write_failed();
-    [[nodiscard]] bool write_out() const { return out_.has_value(); }
+    void on_write_failed();
+    [[nodiscard]] bool write_inflight() const { return outstanding_.has_value(); }
 
     [[nodiscard]] OpSeq first() const { return first_; }
     [[nodiscard]] LogPosition last() const { return last_; }
@@ -56,8 +56,8 @@ class LogWindow {
     void add_to(StateHash& hash) const;
 
   private:
-    struct Out {
-        std::optional<OpSeq> cut_after;
+    struct InflightWrite {
+        std::optional<OpSeq> truncate_after;
         OpSeq last;   // end of the disk's log when it is done
         OpSeq valid;  // of that, what is still meant to be there
     };
@@ -69,8 +69,8 @@ class LogWindow {
     OperationIds ids_;  // of the entries in memory
     OpSeq durable_;
     OpSeq disk_last_;  // end of the disk's log, which may hold more than is meant to be there
-    std::optional<OpSeq> cut_pending_;
-    std::optional<Out> out_;
+    std::optional<OpSeq> pending_truncation_;
+    std::optional<InflightWrite> outstanding_;
 };
 
 }  // namespace qdrantd::replication

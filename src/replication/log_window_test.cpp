@@ -31,12 +31,12 @@ TEST(LogWindow, CutWhileTheWriteIsOutIsNotDurable) {
     log.append(entry(1, 1));
     log.append(entry(1, 2));
     (void)log.take_write();
-    log.cut_after(OpSeq(1));
+    log.truncate_after(OpSeq(1));
     log.append(entry(2, 2));
     log.written();
     EXPECT_EQ(log.durable(), OpSeq(1));
     const auto write = log.take_write();
-    EXPECT_EQ(write.cut_after, OpSeq(1));
+    EXPECT_EQ(write.truncate_after, OpSeq(1));
     ASSERT_EQ(write.entries.size(), 1U);
     EXPECT_EQ(write.entries[0].position.epoch, Epoch(2));
     log.written();
@@ -45,13 +45,13 @@ TEST(LogWindow, CutWhileTheWriteIsOutIsNotDurable) {
 
 TEST(LogWindow, FailedCutIsCutAgain) {
     LogWindow log(OpSeq(1), {Epoch(1), OpSeq(5)}, EpochHistory({{Epoch(1), OpSeq(1)}}));
-    log.cut_after(OpSeq(2));
-    EXPECT_EQ(log.take_write().cut_after, OpSeq(2));
+    log.truncate_after(OpSeq(2));
+    EXPECT_EQ(log.take_write().truncate_after, OpSeq(2));
     log.append(entry(2, 3));
-    log.write_failed();
+    log.on_write_failed();
     EXPECT_EQ(log.durable(), OpSeq(2));
     const auto write = log.take_write();
-    EXPECT_EQ(write.cut_after, OpSeq(2));
+    EXPECT_EQ(write.truncate_after, OpSeq(2));
     EXPECT_EQ(write.entries.size(), 1U);
 }
 
@@ -59,7 +59,7 @@ TEST(LogWindow, IdsOfCutEntriesAreForgotten) {
     auto log = empty();
     log.append(entry(1, 1));
     EXPECT_EQ(log.find_id({1, 101}), OpSeq(1));
-    log.cut_after(OpSeq(0));
+    log.truncate_after(OpSeq(0));
     EXPECT_EQ(log.find_id({1, 101}), std::nullopt);
     EXPECT_EQ(log.memory_bytes(), 0U);
 }

@@ -5,7 +5,7 @@
 
 namespace qdrantd::replication {
 
-bool known(const std::vector<EpochStart>& history, LogPosition position) {
+bool log_contains(const std::vector<EpochStart>& history, LogPosition position) {
     // An epoch has one primary, so the place names the entry.
     const auto behind =
         std::upper_bound(history.begin(), history.end(), position.seq,

@@ -36,11 +36,11 @@ std::vector<Waiter> Waiters::take(Match match) {
     return taken;
 }
 
-std::vector<Waiter> Waiters::take_done(OpSeq confirmed, OpSeq applied) {
+std::vector<Waiter> Waiters::take_done(OpSeq committed, OpSeq applied) {
     // They are sorted: nothing is done if the first one is not even confirmed.
-    if (waiters_.empty() || waiters_.front().seq > confirmed) return {};
+    if (waiters_.empty() || waiters_.front().seq > committed) return {};
     return take(
-        [&](const Waiter& waiter) { return waiter.seq <= (waiter.wait ? applied : confirmed); });
+        [&](const Waiter& waiter) { return waiter.seq <= (waiter.wait ? applied : committed); });
 }
 
 std::vector<Waiter> Waiters::take_since(std::uint64_t tick) {

@@ -36,7 +36,7 @@ class Waiters {
   public:
     void add(Waiter waiter);
     /// Those that are answered once everything up to these marks is confirmed and applied.
-    std::vector<Waiter> take_done(OpSeq confirmed, OpSeq applied);
+    std::vector<Waiter> take_done(OpSeq committed, OpSeq applied);
     std::vector<Waiter> take_since(std::uint64_t tick);
     std::vector<Waiter> take_all();
     [[nodiscard]] const std::deque<Waiter>& all() const { return waiters_; }

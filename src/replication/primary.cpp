@@ -10,46 +10,46 @@
 
 namespace qdrantd::replication {
 
-void Core::consider_reign() {
-    if (reign_ || installing_ || set_.primary != config_.self || !self_in_sync()) return;
+void Core::maybe_become_primary() {
+    if (primary_term_ || installing_ || set_.primary != config_.self || !self_in_sync()) return;
     // Another start of this process may have sent entries under this epoch that the disk never had.
-    if (set_.primary_start != config_.start && !mutant(Mutant::kReignAfterRestart)) return;
-    if (hard_.doubt && !mutant(Mutant::kDoubtReigns)) return;
-    if (set_.epoch < hard_.epoch || set_.epoch <= reigned_) return;
+    if (set_.primary_start != config_.start && !mutant(Mutant::kPrimaryAfterRestart)) return;
+    if (hard_state_.fenced && !mutant(Mutant::kFencedBecomesPrimary)) return;
+    if (set_.epoch < hard_state_.epoch || set_.epoch <= last_primary_epoch_) return;
     // The other members do not have what it took alone.
-    if (hard_.branch && set_.in_sync_count() > 1 && !mutant(Mutant::kMarkedTakesPromotion)) return;
-    begin_reign();
+    if (hard_state_.divergence && set_.in_sync_count() > 1 && !mutant(Mutant::kDivergedAcceptsPromotion)) return;
+    become_primary();
 }
 
-void Core::begin_reign() {
-    reigned_ = set_.epoch;
-    reign_.emplace();
-    reign_->epoch = set_.epoch;
-    reign_->first = next(log_.last().seq);
-    reign_->heartbeat = ticks_;
-    if (mutant(Mutant::kFenceNotInherited)) fences_.clear();
+void Core::become_primary() {
+    last_primary_epoch_ = set_.epoch;
+    primary_term_.emplace();
+    primary_term_->epoch = set_.epoch;
+    primary_term_->first = next(log_.last().seq);
+    primary_term_->heartbeat = ticks_;
+    if (mutant(Mutant::kLeaseWaitNotInherited)) lease_waits_.clear();
     // With the first entry, in one batch: its log is the shard's line from here on.
-    reign_->begun = ticks_;
-    if (!stands_in_ && !mutant(Mutant::kMarkStaysAdopted)) {
-        if (hard_.branch) reign_->adopted_from = next(hard_.branch->applied);
-        drop_mark();
+    primary_term_->start_tick = ticks_;
+    if (!degraded_ && !mutant(Mutant::kMarkerKeptAfterAdoption)) {
+        if (hard_state_.divergence) primary_term_->adopted_from = next(hard_state_.divergence->applied);
+        clear_divergence_marker();
     }
-    append_own({}, nullptr);
-    follow_set();
+    append_local({}, nullptr);
+    sync_with_replica_set();
 }
 
-void Core::end_reign() {
-    auto ended = std::move(*reign_);
-    reign_.reset();
+void Core::step_down() {
+    auto ended = std::move(*primary_term_);
+    primary_term_.reset();
     for (const auto& waiter : ended.waiters.take_all())
-        answer(waiter, AnswerKind::kUnknown);
+        respond(waiter, WriteStatus::kUnknown);
     for (const auto& operation : ended.waiting)
-        answer({operation.ticket, OpSeq(0), true, 0}, AnswerKind::kRefused);
+        respond({operation.ticket, OpSeq(0), true, 0}, WriteStatus::kRejected);
 }
 
-void Core::answer(const Waiter& waiter, AnswerKind kind) {
-    const bool done = kind == AnswerKind::kDone;
-    answers_.push_back(
+void Core::respond(const Waiter& waiter, WriteStatus kind) {
+    const bool done = kind == WriteStatus::kDone;
+    responses_.push_back(
         {waiter.ticket, kind, done ? waiter.seq : OpSeq(0), done ? kNoPeer : set_.primary});
 }
 
@@ -57,244 +57,244 @@ std::optional<OpSeq> Core::find_operation(const Operation& operation) const {
     if (operation.id.origin == 0 || mutant(Mutant::kIdsIgnored)) return std::nullopt;
     auto seq = log_.find_id(operation.id);
     // The driver's table is of the disk's log, which may still hold what is going to be cut.
-    if (!seq && operation.known && *operation.known <= log_.durable()) seq = operation.known;
-    if (seq && *seq < reign_->first && mutant(Mutant::kIdsForgottenAtTakeover)) return std::nullopt;
+    if (!seq && operation.existing_seq && *operation.existing_seq <= log_.durable()) seq = operation.existing_seq;
+    if (seq && *seq < primary_term_->first && mutant(Mutant::kIdsForgottenAtFailover)) return std::nullopt;
     return seq;
 }
 
-Status Core::check_room(const Operation& operation) const {
-    if (mutant(Mutant::kUnconfirmedUnbounded)) return {};
-    auto bytes = (operation.effect ? operation.effect->size() : 0) + kEntryOverheadBytes;
-    for (const auto& effect : operation.before)
-        bytes += effect->size() + kEntryOverheadBytes;
-    if (reign_->unconfirmed.size() >= config_.unconfirmed_operations_max)
+Status Core::check_capacity(const Operation& operation) const {
+    if (mutant(Mutant::kUncommittedUnbounded)) return {};
+    auto bytes = (operation.mutation ? operation.mutation->size() : 0) + kEntryOverheadBytes;
+    for (const auto& mutation : operation.before)
+        bytes += mutation->size() + kEntryOverheadBytes;
+    if (primary_term_->uncommitted.size() >= config_.uncommitted_operations_max)
         return Error{ErrorCode::kUnavailable, "too many operations wait for other replicas", 1};
-    if (reign_->unconfirmed_bytes + bytes > config_.unconfirmed_bytes_max &&
-        !reign_->unconfirmed.empty())
+    if (primary_term_->uncommitted_bytes + bytes > config_.uncommitted_bytes_max &&
+        !primary_term_->uncommitted.empty())
         return Error{ErrorCode::kUnavailable, "too many bytes wait for other replicas", 1};
     return {};
 }
 
 Status Core::propose(Operation operation) {
-    touched_ = true;
-    if (!reign_) return Error{ErrorCode::kUnavailable, "this copy is not the primary"};
+    dirty_ = true;
+    if (!primary_term_) return Error{ErrorCode::kUnavailable, "this copy is not the primary"};
     if (const auto seq = find_operation(operation)) {
-        reign_->waiters.add({operation.ticket, *seq, operation.wait, ticks_});
-        answer_done();
+        primary_term_->waiters.add({operation.ticket, *seq, operation.wait, ticks_});
+        respond_to_completed();
         return {};
     }
-    if (disk_fails_)
+    if (disk_failing_)
         return Error{ErrorCode::kInsufficientStorage, "the disk of the primary is full"};
-    QD_TRY(check_room(operation));
-    if (reign_->waiting.empty() && !reign_->hand_over && operation.effect) {
+    QD_TRY(check_capacity(operation));
+    if (primary_term_->waiting.empty() && !primary_term_->transfer_leadership && operation.mutation) {
         log_operation(operation);
-        maybe_confirm();
+        maybe_commit();
         return {};
     }
-    if (reign_->waiting.size() >= config_.waiting_operations_max)
+    if (primary_term_->waiting.size() >= config_.waiting_operations_max)
         return Error{ErrorCode::kUnavailable, "too many operations wait for the primary", 1};
-    reign_->waiting.push_back(std::move(operation));
-    reign_->waiting_since.push_back(ticks_);
+    primary_term_->waiting.push_back(std::move(operation));
+    primary_term_->waiting_since.push_back(ticks_);
     return {};
 }
 
 void Core::log_operation(const Operation& operation) {
-    for (const auto& effect : operation.before)
-        append_own({}, effect);
-    append_own(operation.id, operation.effect);
+    for (const auto& mutation : operation.before)
+        append_local({}, mutation);
+    append_local(operation.id, operation.mutation);
     const auto seq = log_.last().seq;
-    reign_->waiters.add({operation.ticket, seq, operation.wait, ticks_});
+    primary_term_->waiters.add({operation.ticket, seq, operation.wait, ticks_});
     if (operation.id.origin == 0 || mutant(Mutant::kIdsIgnored)) return;
     // Retries that wait behind it are the same operation.
-    for (std::size_t i = reign_->waiting.size(); i-- > 0;) {
-        const auto& other = reign_->waiting[i];
-        if (other.id != operation.id || (i == 0 && reign_->resolving)) continue;
-        reign_->waiters.add({other.ticket, seq, other.wait, ticks_});
-        reign_->waiting.erase(reign_->waiting.begin() + static_cast<std::ptrdiff_t>(i));
-        reign_->waiting_since.erase(reign_->waiting_since.begin() + static_cast<std::ptrdiff_t>(i));
+    for (std::size_t i = primary_term_->waiting.size(); i-- > 0;) {
+        const auto& other = primary_term_->waiting[i];
+        if (other.id != operation.id || (i == 0 && primary_term_->resolving)) continue;
+        primary_term_->waiters.add({other.ticket, seq, other.wait, ticks_});
+        primary_term_->waiting.erase(primary_term_->waiting.begin() + static_cast<std::ptrdiff_t>(i));
+        primary_term_->waiting_since.erase(primary_term_->waiting_since.begin() + static_cast<std::ptrdiff_t>(i));
     }
 }
 
-void Core::append_own(OperationId id, Effect effect) {
-    auto time = std::max(now_, WriteTime(latest_.value + 1));
+void Core::append_local(OperationId id, Mutation mutation) {
+    auto time = std::max(now_, WriteTime(latest_write_time_.value + 1));
     // Nobody tells the time: what is logged has none, as before there were any.
-    if (now_ == WriteTime() && latest_ == WriteTime()) time = {};
+    if (now_ == WriteTime() && latest_write_time_ == WriteTime()) time = {};
     if (id.origin == kMigrationOrigin) time = {};
-    if (mutant(Mutant::kTimesFall)) time = now_;
-    append_own(Entry{{}, id, std::move(effect), time});
+    if (mutant(Mutant::kTimesDecrease)) time = now_;
+    append_local(Entry{{}, id, std::move(mutation), time});
 }
 
 /// Gives the entry its place.
-void Core::append_own(Entry entry) {
-    entry.position = {reign_->epoch, next(log_.last().seq)};
-    latest_ = std::max(latest_, entry.time);
-    reign_->unconfirmed.push_back(entry_bytes(entry));
-    reign_->unconfirmed_bytes += entry_bytes(entry);
+void Core::append_local(Entry entry) {
+    entry.position = {primary_term_->epoch, next(log_.last().seq)};
+    latest_write_time_ = std::max(latest_write_time_, entry.time);
+    primary_term_->uncommitted.push_back(entry_bytes(entry));
+    primary_term_->uncommitted_bytes += entry_bytes(entry);
     log_.append(std::move(entry));
     ++changes_;
 }
 
-void Core::resolved(std::uint64_t ticket, Effect effect, bool more) {
-    touched_ = true;
+void Core::resolved(std::uint64_t ticket, Mutation mutation, bool more) {
+    dirty_ = true;
     // The reign may have ended meanwhile; the operation was answered then.
-    if (!reign_ || !reign_->resolving || reign_->waiting.front().ticket != ticket) return;
-    reign_->resolving = false;
+    if (!primary_term_ || !primary_term_->resolving || primary_term_->waiting.front().ticket != ticket) return;
+    primary_term_->resolving = false;
     if (more) {
-        append_own({}, std::move(effect));
-        maybe_confirm();
+        append_local({}, std::move(mutation));
+        maybe_commit();
         return;
     }
-    auto operation = std::move(reign_->waiting.front());
-    reign_->waiting.pop_front();
-    reign_->waiting_since.pop_front();
-    if (effect) {
-        operation.effect = std::move(effect);
+    auto operation = std::move(primary_term_->waiting.front());
+    primary_term_->waiting.pop_front();
+    primary_term_->waiting_since.pop_front();
+    if (mutation) {
+        operation.mutation = std::move(mutation);
         log_operation(operation);
     } else {
-        answer({ticket, OpSeq(0), true, 0}, AnswerKind::kNotEvaluated);
+        respond({ticket, OpSeq(0), true, 0}, WriteStatus::kNothingToLog);
     }
-    maybe_confirm();
+    maybe_commit();
     drain_waiting();
 }
 
 void Core::drain_waiting() {
-    while (!reign_->waiting.empty() && !reign_->hand_over && !reign_->resolving &&
-           reign_->waiting.front().effect && check_room(reign_->waiting.front()).ok()) {
-        const auto operation = std::move(reign_->waiting.front());
-        reign_->waiting.pop_front();
-        reign_->waiting_since.pop_front();
+    while (!primary_term_->waiting.empty() && !primary_term_->transfer_leadership && !primary_term_->resolving &&
+           primary_term_->waiting.front().mutation && check_capacity(primary_term_->waiting.front()).ok()) {
+        const auto operation = std::move(primary_term_->waiting.front());
+        primary_term_->waiting.pop_front();
+        primary_term_->waiting_since.pop_front();
         log_operation(operation);
     }
 }
 
-void Core::fail_without_majority() {
-    if (majority_ || stands_in_ || ticks_ < config_.no_majority_ticks) return;
-    const auto since = ticks_ - config_.no_majority_ticks;
-    for (const auto& waiter : reign_->waiters.take_since(since))
-        answer(waiter, AnswerKind::kNoMajority);
-    while (!reign_->waiting.empty() && !reign_->resolving &&
-           reign_->waiting_since.front() <= since) {
-        answer({reign_->waiting.front().ticket, OpSeq(0), true, 0}, AnswerKind::kNoMajority);
-        reign_->waiting.pop_front();
-        reign_->waiting_since.pop_front();
+void Core::fail_without_quorum() {
+    if (quorum_available_ || degraded_ || ticks_ < config_.no_quorum_ticks) return;
+    const auto since = ticks_ - config_.no_quorum_ticks;
+    for (const auto& waiter : primary_term_->waiters.take_since(since))
+        respond(waiter, WriteStatus::kNoMajority);
+    while (!primary_term_->waiting.empty() && !primary_term_->resolving &&
+           primary_term_->waiting_since.front() <= since) {
+        respond({primary_term_->waiting.front().ticket, OpSeq(0), true, 0}, WriteStatus::kNoMajority);
+        primary_term_->waiting.pop_front();
+        primary_term_->waiting_since.pop_front();
     }
     // What came behind them may have waited for nothing else.
     drain_waiting();
 }
 
-void Core::answer_done() {
-    for (const auto& waiter : reign_->waiters.take_done(confirmed(), applied_)) {
-        if (!mutant(Mutant::kReadBelowAnswered)) expose(waiter.seq);
-        answer(waiter, AnswerKind::kDone);
+void Core::respond_to_completed() {
+    for (const auto& waiter : primary_term_->waiters.take_done(committed(), applied_)) {
+        if (!mutant(Mutant::kReadBelowAcknowledged)) expose(waiter.seq);
+        respond(waiter, WriteStatus::kDone);
     }
 }
 
 void Core::expose(OpSeq seq) {
-    if (seq <= reign_->exposed) return;
-    reign_->exposed = seq;
-    for (auto& [peer, progress] : reign_->copies) {
-        progress.mark_due = true;
-        progress.level_answers = 0;
+    if (seq <= primary_term_->exposed) return;
+    primary_term_->exposed = seq;
+    for (auto& [peer, progress] : primary_term_->replicas) {
+        progress.commit_update_due = true;
+        progress.caught_up_responses = 0;
     }
 }
 
-bool Core::counts(PeerId peer) const {
+bool Core::counts_for_commit(PeerId peer) const {
     if (set_.in_sync(peer)) return true;
-    if (!reign_ || mutant(Mutant::kAdmissionNotCounted)) return false;
-    return std::any_of(reign_->pending.begin(), reign_->pending.end(), [&](const Pending& pending) {
+    if (!primary_term_ || mutant(Mutant::kAdmissionNotCounted)) return false;
+    return std::any_of(primary_term_->pending.begin(), primary_term_->pending.end(), [&](const PendingChange& pending) {
         return pending.change.kind == ChangeKind::kAdmit && pending.change.peer == peer;
     });
 }
 
 /// The floor of the write consistency factor. A copy that still waits for a whole state cannot hold
 /// an entry, so it is not among those that could.
-std::size_t Core::copies_wanted() const {
+std::size_t Core::required_acks() const {
     std::size_t able = 1;
-    for (const auto& [peer, progress] : reign_->copies) {
+    for (const auto& [peer, progress] : primary_term_->replicas) {
         const auto* copy = set_.find(peer);
-        const bool fed = copy->state == CopyState::kCatchingUp && progress.agreed &&
+        const bool catching_up_replicas = copy->state == ReplicaState::kCatchingUp && progress.log_matches &&
                          progress.state != ProgressState::kTransfer;
-        if (counts(peer) || fed) ++able;
+        if (counts_for_commit(peer) || catching_up_replicas) ++able;
     }
     return std::min<std::size_t>(std::max(set_.write_consistency_factor, 1U), able);
 }
 
-OpSeq Core::confirmable() const {
-    const auto own = mutant(Mutant::kConfirmBeforeLogged) ? log_.last().seq : log_.durable();
+OpSeq Core::committable_seq() const {
+    const auto own = mutant(Mutant::kCommitBeforeDurable) ? log_.last().seq : log_.durable();
     auto seq = own;
     std::vector<OpSeq> held = {own};
-    for (const auto& [peer, progress] : reign_->copies) {
-        if (set_.find(peer)->state != CopyState::kListener) held.push_back(progress.match);
-        if (counts(peer) && !mutant(Mutant::kConfirmOwnLog)) seq = std::min(seq, progress.match);
+    for (const auto& [peer, progress] : primary_term_->replicas) {
+        if (set_.find(peer)->state != ReplicaState::kListener) held.push_back(progress.match);
+        if (counts_for_commit(peer) && !mutant(Mutant::kCommitOwnLog)) seq = std::min(seq, progress.match);
     }
-    for (const auto& fence : fences_) {
-        if (ticks_ < fence.until && !mutant(Mutant::kFenceIgnored))
-            seq = std::min(seq, fence.logged);
+    for (const auto& fence : lease_waits_) {
+        if (ticks_ < fence.until && !mutant(Mutant::kLeaseWaitIgnored))
+            seq = std::min(seq, fence.appended);
     }
     std::sort(held.begin(), held.end(), std::greater<>());
     if (mutant(Mutant::kFactorIgnored)) return seq;
-    return std::min(seq, held[std::min(copies_wanted(), held.size()) - 1]);
+    return std::min(seq, held[std::min(required_acks(), held.size()) - 1]);
 }
 
-void Core::maybe_confirm() {
-    const auto seq = confirmable();
+void Core::maybe_commit() {
+    const auto seq = committable_seq();
     // What earlier epochs left is confirmed together with the first entry of this one.
-    if (seq < reign_->first || seq <= mark_) return;
-    confirm_through(seq);
-    answer_done();
+    if (seq < primary_term_->first || seq <= commit_seq_) return;
+    commit_through(seq);
+    respond_to_completed();
     drain_waiting();
 }
 
-void Core::confirm_through(OpSeq seq) {
-    const auto from = std::max(next(mark_), reign_->first);
+void Core::commit_through(OpSeq seq) {
+    const auto from = std::max(next(commit_seq_), primary_term_->first);
     for (auto at = from; at <= seq; at = next(at)) {
-        reign_->unconfirmed_bytes -= reign_->unconfirmed.front();
-        reign_->unconfirmed.pop_front();
+        primary_term_->uncommitted_bytes -= primary_term_->uncommitted.front();
+        primary_term_->uncommitted.pop_front();
     }
-    mark_ = std::max(mark_, seq);
+    commit_seq_ = std::max(commit_seq_, seq);
 }
 
 /// Whether this is the only copy that counts, and nothing in front of the next write waits.
-bool Core::alone() const {
-    if (!reign_ || mark_ != log_.durable() || applied_ != mark_ || copies_wanted() != 1)
+bool Core::is_only_replica() const {
+    if (!primary_term_ || commit_seq_ != log_.durable() || applied_ != commit_seq_ || required_acks() != 1)
         return false;
-    for (const auto& [peer, progress] : reign_->copies) {
-        if (counts(peer)) return false;
+    for (const auto& [peer, progress] : primary_term_->replicas) {
+        if (counts_for_commit(peer)) return false;
     }
-    return std::none_of(fences_.begin(), fences_.end(),
-                        [&](const Fence& fence) { return ticks_ < fence.until; });
+    return std::none_of(lease_waits_.begin(), lease_waits_.end(),
+                        [&](const LeaseWait& fence) { return ticks_ < fence.until; });
 }
 
-void Core::handle_answer(const Message& message) {
+void Core::handle_response(const Message& message) {
     if (message.kind == MessageKind::kStale) {
         learn_epoch(message.epoch);
         return;
     }
-    if (!reign_ || (message.epoch != reign_->epoch && !mutant(Mutant::kAnswerOfOldEpoch))) return;
-    const auto at = reign_->copies.find(message.from);
-    if (at == reign_->copies.end()) return;
+    if (!primary_term_ || (message.epoch != primary_term_->epoch && !mutant(Mutant::kAckOfOldEpoch))) return;
+    const auto at = primary_term_->replicas.find(message.from);
+    if (at == primary_term_->replicas.end()) return;
     auto& progress = at->second;
-    if (message.incarnation != progress.incarnation && !mutant(Mutant::kAnswerOfOldLife)) return;
+    if (message.incarnation != progress.incarnation && !mutant(Mutant::kAckOfOldIncarnation)) return;
     if (message.kind == MessageKind::kFailed) {
-        if (mutant(Mutant::kErrorsAreLife)) progress.heard = ticks_;
+        if (mutant(Mutant::kErrorsCountAsHeartbeats)) progress.last_response_tick = ticks_;
         return;
     }
     if (message.kind == MessageKind::kClosed) {
         handle_closed(message.from, progress);
         return;
     }
-    progress.heard = ticks_;
+    progress.last_response_tick = ticks_;
     progress.start = message.start;
-    progress.answered = true;
+    progress.responded = true;
     progress.closed = false;
-    if (message.kind == MessageKind::kLogged) {
-        handle_logged(message, progress);
+    if (message.kind == MessageKind::kAppended) {
+        handle_appended(message, progress);
     } else if (message.kind == MessageKind::kMismatch && !mutant(Mutant::kMismatchIgnored)) {
         handle_mismatch(message, progress);
     }
-    maybe_confirm();
-    consider_admissions();
-    consider_hand_over();
+    maybe_commit();
+    maybe_admit_replicas();
+    maybe_complete_leadership_transfer();
 }
 
 /// It stays in the set until it lacks something: then nobody waits for it.
@@ -303,16 +303,16 @@ void Core::handle_closed(PeerId peer, Progress& progress) const {
     progress.start = ProcessStart();
     if (!set_.in_sync(peer)) return;
     progress.closed = progress.match < log_.last().seq;
-    if (!progress.closed) progress.heard = ticks_;
+    if (!progress.closed) progress.last_response_tick = ticks_;
 }
 
-void Core::handle_logged(const Message& message, Progress& progress) {
-    if (message.match > log_.last().seq && !mutant(Mutant::kAnswerNamesLogEnd)) return;
+void Core::handle_appended(const Message& message, Progress& progress) {
+    if (message.match > log_.last().seq && !mutant(Mutant::kAckNamesLogEnd)) return;
     progress.match = std::max(progress.match, message.match);
-    progress.mark_wanted = message.last.value != 0;
-    const bool level = progress.match == log_.last().seq && !progress.mark_due;
-    progress.level_answers = level ? progress.level_answers + 1 : 0;
-    progress.agreed = true;
+    progress.wants_commit_update = message.last.value != 0;
+    const bool level = progress.match == log_.last().seq && !progress.commit_update_due;
+    progress.caught_up_responses = level ? progress.caught_up_responses + 1 : 0;
+    progress.log_matches = true;
     while (!progress.inflight.empty() && progress.inflight.front() <= progress.match)
         progress.inflight.pop_front();
     if (progress.state == ProgressState::kStream) {
@@ -322,30 +322,30 @@ void Core::handle_logged(const Message& message, Progress& progress) {
     if (next(progress.match) < log_.first()) return;
     progress.state = ProgressState::kStream;
     progress.rebuild = false;
-    progress.probe_out = false;
+    progress.probe_sent = false;
     progress.next = next(progress.match);
     // From here on what it answered keeps the log.
-    reign_->pins.erase(message.from);
+    primary_term_->pins.erase(message.from);
 }
 
 void Core::handle_mismatch(const Message& message, Progress& progress) {
     const auto refused = message.match;  // the previous entry that it does not have
     if (refused < progress.match) return;
-    const bool probing = progress.state == ProgressState::kProbe && progress.probe_out;
+    const bool probing = progress.state == ProgressState::kProbe && progress.probe_sent;
     if (probing && refused != previous(progress.next)) return;
-    const auto agreed =
-        agreement(log_.history(), log_.last().seq, EpochHistory(message.history), message.last);
-    const bool rebuild = agreed && *agreed < message.applied;
-    const auto from = agreed ? std::max(*agreed, progress.match) : progress.match;
+    const auto log_matches =
+        last_common_seq(log_.history(), log_.last().seq, EpochHistory(message.history), message.last);
+    const bool rebuild = log_matches && *log_matches < message.applied;
+    const auto from = log_matches ? std::max(*log_matches, progress.match) : progress.match;
     const bool is_new = from == OpSeq(0) && !set_.in_sync(message.from) &&
-                        log_.last().seq.value > config_.feed_new_max;
-    if (!agreed || rebuild || next(from) < log_.first() || is_new) {
+                        log_.last().seq.value > config_.bootstrap_log_entries_max;
+    if (!log_matches || rebuild || next(from) < log_.first() || is_new) {
         enter_transfer(message.from, progress, rebuild);
         return;
     }
     progress.state = ProgressState::kProbe;
     progress.rebuild = false;
-    progress.probe_out = false;
+    progress.probe_sent = false;
     progress.inflight.clear();
     progress.next = next(from);
 }

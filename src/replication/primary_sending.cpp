@@ -11,26 +11,26 @@ namespace qdrantd::replication {
 
 void Core::send_appends() {
     // The epoch must outlive a crash before anyone hears of it from here.
-    if (!reign_ || hard_written_.epoch < reign_->epoch) return;
-    const bool beat = ticks_ - reign_->heartbeat >= config_.heartbeat_ticks;
-    if (beat) reign_->heartbeat = ticks_;
+    if (!primary_term_ || durable_hard_state_.epoch < primary_term_->epoch) return;
+    const bool beat = ticks_ - primary_term_->heartbeat >= config_.heartbeat_ticks;
+    if (beat) primary_term_->heartbeat = ticks_;
     // Told once it is applied here, so that reads at the primary need not wait for that; with a
     // sign of life in any case, since an application may fail for long.
-    expose(beat ? confirmed() : std::min(confirmed(), applied_));
-    for (auto& [peer, progress] : reign_->copies) {
+    expose(beat ? committed() : std::min(committed(), applied_));
+    for (auto& [peer, progress] : primary_term_->replicas) {
         const auto* copy = set_.find(peer);
         QD_ASSERT(copy != nullptr);
-        if (copy->state == CopyState::kDead || copy->state == CopyState::kGone) continue;
-        if (beat) progress.probe_out = false;
+        if (copy->state == ReplicaState::kDead || copy->state == ReplicaState::kDropped) continue;
+        if (beat) progress.probe_sent = false;
         bool sent = false;
         while (send_next(peer, progress))
             sent = true;
-        const bool tell = progress.mark_due && (progress.mark_wanted || config_.eager);
+        const bool tell = progress.commit_update_due && (progress.wants_commit_update || config_.eager);
         if (!sent && (beat || tell)) {
             send_empty(peer, progress);
             sent = true;
         }
-        if (sent) progress.mark_due = false;
+        if (sent) progress.commit_update_due = false;
     }
 }
 
@@ -42,7 +42,7 @@ bool Core::send_next(PeerId peer, Progress& progress) {
         return false;
     }
     const bool probe = progress.state == ProgressState::kProbe;
-    if (probe ? progress.probe_out
+    if (probe ? progress.probe_sent
               : (progress.next > log_.last().seq ||
                  progress.inflight.size() >= config_.inflight_messages_max))
         return false;
@@ -60,7 +60,7 @@ bool Core::send_next(PeerId peer, Progress& progress) {
         progress.next = next(message.entries.back().position.seq);
         progress.inflight.push_back(previous(progress.next));
     } else {
-        progress.probe_out = true;
+        progress.probe_sent = true;
     }
     messages_.push_back(std::move(message));
     return true;
@@ -72,12 +72,12 @@ void Core::send_empty(PeerId peer, Progress& progress) {
     if (progress.state == ProgressState::kTransfer) {
         // At the end of the log, so that the answer tells when the state has arrived.
         at = log_.last().seq;
-        if (ticks_ - progress.transfer_told >= config_.transfer_ticks)
+        if (ticks_ - progress.resync_requested_tick >= config_.transfer_request_ticks)
             enter_transfer(peer, progress, progress.rebuild);
     }
     auto message = make_append(peer, at);
     if (progress.state == ProgressState::kTransfer && progress.rebuild)
-        message.history = log_.history().newest(config_.history_told_max);
+        message.history = log_.history().newest(config_.reported_epochs_max);
     messages_.push_back(std::move(message));
 }
 
@@ -86,7 +86,7 @@ Message Core::make_append(PeerId peer, OpSeq previous_seq) const {
     const auto epoch = log_.history().epoch_at(previous_seq);
     QD_ASSERT(epoch.has_value());
     message.previous = {*epoch, previous_seq};
-    message.confirmed = reign_->exposed;
+    message.committed = primary_term_->exposed;
     return message;
 }
 

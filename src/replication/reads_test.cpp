@@ -6,9 +6,9 @@ namespace qdrantd::replication {
 namespace {
 
 TEST(Reads, WaitUntilWhatWasLoggedOnArrivalIsApplied) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1}, 1));
-    const auto note = copy.replica.note_read();
+    const auto note = copy.replica.begin_read_barrier();
     ASSERT_TRUE(note);
     ASSERT_TRUE(copy.replica.await_read(4, *note).ok());
     copy.settle();
@@ -19,75 +19,75 @@ TEST(Reads, WaitUntilWhatWasLoggedOnArrivalIsApplied) {
 }
 
 TEST(Reads, DoNotWaitForWhatTheDiskDoesNotHaveYet) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1}, 1));
     ASSERT_TRUE(copy.replica.step(append(1, at(1, 1), {1}, 1)).ok());
     ASSERT_TRUE(copy.take().write);
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(1));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
     copy.replica.written();
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(2));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
 TEST(Reads, DoNotWaitAtThePrimaryForWhatItHasNotConfirmed) {
-    Copy copy(1, set_of({1, 2}));
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(1)) << "which confirms what was before it";
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2}));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1)) << "which confirms what was before it";
+    copy.step(copy.appended(2, 1));
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(1));
-    copy.step(copy.logged(2, 2));
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(2));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
+    copy.step(copy.appended(2, 2));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
 TEST(Reads, DoNotWaitAtThePrimaryForWhatItHasToldNobody) {
-    Copy copy(1, set_of({1, 2}));
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2}));
+    copy.step(copy.appended(2, 1));
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    ASSERT_TRUE(copy.replica.step(copy.logged(2, 2)).ok());
+    ASSERT_TRUE(copy.replica.step(copy.appended(2, 2)).ok());
     const auto ready = copy.take();
     ASSERT_TRUE(ready.apply);
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(1));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
     copy.replica.applied(ready.apply->last);
     copy.settle();
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(2));
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
 TEST(Reads, WaitAtThePrimaryForWhatItAnsweredBeforeItWasApplied) {
-    Copy copy(1, set_of({1, 2}));
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2}));
+    copy.step(copy.appended(2, 1));
     Operation operation;
     operation.ticket = 7;
-    operation.effect = effect("x");
+    operation.mutation = mutation("x");
     operation.wait = false;
     ASSERT_TRUE(copy.replica.propose(operation).ok());
     copy.settle();
-    ASSERT_TRUE(copy.replica.step(copy.logged(2, 2)).ok());
+    ASSERT_TRUE(copy.replica.step(copy.appended(2, 2)).ok());
     const auto ready = copy.take();
     ASSERT_TRUE(ready.apply);
-    ASSERT_EQ(ready.answers.size(), 1U);
-    EXPECT_EQ(copy.replica.note_read()->noted, OpSeq(2));
+    ASSERT_EQ(ready.responses.size(), 1U);
+    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
 TEST(Reads, DoNotSoundLikeLifeWhereTheDiskFails) {
-    Copy copy(2, set_of({1, 2}), {}, Config{});
+    TestReplica copy(2, set_of({1, 2}), {}, Config{});
     copy.step(append(1, {}, {1, 1}, 1));
     ASSERT_TRUE(copy.replica.step(append(1, at(1, 2), {1}, 1)).ok());
     ASSERT_TRUE(copy.take().write);
-    copy.replica.write_failed();
+    copy.replica.on_write_failed();
     copy.settle();
     copy.sent.clear();
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.note_read()).ok());
+    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
     copy.settle();
     EXPECT_TRUE(copy.sent.empty());
 }
 
 TEST(Reads, AskForTheConfirmedMark) {
-    Copy copy(2, set_of({1, 2}), {}, Config{});
+    TestReplica copy(2, set_of({1, 2}), {}, Config{});
     copy.step(append(1, {}, {1, 1}, 1));
     ASSERT_EQ(copy.sent.size(), 1U);
     EXPECT_EQ(copy.sent[0].last, OpSeq(0));
     for (const auto ticket : {4U, 5U}) {
-        ASSERT_TRUE(copy.replica.await_read(ticket, *copy.replica.note_read()).ok());
+        ASSERT_TRUE(copy.replica.await_read(ticket, *copy.replica.begin_read_barrier()).ok());
         copy.settle();
     }
     ASSERT_EQ(copy.sent.size(), 2U);
@@ -98,9 +98,9 @@ TEST(Reads, AskForTheConfirmedMark) {
 }
 
 TEST(Reads, HaveWhatTheyWaitForAppliedAtOnceInLaterTicksToo) {
-    Copy copy(2, set_of({1, 2}), {}, Config{});
+    TestReplica copy(2, set_of({1, 2}), {}, Config{});
     copy.step(append(1, {}, {1, 1, 1, 1}, 1));
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.note_read()).ok());
+    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
     copy.ticks(1);
     copy.step(append(1, at(1, 4), {}, 3));
     EXPECT_TRUE(copy.reads.empty());
@@ -109,21 +109,21 @@ TEST(Reads, HaveWhatTheyWaitForAppliedAtOnceInLaterTicksToo) {
 }
 
 TEST(Primary, TellsTheConfirmedMarkAtOnceToACopyThatIsRead) {
-    Copy copy(1, set_of({1, 2}), {}, Config{});
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2}), {}, Config{});
+    copy.step(copy.appended(2, 1));
     ASSERT_TRUE(copy.propose(7, "x").ok());
     copy.sent.clear();
-    auto answer = copy.logged(2, 2);
+    auto answer = copy.appended(2, 2);
     copy.step(answer);
     EXPECT_TRUE(copy.sent.empty());
     answer.last = OpSeq(2);
     copy.step(answer);
     ASSERT_EQ(copy.sent.size(), 1U);
-    EXPECT_EQ(copy.sent[0].confirmed, OpSeq(2));
+    EXPECT_EQ(copy.sent[0].committed, OpSeq(2));
 }
 
 TEST(Follower, AppliesOnceATickWhatNobodyReads) {
-    Copy copy(2, set_of({1, 2}), {}, Config{});
+    TestReplica copy(2, set_of({1, 2}), {}, Config{});
     copy.step(append(1, {}, {1}, 1));
     copy.step(append(1, at(1, 1), {1}, 2));
     copy.step(append(1, at(1, 2), {1}, 3));
@@ -133,17 +133,17 @@ TEST(Follower, AppliesOnceATickWhatNobodyReads) {
 }
 
 TEST(Reads, GoElsewhereWhenTheLogDoesNotSettle) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1}, 0));
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.note_read()).ok());
+    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
     copy.ticks(3);
     ASSERT_EQ(copy.reads.size(), 1U);
     EXPECT_FALSE(copy.reads[0].settled);
 }
 
 TEST(Reads, NoneOutsideTheSet) {
-    Copy copy(2, set_of({1}, {2}));
-    EXPECT_FALSE(copy.replica.note_read());
+    TestReplica copy(2, set_of({1}, {2}));
+    EXPECT_FALSE(copy.replica.begin_read_barrier());
 }
 
 }  // namespace

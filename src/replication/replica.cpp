@@ -18,40 +18,40 @@ Replica::~Replica() = default;
 
 void Replica::tick() { core_->tick(); }
 Status Replica::step(const Message& message) { return core_->step(message); }
-void Replica::set_changed(const ReplicaSet& set) { core_->set_changed(set); }
-void Replica::majority_seen(bool seen) { core_->majority_seen(seen); }
+void Replica::on_replica_set_changed(const ReplicaSet& set) { core_->on_replica_set_changed(set); }
+void Replica::set_quorum_available(bool seen) { core_->set_quorum_available(seen); }
 void Replica::written() { core_->written(); }
-void Replica::write_failed() { core_->write_failed(); }
+void Replica::on_write_failed() { core_->on_write_failed(); }
 void Replica::applied(OpSeq seq) { core_->applied(seq); }
-void Replica::log_cut(OpSeq first) { core_->log_cut(first); }
+void Replica::on_log_compacted(OpSeq first) { core_->on_log_compacted(first); }
 Status Replica::propose(Operation operation) { return core_->propose(std::move(operation)); }
-void Replica::resolved(std::uint64_t ticket, Effect effect, bool more) {
-    core_->resolved(ticket, std::move(effect), more);
+void Replica::resolved(std::uint64_t ticket, Mutation mutation, bool more) {
+    core_->resolved(ticket, std::move(mutation), more);
 }
-Status Replica::hand_over(PeerId target) { return core_->hand_over(target); }
-void Replica::time_is(WriteTime now) { core_->time_is(now); }
+Status Replica::transfer_leadership(PeerId target) { return core_->transfer_leadership(target); }
+void Replica::set_cluster_time(WriteTime now) { core_->set_cluster_time(now); }
 void Replica::merged(std::uint64_t ticket, std::vector<MergedEntry> entries) {
     core_->merged(ticket, std::move(entries));
 }
-Status Replica::stand_in(Epoch epoch) { return core_->stand_in(epoch); }
-bool Replica::stands_in() const { return core_->stands_in(); }
-std::optional<Branch> Replica::branch() const { return core_->branch(); }
-void Replica::branch_merged() { core_->branch_merged(); }
-std::optional<ReadNote> Replica::note_read() const { return core_->note_read(); }
-Status Replica::await_read(std::uint64_t ticket, const ReadNote& note) {
+Status Replica::become_degraded_primary(Epoch epoch) { return core_->become_degraded_primary(epoch); }
+bool Replica::degraded_mode() const { return core_->degraded_mode(); }
+std::optional<DivergentRange> Replica::divergence() const { return core_->divergence(); }
+void Replica::divergence_merged() { core_->divergence_merged(); }
+std::optional<ReadBarrier> Replica::begin_read_barrier() const { return core_->begin_read_barrier(); }
+Status Replica::await_read(std::uint64_t ticket, const ReadBarrier& note) {
     return core_->await_read(ticket, note);
 }
-Status Replica::begin_install(const InstallMark& mark) { return core_->begin_install(mark); }
+Status Replica::begin_install(const SnapshotPosition& mark) { return core_->begin_install(mark); }
 void Replica::end_install(bool done) { core_->end_install(done); }
-std::optional<InstallMark> Replica::pin(PeerId target) { return core_->pin(target); }
+std::optional<SnapshotPosition> Replica::pin(PeerId target) { return core_->pin(target); }
 void Replica::unpin(PeerId target) { core_->unpin(target); }
 bool Replica::has_ready() const { return core_->has_ready(); }
 Ready Replica::ready() { return core_->ready(); }
-Role Replica::role() const { return core_->reign() ? Role::kPrimary : Role::kFollower; }
+Role Replica::role() const { return core_->primary_term() ? Role::kPrimary : Role::kFollower; }
 const ReplicaSet& Replica::set() const { return core_->set(); }
 ReplicaReport Replica::report() const { return core_->report(); }
-bool Replica::rests() const { return core_->rests(); }
-std::vector<FedCopy> Replica::fed() const { return core_->fed(); }
-OpSeq Replica::keep_from() const { return core_->keep_from(); }
+bool Replica::is_quiescent() const { return core_->is_quiescent(); }
+std::vector<CatchUpProgress> Replica::catching_up_replicas() const { return core_->catching_up_replicas(); }
+OpSeq Replica::retain_log_from() const { return core_->retain_log_from(); }
 
 }  // namespace qdrantd::replication

@@ -8,17 +8,17 @@
 namespace qdrantd::replication {
 namespace {
 
-void remove_copy(CopyRecord& copy, std::uint32_t lease_ms) {
+void remove_copy(ReplicaRecord& copy, std::uint32_t lease_ms) {
     if (copy.in_sync) copy.lease_ms = lease_ms;
     copy.in_sync = false;
     copy.incarnation.value += 1;
-    copy.state = CopyState::kDead;
+    copy.state = ReplicaState::kDead;
 }
 
 bool admit(ReplicaSet& set, const SetChange& change) {
     auto* copy = set.find(change.peer);
     if (copy == nullptr || copy->in_sync || copy->incarnation != change.incarnation ||
-        copy->state != CopyState::kCatchingUp)
+        copy->state != ReplicaState::kCatchingUp)
         return false;
     copy->in_sync = true;
     copy->lease_ms = 0;
@@ -34,11 +34,11 @@ bool remove(ReplicaSet& set, const SetChange& change) {
     if (!copy->in_sync && !doubts) return false;
     if (copy->in_sync) {
         remove_copy(*copy, change.lease_ms);
-        if (change.state == CopyState::kListener) copy->state = CopyState::kListener;
+        if (change.state == ReplicaState::kListener) copy->state = ReplicaState::kListener;
     } else {
         copy->incarnation.value += 1;
     }
-    if (doubts) copy->cleared = change.start;
+    if (doubts) copy->unfenced_start = change.start;
     return true;
 }
 
@@ -49,10 +49,10 @@ bool promote(ReplicaSet& set, const SetChange& change) {
     if (auto* old = set.find(change.removed); old != nullptr && old->in_sync)
         remove_copy(*old, change.lease_ms);
     copy->in_sync = true;
-    copy->state = CopyState::kActive;
+    copy->state = ReplicaState::kActive;
     // A line of another cluster may go on, and must not come to the same number.
     constexpr std::uint64_t kFar = std::uint64_t{1} << 31U;
-    set.epoch.value = change.above > set.epoch ? change.above.value + kFar : set.epoch.value + 1;
+    set.epoch.value = change.epoch_floor > set.epoch ? change.epoch_floor.value + kFar : set.epoch.value + 1;
     set.primary = change.peer;
     set.primary_start = change.start;
     return true;
@@ -60,21 +60,21 @@ bool promote(ReplicaSet& set, const SetChange& change) {
 
 bool force_promote(ReplicaSet& set, const SetChange& change) {
     auto* chosen = set.find(change.peer);
-    if (chosen == nullptr || chosen->state == CopyState::kGone) return false;
-    const bool adopts = change.above != Epoch(0);
+    if (chosen == nullptr || chosen->state == ReplicaState::kDropped) return false;
+    const bool adopts = change.epoch_floor != Epoch(0);
     // Another line went on without it: what it took alone is merged into that one.
     if (adopts && !chosen->in_sync && !mutant(Mutant::kOutsiderAdopted)) return false;
-    for (auto& copy : set.copies) {
-        if (copy.peer == change.peer || copy.state == CopyState::kGone) continue;
+    for (auto& copy : set.replicas) {
+        if (copy.peer == change.peer || copy.state == ReplicaState::kDropped) continue;
         if (adopts && mutant(Mutant::kAdoptionKeepsOthers)) continue;
         remove_copy(copy, change.lease_ms);
     }
     chosen->incarnation.value += 1;
     chosen->in_sync = true;
-    chosen->state = CopyState::kActive;
+    chosen->state = ReplicaState::kActive;
     chosen->lease_ms = 0;
-    chosen->cleared = change.start;
-    set.epoch.value = std::max(set.epoch, change.above).value + 1;
+    chosen->unfenced_start = change.start;
+    set.epoch.value = std::max(set.epoch, change.epoch_floor).value + 1;
     set.primary = change.peer;
     set.primary_start = change.start;
     if (!adopts) set.forced_promotions += 1;
@@ -83,25 +83,25 @@ bool force_promote(ReplicaSet& set, const SetChange& change) {
 
 bool set_state(ReplicaSet& set, const SetChange& change) {
     auto* copy = set.find(change.peer);
-    if (change.state == CopyState::kActive) {
-        if (copy == nullptr || !copy->in_sync || copy->state == CopyState::kActive) return false;
-        copy->state = CopyState::kActive;
+    if (change.state == ReplicaState::kActive) {
+        if (copy == nullptr || !copy->in_sync || copy->state == ReplicaState::kActive) return false;
+        copy->state = ReplicaState::kActive;
         return true;
     }
     if (copy == nullptr) {
-        if (change.state == CopyState::kGone || change.peer == kNoPeer) return false;
-        CopyRecord fresh;
+        if (change.state == ReplicaState::kDropped || change.peer == kNoPeer) return false;
+        ReplicaRecord fresh;
         fresh.peer = change.peer;
         fresh.state = change.state;
         const auto at = std::lower_bound(
-            set.copies.begin(), set.copies.end(), change.peer,
-            [](const CopyRecord& record, PeerId peer) { return record.peer < peer; });
-        set.copies.insert(at, fresh);
+            set.replicas.begin(), set.replicas.end(), change.peer,
+            [](const ReplicaRecord& record, PeerId peer) { return record.peer < peer; });
+        set.replicas.insert(at, fresh);
         return true;
     }
     if (copy->in_sync || copy->state == change.state) return false;
     // Leaving or entering the list begins another life: answers of the former one are void.
-    if (copy->state == CopyState::kGone || change.state == CopyState::kGone)
+    if (copy->state == ReplicaState::kDropped || change.state == ReplicaState::kDropped)
         copy->incarnation.value += 1;
     copy->state = change.state;
     return true;
@@ -109,15 +109,15 @@ bool set_state(ReplicaSet& set, const SetChange& change) {
 
 }  // namespace
 
-const CopyRecord* ReplicaSet::find(PeerId peer) const {
-    for (const auto& copy : copies) {
+const ReplicaRecord* ReplicaSet::find(PeerId peer) const {
+    for (const auto& copy : replicas) {
         if (copy.peer == peer) return &copy;
     }
     return nullptr;
 }
 
-CopyRecord* ReplicaSet::find(PeerId peer) {
-    return const_cast<CopyRecord*>(static_cast<const ReplicaSet*>(this)->find(peer));
+ReplicaRecord* ReplicaSet::find(PeerId peer) {
+    return const_cast<ReplicaRecord*>(static_cast<const ReplicaSet*>(this)->find(peer));
 }
 
 bool ReplicaSet::in_sync(PeerId peer) const {
@@ -127,12 +127,12 @@ bool ReplicaSet::in_sync(PeerId peer) const {
 
 std::size_t ReplicaSet::in_sync_count() const {
     return static_cast<std::size_t>(std::count_if(
-        copies.begin(), copies.end(), [](const CopyRecord& copy) { return copy.in_sync; }));
+        replicas.begin(), replicas.end(), [](const ReplicaRecord& copy) { return copy.in_sync; }));
 }
 
 std::vector<PeerId> removed_by(const ReplicaSet& set, const SetChange& change) {
     std::vector<PeerId> peers;
-    for (const auto& copy : set.copies) {
+    for (const auto& copy : set.replicas) {
         const bool named = (change.kind == ChangeKind::kRemove && copy.peer == change.peer) ||
                            (change.kind == ChangeKind::kPromote && copy.peer == change.removed) ||
                            (change.kind == ChangeKind::kForcePromote && copy.peer != change.peer);

@@ -11,11 +11,11 @@ ReplicaSet three() {
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
     for (std::uint64_t peer = 1; peer <= 3; ++peer) {
-        CopyRecord copy;
+        ReplicaRecord copy;
         copy.peer = PeerId(peer);
         copy.in_sync = peer != 3;
-        copy.state = peer != 3 ? CopyState::kActive : CopyState::kCatchingUp;
-        set.copies.push_back(copy);
+        copy.state = peer != 3 ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(copy);
     }
     return set;
 }
@@ -39,11 +39,11 @@ TEST(ReplicaSet, AdmissionMakesAMember) {
     EXPECT_TRUE(set.in_sync(PeerId(3)));
     EXPECT_EQ(set.version, SetVersion(2));
     // Its index may still catch up.
-    EXPECT_EQ(set.find(PeerId(3))->state, CopyState::kCatchingUp);
+    EXPECT_EQ(set.find(PeerId(3))->state, ReplicaState::kCatchingUp);
     auto active = change(set, ChangeKind::kSetState, 3);
-    active.state = CopyState::kActive;
+    active.state = ReplicaState::kActive;
     ASSERT_TRUE(apply(set, active));
-    EXPECT_EQ(set.find(PeerId(3))->state, CopyState::kActive);
+    EXPECT_EQ(set.find(PeerId(3))->state, ReplicaState::kActive);
     active.version = set.version;
     EXPECT_FALSE(apply(set, active));
 }
@@ -73,27 +73,27 @@ TEST(ReplicaSet, RemovalEndsTheIncarnationAndCarriesTheLease) {
     const auto* copy = set.find(PeerId(2));
     EXPECT_EQ(copy->incarnation, Incarnation(2));
     EXPECT_EQ(copy->lease_ms, 700U);
-    EXPECT_EQ(copy->state, CopyState::kDead);
+    EXPECT_EQ(copy->state, ReplicaState::kDead);
 }
 
 TEST(ReplicaSet, NeitherTheLastMemberNorTheReigningPrimaryIsRemoved) {
     auto set = three();
     EXPECT_FALSE(apply(set, change(set, ChangeKind::kRemove, 1)));
     ASSERT_TRUE(apply(set, change(set, ChangeKind::kRemove, 2)));
-    auto doubt = change(set, ChangeKind::kRemove, 1);
-    doubt.start = ProcessStart(13);
-    EXPECT_FALSE(apply(set, doubt));
+    auto fenced = change(set, ChangeKind::kRemove, 1);
+    fenced.start = ProcessStart(13);
+    EXPECT_FALSE(apply(set, fenced));
 }
 
 // † A candidate that loses its tail while its admission is on the way.
 TEST(ReplicaSet, DoubtOfACopyOutsideVoidsItsAdmission) {
     auto set = three();
     const auto admit = change(set, ChangeKind::kAdmit, 3);
-    auto doubt = change(set, ChangeKind::kRemove, 3);
-    doubt.start = ProcessStart(33);
-    ASSERT_TRUE(apply(set, doubt));
+    auto fenced = change(set, ChangeKind::kRemove, 3);
+    fenced.start = ProcessStart(33);
+    ASSERT_TRUE(apply(set, fenced));
     EXPECT_EQ(set.find(PeerId(3))->incarnation, Incarnation(2));
-    EXPECT_EQ(set.find(PeerId(3))->cleared, ProcessStart(33));
+    EXPECT_EQ(set.find(PeerId(3))->unfenced_start, ProcessStart(33));
     EXPECT_FALSE(apply(set, admit));
 }
 
@@ -114,20 +114,20 @@ TEST(ReplicaSet, ForcedPromotionIsCountedAndEndsEveryOtherLife) {
     EXPECT_EQ(set.in_sync_count(), 1U);
     EXPECT_EQ(set.forced_promotions, 1U);
     EXPECT_EQ(set.find(PeerId(1))->incarnation, Incarnation(2));
-    EXPECT_EQ(set.find(PeerId(1))->state, CopyState::kDead);
+    EXPECT_EQ(set.find(PeerId(1))->state, ReplicaState::kDead);
 }
 
 TEST(ReplicaSet, StateOfMembersIsNotSet) {
     auto set = three();
     auto dead = change(set, ChangeKind::kSetState, 2);
-    dead.state = CopyState::kDead;
+    dead.state = ReplicaState::kDead;
     EXPECT_FALSE(apply(set, dead));
     dead.peer = PeerId(3);
     ASSERT_TRUE(apply(set, dead));
     auto added = change(set, ChangeKind::kSetState, 9);
-    added.state = CopyState::kCatchingUp;
+    added.state = ReplicaState::kCatchingUp;
     ASSERT_TRUE(apply(set, added));
-    EXPECT_EQ(set.copies.back().peer, PeerId(9));
+    EXPECT_EQ(set.replicas.back().peer, PeerId(9));
 }
 
 }  // namespace

@@ -9,12 +9,12 @@ namespace qdrantd::replication {
 namespace {
 
 /// The primary of the second epoch, which found three entries of the first.
-Copy second_primary(ReplicaSet set) {
+TestReplica second_primary(ReplicaSet set) {
     StartState state;
     state.log_last = at(1, 3);
     state.history = {{Epoch(1), OpSeq(1)}};
     set.epoch = Epoch(2);
-    return Copy(1, set, state);
+    return TestReplica(1, set, state);
 }
 
 /// All applied; what is before `first` was cut.
@@ -28,32 +28,32 @@ StartState kept_from(std::uint64_t first, std::uint64_t last) {
 }
 
 TEST(Primary, ConfirmsWhatEveryMemberLogged) {
-    Copy copy(1, set_of({1, 2, 3}));
+    TestReplica copy(1, set_of({1, 2, 3}));
     ASSERT_EQ(copy.replica.role(), Role::kPrimary);
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    copy.step(copy.logged(2, 2));
-    EXPECT_EQ(copy.confirmed(), OpSeq(0));
-    copy.step(copy.logged(3, 2));
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
-    ASSERT_EQ(copy.answers.size(), 1U);
-    EXPECT_EQ(copy.answers[0], (Answer{7, AnswerKind::kDone, OpSeq(2), kNoPeer}));
+    copy.step(copy.appended(2, 2));
+    EXPECT_EQ(copy.committed(), OpSeq(0));
+    copy.step(copy.appended(3, 2));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
+    ASSERT_EQ(copy.responses.size(), 1U);
+    EXPECT_EQ(copy.responses[0], (WriteResponse{7, WriteStatus::kDone, OpSeq(2), kNoPeer}));
 }
 
 TEST(Primary, CountsItselfOnlyWhenDurable) {
-    Copy copy(1, set_of({1, 2}));
-    ASSERT_TRUE(copy.replica.propose({7, {}, effect("x"), true, std::nullopt}).ok());
+    TestReplica copy(1, set_of({1, 2}));
+    ASSERT_TRUE(copy.replica.propose({7, {}, mutation("x"), true, std::nullopt}).ok());
     const auto ready = copy.take();
     ASSERT_TRUE(ready.write);
-    ASSERT_TRUE(copy.replica.step(copy.logged(2, 2)).ok());
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    ASSERT_TRUE(copy.replica.step(copy.appended(2, 2)).ok());
+    EXPECT_EQ(copy.committed(), OpSeq(1));
     copy.replica.written();
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
 }
 
 TEST(Primary, SendsWhileItsOwnDiskWrites) {
-    Copy copy(1, set_of({1, 2}));
-    copy.step(copy.logged(2, 1));
-    ASSERT_TRUE(copy.replica.propose({7, {}, effect("x"), true, std::nullopt}).ok());
+    TestReplica copy(1, set_of({1, 2}));
+    copy.step(copy.appended(2, 1));
+    ASSERT_TRUE(copy.replica.propose({7, {}, mutation("x"), true, std::nullopt}).ok());
     const auto ready = copy.take();
     EXPECT_TRUE(ready.write);
     ASSERT_FALSE(ready.messages.empty());
@@ -62,28 +62,28 @@ TEST(Primary, SendsWhileItsOwnDiskWrites) {
 
 // † A primary counts only answers of its own epoch and of the current incarnation.
 TEST(Primary, IgnoresAnswersOfAnotherEpochOrLife) {
-    Copy copy(1, set_of({1, 2}));
-    auto other_epoch = copy.logged(2, 1);
+    TestReplica copy(1, set_of({1, 2}));
+    auto other_epoch = copy.appended(2, 1);
     other_epoch.epoch = Epoch(0);
     copy.step(other_epoch);
-    auto other_life = copy.logged(2, 1);
+    auto other_life = copy.appended(2, 1);
     other_life.incarnation = Incarnation(7);
     copy.step(other_life);
-    EXPECT_EQ(copy.confirmed(), OpSeq(0));
-    copy.step(copy.logged(2, 1));
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    EXPECT_EQ(copy.committed(), OpSeq(0));
+    copy.step(copy.appended(2, 1));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
 }
 
 // † A primary never continues an epoch after a restart.
 TEST(Primary, PromotionForAnotherStartIsIgnored) {
     Config options;
     options.start = ProcessStart(99);
-    Copy copy(1, set_of({1, 2}), {}, options);
+    TestReplica copy(1, set_of({1, 2}), {}, options);
     EXPECT_EQ(copy.replica.role(), Role::kFollower);
 }
 
 TEST(Primary, ReignsNoLongerWhenItLearnsOfANewerEpoch) {
-    Copy copy(1, set_of({1, 2}));
+    TestReplica copy(1, set_of({1, 2}));
     ASSERT_TRUE(copy.propose(7, "x").ok());
     Message stale;
     stale.kind = MessageKind::kStale;
@@ -92,112 +92,112 @@ TEST(Primary, ReignsNoLongerWhenItLearnsOfANewerEpoch) {
     stale.epoch = Epoch(2);
     copy.step(stale);
     EXPECT_EQ(copy.replica.role(), Role::kFollower);
-    ASSERT_EQ(copy.answers.size(), 1U);
-    EXPECT_EQ(copy.answers[0].kind, AnswerKind::kUnknown);
+    ASSERT_EQ(copy.responses.size(), 1U);
+    EXPECT_EQ(copy.responses[0].kind, WriteStatus::kUnknown);
     EXPECT_EQ(copy.durable.epoch, Epoch(2));
 }
 
 TEST(Primary, ConfirmsOlderEntriesOnlyWithItsOwnFirst) {
     auto copy = second_primary(set_of({1, 2}));
-    copy.step(copy.logged(2, 3));
-    EXPECT_EQ(copy.confirmed(), OpSeq(0));
-    copy.step(copy.logged(2, 4));
-    EXPECT_EQ(copy.confirmed(), OpSeq(4));
+    copy.step(copy.appended(2, 3));
+    EXPECT_EQ(copy.committed(), OpSeq(0));
+    copy.step(copy.appended(2, 4));
+    EXPECT_EQ(copy.committed(), OpSeq(4));
 }
 
 TEST(Primary, FactorIsAFloorOverCopiesThatCanHoldTheEntry) {
     auto set = set_of({1}, {2});
     set.write_consistency_factor = 2;
-    Copy copy(1, set);
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));  // 2 is not known to follow the log yet
-    copy.step(copy.logged(2, 0));
+    TestReplica copy(1, set);
+    EXPECT_EQ(copy.committed(), OpSeq(1));  // 2 is not known to follow the log yet
+    copy.step(copy.appended(2, 0));
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
-    copy.step(copy.logged(2, 2));
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
+    copy.step(copy.appended(2, 2));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
 }
 
 TEST(Primary, OnlyCopyAppliesWithTheWrite) {
-    Copy copy(1, set_of({1}));
-    ASSERT_TRUE(copy.replica.propose({7, {}, effect("x"), true, std::nullopt}).ok());
+    TestReplica copy(1, set_of({1}));
+    ASSERT_TRUE(copy.replica.propose({7, {}, mutation("x"), true, std::nullopt}).ok());
     const auto ready = copy.take();
     ASSERT_TRUE(ready.write);
     EXPECT_TRUE(ready.write->apply_with_write);
     copy.replica.written();
     copy.settle();
     EXPECT_EQ(copy.applied(), OpSeq(2));
-    EXPECT_EQ(copy.answers.size(), 1U);
+    EXPECT_EQ(copy.responses.size(), 1U);
 }
 
 TEST(Primary, RefusesMoreThanItsLimits) {
     Config options;
-    options.unconfirmed_operations_max = 3;
-    Copy copy(1, set_of({1, 2}), {}, options);
+    options.uncommitted_operations_max = 3;
+    TestReplica copy(1, set_of({1, 2}), {}, options);
     ASSERT_TRUE(copy.propose(1, "x").ok());
     ASSERT_TRUE(copy.propose(2, "x").ok());
     EXPECT_EQ(copy.propose(3, "x").error().code, ErrorCode::kUnavailable);
-    copy.step(copy.logged(2, 3));
+    copy.step(copy.appended(2, 3));
     EXPECT_TRUE(copy.propose(4, "x").ok());
 }
 
 TEST(Primary, WindowBoundsWhatIsUnderWay) {
     Config options;
     options.inflight_messages_max = 2;
-    Copy copy(1, set_of({1, 2}), {}, options);
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2}), {}, options);
+    copy.step(copy.appended(2, 1));
     copy.sent.clear();
     for (std::uint64_t ticket = 1; ticket <= 5; ++ticket)
         ASSERT_TRUE(copy.propose(ticket, "x").ok());
     EXPECT_EQ(copy.sent.size(), 2U);
-    copy.step(copy.logged(2, 3));
+    copy.step(copy.appended(2, 3));
     EXPECT_EQ(copy.sent.back().entries.size(), 3U);
 }
 
 TEST(Primary, FailsWritesAfterAWhileWithoutAMajority) {
-    Copy copy(1, set_of({1, 2}));
-    copy.replica.majority_seen(false);
+    TestReplica copy(1, set_of({1, 2}));
+    copy.replica.set_quorum_available(false);
     ASSERT_TRUE(copy.propose(7, "x").ok());
     copy.ticks(99);
-    EXPECT_TRUE(copy.answers.empty());
+    EXPECT_TRUE(copy.responses.empty());
     copy.ticks(1);
-    ASSERT_EQ(copy.answers.size(), 1U);
-    EXPECT_EQ(copy.answers[0].kind, AnswerKind::kNoMajority);
+    ASSERT_EQ(copy.responses.size(), 1U);
+    EXPECT_EQ(copy.responses[0].kind, WriteStatus::kNoMajority);
 }
 
 TEST(Primary, WhatWaitsBehindAFailedOperationGoesOn) {
-    Copy copy(1, set_of({1, 2}));
-    copy.replica.majority_seen(false);
+    TestReplica copy(1, set_of({1, 2}));
+    copy.replica.set_quorum_available(false);
     ASSERT_TRUE(copy.propose(1, "x").ok());
     ASSERT_TRUE(copy.propose(2, nullptr).ok()) << "depends on the state, so on x";
     copy.ticks(60);
     ASSERT_TRUE(copy.propose(3, "y").ok());
     const auto before = copy.replica.core().log().last().seq;
     copy.ticks(40);
-    ASSERT_EQ(copy.answers.size(), 2U);
+    ASSERT_EQ(copy.responses.size(), 2U);
     EXPECT_EQ(copy.replica.core().log().last().seq, next(before));
 }
 
 TEST(OperationIds, RetryIsWrittenOnceAndAnsweredTwice) {
-    Copy copy(1, set_of({1, 2}));
+    TestReplica copy(1, set_of({1, 2}));
     ASSERT_TRUE(copy.propose(1, "x", {5, 1}).ok());
     ASSERT_TRUE(copy.propose(2, "x", {5, 1}).ok());
     EXPECT_EQ(copy.replica.core().log().last().seq, OpSeq(2));
-    copy.step(copy.logged(2, 2));
-    EXPECT_EQ(copy.answers.size(), 2U);
+    copy.step(copy.appended(2, 2));
+    EXPECT_EQ(copy.responses.size(), 2U);
     // Applied and out of memory: the driver's table knows it.
-    Operation again{3, {5, 1}, effect("x"), true, OpSeq(2)};
+    Operation again{3, {5, 1}, mutation("x"), true, OpSeq(2)};
     ASSERT_TRUE(copy.replica.propose(again).ok());
     copy.settle();
     EXPECT_EQ(copy.replica.core().log().last().seq, OpSeq(2));
-    EXPECT_EQ(copy.answers.size(), 3U);
+    EXPECT_EQ(copy.responses.size(), 3U);
 }
 
 TEST(OperationIds, RetriesThatWaitBehindADependentOneAreOne) {
-    Copy copy(1, set_of({1, 2}));
+    TestReplica copy(1, set_of({1, 2}));
     ASSERT_TRUE(copy.propose(1, nullptr, {5, 1}).ok());
     ASSERT_TRUE(copy.propose(2, nullptr, {5, 1}).ok());
     ASSERT_TRUE(copy.propose(3, "z").ok());
-    ASSERT_TRUE(copy.replica.step(copy.logged(2, 1)).ok());
+    ASSERT_TRUE(copy.replica.step(copy.appended(2, 1)).ok());
     std::optional<std::uint64_t> resolve;
     while (copy.replica.has_ready()) {
         const auto ready = copy.take();
@@ -206,16 +206,16 @@ TEST(OperationIds, RetriesThatWaitBehindADependentOneAreOne) {
         if (ready.resolve) resolve = ready.resolve;
     }
     ASSERT_EQ(resolve, 1U);
-    copy.replica.resolved(1, effect("y"));
+    copy.replica.resolved(1, mutation("y"));
     copy.settle();
     EXPECT_EQ(copy.replica.core().log().last().seq, OpSeq(3));
-    copy.step(copy.logged(2, 3));
-    EXPECT_EQ(copy.answers.size(), 3U);
+    copy.step(copy.appended(2, 3));
+    EXPECT_EQ(copy.responses.size(), 3U);
 }
 
 // † The epoch a copy knows is durable before it acts on a message of it.
 TEST(Follower, AnswersOnlyWhenEpochAndEntriesAreDurable) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     ASSERT_TRUE(copy.replica.step(append(5, {}, {5}, 0)).ok());
     const auto ready = copy.take();
     ASSERT_TRUE(ready.write);
@@ -230,14 +230,14 @@ TEST(Follower, AnswersOnlyWhenEpochAndEntriesAreDurable) {
     state.hard_state = {Epoch(5), false};
     state.log_last = at(5, 1);
     state.history = {{Epoch(5), OpSeq(1)}};
-    Copy again(2, set_of({1, 2}), state);
+    TestReplica again(2, set_of({1, 2}), state);
     again.step(append(4, {}, {4}, 0));
     ASSERT_EQ(again.sent.size(), 1U);
     EXPECT_EQ(again.sent[0].kind, MessageKind::kStale);
 }
 
 TEST(Follower, TakesOldEntriesOfANewPrimary) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(5, {}, {1, 1, 4}, 0));
     ASSERT_EQ(copy.sent.size(), 1U);
     EXPECT_EQ(copy.sent[0].match, OpSeq(3));
@@ -245,7 +245,7 @@ TEST(Follower, TakesOldEntriesOfANewPrimary) {
 
 // † An answer names the last sequence of the message.
 TEST(Follower, AnswerNamesNothingBehindTheMessage) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1, 1}, 0));
     copy.step(append(2, {}, {1}, 0, 3));
     EXPECT_EQ(copy.sent.back().match, OpSeq(1));
@@ -253,14 +253,14 @@ TEST(Follower, AnswerNamesNothingBehindTheMessage) {
 
 // † Replicas apply up to min(confirmed, last sequence of the message that carried it).
 TEST(Follower, ConfirmedMarkCoversOnlyTheMessage) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1, 1}, 0));
     copy.step(append(2, {}, {1}, 3, 3));
     EXPECT_EQ(copy.applied(), OpSeq(1));
 }
 
 TEST(Follower, CutsWhatConflictsAndOnlyThat) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1, 1}, 1));
     copy.step(append(2, at(1, 1), {1}, 1, 3));
     EXPECT_EQ(copy.replica.core().log().last(), at(1, 3));
@@ -270,7 +270,7 @@ TEST(Follower, CutsWhatConflictsAndOnlyThat) {
 }
 
 TEST(Follower, TellsItsHistoryWhereThePreviousEntryIsMissing) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1}, 0));
     copy.step(append(2, at(2, 2), {2}, 0, 3));
     ASSERT_EQ(copy.sent.back().kind, MessageKind::kMismatch);
@@ -278,7 +278,7 @@ TEST(Follower, TellsItsHistoryWhereThePreviousEntryIsMissing) {
 }
 
 TEST(Follower, MalformedAppendsAreRefused) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     auto gap = append(1, {}, {1, 1}, 0);
     gap.entries[1].position.seq = OpSeq(5);
     EXPECT_EQ(copy.replica.step(gap).error().code, ErrorCode::kBadInput);
@@ -287,46 +287,46 @@ TEST(Follower, MalformedAppendsAreRefused) {
 }
 
 TEST(Follower, FullDiskIsToldAndTriedAgain) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     ASSERT_TRUE(copy.replica.step(append(1, {}, {1}, 0)).ok());
     ASSERT_TRUE(copy.take().write);
-    copy.replica.write_failed();
+    copy.replica.on_write_failed();
     EXPECT_FALSE(copy.take().write);
     ASSERT_EQ(copy.sent.size(), 1U);
     EXPECT_EQ(copy.sent[0].kind, MessageKind::kFailed);
     copy.ticks(5);
-    EXPECT_EQ(copy.sent.back().kind, MessageKind::kLogged);
+    EXPECT_EQ(copy.sent.back().kind, MessageKind::kAppended);
 }
 
 TEST(Primary, CountsNoAnswerToAnEarlierReign) {
     auto copy = second_primary(set_of({1, 2}));
-    auto answer = copy.logged(2, 4);
+    auto answer = copy.appended(2, 4);
     answer.epoch = Epoch(1);
     copy.step(answer);
-    EXPECT_LT(copy.confirmed(), OpSeq(4));
-    copy.step(copy.logged(2, 4));
-    EXPECT_EQ(copy.confirmed(), OpSeq(4));
+    EXPECT_LT(copy.committed(), OpSeq(4));
+    copy.step(copy.appended(2, 4));
+    EXPECT_EQ(copy.committed(), OpSeq(4));
 }
 
 // † Admission: the confirmed mark and the primary's first entry of this epoch.
 TEST(Membership, AdmitsWhatReachedTheFirstEntryOfTheEpoch) {
     auto copy = second_primary(set_of({1, 2}, {3}));
-    copy.step(copy.logged(3, 3));
+    copy.step(copy.appended(3, 3));
     EXPECT_TRUE(copy.proposals.empty());
-    copy.step(copy.logged(3, 4));
+    copy.step(copy.appended(3, 4));
     ASSERT_EQ(copy.proposals.size(), 1U);
     EXPECT_EQ(copy.proposals[0].kind, ChangeKind::kAdmit);
 }
 
 TEST(Membership, ProposedAdmissionCountsUntilItIsAppliedOrVoid) {
     const auto set = set_of({1, 2}, {3});
-    Copy copy(1, set);
-    copy.step(copy.logged(2, 1));
-    copy.step(copy.logged(3, 1));
+    TestReplica copy(1, set);
+    copy.step(copy.appended(2, 1));
+    copy.step(copy.appended(3, 1));
     ASSERT_EQ(copy.proposals.size(), 1U);
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    copy.step(copy.logged(2, 2));
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    copy.step(copy.appended(2, 2));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
     copy.ticks(10);
     EXPECT_EQ(copy.proposals.size(), 2U);
     EXPECT_EQ(copy.proposals[0], copy.proposals[1]);
@@ -335,31 +335,31 @@ TEST(Membership, ProposedAdmissionCountsUntilItIsAppliedOrVoid) {
     SetChange dead;
     dead.kind = ChangeKind::kSetState;
     dead.peer = PeerId(3);
-    dead.state = CopyState::kDead;
-    copy.replica.set_changed(changed(set, dead));
+    dead.state = ReplicaState::kDead;
+    copy.replica.on_replica_set_changed(changed(set, dead));
     copy.settle();
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
 }
 
 TEST(Membership, SilentMemberIsRemovedAndCountsUntilThatIsApplied) {
-    Copy copy(1, set_of({1, 2, 3}));
-    copy.step(copy.logged(2, 1));
+    TestReplica copy(1, set_of({1, 2, 3}));
+    copy.step(copy.appended(2, 1));
     for (int i = 0; i < 10; ++i) {
         copy.ticks(5);
-        copy.step(copy.logged(2, 1));
+        copy.step(copy.appended(2, 1));
     }
     ASSERT_FALSE(copy.proposals.empty());
     EXPECT_EQ(copy.proposals[0].kind, ChangeKind::kRemove);
     EXPECT_EQ(copy.proposals[0].peer, PeerId(3));
-    EXPECT_EQ(copy.confirmed(), OpSeq(0));
-    copy.replica.set_changed(changed(copy.replica.set(), copy.proposals[0]));
+    EXPECT_EQ(copy.committed(), OpSeq(0));
+    copy.replica.on_replica_set_changed(changed(copy.replica.set(), copy.proposals[0]));
     copy.settle();
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
 }
 
 TEST(Membership, ErrorsAreNoSignOfLife) {
-    Copy copy(1, set_of({1, 2}));
-    auto failed = copy.logged(2, 0);
+    TestReplica copy(1, set_of({1, 2}));
+    auto failed = copy.appended(2, 0);
     failed.kind = MessageKind::kFailed;
     for (int i = 0; i < 10; ++i) {
         copy.ticks(5);
@@ -372,21 +372,21 @@ TEST(Membership, ErrorsAreNoSignOfLife) {
 // † Nothing is confirmed that the removed replica has not logged until its lease has run out.
 TEST(Membership, LeaseOfARemovedReplicaHoldsConfirmationBack) {
     const auto set = set_of({1, 2, 3});
-    Copy copy(1, set);
-    copy.step(copy.logged(2, 1));
-    copy.step(copy.logged(3, 1));
+    TestReplica copy(1, set);
+    copy.step(copy.appended(2, 1));
+    copy.step(copy.appended(3, 1));
     SetChange remove;
     remove.kind = ChangeKind::kRemove;
     remove.peer = PeerId(3);
     remove.lease_ms = 450;
     const auto after = changed(set, remove);
-    copy.replica.set_changed(after);
+    copy.replica.on_replica_set_changed(after);
     ASSERT_TRUE(copy.propose(7, "x").ok());
-    copy.step(copy.logged(2, 2));
+    copy.step(copy.appended(2, 2));
     copy.ticks(5);
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
     copy.ticks(1);
-    EXPECT_EQ(copy.confirmed(), OpSeq(2));
+    EXPECT_EQ(copy.committed(), OpSeq(2));
     // Afresh after a restart.
     SetChange promote;
     promote.kind = ChangeKind::kPromote;
@@ -398,12 +398,12 @@ TEST(Membership, LeaseOfARemovedReplicaHoldsConfirmationBack) {
     state.history = {{Epoch(1), OpSeq(1)}};
     Config options;
     options.start = ProcessStart(99);
-    Copy again(1, changed(after, promote), state, options);
+    TestReplica again(1, changed(after, promote), state, options);
     ASSERT_EQ(again.replica.role(), Role::kPrimary);
-    again.step(again.logged(2, 3));
-    EXPECT_EQ(again.confirmed(), OpSeq(0));
+    again.step(again.appended(2, 3));
+    EXPECT_EQ(again.committed(), OpSeq(0));
     again.ticks(6);
-    EXPECT_EQ(again.confirmed(), OpSeq(3));
+    EXPECT_EQ(again.committed(), OpSeq(3));
 }
 
 TEST(Membership, WhoHasAppliedItsRemovalIsNotWaitedFor) {
@@ -413,71 +413,71 @@ TEST(Membership, WhoHasAppliedItsRemovalIsNotWaitedFor) {
     remove.peer = PeerId(3);
     remove.lease_ms = 450;
     const auto after = changed(set, remove);
-    const auto told = release(set, after, PeerId(3));
+    const auto told = release_messages(set, after, PeerId(3));
     ASSERT_EQ(told.size(), 2U);
     EXPECT_EQ(told.front().to, PeerId(1));
-    EXPECT_TRUE(release(set, after, PeerId(2)).empty());
-    EXPECT_TRUE(release(after, after, PeerId(3)).empty());
-    EXPECT_EQ(release({}, after, PeerId(3)).size(), 2U) << "afresh after a restart";
+    EXPECT_TRUE(release_messages(set, after, PeerId(2)).empty());
+    EXPECT_TRUE(release_messages(after, after, PeerId(3)).empty());
+    EXPECT_EQ(release_messages({}, after, PeerId(3)).size(), 2U) << "afresh after a restart";
     // Before the removal is applied here, and after.
     for (const bool early : {true, false}) {
-        Copy copy(1, set);
-        copy.step(copy.logged(2, 1));
-        copy.step(copy.logged(3, 1));
+        TestReplica copy(1, set);
+        copy.step(copy.appended(2, 1));
+        copy.step(copy.appended(3, 1));
         if (early) copy.step(told.front());
-        copy.replica.set_changed(after);
+        copy.replica.on_replica_set_changed(after);
         ASSERT_TRUE(copy.propose(7, "x").ok());
-        copy.step(copy.logged(2, 2));
-        EXPECT_EQ(copy.confirmed(), OpSeq(early ? 2 : 1));
+        copy.step(copy.appended(2, 2));
+        EXPECT_EQ(copy.committed(), OpSeq(early ? 2 : 1));
         copy.step(told.front());
-        EXPECT_EQ(copy.confirmed(), OpSeq(2));
+        EXPECT_EQ(copy.committed(), OpSeq(2));
         // What it told of this life says nothing of the next.
         SetChange back;
         back.kind = ChangeKind::kSetState;
         back.peer = PeerId(3);
         const auto again = changed(after, back);
         back.kind = ChangeKind::kAdmit;
-        copy.replica.set_changed(changed(changed(again, back), remove));
+        copy.replica.on_replica_set_changed(changed(changed(again, back), remove));
         ASSERT_TRUE(copy.propose(8, "y").ok());
-        copy.step(copy.logged(2, 3));
+        copy.step(copy.appended(2, 3));
         copy.step(told.front());
-        EXPECT_EQ(copy.confirmed(), OpSeq(2));
+        EXPECT_EQ(copy.committed(), OpSeq(2));
     }
 }
 
 TEST(Membership, NewPrimaryWaitsForTheLeaseOfTheReplacedOne) {
     auto set = set_of({1, 2, 3});
-    Copy copy(2, set);
+    TestReplica copy(2, set);
     SetChange promote;
     promote.kind = ChangeKind::kPromote;
     promote.peer = PeerId(2);
     promote.start = ProcessStart(21);
     promote.removed = PeerId(1);
     promote.lease_ms = 300;
-    copy.replica.set_changed(changed(set, promote));
+    copy.replica.on_replica_set_changed(changed(set, promote));
     copy.settle();
     ASSERT_EQ(copy.replica.role(), Role::kPrimary);
-    copy.step(copy.logged(3, 1));
-    EXPECT_EQ(copy.confirmed(), OpSeq(0));
+    copy.step(copy.appended(3, 1));
+    EXPECT_EQ(copy.committed(), OpSeq(0));
     copy.ticks(4);
-    EXPECT_EQ(copy.confirmed(), OpSeq(1));
+    EXPECT_EQ(copy.committed(), OpSeq(1));
 }
 
 // † A doubting copy has its removal committed before it answers anything, member or not.
 TEST(Membership, DoubtingCopyIsSilentUntilItsRemovalIsApplied) {
     const auto set = set_of({1}, {2});
     StartState state;
-    state.doubtful = true;
-    Copy copy(2, set, state);
-    EXPECT_TRUE(copy.durable.doubt);
+    state.may_have_lost_entries = true;
+    TestReplica copy(2, set, state);
+    EXPECT_TRUE(copy.durable.fenced);
     copy.step(append(1, {}, {1}, 0));
     EXPECT_TRUE(copy.sent.empty());
-    EXPECT_FALSE(copy.replica.note_read());
+    EXPECT_FALSE(copy.replica.begin_read_barrier());
     ASSERT_EQ(copy.proposals.size(), 1U);
     EXPECT_EQ(copy.proposals[0].start, ProcessStart(21));
-    copy.replica.set_changed(changed(set, copy.proposals[0]));
+    copy.replica.on_replica_set_changed(changed(set, copy.proposals[0]));
     copy.settle();
-    EXPECT_FALSE(copy.durable.doubt);
+    EXPECT_FALSE(copy.durable.fenced);
     copy.step(append(1, {}, {1}, 0));
     ASSERT_EQ(copy.sent.size(), 1U);
     EXPECT_EQ(copy.sent[0].incarnation, Incarnation(2));
@@ -485,53 +485,53 @@ TEST(Membership, DoubtingCopyIsSilentUntilItsRemovalIsApplied) {
 
 TEST(Membership, DoubtSurvivesAnotherRestart) {
     StartState state;
-    state.hard_state.doubt = true;
-    Copy copy(2, set_of({1, 2}), state);
+    state.hard_state.fenced = true;
+    TestReplica copy(2, set_of({1, 2}), state);
     EXPECT_EQ(copy.proposals.size(), 1U);
 }
 
 // † While in doubt it does not reign.
 TEST(Membership, DoubtingCopyDoesNotReign) {
     StartState state;
-    state.doubtful = true;
-    Copy copy(1, set_of({1, 2}), state);
+    state.may_have_lost_entries = true;
+    TestReplica copy(1, set_of({1, 2}), state);
     EXPECT_EQ(copy.replica.role(), Role::kFollower);
 }
 
 TEST(Membership, HandingOverBringsTheTargetLevelAndHoldsWrites) {
-    Copy copy(1, set_of({1, 2}));
+    TestReplica copy(1, set_of({1, 2}));
     ASSERT_TRUE(copy.propose(1, "x").ok());
-    ASSERT_TRUE(copy.replica.hand_over(PeerId(2)).ok());
+    ASSERT_TRUE(copy.replica.transfer_leadership(PeerId(2)).ok());
     ASSERT_TRUE(copy.propose(2, "y").ok());
     EXPECT_EQ(copy.replica.core().log().last().seq, OpSeq(2));
-    copy.step(copy.logged(2, 2));
+    copy.step(copy.appended(2, 2));
     ASSERT_EQ(copy.proposals.size(), 1U);
     EXPECT_EQ(copy.proposals[0].kind, ChangeKind::kPromote);
     EXPECT_EQ(copy.proposals[0].start, ProcessStart(21));
-    copy.replica.set_changed(changed(copy.replica.set(), copy.proposals[0]));
+    copy.replica.on_replica_set_changed(changed(copy.replica.set(), copy.proposals[0]));
     copy.settle();
-    ASSERT_EQ(copy.answers.size(), 2U);
-    EXPECT_EQ(copy.answers[1], (Answer{2, AnswerKind::kRefused, OpSeq(0), PeerId(2)}));
+    ASSERT_EQ(copy.responses.size(), 2U);
+    EXPECT_EQ(copy.responses[1], (WriteResponse{2, WriteStatus::kRejected, OpSeq(0), PeerId(2)}));
 }
 
 TEST(Membership, HandingOverToWhoAnswersAndLacksLeast) {
-    Copy copy(1, set_of({1, 2, 3, 4}));
-    EXPECT_EQ(copy.replica.hand_over(kNoPeer).error().code, ErrorCode::kUnavailable);
+    TestReplica copy(1, set_of({1, 2, 3, 4}));
+    EXPECT_EQ(copy.replica.transfer_leadership(kNoPeer).error().code, ErrorCode::kUnavailable);
     ASSERT_TRUE(copy.propose(1, "x").ok());
     ASSERT_TRUE(copy.propose(2, "y").ok());
-    copy.step(copy.logged(4, 3));
+    copy.step(copy.appended(4, 3));
     copy.ticks(20);
-    EXPECT_EQ(copy.replica.hand_over(kNoPeer).error().code, ErrorCode::kUnavailable)
+    EXPECT_EQ(copy.replica.transfer_leadership(kNoPeer).error().code, ErrorCode::kUnavailable)
         << "none was heard of late";
     EXPECT_TRUE(copy.proposals.empty());
-    copy.step(copy.logged(2, 2));
-    copy.step(copy.logged(3, 1));
-    ASSERT_TRUE(copy.replica.hand_over(kNoPeer).ok());
+    copy.step(copy.appended(2, 2));
+    copy.step(copy.appended(3, 1));
+    ASSERT_TRUE(copy.replica.transfer_leadership(kNoPeer).ok());
     copy.settle();
     for (const auto peer : {3U, 4U})
-        copy.step(copy.logged(peer, 3));
+        copy.step(copy.appended(peer, 3));
     EXPECT_TRUE(copy.proposals.empty()) << "2 is to be level";
-    copy.step(copy.logged(2, 3));
+    copy.step(copy.appended(2, 3));
     ASSERT_EQ(copy.proposals.size(), 1U);
     EXPECT_EQ(copy.proposals[0].peer, PeerId(2));
     // Given up, it is not asked for again.
@@ -539,16 +539,16 @@ TEST(Membership, HandingOverToWhoAnswersAndLacksLeast) {
     const auto asked = copy.proposals.size();
     for (int i = 0; i < 40; ++i) {
         for (const auto peer : {2U, 3U, 4U})
-            copy.step(copy.logged(peer, 3));
+            copy.step(copy.appended(peer, 3));
         copy.ticks(1);
     }
     EXPECT_EQ(copy.proposals.size(), asked);
 }
 
 TEST(Membership, AClosedCopyStaysUntilItLacksSomething) {
-    Copy copy(1, set_of({1, 2}));
-    copy.step(copy.logged(2, 1));
-    auto closed = copy.logged(2, 0);
+    TestReplica copy(1, set_of({1, 2}));
+    copy.step(copy.appended(2, 1));
+    auto closed = copy.appended(2, 0);
     closed.kind = MessageKind::kClosed;
     for (int i = 0; i < 200; ++i) {
         copy.ticks(1);
@@ -560,47 +560,47 @@ TEST(Membership, AClosedCopyStaysUntilItLacksSomething) {
     copy.ticks(1);
     ASSERT_EQ(copy.proposals.size(), 1U) << "nobody waits for it";
     EXPECT_EQ(copy.proposals[0].kind, ChangeKind::kRemove);
-    EXPECT_TRUE(copy.answers.empty());
-    copy.replica.set_changed(changed(copy.replica.set(), copy.proposals[0]));
+    EXPECT_TRUE(copy.responses.empty());
+    copy.replica.on_replica_set_changed(changed(copy.replica.set(), copy.proposals[0]));
     copy.settle();
-    EXPECT_EQ(copy.answers.size(), 1U);
+    EXPECT_EQ(copy.responses.size(), 1U);
 }
 
 TEST(Membership, AListenerIsFedAndNeverCounts) {
     auto set = set_of({1}, {2});
     set.write_consistency_factor = 2;
-    set.find(PeerId(2))->state = CopyState::kListener;
-    Copy copy(1, set);
-    copy.step(copy.logged(2, 1));
+    set.find(PeerId(2))->state = ReplicaState::kListener;
+    TestReplica copy(1, set);
+    copy.step(copy.appended(2, 1));
     ASSERT_TRUE(copy.propose(1, "x").ok());
-    EXPECT_EQ(copy.answers.size(), 1U) << "nobody waits for it";
+    EXPECT_EQ(copy.responses.size(), 1U) << "nobody waits for it";
     EXPECT_EQ(copy.sent.back().to, PeerId(2));
-    copy.step(copy.logged(2, 2));
+    copy.step(copy.appended(2, 2));
     copy.ticks(20);
     EXPECT_TRUE(copy.proposals.empty());
     // The log is kept for it, but not while it is silent.
     ASSERT_TRUE(copy.propose(2, "y").ok());
-    EXPECT_EQ(copy.replica.keep_from(), OpSeq(3));
+    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(3));
     copy.ticks(60);
     EXPECT_EQ(copy.applied(), OpSeq(3));
     ASSERT_TRUE(copy.propose(3, "z").ok());
-    EXPECT_EQ(copy.replica.keep_from(), OpSeq(4));
+    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(4));
     EXPECT_TRUE(copy.proposals.empty());
 }
 
 TEST(CatchUp, WholeStateWhereTheLogDoesNotReach) {
     const auto state = kept_from(10, 10);
-    Copy primary(1, set_of({1}, {2}), state);
-    auto mismatch = primary.logged(2, 0);
+    TestReplica primary(1, set_of({1}, {2}), state);
+    auto mismatch = primary.appended(2, 0);
     mismatch.kind = MessageKind::kMismatch;
     mismatch.match = OpSeq(11);
     primary.step(mismatch);
     ASSERT_EQ(primary.transfers.size(), 1U);
     const auto mark = primary.replica.pin(PeerId(2));
     ASSERT_TRUE(mark);
-    EXPECT_LE(primary.replica.keep_from(), OpSeq(mark->at.seq.value + 1));
+    EXPECT_LE(primary.replica.retain_log_from(), OpSeq(mark->at.seq.value + 1));
 
-    Copy target(2, set_of({1}, {2}));
+    TestReplica target(2, set_of({1}, {2}));
     ASSERT_TRUE(target.replica.begin_install(*mark).ok());
     target.step(append(1, {}, {1}, 0));
     EXPECT_TRUE(target.sent.empty());
@@ -617,9 +617,9 @@ TEST(CatchUp, WholeStateForANewCopyOfALongLog) {
     const auto state = kept_from(1, 20);
     for (const std::size_t most : {20U, 21U}) {
         Config options;
-        options.feed_new_max = most;
-        Copy primary(1, set_of({1}, {2}), state, options);
-        auto mismatch = primary.logged(2, 0);
+        options.bootstrap_log_entries_max = most;
+        TestReplica primary(1, set_of({1}, {2}), state, options);
+        auto mismatch = primary.appended(2, 0);
         mismatch.kind = MessageKind::kMismatch;
         mismatch.match = primary.sent.back().previous.seq;
         primary.step(mismatch);
@@ -630,8 +630,8 @@ TEST(CatchUp, WholeStateForANewCopyOfALongLog) {
 
 TEST(CatchUp, TheLogIsKeptForACopyThatIsFedFromTheDisk) {
     const auto state = kept_from(5, 20);
-    Copy primary(1, set_of({1}, {2}), state);
-    auto mismatch = primary.logged(2, 0);
+    TestReplica primary(1, set_of({1}, {2}), state);
+    auto mismatch = primary.appended(2, 0);
     mismatch.kind = MessageKind::kMismatch;
     mismatch.match = primary.sent.back().previous.seq;
     mismatch.history = {{Epoch(1), OpSeq(1)}};
@@ -639,24 +639,24 @@ TEST(CatchUp, TheLogIsKeptForACopyThatIsFedFromTheDisk) {
     mismatch.applied = OpSeq(8);
     primary.step(mismatch);
     EXPECT_NE(primary.sent.back().fill_through, OpSeq(0));
-    EXPECT_EQ(primary.replica.keep_from(), OpSeq(9)) << "asked for, not there yet";
-    EXPECT_TRUE(primary.replica.fed().empty());
-    primary.step(primary.logged(2, 12));
-    ASSERT_EQ(primary.replica.fed().size(), 1U);
-    EXPECT_EQ(primary.replica.fed()[0].match, OpSeq(12));
-    EXPECT_EQ(primary.replica.fed()[0].last, OpSeq(21));
+    EXPECT_EQ(primary.replica.retain_log_from(), OpSeq(9)) << "asked for, not there yet";
+    EXPECT_TRUE(primary.replica.catching_up_replicas().empty());
+    primary.step(primary.appended(2, 12));
+    ASSERT_EQ(primary.replica.catching_up_replicas().size(), 1U);
+    EXPECT_EQ(primary.replica.catching_up_replicas()[0].match, OpSeq(12));
+    EXPECT_EQ(primary.replica.catching_up_replicas()[0].last, OpSeq(21));
     EXPECT_NE(primary.sent.back().fill_through, OpSeq(0));
-    EXPECT_EQ(primary.replica.keep_from(), OpSeq(13));
+    EXPECT_EQ(primary.replica.retain_log_from(), OpSeq(13));
     EXPECT_TRUE(primary.transfers.empty());
-    primary.replica.log_cut(primary.replica.keep_from());
-    primary.step(primary.logged(2, 14));
+    primary.replica.on_log_compacted(primary.replica.retain_log_from());
+    primary.step(primary.appended(2, 14));
     EXPECT_TRUE(primary.transfers.empty()) << "nothing it needs is gone";
 }
 
 TEST(CatchUp, TheLogIsKeptForAWholeStateUntilItArrivedOrWasGivenUp) {
     const auto state = kept_from(10, 10);
     auto set = set_of({1}, {2});
-    Copy primary(1, set, state);
+    TestReplica primary(1, set, state);
     const auto pinned = primary.replica.pin(PeerId(2));
     ASSERT_TRUE(pinned);
     const auto from = OpSeq(pinned->at.seq.value + 1);
@@ -665,28 +665,28 @@ TEST(CatchUp, TheLogIsKeptForAWholeStateUntilItArrivedOrWasGivenUp) {
     };
     write(1);
     write(2);
-    EXPECT_EQ(primary.replica.keep_from(), from);
+    EXPECT_EQ(primary.replica.retain_log_from(), from);
     // It arrived: what the copy answers keeps the log, and does not while it is dead.
-    primary.step(primary.logged(2, from.value));
-    EXPECT_EQ(primary.replica.keep_from(), OpSeq(from.value + 1));
-    set.find(PeerId(2))->state = CopyState::kDead;
+    primary.step(primary.appended(2, from.value));
+    EXPECT_EQ(primary.replica.retain_log_from(), OpSeq(from.value + 1));
+    set.find(PeerId(2))->state = ReplicaState::kDead;
     set.version.value += 1;
-    primary.replica.set_changed(set);
+    primary.replica.on_replica_set_changed(set);
     primary.settle();
     write(3);
-    EXPECT_EQ(primary.replica.keep_from(), primary.applied());
+    EXPECT_EQ(primary.replica.retain_log_from(), primary.applied());
     // Another one is given up in the middle.
-    set.find(PeerId(2))->state = CopyState::kCatchingUp;
+    set.find(PeerId(2))->state = ReplicaState::kCatchingUp;
     set.version.value += 1;
-    primary.replica.set_changed(set);
+    primary.replica.on_replica_set_changed(set);
     primary.settle();
     ASSERT_TRUE(primary.replica.pin(PeerId(2)));
-    set.find(PeerId(2))->state = CopyState::kDead;
+    set.find(PeerId(2))->state = ReplicaState::kDead;
     set.version.value += 1;
-    primary.replica.set_changed(set);
+    primary.replica.on_replica_set_changed(set);
     primary.settle();
     write(4);
-    EXPECT_EQ(primary.replica.keep_from(), primary.applied());
+    EXPECT_EQ(primary.replica.retain_log_from(), primary.applied());
 }
 
 TEST(CatchUp, CopyOfAnotherLineIsRebuilt) {
@@ -697,11 +697,11 @@ TEST(CatchUp, CopyOfAnotherLineIsRebuilt) {
     state.history = {{Epoch(1), OpSeq(1)}};
     auto set = set_of({1}, {2});
     set.epoch = Epoch(2);
-    Copy copy(2, set, state);
+    TestReplica copy(2, set, state);
     copy.step(append(2, at(1, 3), {2}, 4));
     EXPECT_EQ(copy.sent.back().kind, MessageKind::kMismatch);
     EXPECT_EQ(copy.sent.back().applied, OpSeq(5));
-    const InstallMark mark{Epoch(2), at(2, 4), {{Epoch(1), OpSeq(1)}, {Epoch(2), OpSeq(4)}}};
+    const SnapshotPosition mark{Epoch(2), at(2, 4), {{Epoch(1), OpSeq(1)}, {Epoch(2), OpSeq(4)}}};
     EXPECT_FALSE(copy.replica.begin_install(mark).ok());
     auto told = append(2, at(2, 4), {}, 4);
     told.history = mark.history;
@@ -712,14 +712,14 @@ TEST(CatchUp, CopyOfAnotherLineIsRebuilt) {
 }
 
 TEST(Follower, AnOldWordThatItsLineWasGivenUpDoesNotTakeItBack) {
-    Copy copy(2, set_of({1, 2}));
+    TestReplica copy(2, set_of({1, 2}));
     copy.step(append(1, {}, {1, 1, 1, 1, 1}, 5));
     // Sent when the primary's log ended at 3, and this copy had yet to be filled.
     auto old = append(1, at(1, 3), {}, 3);
     old.history = {{Epoch(1), OpSeq(1)}};
     copy.step(old);
-    InstallMark state;
-    state.reign = Epoch(1);
+    SnapshotPosition state;
+    state.primary_term = Epoch(1);
     state.at = at(1, 3);
     state.history = old.history;
     EXPECT_EQ(copy.replica.begin_install(state).error().code, ErrorCode::kPreconditionFailed);

@@ -14,34 +14,34 @@ constexpr std::uint32_t kAnswersToRest = 2;
 
 }  // namespace
 
-bool Core::rests() const {
-    const bool settled = applied_ == log_.last().seq && !apply_out_ && !write_out_ &&
-                         changes_ == changes_written_ && promises_.empty() && !disk_fails_;
-    const bool usual = !hard_.doubt && !hard_.branch && !stands_in_ && !installing_ && !rebuild_;
-    if (!settled || !usual || wants_marks()) return false;
-    return !reign_ || reign_rests();
+bool Core::is_quiescent() const {
+    const bool settled = applied_ == log_.last().seq && !inflight_apply_ && !write_inflight_ &&
+                         changes_ == changes_written_ && awaiting_sync_.empty() && !disk_failing_;
+    const bool usual = !hard_state_.fenced && !hard_state_.divergence && !degraded_ && !installing_ && !rebuild_;
+    if (!settled || !usual || wants_commit_updates()) return false;
+    return !primary_term_ || primary_is_quiescent();
 }
 
-bool Core::reign_rests() const {
-    const bool nobody_waits = reign_->waiters.all().empty() && reign_->waiting.empty() &&
-                              reign_->pending.empty() && reign_->pins.empty() &&
-                              !reign_->hand_over && !keeps_adopted_log();
-    const bool fenced = std::any_of(fences_.begin(), fences_.end(),
-                                    [&](const Fence& fence) { return ticks_ < fence.until; });
-    if (!nobody_waits || fenced || reign_->exposed != log_.last().seq) return false;
-    return std::all_of(reign_->copies.begin(), reign_->copies.end(), [&](const auto& one) {
+bool Core::primary_is_quiescent() const {
+    const bool nobody_waits = primary_term_->waiters.all().empty() && primary_term_->waiting.empty() &&
+                              primary_term_->pending.empty() && primary_term_->pins.empty() &&
+                              !primary_term_->transfer_leadership && !keeps_adopted_log();
+    const bool waits_for_lease = std::any_of(lease_waits_.begin(), lease_waits_.end(),
+                                    [&](const LeaseWait& fence) { return ticks_ < fence.until; });
+    if (!nobody_waits || waits_for_lease || primary_term_->exposed != log_.last().seq) return false;
+    return std::all_of(primary_term_->replicas.begin(), primary_term_->replicas.end(), [&](const auto& one) {
         const auto& [peer, progress] = one;
         const auto state = set_.find(peer)->state;
-        if (state == CopyState::kDead || state == CopyState::kGone) return true;
-        return progress.match == log_.last().seq && !progress.mark_due &&
-               progress.level_answers >= kAnswersToRest && answers(progress);
+        if (state == ReplicaState::kDead || state == ReplicaState::kDropped) return true;
+        return progress.match == log_.last().seq && !progress.commit_update_due &&
+               progress.caught_up_responses >= kAnswersToRest && is_responsive(progress);
     });
 }
 
 /// It answered lately, or, where signs of life are seldom, the last one.
-bool Core::answers(const Progress& progress) const {
-    return ticks_ - progress.heard < 3UL * config_.heartbeat_ticks ||
-           progress.heard >= reign_->heartbeat;
+bool Core::is_responsive(const Progress& progress) const {
+    return ticks_ - progress.last_response_tick < 3UL * config_.heartbeat_ticks ||
+           progress.last_response_tick >= primary_term_->heartbeat;
 }
 
 }  // namespace qdrantd::replication

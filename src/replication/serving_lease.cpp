@@ -7,23 +7,23 @@
 
 namespace qdrantd::replication {
 
-LeaseRequest LeaseHolder::ask(PeerId self, TimePoint now, std::uint64_t applied) {
-    while (asked_.size() >= kAskedMax)
-        asked_.erase(asked_.begin());
+LeaseRequest LeaseHolder::make_request(PeerId self, TimePoint now, std::uint64_t applied) {
+    while (requested_at_.size() >= kPendingRequestsMax)
+        requested_at_.erase(requested_at_.begin());
     const auto number = next_number_++;
-    asked_[number] = now;
+    requested_at_[number] = now;
     return {self, number, applied};
 }
 
 void LeaseHolder::on_grant(const LeaseGrant& grant, TimePoint now) {
-    const auto at = asked_.find(grant.number);
-    if (at == asked_.end()) return;
+    const auto at = requested_at_.find(grant.number);
+    if (at == requested_at_.end()) return;
     const auto begin = mutant(Mutant::kLeaseFromGrant) ? now : at->second;
-    asked_.erase(asked_.begin(), std::next(at));
+    requested_at_.erase(requested_at_.begin(), std::next(at));
     std::erase_if(granted_, [&](const auto& one) { return one.until <= now; });
     // Requests are as bounded in number as their grants.
-    granted_.push_back({begin + kLease, grant.commit});
-    if (granted_.size() > kAskedMax) granted_.erase(granted_.begin());
+    granted_.push_back({begin + kLeaseDuration, grant.commit});
+    if (granted_.size() > kPendingRequestsMax) granted_.erase(granted_.begin());
 }
 
 bool LeaseHolder::valid(TimePoint now, std::uint64_t applied) const {
@@ -34,7 +34,7 @@ bool LeaseHolder::valid(TimePoint now, std::uint64_t applied) const {
 
 std::optional<LeaseGrant> LeaseGrantor::on_request(const LeaseRequest& request, TimePoint now,
                                                    std::uint64_t commit, std::uint64_t applied) {
-    if (applied < own_index_ && !mutant(Mutant::kNewLeaderGrants)) return std::nullopt;
+    if (applied < term_start_index_ && !mutant(Mutant::kNewLeaderGrants)) return std::nullopt;
     if (const auto at = barriers_.find(request.peer); at != barriers_.end()) {
         const bool behind = at->second.pending > 0 || request.applied < at->second.index;
         if (behind && !mutant(Mutant::kGrantWhileRemoving)) return std::nullopt;
@@ -53,13 +53,13 @@ std::uint32_t LeaseGrantor::on_removal(PeerId peer, TimePoint now) {
         if (at == granted_.end()) return 0;
         last = at->second;
     }
-    const auto left = kLeaseOutside - (now - last);
+    const auto left = kLeaseDurationWithDrift - (now - last);
     if (left <= Duration(0)) return 0;
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
     return static_cast<std::uint32_t>(ms);
 }
 
-void LeaseGrantor::removal_settled(PeerId peer, std::optional<std::uint64_t> index) {
+void LeaseGrantor::on_removal_resolved(PeerId peer, std::optional<std::uint64_t> index) {
     auto& barrier = barriers_[peer];
     if (barrier.pending > 0) barrier.pending -= 1;
     if (index) barrier.index = std::max(barrier.index, *index);

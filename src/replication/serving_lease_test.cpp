@@ -12,7 +12,7 @@ TimePoint at(std::int64_t ms) { return TimePoint(milliseconds(10'000 + ms)); }
 
 TEST(ServingLease, RunsFromWhenItWasAskedFor) {
     LeaseHolder holder;
-    const auto request = holder.ask(PeerId(1), at(0), 5);
+    const auto request = holder.make_request(PeerId(1), at(0), 5);
     EXPECT_FALSE(holder.valid(at(0), 5));
     holder.on_grant({request.number, 5}, at(600));
     EXPECT_TRUE(holder.valid(at(999), 5));
@@ -21,7 +21,7 @@ TEST(ServingLease, RunsFromWhenItWasAskedFor) {
 
 TEST(ServingLease, CountsOnlyOnceItsIndexIsApplied) {
     LeaseHolder holder;
-    const auto request = holder.ask(PeerId(1), at(0), 5);
+    const auto request = holder.make_request(PeerId(1), at(0), 5);
     holder.on_grant({request.number, 7}, at(10));
     EXPECT_FALSE(holder.valid(at(20), 6));
     EXPECT_TRUE(holder.valid(at(20), 7));
@@ -29,9 +29,9 @@ TEST(ServingLease, CountsOnlyOnceItsIndexIsApplied) {
 
 TEST(ServingLease, AnOlderGrantHoldsUntilTheNewerOneIsApplied) {
     LeaseHolder holder;
-    const auto first = holder.ask(PeerId(1), at(0), 5);
+    const auto first = holder.make_request(PeerId(1), at(0), 5);
     holder.on_grant({first.number, 5}, at(10));
-    const auto second = holder.ask(PeerId(1), at(250), 5);
+    const auto second = holder.make_request(PeerId(1), at(250), 5);
     holder.on_grant({second.number, 9}, at(260));
     EXPECT_TRUE(holder.valid(at(999), 5));
     EXPECT_FALSE(holder.valid(at(1000), 5));
@@ -64,7 +64,7 @@ TEST(ServingLease, NothingIsGrantedUntilTheRemovalIsApplied) {
     LeaseGrantor grantor(at(0), 1);
     EXPECT_GT(grantor.on_removal(PeerId(2), at(100)), 0U);
     EXPECT_FALSE(grantor.on_request({PeerId(2), 1, 50}, at(200), 50, 50));
-    grantor.removal_settled(PeerId(2), 60);
+    grantor.on_removal_resolved(PeerId(2), 60);
     EXPECT_FALSE(grantor.on_request({PeerId(2), 2, 59}, at(300), 60, 60));
     EXPECT_TRUE(grantor.on_request({PeerId(2), 3, 60}, at(400), 60, 60));
 }
@@ -72,7 +72,7 @@ TEST(ServingLease, NothingIsGrantedUntilTheRemovalIsApplied) {
 TEST(ServingLease, VoidRemovalFreesThePeer) {
     LeaseGrantor grantor(at(0), 1);
     static_cast<void>(grantor.on_removal(PeerId(2), at(100)));
-    grantor.removal_settled(PeerId(2), std::nullopt);
+    grantor.on_removal_resolved(PeerId(2), std::nullopt);
     EXPECT_TRUE(grantor.on_request({PeerId(2), 1, 5}, at(200), 5, 5));
 }
 

@@ -14,9 +14,9 @@ struct Holder {
 
 }  // namespace
 
-Status Background::post(Task task) { return try_post(task); }
+Status TaskGroup::post(Task task) { return try_post(task); }
 
-Status Background::try_post(Task& task) {
+Status TaskGroup::try_post(Task& task) {
     auto pass = std::make_shared<Gate::Pass>(gate_.enter());
     if (!*pass) return Error{ErrorCode::kUnavailable, "the shard is stopping"};
     auto holder = std::make_shared<Holder>(Holder{std::move(task)});
@@ -29,7 +29,7 @@ Status Background::try_post(Task& task) {
     return posted;
 }
 
-void Background::after(Duration time, Task task) {
+void TaskGroup::after(Duration time, Task task) {
     if (stopping()) return;
     auto holder = std::make_shared<Holder>(Holder{std::move(task)});
     Timer::instance().after(time, [self = weak_from_this(), holder] {
@@ -40,7 +40,7 @@ void Background::after(Duration time, Task task) {
     });
 }
 
-void Background::stop() {
+void TaskGroup::stop() {
     stopping_.store(true);
     gate_.close();
 }

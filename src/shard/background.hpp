@@ -14,10 +14,10 @@
 
 namespace qdrantd::shard {
 
-class Background : public std::enable_shared_from_this<Background> {
+class TaskGroup : public std::enable_shared_from_this<TaskGroup> {
   public:
-    explicit Background(Executor& executor) : executor_(executor) {}
-    ~Background() { stop(); }
+    explicit TaskGroup(Executor& executor) : executor_(executor) {}
+    ~TaskGroup() { stop(); }
 
     Status post(Task task);
     /// Posted when the time is over; tried again where the pool is full. Dropped by stop().

@@ -25,7 +25,7 @@ std::string canonical_bytes(model::Point point) {
     engine::PutPoints put;
     put.points.push_back(std::move(point));
     std::string bytes;
-    engine::encode_effect(std::move(put), bytes);
+    engine::encode_mutation(std::move(put), bytes);
     return bytes;
 }
 
@@ -35,15 +35,15 @@ class Merging {
     explicit Merging(LastWrites& here) : here_(here) {}
 
     /// Removes the points that lose from the effect. Returns whether any are left.
-    Result<bool> sift(engine::Effect& effect, WriteTime time) {
-        if (auto* put = std::get_if<engine::PutPoints>(&effect))
+    Result<bool> prune(engine::Mutation& mutation, WriteTime time) {
+        if (auto* put = std::get_if<engine::PutPoints>(&mutation))
             return keep(put->points, time, After::kThere);
-        if (auto* remove = std::get_if<engine::RemovePoints>(&effect))
+        if (auto* remove = std::get_if<engine::RemovePoints>(&mutation))
             return keep(remove->ids, time, After::kRemoved);
         // Only peers of older versions send partial updates instead of whole points.
-        if (auto* vectors = std::get_if<engine::PutVectors>(&effect))
+        if (auto* vectors = std::get_if<engine::PutVectors>(&mutation))
             return keep(vectors->points, time, After::kChanged);
-        if (auto* patch = std::get_if<engine::PatchPayload>(&effect))
+        if (auto* patch = std::get_if<engine::PatchPayload>(&mutation))
             return keep(patch->ids, time, After::kChanged);
         return false;
     }
@@ -54,7 +54,7 @@ class Merging {
             outcome.merged += point.merged ? 1 : 0;
             if (!point.overruled) continue;
             ++outcome.overruled;
-            if (outcome.named.size() < MergeOutcome::kNamedMax) outcome.named.push_back(id);
+            if (outcome.named.size() < MergeOutcome::kSampleIdsMax) outcome.named.push_back(id);
         }
         return outcome;
     }
@@ -91,11 +91,11 @@ class Merging {
                 return Verdict::kSame;
             return break_tie(incoming, exists);
         }
-        const bool later = replication::wins(time, last ? std::optional(last->time) : std::nullopt);
+        const bool later = replication::last_write_wins(time, last ? std::optional(last->time) : std::nullopt);
         return later && (exists || after != After::kChanged) ? Verdict::kWins : Verdict::kLoses;
     }
 
-    Result<bool> wins(const model::PointId& id, WriteTime time, After after,
+    Result<bool> last_write_wins(const model::PointId& id, WriteTime time, After after,
                       const model::Point* incoming) {
         auto at = points_.find(id);
         if (at == points_.end()) {
@@ -118,7 +118,7 @@ class Merging {
             const model::Point* incoming = nullptr;
             if constexpr (std::is_same_v<typename Points::value_type, model::Point>)
                 incoming = &point;
-            QD_ASSIGN(const bool won, wins(id_of(point), time, after, incoming));
+            QD_ASSIGN(const bool won, last_write_wins(id_of(point), time, after, incoming));
             if (won) kept.push_back(std::move(point));
         }
         points = std::move(kept);
@@ -131,20 +131,20 @@ class Merging {
 
 }  // namespace
 
-Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& branch,
+Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& divergence,
                                    const std::vector<replication::EpochStart>& history,
                                    LastWrites& here) {
     MergeDecision decision;
     Merging merging(here);
-    for (const auto& entry : branch) {
-        if (!entry.effect || entry.effect->empty() || replication::known(history, entry.position))
+    for (const auto& entry : divergence) {
+        if (!entry.mutation || entry.mutation->empty() || replication::log_contains(history, entry.position))
             continue;
-        auto effect = engine::decode_effect(*entry.effect);
-        if (!effect.ok()) return Error{ErrorCode::kBadInput, effect.error().message};
-        QD_ASSIGN(const bool remains, merging.sift(*effect, entry.time));
+        auto mutation = engine::decode_mutation(*entry.mutation);
+        if (!mutation.ok()) return Error{ErrorCode::kBadInput, mutation.error().message};
+        QD_ASSIGN(const bool remains, merging.prune(*mutation, entry.time));
         if (!remains) continue;
         std::string bytes;
-        engine::encode_effect(*effect, bytes);
+        engine::encode_mutation(*mutation, bytes);
         decision.entries.push_back(
             {std::make_shared<const std::string>(std::move(bytes)), entry.id, entry.time});
     }

@@ -37,7 +37,7 @@ struct MergeDecision {
 };
 
 /// `history`: of this shard's log.
-Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& branch,
+Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& divergence,
                                    const std::vector<replication::EpochStart>& history,
                                    LastWrites& here);
 

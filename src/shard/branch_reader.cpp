@@ -16,14 +16,14 @@ using PointState = std::optional<model::Point>;
 constexpr std::size_t kTailReadBytes = 4UL << 20;
 
 /// In the order in which the effect lists them.
-std::vector<model::PointId> ids_written_by(const engine::Effect& effect) {
-    if (const auto* removal = std::get_if<engine::RemovePoints>(&effect)) return removal->ids;
-    if (const auto* patch = std::get_if<engine::PatchPayload>(&effect)) return patch->ids;
+std::vector<model::PointId> ids_written_by(const engine::Mutation& mutation) {
+    if (const auto* removal = std::get_if<engine::RemovePoints>(&mutation)) return removal->ids;
+    if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation)) return patch->ids;
     std::vector<model::PointId> ids;
-    if (const auto* put = std::get_if<engine::PutPoints>(&effect)) {
+    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
         for (const auto& point : put->points)
             ids.push_back(point.id);
-    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&effect)) {
+    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation)) {
         for (const auto& point : vectors->points)
             ids.push_back(point.id);
     }
@@ -48,21 +48,21 @@ model::Payload patched_payload(const model::Payload& old, const engine::PatchPay
 }
 
 /// Applies the effect to the point that it lists at `index`.
-void apply_to_point(const engine::Effect& effect, std::size_t index, PointState& point) {
-    if (const auto* put = std::get_if<engine::PutPoints>(&effect)) {
+void apply_to_point(const engine::Mutation& mutation, std::size_t index, PointState& point) {
+    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
         point = put->points[index];
-    } else if (std::holds_alternative<engine::RemovePoints>(effect)) {
+    } else if (std::holds_alternative<engine::RemovePoints>(mutation)) {
         point.reset();
-    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&effect); vectors && point) {
+    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation); vectors && point) {
         point->vectors = vectors->points[index].vectors;
-    } else if (const auto* patch = std::get_if<engine::PatchPayload>(&effect); patch && point) {
+    } else if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation); patch && point) {
         point->payload = patched_payload(point->payload, *patch);
     }
 }
 
-bool is_partial_update(const engine::Effect& effect) {
-    return std::holds_alternative<engine::PutVectors>(effect) ||
-           std::holds_alternative<engine::PatchPayload>(effect);
+bool is_partial_update(const engine::Mutation& mutation) {
+    return std::holds_alternative<engine::PutVectors>(mutation) ||
+           std::holds_alternative<engine::PatchPayload>(mutation);
 }
 
 /// The states of points on this replica. A crash can leave acknowledged entries logged but not
@@ -75,7 +75,7 @@ class PointHistory {
     /// Whether a later entry of the log replaces what entry `seq` did to the point.
     [[nodiscard]] bool is_superseded(const model::PointId& id, OpSeq seq, bool removal) const {
         if (seq > applied_) return false;
-        const auto written = segment_->written_by(id);
+        const auto written = segment_->last_write_seq(id);
         return written ? *written > seq : !removal;
     }
 
@@ -83,21 +83,21 @@ class PointHistory {
     Result<PointState> after(const model::PointId& id, OpSeq seq) {
         QD_TRY(load_tail(seq));
         PointState point;
-        if (segment_->written_by(id)) {
+        if (segment_->last_write_seq(id)) {
             QD_ASSIGN(auto vectors, segment_->vectors_of(id));
             QD_ASSIGN(auto payload, segment_->payload_of(id));
             point = model::Point{id, std::move(vectors), std::move(payload)};
         }
         if (const auto steps = steps_.find(id); steps != steps_.end()) {
             for (const auto& step : steps->second)
-                apply_to_point(*step.effect, step.index, point);
+                apply_to_point(*step.mutation, step.index, point);
         }
         return point;
     }
 
   private:
     struct TailStep {
-        const engine::Effect* effect = nullptr;
+        const engine::Mutation* mutation = nullptr;
         std::size_t index = 0;
     };
 
@@ -108,8 +108,8 @@ class PointHistory {
             if (records.empty()) return Error{ErrorCode::kInternal, "the log ends unexpectedly"};
             for (const auto& record : records) {
                 if (record.position.seq > through) break;
-                QD_ASSIGN(auto effect, engine::decode_effect(record.effect));
-                const auto& kept = tail_.emplace_back(std::move(effect));
+                QD_ASSIGN(auto mutation, engine::decode_mutation(record.mutation));
+                const auto& kept = tail_.emplace_back(std::move(mutation));
                 std::size_t index = 0;
                 for (const auto& id : ids_written_by(kept))
                     steps_[id].push_back({&kept, index++});
@@ -123,33 +123,33 @@ class PointHistory {
     const std::shared_ptr<engine::Segment> segment_;
     const OpSeq applied_;
     OpSeq loaded_;
-    std::deque<engine::Effect> tail_;  // the unapplied entries up to `loaded_`
+    std::deque<engine::Mutation> tail_;  // the unapplied entries up to `loaded_`
     std::unordered_map<model::PointId, std::vector<TailStep>> steps_;
 };
 
 /// Fills one page, record by record.
 class BranchPageBuilder {
   public:
-    BranchPageBuilder(const ShardData& data, BranchCursor from, std::size_t bytes_max)
+    BranchPageBuilder(const ShardData& data, DivergentLogCursor from, std::size_t bytes_max)
         : history_(data), page_{{}, from}, bytes_max_(bytes_max) {}
 
     /// Returns false if the page is full before the end of the record.
     Result<bool> add(const LogRecord& record) {
-        QD_ASSIGN(const auto effect, engine::decode_effect(record.effect));
+        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
         const auto seq = record.position.seq;
-        const auto ids = ids_written_by(effect);
-        const bool removes = std::holds_alternative<engine::RemovePoints>(effect);
+        const auto ids = ids_written_by(mutation);
+        const bool removes = std::holds_alternative<engine::RemovePoints>(mutation);
         engine::PutPoints put;
         engine::RemovePoints removal;
         auto& index = page_.next.points;
         for (; index < ids.size(); ++index) {
             if (history_.is_superseded(ids[index], seq, removes)) continue;
             PointState point;
-            if (is_partial_update(effect)) {
+            if (is_partial_update(mutation)) {
                 QD_ASSIGN(point, history_.after(ids[index], seq));
                 if (!point) continue;
             } else {
-                apply_to_point(effect, index, point);
+                apply_to_point(mutation, index, point);
             }
             if (!reserve(point)) break;
             if (point) {
@@ -165,7 +165,7 @@ class BranchPageBuilder {
         return true;
     }
 
-    BranchPage take() { return std::move(page_); }
+    DivergentLogPage take() { return std::move(page_); }
 
   private:
     /// The first point is taken whatever its size.
@@ -177,25 +177,25 @@ class BranchPageBuilder {
         return true;
     }
 
-    void append(const LogRecord& record, const engine::Effect& effect) {
-        page_.entries.push_back({record.position, record.id, encode_shared(effect), record.time});
+    void append(const LogRecord& record, const engine::Mutation& mutation) {
+        page_.entries.push_back({record.position, record.id, encode_shared(mutation), record.time});
     }
 
     PointHistory history_;
-    BranchPage page_;
+    DivergentLogPage page_;
     const std::size_t bytes_max_;
     std::size_t bytes_ = 0;
 };
 
 }  // namespace
 
-replication::Effect encode_shared(const engine::Effect& effect) {
+replication::Mutation encode_shared(const engine::Mutation& mutation) {
     std::string bytes;
-    engine::encode_effect(effect, bytes);
+    engine::encode_mutation(mutation, bytes);
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
-Result<BranchPage> read_branch_page(const ShardData& data, BranchCursor from,
+Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
                                     std::size_t bytes_max) {
     QD_ASSIGN(const auto records, data.log().read_from(replication::next(from.after), bytes_max));
     BranchPageBuilder builder(data, from, bytes_max);

@@ -15,10 +15,10 @@
 namespace qdrantd::shard {
 
 /// Advances by at least one point or one log entry, unless `from` is the end of the log.
-Result<BranchPage> read_branch_page(const ShardData& data, BranchCursor from,
+Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
                                     std::size_t bytes_max);
 
 /// The effect as a log entry holds it.
-replication::Effect encode_shared(const engine::Effect& effect);
+replication::Mutation encode_shared(const engine::Mutation& mutation);
 
 }  // namespace qdrantd::shard

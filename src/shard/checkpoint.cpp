@@ -37,7 +37,7 @@ Status keep(ShardData& data, const std::shared_ptr<engine::Segment>& segment,
     data.log().summarize(manifest.covered, batch);
     QD_TRY(data.store().write(batch, store::Sync::kSync));
     data.log().summarized(manifest.covered);
-    QD_TRY(data.at_step("shard.checkpoint.manifest"));
+    QD_TRY(data.fault_point_step("shard.checkpoint.manifest"));
     data.set_segment(segment, manifest);
     segment->release_files(manifest);
     // The synced batch came after all that was applied by then.
@@ -51,19 +51,19 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
                        OpSeq tail_first) {
     const std::lock_guard lock(data.checkpointing());
     const auto segment = data.segment();
-    QD_TRY(data.at_step("shard.checkpoint.begin"));
-    const auto logged = data.log().bytes_behind(segment->points_saved().value_or(OpSeq(0)));
+    QD_TRY(data.fault_point_step("shard.checkpoint.begin"));
+    const auto logged = data.log().bytes_after(segment->points_file_seq().value_or(OpSeq(0)));
     QD_ASSIGN(const auto manifest, segment->checkpoint(stopping, logged));
-    QD_TRY(data.at_step("shard.checkpoint.files"));
+    QD_TRY(data.fault_point_step("shard.checkpoint.files"));
     QD_TRY(keep(data, segment, manifest));
-    QD_TRY(data.at_step("shard.checkpoint.mark"));
+    QD_TRY(data.fault_point_step("shard.checkpoint.mark"));
     // The next opening reads what is behind this.
-    const auto needed = OpSeq(segment->points_saved().value_or(manifest.covered).value + 1);
+    const auto needed = OpSeq(segment->points_file_seq().value_or(manifest.covered).value + 1);
     const auto tail = std::max(data.log().start_of_tail(log_tail_bytes), tail_first);
-    const auto cut = std::min({needed, tail, data.log_pin(), data.log_kept()});
-    QD_TRY(data.times().keep_before(cut));
+    const auto cut = std::min({needed, tail, data.log_pin(), data.log_retained_from()});
+    QD_TRY(data.times().preserve_before(cut));
     QD_TRY(data.log().cut_before(cut));
-    return data.at_step("shard.checkpoint.end");
+    return data.fault_point_step("shard.checkpoint.end");
 }
 
 void Checkpointer::set_flush_interval(Duration interval) {
@@ -71,7 +71,7 @@ void Checkpointer::set_flush_interval(Duration interval) {
     flush_interval_ = std::max<Duration>(interval, std::chrono::milliseconds(100));
 }
 
-void Checkpointer::note_write() {
+void Checkpointer::on_write() {
     bool sync_now = false;
     {
         const std::lock_guard lock(mutex_);
@@ -82,7 +82,7 @@ void Checkpointer::note_write() {
     }
     if (sync_now) options_.background->after(options_.sync_interval, [this] { sync(); });
     const auto data = options_.data();
-    if (data && data->log().bytes_behind(data->covered()) >= options_.log_bytes_max) start();
+    if (data && data->log().bytes_after(data->covered()) >= options_.log_bytes_max) start();
 }
 
 void Checkpointer::request() {
@@ -94,10 +94,10 @@ void Checkpointer::request() {
 /// REQUIRES: the lock is held.
 void Checkpointer::arm(Duration time) {
     armed_ = true;
-    options_.background->after(time, [this] { look(); });
+    options_.background->after(time, [this] { poll(); });
 }
 
-void Checkpointer::look() {
+void Checkpointer::poll() {
     std::unique_lock lock(mutex_);
     armed_ = false;
     if (!dirty_ || running_) return;
@@ -134,13 +134,13 @@ void Checkpointer::run(bool resting) {
     }
     Status status;
     if (const auto data = options_.data()) {
-        status = or_out_of_memory([&]() -> Status {
-            QD_TRY(with_reserved_room(
+        status = catch_out_of_memory([&]() -> Status {
+            QD_TRY(with_write_reserve(
                 *data, [&] { return make_checkpoint(*data, options_.log_tail_bytes, false); }));
             if (!resting) return {};
             auto& store = data->store();
             if (store.unflushed_bytes() >= kFlushedAtRest) QD_TRY(store.flush());
-            return store.tidy(options_.background->stop_flag());
+            return store.compact_reclaimed(options_.background->stop_flag());
         });
     }
     {
@@ -166,7 +166,7 @@ void Checkpointer::sync() {
     const auto data = options_.data();
     if (!data) return;
     const auto applied = data->applied();
-    auto status = data->store().sync_log();
+    auto status = data->store().sync_wal();
     if (status.ok()) status = data->mark().advance(applied);
     if (!status.ok() && !passes(status.error())) {
         options_.on_error(status.error());

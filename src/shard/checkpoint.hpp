@@ -3,7 +3,7 @@
 // the manifest in the store, then the log is cut. Between any two steps a crash leaves the old
 // checkpoint or the new one, whole. Also makes the log durable once per interval
 // (Durability::kInterval), and writes the store's memory out when the shard rests, so that little
-// is replayed after a crash. How to use: note_write() after each batch, request() for one soon;
+// is replayed after a crash. How to use: on_write() after each batch, request() for one soon;
 // make_checkpoint() makes one now. Thread safety: all methods. Ownership: borrows what Options
 // names; nothing runs after the background stopped. Errors: told to Options::on_error; the disk
 // being full or descriptors being short is tried again.
@@ -26,7 +26,7 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
 class Checkpointer {
   public:
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         std::function<void(const Error&)> on_error;
         /// Called after each checkpoint, and regularly while writes postpone the next one.
@@ -38,13 +38,13 @@ class Checkpointer {
     explicit Checkpointer(Options options) : options_(std::move(options)) {}
 
     void set_flush_interval(Duration interval);
-    void note_write();
+    void on_write();
     /// A checkpoint as soon as the shard has been idle for the flush interval.
     void request();
 
   private:
     void arm(Duration time);
-    void look();
+    void poll();
     void start();
     void run(bool resting);
     void sync();

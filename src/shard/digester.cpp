@@ -34,7 +34,7 @@ void add(StateDigest& digest, model::Point point, std::string& scratch) {
     scratch.clear();
     engine::PutPoints put;
     put.points.push_back(std::move(point));
-    engine::encode_effect(put, scratch);
+    engine::encode_mutation(put, scratch);
     ++digest.points;
     for (std::size_t i = 0; i < digest.sum.size(); ++i)
         digest.sum.at(i) += checksum64(scratch, i + 1);
@@ -51,13 +51,13 @@ class Digester::Job {
     void answer(Result<StateDigest> result) {
         if (auto reply = std::exchange(reply_, {})) reply(std::move(result));
     }
-    void fix(std::shared_ptr<ShardData> now) {
+    void capture_points(std::shared_ptr<ShardData> now) {
         data = std::move(now);
         segment = data->segment();
         points.emplace(segment->live_points());
         digest.applied = data->applied().seq;
     }
-    void let_go() {
+    void release_data() {
         points.reset();
         segment.reset();
         data.reset();
@@ -73,29 +73,29 @@ class Digester::Job {
 };
 
 void Digester::start(Reply<StateDigest> reply) {
-    options_.run_between(at_moment(std::move(reply)));
+    options_.run_between_batches(make_capture_task(std::move(reply)));
 }
 
-Task Digester::at_moment(Reply<StateDigest> reply) {
-    return [this, job = std::make_shared<Job>(std::move(reply))] { fix(job); };
+Task Digester::make_capture_task(Reply<StateDigest> reply) {
+    return [this, job = std::make_shared<Job>(std::move(reply))] { capture_points(job); };
 }
 
-void Digester::fix(const std::shared_ptr<Job>& job) {
+void Digester::capture_points(const std::shared_ptr<Job>& job) {
     auto data = options_.data();
     if (!data) return job->answer(Error{ErrorCode::kUnavailable, "the shard is not open"});
-    const auto fixed = or_out_of_memory([&]() -> Status {
-        job->fix(std::move(data));
+    const auto fixed = catch_out_of_memory([&]() -> Status {
+        job->capture_points(std::move(data));
         return {};
     });
     if (!fixed.ok()) return job->answer(fixed.error());
-    auto posted = options_.background->post([this, job] { walk(*job); });
+    auto posted = options_.background->post([this, job] { compute_digest(*job); });
     if (!posted.ok()) job->answer(std::move(posted).error());
 }
 
 Status Digester::add_all(Job& job) const {
     std::uint64_t asked = 0;
     // A shard that was closed is not held open by this.
-    const auto keep_going = [&]() -> Status {
+    const auto check_cancelled = [&]() -> Status {
         const bool look = ++asked % kPointsPerLook == 0;
         if (options_.background->stopping() || (look && options_.data() != job.data))
             return stopping();
@@ -103,25 +103,25 @@ Status Digester::add_all(Job& job) const {
     };
     std::string scratch;
     auto walked = job.points->for_each([&](OpSeq, model::Point point) -> Status {
-        QD_TRY(keep_going());
+        QD_TRY(check_cancelled());
         add(job.digest, std::move(point), scratch);
         return {};
     });
     if (!walked.ok()) return walked;
-    return options_.verifies_files ? verify_files(*job.data, keep_going) : Status();
+    return options_.verifies_files ? verify_files(*job.data, check_cancelled) : Status();
 }
 
-void Digester::walk(Job& job) {
+void Digester::compute_digest(Job& job) {
     const auto& clock = SystemClock::instance();
     const auto began = clock.now();
     const auto used = processor_time();
-    auto walked = or_out_of_memory([&] { return add_all(job); });
-    job.let_go();
+    auto walked = catch_out_of_memory([&] { return add_all(job); });
+    job.release_data();
     const auto cost = std::max(processor_time() - used, (clock.now() - began) / kWaitingCounts);
     job.digest.took = std::chrono::duration_cast<std::chrono::microseconds>(cost);
     if (walked.ok()) return job.answer(job.digest);
-    if (walked.error().code == ErrorCode::kChecksum && options_.on_damage)
-        options_.on_damage(walked.error());
+    if (walked.error().code == ErrorCode::kChecksum && options_.on_corruption)
+        options_.on_corruption(walked.error());
     job.answer(std::move(walked).error());
 }
 

@@ -6,40 +6,40 @@ namespace qdrantd::shard {
 namespace {
 
 // Identity, writes, epoch, sequence number.
-constexpr store::MarkFile::Layout kLayout{.version = 1, .count = 4, .turn = 1};
+constexpr store::WatermarkFile::Layout kLayout{.version = 1, .count = 4, .counter_index = 1};
 
 }  // namespace
 
-Result<std::unique_ptr<DurableMark>> DurableMark::create(const std::string& path,
+Result<std::unique_ptr<DurableWatermark>> DurableWatermark::create(const std::string& path,
                                                          std::uint64_t identity) {
-    QD_ASSIGN(auto file, store::MarkFile::create(path, kLayout, {identity}));
-    return std::unique_ptr<DurableMark>(new DurableMark(std::move(file)));
+    QD_ASSIGN(auto file, store::WatermarkFile::create(path, kLayout, {identity}));
+    return std::unique_ptr<DurableWatermark>(new DurableWatermark(std::move(file)));
 }
 
-Result<std::unique_ptr<DurableMark>> DurableMark::open(const std::string& path) {
-    QD_ASSIGN(auto file, store::MarkFile::open(path, kLayout));
-    return std::unique_ptr<DurableMark>(new DurableMark(std::move(file)));
+Result<std::unique_ptr<DurableWatermark>> DurableWatermark::open(const std::string& path) {
+    QD_ASSIGN(auto file, store::WatermarkFile::open(path, kLayout));
+    return std::unique_ptr<DurableWatermark>(new DurableWatermark(std::move(file)));
 }
 
-LogPosition DurableMark::position() const {
+LogPosition DurableWatermark::position() const {
     const std::lock_guard lock(mutex_);
-    return marked();
+    return stored_position();
 }
 
-Status DurableMark::advance(LogPosition position) {
+Status DurableWatermark::advance(LogPosition position) {
     const std::lock_guard lock(mutex_);
-    if (position.seq <= marked().seq) return {};
+    if (position.seq <= stored_position().seq) return {};
     return file_->write({identity_, 0, position.epoch.value, position.seq.value});
 }
 
-Status DurableMark::lower(LogPosition position) {
+Status DurableWatermark::lower(LogPosition position) {
     const std::lock_guard lock(mutex_);
-    if (position.seq >= marked().seq) return {};
+    if (position.seq >= stored_position().seq) return {};
     QD_TRY(file_->write({identity_, 0, position.epoch.value, position.seq.value}));
     return file_->persist();
 }
 
-LogPosition DurableMark::marked() const {
+LogPosition DurableWatermark::stored_position() const {
     const auto& numbers = file_->numbers();
     return {Epoch(numbers[2]), OpSeq(numbers[3])};
 }

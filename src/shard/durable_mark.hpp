@@ -5,7 +5,7 @@
 // is made, advance() after each sync and before its answer, persist() at checkpoints. The mark
 // itself reaches the disk when the kernel writes it, so after a power loss it may be old, never too
 // new. Format: docs/formats/shard-store.md. Thread safety: advance() and persist() from any thread.
-// Ownership: owns its file. Errors: those of store::MarkFile.
+// Ownership: owns its file. Errors: those of store::WatermarkFile.
 #pragma once
 
 #include <memory>
@@ -19,11 +19,11 @@
 
 namespace qdrantd::shard {
 
-class DurableMark {
+class DurableWatermark {
   public:
-    static Result<std::unique_ptr<DurableMark>> create(const std::string& path,
+    static Result<std::unique_ptr<DurableWatermark>> create(const std::string& path,
                                                        std::uint64_t identity);
-    static Result<std::unique_ptr<DurableMark>> open(const std::string& path);
+    static Result<std::unique_ptr<DurableWatermark>> open(const std::string& path);
 
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
     [[nodiscard]] LogPosition position() const;
@@ -35,12 +35,12 @@ class DurableMark {
     Status lower(LogPosition position);
 
   private:
-    explicit DurableMark(std::unique_ptr<store::MarkFile> file)
+    explicit DurableWatermark(std::unique_ptr<store::WatermarkFile> file)
         : file_(std::move(file)), identity_(file_->numbers()[0]) {}
     /// REQUIRES: mutex_ is held.
-    [[nodiscard]] LogPosition marked() const;
+    [[nodiscard]] LogPosition stored_position() const;
 
-    const std::unique_ptr<store::MarkFile> file_;
+    const std::unique_ptr<store::WatermarkFile> file_;
     const std::uint64_t identity_;
     mutable std::mutex mutex_;
 };

@@ -30,7 +30,7 @@ class DurableMarkTest : public ::testing::Test {
 
 TEST_F(DurableMarkTest, RemembersTheHighestPosition) {
     {
-        auto mark = DurableMark::create(path_, 77);
+        auto mark = DurableWatermark::create(path_, 77);
         ASSERT_TRUE(mark.ok());
         EXPECT_EQ(mark.value()->position(), LogPosition{});
         for (std::uint64_t seq = 1; seq < 10; ++seq) {
@@ -39,28 +39,28 @@ TEST_F(DurableMarkTest, RemembersTheHighestPosition) {
         ASSERT_TRUE(mark.value()->advance(at(4)).ok());
         ASSERT_TRUE(mark.value()->persist().ok());
     }
-    auto mark = DurableMark::open(path_);
+    auto mark = DurableWatermark::open(path_);
     ASSERT_TRUE(mark.ok());
     EXPECT_EQ(mark.value()->position(), at(9));
     EXPECT_EQ(mark.value()->identity(), 77U);
     ASSERT_TRUE(mark.value()->advance(at(10)).ok());
-    EXPECT_EQ(DurableMark::open(path_).value()->position(), at(10));
+    EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(10));
 }
 
 TEST_F(DurableMarkTest, ATornWriteLeavesTheOneBefore) {
     {
-        auto mark = DurableMark::create(path_, 77);
+        auto mark = DurableWatermark::create(path_, 77);
         ASSERT_TRUE(mark.value()->advance(at(1)).ok());
         ASSERT_TRUE(mark.value()->advance(at(2)).ok());
     }
     rewrite([](std::string& bytes) { bytes[20] ^= 1; });  // the half written last
-    auto mark = DurableMark::open(path_);
+    auto mark = DurableWatermark::open(path_);
     ASSERT_TRUE(mark.ok());
     EXPECT_EQ(mark.value()->position(), at(1));
 }
 
 TEST_F(DurableMarkTest, BytesMatchTheGoldenFile) {
-    auto mark = DurableMark::create(path_, 0x1122334455667788);
+    auto mark = DurableWatermark::create(path_, 0x1122334455667788);
     ASSERT_TRUE(mark.ok());
     for (std::uint64_t seq = 258; seq < 260; ++seq)
         ASSERT_TRUE(mark.value()->advance(at(seq)).ok());
@@ -95,33 +95,33 @@ TEST_F(DurableMarkTest, OpensTheGoldenFile) {
         }
     }
     ASSERT_TRUE(store::write_file_durably(path_, bytes).ok());
-    const auto mark = DurableMark::open(path_);
+    const auto mark = DurableWatermark::open(path_);
     ASSERT_TRUE(mark.ok()) << describe(mark.error());
     EXPECT_EQ(mark.value()->identity(), 0x1122334455667788U);
     EXPECT_EQ(mark.value()->position(), at(259));
 }
 
 TEST_F(DurableMarkTest, IsLoweredBeforeTheLogIsCut) {
-    auto mark = std::move(DurableMark::create(path_, 77)).value();
+    auto mark = std::move(DurableWatermark::create(path_, 77)).value();
     ASSERT_TRUE(mark->advance(at(9)).ok());
     ASSERT_TRUE(mark->lower(at(12)).ok());
     EXPECT_EQ(mark->position(), at(9));
     ASSERT_TRUE(mark->lower(at(5)).ok());
-    EXPECT_EQ(DurableMark::open(path_).value()->position(), at(5));
+    EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(5));
     ASSERT_TRUE(mark->advance(at(6)).ok());
-    EXPECT_EQ(DurableMark::open(path_).value()->position(), at(6));
+    EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(6));
 }
 
 TEST_F(DurableMarkTest, RefusesWhatIsDamagedMissingOrOfAnotherVersion) {
-    EXPECT_EQ(DurableMark::open(path_).error().code, ErrorCode::kNotFound);
-    ASSERT_TRUE(DurableMark::create(path_, 77).ok());
+    EXPECT_EQ(DurableWatermark::open(path_).error().code, ErrorCode::kNotFound);
+    ASSERT_TRUE(DurableWatermark::create(path_, 77).ok());
     rewrite([](std::string& bytes) {
         bytes[5] ^= 1;
         bytes[4096 + 5] ^= 1;
     });
-    EXPECT_EQ(DurableMark::open(path_).error().code, ErrorCode::kChecksum);
+    EXPECT_EQ(DurableWatermark::open(path_).error().code, ErrorCode::kChecksum);
     rewrite([](std::string& bytes) { bytes.resize(3); });
-    EXPECT_EQ(DurableMark::open(path_).error().code, ErrorCode::kChecksum);
+    EXPECT_EQ(DurableWatermark::open(path_).error().code, ErrorCode::kChecksum);
 }
 
 }  // namespace

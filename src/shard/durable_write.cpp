@@ -10,7 +10,7 @@ Status write_durably(ShardData& data, store::WriteBatch& batch, store::Sync sync
                      LogPosition logged) {
     if (fault_point("shard.batch.before")) return Error{ErrorCode::kIo, "fault: before batch"};
     // It may have been made from vectors that were read.
-    QD_TRY(data.segment()->intact());
+    QD_TRY(data.segment()->mapping_status());
     QD_TRY(data.store().write(batch, sync));
     if (fault_point("shard.batch.after")) return Error{ErrorCode::kIo, "fault: after batch"};
     if (sync == store::Sync::kSync) {

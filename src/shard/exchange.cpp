@@ -27,11 +27,11 @@ constexpr const char* kMarkFile = "exchange-mark";
 constexpr std::uint32_t kVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
-std::string in(const std::string& folder, std::string_view name) {
-    return fmt::format("{}/{}", folder, name);
+std::string in(const std::string& directory, std::string_view name) {
+    return fmt::format("{}/{}", directory, name);
 }
 
-Status at_step(std::string_view name) {
+Status fault_point_step(std::string_view name) {
     if (fault_point(name)) return Error{ErrorCode::kIo, fmt::format("fault: {}", name)};
     return {};
 }
@@ -48,18 +48,18 @@ std::string encode(const std::set<std::string>& names) {
 }
 
 Result<std::set<std::string>> decode(std::string_view bytes, const std::string& path) {
-    const Error damaged{ErrorCode::kChecksum, path + ": damaged"};
-    if (bytes.size() < kChecksumBytes) return damaged;
+    const Error corrupt{ErrorCode::kChecksum, path + ": damaged"};
+    if (bytes.size() < kChecksumBytes) return corrupt;
     const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);
     ByteReader checksum(bytes.substr(body.size()));
-    if (checksum64(body) != checksum.u64()) return damaged;
+    if (checksum64(body) != checksum.u64()) return corrupt;
     ByteReader reader(body);
     if (reader.u32() != kVersion) return Error{ErrorCode::kFormat, path + ": another version"};
     std::set<std::string> names;
     const auto count = reader.varint();
     for (std::uint64_t i = 0; i < count && reader.ok(); ++i)
         names.insert(std::string(reader.str()));
-    if (!reader.ok() || !reader.at_end()) return damaged;
+    if (!reader.ok() || !reader.at_end()) return corrupt;
     return names;
 }
 
@@ -69,13 +69,13 @@ class Exchange {
     Exchange(std::string parent, std::string token)
         : parent_(std::move(parent)),
           token_(std::move(token)),
-          folder_(in(parent_, fmt::format("{}{}", kPrefix, token_))) {}
+          directory_(in(parent_, fmt::format("{}{}", kPrefix, token_))) {}
 
-    Status stage(const StagedFolders& staged) {
-        QD_TRY(store::make_folder(folder_));
+    Status stage(const StagedDirectories& staged) {
+        QD_TRY(store::create_directories_durably(directory_));
         for (const auto& [name, from] : staged) {
             QD_TRY(store::write_file_durably(in(from, kMarkFile), token_));
-            QD_TRY(store::rename_durably(from, in(folder_, name)));
+            QD_TRY(store::rename_durably(from, in(directory_, name)));
             names_.insert(name);
         }
         return write_record();
@@ -87,13 +87,13 @@ class Exchange {
             arrived_.push_back(name);
         }
         QD_TRY(sync());
-        return at_step("shard.install.switched");
+        return fault_point_step("shard.install.switched");
     }
 
     /// From here on the new ones count.
     Status commit() const {
         QD_TRY(store::remove_file(record()));
-        return store::sync_folder(folder_);
+        return store::sync_directory(directory_);
     }
 
     Status write_record() const { return store::write_file_durably(record(), encode(names_)); }
@@ -101,10 +101,10 @@ class Exchange {
     /// Puts back what has changed places.
     Status undo() const {
         for (const auto& name : arrived_) {
-            if (store::file_exists(in(folder_, name))) {
-                QD_TRY(store::exchange_names(in(parent_, name), in(folder_, name)));
+            if (store::file_exists(in(directory_, name))) {
+                QD_TRY(store::exchange_paths(in(parent_, name), in(directory_, name)));
             } else {
-                QD_TRY(store::move_name(in(parent_, name), in(folder_, name)));
+                QD_TRY(store::rename_no_replace(in(parent_, name), in(directory_, name)));
             }
         }
         return {};
@@ -115,8 +115,8 @@ class Exchange {
         QD_TRY(sync());
         QD_TRY(commit());
         QD_TRY(quarantine_replaced());
-        QD_TRY(store::remove_tree(folder_));
-        return store::sync_folder(parent_);
+        QD_TRY(store::remove_tree(directory_));
+        return store::sync_directory(parent_);
     }
 
     /// What a start finds to undo: nothing, where it was committed or never begun.
@@ -132,23 +132,23 @@ class Exchange {
         return {};
     }
 
-    [[nodiscard]] const std::string& folder() const { return folder_; }
+    [[nodiscard]] const std::string& directory() const { return directory_; }
 
   private:
-    [[nodiscard]] std::string record() const { return in(folder_, kRecordFile); }
+    [[nodiscard]] std::string record() const { return in(directory_, kRecordFile); }
 
     /// A replaced shard may hold acknowledged writes that exist nowhere else. The directory is
     /// listed because the record of the names is gone after a crash that follows the commit.
     [[nodiscard]] Status quarantine_replaced() const {
         std::vector<std::string> marked;
         std::error_code error;
-        std::filesystem::directory_iterator entries(folder_, error);
+        std::filesystem::directory_iterator entries(directory_, error);
         for (; !error && entries != std::filesystem::directory_iterator();
              entries.increment(error)) {
             const auto path = entries->path().string();
             if (has_unmerged_marker(path)) marked.push_back(path);
         }
-        if (error) return store::file_error(error.value(), "cannot list", folder_);
+        if (error) return store::file_error(error.value(), "cannot list", directory_);
         for (const auto& path : marked)
             QD_TRY(quarantine_shard(parent_, path));
         return {};
@@ -156,8 +156,8 @@ class Exchange {
 
     [[nodiscard]] Status change_places(const std::string& name) const {
         const auto place = in(parent_, name);
-        if (store::file_exists(place)) return store::exchange_names(in(folder_, name), place);
-        return store::move_name(in(folder_, name), place);
+        if (store::file_exists(place)) return store::exchange_paths(in(directory_, name), place);
+        return store::rename_no_replace(in(directory_, name), place);
     }
 
     [[nodiscard]] Result<bool> is_marked(const std::string& place) const {
@@ -168,13 +168,13 @@ class Exchange {
     }
 
     [[nodiscard]] Status sync() const {
-        QD_TRY(store::sync_folder(parent_));
-        return store::sync_folder(folder_);
+        QD_TRY(store::sync_directory(parent_));
+        return store::sync_directory(directory_);
     }
 
     const std::string parent_;
     const std::string token_;
-    const std::string folder_;
+    const std::string directory_;
     std::set<std::string> names_;
     std::vector<std::string> arrived_;  // of these, where the new one is in place
 };
@@ -182,7 +182,7 @@ class Exchange {
 void log_left(const Exchange& exchange, const Status& status) {
     // The next start goes on with it.
     if (!status.ok()) {
-        log_warn("shard", "exchange_left", "folder={} error={:?}", exchange.folder(),
+        log_warn("shard", "exchange_left", "folder={} error={:?}", exchange.directory(),
                  describe(status.error()));
     }
 }
@@ -196,16 +196,16 @@ ExchangeOutcome taken_back(const Exchange& exchange, const Error& why, bool reco
         log_left(exchange, exchange.clean_up());
         return {why, false};
     }
-    log_error("shard", "exchange_in_doubt", "folder={} error={:?}", exchange.folder(),
+    log_error("shard", "exchange_in_doubt", "folder={} error={:?}", exchange.directory(),
               describe(undone.error()));
     return {why, true};
 }
 
 }  // namespace
 
-ExchangeOutcome exchange_folders(const std::string& parent, const StagedFolders& staged,
+ExchangeOutcome exchange_directories(const std::string& parent, const StagedDirectories& staged,
                                  const std::function<Status()>& agree) {
-    if (const auto begun = at_step("shard.install.begin"); !begun.ok()) return {begun, false};
+    if (const auto begun = fault_point_step("shard.install.begin"); !begun.ok()) return {begun, false};
     Exchange exchange(parent, fmt::format("{:016x}", Random::entropy()));
     const auto ready = exchange.stage(staged);
     auto status = ready.ok() ? exchange.switch_all() : ready;
@@ -230,7 +230,7 @@ Status undo_exchanges(const std::string& parent) {
         Exchange exchange(parent, token);
         QD_TRY(exchange.find());
         QD_TRY(exchange.undo());
-        log_warn("shard", "exchange_ended", "folder={}", exchange.folder());
+        log_warn("shard", "exchange_ended", "folder={}", exchange.directory());
         QD_TRY(exchange.clean_up());
     }
     return {};

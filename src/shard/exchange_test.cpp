@@ -45,16 +45,16 @@ class ExchangeTest : public ::testing::Test {
     ExchangeTest() { fs::create_directories(root_); }
     ~ExchangeTest() override { fs::remove_all(root_); }
 
-    static void make(const std::string& folder, const std::string& content) {
-        fs::create_directories(folder);
-        std::ofstream(folder + "/content") << content;
+    static void make(const std::string& directory, const std::string& content) {
+        fs::create_directories(directory);
+        std::ofstream(directory + "/content") << content;
     }
     /// Two places are taken, one is empty; all three are to be new.
-    StagedFolders begin() const {
+    StagedDirectories begin() const {
         fs::remove_all(root_);
         make(parent_ + "/0", "old 0");
         make(parent_ + "/2", "old 2");
-        StagedFolders staged;
+        StagedDirectories staged;
         for (const auto* name : {"0", "1", "2"}) {
             staged[name] = root_ + "/staged/" + name;
             make(staged[name], std::string("new ") + name);
@@ -84,7 +84,7 @@ class ExchangeTest : public ::testing::Test {
 };
 
 TEST_F(ExchangeTest, BringsAllAndLeavesNothing) {
-    const auto outcome = exchange_folders(parent_, begin());
+    const auto outcome = exchange_directories(parent_, begin());
     ASSERT_TRUE(outcome.status.ok()) << describe(outcome.status.error());
     EXPECT_EQ(state(), kNew);
     EXPECT_EQ(entries(), 3U);
@@ -101,10 +101,10 @@ TEST_F(ExchangeTest, AFailedStepLeavesAllOldOnesInPlace) {
         ExchangeOutcome outcome;
         {
             const FailingSteps failing(step, 1);
-            outcome = exchange_folders(parent_, staged);
+            outcome = exchange_directories(parent_, staged);
             if (!failing.reached()) break;
         }
-        EXPECT_FALSE(outcome.in_doubt);
+        EXPECT_FALSE(outcome.rollback_failed);
         if (!outcome.status.ok()) ++refused;
         EXPECT_EQ(state(), outcome.status.ok() ? kNew : kOld);
         ASSERT_TRUE(undo_exchanges(parent_).ok());
@@ -122,16 +122,16 @@ TEST_F(ExchangeTest, ADiskThatFailsTwiceIsInDoubtUntilTheNextStart) {
         ExchangeOutcome outcome;
         {
             const FailingSteps failing(step, 2);
-            outcome = exchange_folders(parent_, staged);
+            outcome = exchange_directories(parent_, staged);
             if (!failing.reached()) break;
         }
-        if (!outcome.in_doubt) {
+        if (!outcome.rollback_failed) {
             EXPECT_EQ(state(), outcome.status.ok() ? kNew : kOld);
         }
-        doubts += outcome.in_doubt ? 1 : 0;
+        doubts += outcome.rollback_failed ? 1 : 0;
         ASSERT_TRUE(undo_exchanges(parent_).ok());
         const auto found = state();
-        EXPECT_TRUE(found == kOld || (outcome.in_doubt && found == kNew) ||
+        EXPECT_TRUE(found == kOld || (outcome.rollback_failed && found == kNew) ||
                     (outcome.status.ok() && found == kNew))
             << found;
     }
@@ -146,7 +146,7 @@ TEST_F(ExchangeTest, ACrashAnywhereEndsWithAllOldOrAllNew) {
         bool done = false;
         {
             const FailingSteps crash(step, kAll);
-            done = exchange_folders(parent_, staged).status.ok();
+            done = exchange_directories(parent_, staged).status.ok();
             reached = crash.reached();
         }
         // And crashes on the way back, too.
@@ -175,7 +175,7 @@ TEST_F(ExchangeTest, ADamagedRecordRefusesTheStart) {
         ASSERT_LT(step, 100U);
         const auto again = begin();
         const FailingSteps crash(step, kAll);
-        ignore_result(exchange_folders(parent_, again).status, "the crash is what is wanted");
+        ignore_result(exchange_directories(parent_, again).status, "the crash is what is wanted");
         for (const auto& entry : fs::recursive_directory_iterator(parent_)) {
             if (entry.path().filename() == "record") record = entry.path().string();
         }

@@ -12,7 +12,7 @@ constexpr Duration kRetryPause = std::chrono::milliseconds(100);
 
 }  // namespace
 
-void FieldIndexes::opened(const Fields& fields) {
+void FieldIndexBuilder::opened(const Fields& fields) {
     std::unique_lock lock(mutex_);
     built_.clear();
     for (const auto& [path, schema] : fields)
@@ -20,20 +20,20 @@ void FieldIndexes::opened(const Fields& fields) {
     work_if_needed(std::move(lock));
 }
 
-void FieldIndexes::want(Fields fields) {
+void FieldIndexBuilder::set_desired(Fields fields) {
     std::unique_lock lock(mutex_);
     wanted_ = std::move(fields);
     work_if_needed(std::move(lock));
 }
 
-void FieldIndexes::work_if_needed(std::unique_lock<std::mutex> lock) {
+void FieldIndexBuilder::work_if_needed(std::unique_lock<std::mutex> lock) {
     if (stopped_ || working_ || (waiting_.empty() && !next_step())) return;
     working_ = true;
     lock.unlock();
     start_worker();
 }
 
-void FieldIndexes::when_built(const model::JsonPath& path, const model::FieldSchema& schema,
+void FieldIndexBuilder::when_built(const model::JsonPath& path, const model::FieldSchema& schema,
                               Reply<OpSeq> reply) {
     std::unique_lock lock(mutex_);
     if (stopped_) {
@@ -47,7 +47,7 @@ void FieldIndexes::when_built(const model::JsonPath& path, const model::FieldSch
     work_if_needed(std::move(lock));
 }
 
-std::map<model::JsonPath, std::string> FieldIndexes::failures() const {
+std::map<model::JsonPath, std::string> FieldIndexBuilder::failures() const {
     const std::lock_guard lock(mutex_);
     std::map<model::JsonPath, std::string> reasons;
     for (const auto& [path, built] : built_) {
@@ -56,12 +56,12 @@ std::map<model::JsonPath, std::string> FieldIndexes::failures() const {
     return reasons;
 }
 
-bool FieldIndexes::idle() const {
+bool FieldIndexBuilder::idle() const {
     const std::lock_guard lock(mutex_);
     return !working_ && waiting_.empty();
 }
 
-void FieldIndexes::stop() {
+void FieldIndexBuilder::stop() {
     std::vector<Waiting> waiting;
     {
         const std::lock_guard lock(mutex_);
@@ -72,21 +72,21 @@ void FieldIndexes::stop() {
         one.reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
 }
 
-void FieldIndexes::start_worker() {
+void FieldIndexBuilder::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
     // after() tries until there is room.
     options_.background->after(kRetryPause, [this] { work(); });
 }
 
-void FieldIndexes::work() {
+void FieldIndexBuilder::work() {
     auto data = options_.data();
     std::optional<Step> step;
-    Answers answers;
+    Responses answers;
     {
         const std::lock_guard lock(mutex_);
         if (data) {
             applied_ = data->applied().seq;
-            answers = take_settled();
+            answers = take_completed();
             step = next_step();
         } else {
             // opened() goes on when the shard recovers.
@@ -98,10 +98,10 @@ void FieldIndexes::work() {
         }
         if (!step) working_ = false;
     }
-    give(std::move(answers));
+    send_responses(std::move(answers));
     if (!step) return;
 
-    const auto done = or_out_of_memory([&] { return build(*data, *step); });
+    const auto done = catch_out_of_memory([&] { return build(*data, *step); });
     {
         const std::lock_guard lock(mutex_);
         if (!step->schema) {
@@ -119,7 +119,7 @@ void FieldIndexes::work() {
     start_worker();
 }
 
-std::optional<FieldIndexes::Step> FieldIndexes::next_step() const {
+std::optional<FieldIndexBuilder::Step> FieldIndexBuilder::next_step() const {
     for (const auto& [path, built] : built_) {
         if (!wanted(path, built.schema)) return Step{path, std::nullopt};
     }
@@ -129,12 +129,12 @@ std::optional<FieldIndexes::Step> FieldIndexes::next_step() const {
     return std::nullopt;
 }
 
-bool FieldIndexes::wanted(const model::JsonPath& path, const model::FieldSchema& schema) const {
+bool FieldIndexBuilder::wanted(const model::JsonPath& path, const model::FieldSchema& schema) const {
     const auto found = wanted_.find(path);
     return found != wanted_.end() && found->second == schema;
 }
 
-Status FieldIndexes::build(ShardData& data, const Step& step) {
+Status FieldIndexBuilder::build(ShardData& data, const Step& step) {
     const auto cancelled = [this, &step] {
         if (options_.background->stopping()) return true;
         const std::lock_guard lock(mutex_);
@@ -153,8 +153,8 @@ Status FieldIndexes::build(ShardData& data, const Step& step) {
     return {};
 }
 
-FieldIndexes::Answers FieldIndexes::take_settled() {
-    Answers answers;
+FieldIndexBuilder::Responses FieldIndexBuilder::take_completed() {
+    Responses answers;
     std::erase_if(waiting_, [&](Waiting& one) {
         Result<OpSeq> answer = applied_;
         if (wanted(one.path, one.schema)) {
@@ -168,7 +168,7 @@ FieldIndexes::Answers FieldIndexes::take_settled() {
     return answers;
 }
 
-void FieldIndexes::give(Answers answers) {
+void FieldIndexBuilder::send_responses(Responses answers) {
     for (auto& [reply, answer] : answers)
         reply(std::move(answer));
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps the payload indexes of a shard's segment as they are wanted: drops what is not, builds what
-// is missing on the background pool, one at a time. A later want() supersedes an earlier one, so
+// is missing on the background pool, one at a time. A later set_desired() supersedes an earlier one, so
 // the order of changes is that of the calls, and a building that nobody wants any more ends soon.
 // How to use: make with what is wanted at first, opened() with what the segment was opened with,
-// want() for each change, stop() once the background has stopped. Thread safety: all methods.
+// set_desired() for each change, stop() once the background has stopped. Thread safety: all methods.
 // Ownership: borrows what Options names. Errors: a failed building is remembered and not tried
 // again until somebody waits for it.
 #pragma once
@@ -23,19 +23,19 @@
 
 namespace qdrantd::shard {
 
-class FieldIndexes {
+class FieldIndexBuilder {
   public:
     using Fields = std::map<model::JsonPath, model::FieldSchema>;
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
     };
-    FieldIndexes(Options options, Fields wanted)
+    FieldIndexBuilder(Options options, Fields wanted)
         : options_(std::move(options)), wanted_(std::move(wanted)) {}
 
     /// The shard has data again, with all of `fields` indexed.
     void opened(const Fields& fields);
-    void want(Fields fields);
+    void set_desired(Fields fields);
     /// Replies once `path` is indexed as `schema`, or is not wanted so any more; with the error of
     /// its building. A building that failed before is tried again.
     void when_built(const model::JsonPath& path, const model::FieldSchema& schema,
@@ -62,7 +62,7 @@ class FieldIndexes {
         model::JsonPath path;
         std::optional<model::FieldSchema> schema;
     };
-    using Answers = std::vector<std::pair<Reply<OpSeq>, Result<OpSeq>>>;
+    using Responses = std::vector<std::pair<Reply<OpSeq>, Result<OpSeq>>>;
 
     /// Starts the worker where there is work and nobody at it. Takes the held lock.
     void work_if_needed(std::unique_lock<std::mutex> lock);
@@ -71,8 +71,8 @@ class FieldIndexes {
     [[nodiscard]] std::optional<Step> next_step() const;
     [[nodiscard]] bool wanted(const model::JsonPath& path, const model::FieldSchema& schema) const;
     Status build(ShardData& data, const Step& step);
-    Answers take_settled();
-    static void give(Answers answers);
+    Responses take_completed();
+    static void send_responses(Responses answers);
 
     const Options options_;
     mutable std::mutex mutex_;

@@ -74,7 +74,7 @@ IndexLoader::~IndexLoader() = default;
 
 bool IndexLoader::loading() const {
     const auto data = options_.data();
-    return data && !data->segment()->payload_loading().is_done();
+    return data && !data->segment()->payload_index_load().is_done();
 }
 
 void IndexLoader::opened() {
@@ -89,7 +89,7 @@ void IndexLoader::when_loaded(Deadline deadline, Reply<void> reply) {
     if (!loading()) waiting_->tell({});
 }
 
-void IndexLoader::refuse(const Error& reason) { waiting_->tell(reason); }
+void IndexLoader::reject(const Error& reason) { waiting_->tell(reason); }
 
 void IndexLoader::end() { waiting_->tell(ending(), true); }
 
@@ -105,7 +105,7 @@ void IndexLoader::work() {
     const auto data = options_.data();
     if (!data) return;
     const auto segment = data->segment();
-    const auto more = segment->payload_loading().load_some();
+    const auto more = segment->payload_index_load().load_some();
     if (!more.ok()) {
         // Another thread may have told, and the shard been opened anew.
         if (data == options_.data()) options_.on_error(more.error());
@@ -113,7 +113,7 @@ void IndexLoader::work() {
     }
     if (*more) return start_worker();
     // A writer may be at the rest.
-    if (!segment->payload_loading().is_done())
+    if (!segment->payload_index_load().is_done())
         return options_.background->after(kLoaderPause, [this] { work(); });
     waiting_->tell({});
     options_.on_done();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Has the payload indexes of a shard's segment loaded once it is open, by several threads, and
 // keeps those who ask for one that is not there yet. How to use: opened() when the shard has data
-// again, when_loaded() to wait, refuse() when it has none any more, end() before its users are
+// again, when_loaded() to wait, reject() when it has none any more, end() before its users are
 // waited for. Thread safety: all methods. Ownership: borrows what Options names; nothing runs after
 // the background stopped. Errors: on_error gets those of reading; the shard is to be opened anew.
 #pragma once
@@ -20,7 +20,7 @@ namespace qdrantd::shard {
 class IndexLoader {
   public:
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         std::function<void(const Error&)> on_error;
         std::function<void()> on_done;
@@ -34,7 +34,7 @@ class IndexLoader {
     /// come on any thread.
     void when_loaded(Deadline deadline, Reply<void> reply);
     /// Tells those who wait why the shard is not open.
-    void refuse(const Error& reason);
+    void reject(const Error& reason);
     /// The same, and whoever comes later: it stops.
     void end();
 

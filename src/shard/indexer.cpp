@@ -32,7 +32,7 @@ void Indexer::wake() {
         woken_ = true;
         if (workers_ > 0) return;
         ++workers_;
-        linked_ = false;
+        indexed_any_ = false;
         started_ = options_.log->now();
     }
     start_worker();
@@ -49,12 +49,12 @@ void Indexer::work() {
     bool again = false;
     bool done = false;
     bool began = false;
-    std::string folder;
+    std::string directory;
     std::size_t left = 0;
     bool linked = false;
     std::size_t workers_max = 1;
     std::optional<std::int64_t> ended_since;
-    engine::LinkingState state;
+    engine::IndexingProgress state;
     {
         const std::lock_guard lock(mutex_);
         woken_ = false;
@@ -64,17 +64,17 @@ void Indexer::work() {
         const auto segment = data->segment();
         linked = segment->index_some(0) > 0;
         left = segment->index_some(kSlice);
-        if (left == 0) state = segment->linking();
+        if (left == 0) state = segment->indexing_progress();
         if (left > kManyLeft) workers_max = workers_of(data->schema().config);
-        folder = data->folder();
+        directory = data->directory();
     }
-    options_.on_linked();
+    options_.on_indexed();
     {
         const std::lock_guard lock(mutex_);
-        linked_ = linked_ || linked;
+        indexed_any_ = indexed_any_ || linked;
         if (left > 0) {
-            began = !linking_;
-            linking_ = true;
+            began = !indexing_;
+            indexing_ = true;
             again = true;
             if (left > kManyLeft && workers_ < workers_max) {
                 ++workers_;
@@ -84,14 +84,14 @@ void Indexer::work() {
             again = true;
         } else {
             --workers_;
-            done = workers_ == 0 && linking_;
-            if (done) linking_ = false;
+            done = workers_ == 0 && indexing_;
+            if (done) indexing_ = false;
             // A shard that failed meanwhile tells nothing of its points.
-            if (workers_ == 0 && linked_ && !folder.empty()) ended_since = started_;
+            if (workers_ == 0 && indexed_any_ && !directory.empty()) ended_since = started_;
         }
     }
     if (began || done) {
-        log_debug("shard", "step", "folder={} name=shard.link.{}", folder, done ? "end" : "begin");
+        log_debug("shard", "step", "folder={} name=shard.link.{}", directory, done ? "end" : "begin");
     }
     if (ended_since)
         options_.log->add(model::Optimization::Kind::kIndexing, *ended_since, {}, state);
@@ -102,7 +102,7 @@ void Indexer::work() {
 
 bool Indexer::optimizing() const {
     const std::lock_guard lock(mutex_);
-    return linking_;
+    return indexing_;
 }
 
 bool Indexer::idle() const {

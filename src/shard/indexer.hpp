@@ -17,11 +17,11 @@ namespace qdrantd::shard {
 class Indexer {
   public:
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         std::function<void()> on_done;                     // graphs grew and are complete
         OptimizationLog* log = nullptr;                    // told of what was linked
-        std::function<void()> on_linked = {};              // some more; never null
+        std::function<void()> on_indexed = {};              // some more; never null
     };
     explicit Indexer(Options options) : options_(std::move(options)) {}
 
@@ -38,9 +38,9 @@ class Indexer {
     mutable std::mutex mutex_;
     std::size_t workers_ = 0;
     bool woken_ = false;
-    bool linking_ = false;  // something was left after the last slice
+    bool indexing_ = false;  // something was left after the last slice
     // Since the first worker came:
-    bool linked_ = false;
+    bool indexed_any_ = false;
     std::int64_t started_ = 0;
 };
 

@@ -14,11 +14,11 @@ class LateDamageTest : public ::testing::Test {
   protected:
     static constexpr std::uint32_t kDimension = 65536;
 
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
-    void TearDown() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
+    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
+    void TearDown() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
 
     std::unique_ptr<Shard> open() {
-        auto options = home_.options(folder_);
+        auto options = home_.options(directory_);
         auto& params = options.config.params.vectors.by_name[""];
         params.size = kDimension;
         params.on_disk = true;
@@ -38,15 +38,15 @@ class LateDamageTest : public ::testing::Test {
     }
     /// Twice is as if nothing had been.
     void flip() const {
-        std::fstream file(folder_ + "/segments/1/vec-0-0",
+        std::fstream file(directory_ + "/segments/1/vec-0-0",
                           std::ios::in | std::ios::out | std::ios::binary);
         const auto byte = static_cast<char>(file.get() ^ 1);
         file.seekp(0);
         file.put(byte);
     }
 
-    const std::string folder_ = ::testing::TempDir() + "/late_damage_test";
-    ShardHome home_;
+    const std::string directory_ = ::testing::TempDir() + "/late_damage_test";
+    ShardTestEnv home_;
 };
 
 TEST_F(LateDamageTest, FailsTheShardSoonAndTheNextOpeningAtOnce) {
@@ -63,7 +63,7 @@ TEST_F(LateDamageTest, FailsTheShardSoonAndTheNextOpeningAtOnce) {
         EXPECT_NE(open()->info().failure.find("vec-0-0 is damaged"), std::string::npos);
     flip();
     EXPECT_EQ(open()->info().failure, "");
-    EXPECT_FALSE(store::file_exists(folder_ + "/" + std::string(kDoubtedFile)));
+    EXPECT_FALSE(store::file_exists(directory_ + "/" + std::string(kNeedsVerificationFile)));
 }
 
 }  // namespace

@@ -15,23 +15,23 @@ namespace {
 
 class ShardLifeCycleTest : public ::testing::Test {
   protected:
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
+    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
     void TearDown() override {
         install_fault_handler(nullptr);
-        ASSERT_TRUE(store::remove_tree(folder_).ok());
+        ASSERT_TRUE(store::remove_tree(directory_).ok());
     }
 
-    std::unique_ptr<Shard> open() { return Shard::open(home_.options(folder_)).value(); }
+    std::unique_ptr<Shard> open() { return Shard::open(home_.options(directory_)).value(); }
     std::shared_ptr<ShardData> open_data() {
         ShardData::Options options;
-        options.folder = folder_;
+        options.directory = directory_;
         options.shared = &home_.shared;
         options.schema.config = test_config();
         return ShardData::open(std::move(options)).value();
     }
 
-    const std::string folder_ = ::testing::TempDir() + "/shard_life_cycle_test";
-    ShardHome home_;
+    const std::string directory_ = ::testing::TempDir() + "/shard_life_cycle_test";
+    ShardTestEnv home_;
 };
 
 TEST_F(ShardLifeCycleTest, AShardThatFailsWhileItOpensIsReopened) {
@@ -48,18 +48,18 @@ TEST_F(ShardLifeCycleTest, EveryFileThatAnOpeningNeedsIsMissedOnceItIsGone) {
     ASSERT_TRUE(apply(*open(), upsert({test_point(1, 1)})).ok());
     const auto data = open_data();
     ASSERT_TRUE(data->store().flush().ok());
-    std::vector<std::filesystem::path> needed{folder_,
-                                              folder_ + "/store",
-                                              folder_ + "/segments",
-                                              folder_ + "/store/CURRENT",
-                                              folder_ + "/durable-mark",
-                                              folder_ + "/segments/1/vec-0-0"};
+    std::vector<std::filesystem::path> needed{directory_,
+                                              directory_ + "/store",
+                                              directory_ + "/segments",
+                                              directory_ + "/store/CURRENT",
+                                              directory_ + "/durable-mark",
+                                              directory_ + "/segments/1/vec-0-0"};
     const auto fixed = needed.size();
-    for (const auto& entry : std::filesystem::directory_iterator(folder_ + "/store")) {
+    for (const auto& entry : std::filesystem::directory_iterator(directory_ + "/store")) {
         if (entry.path().extension() == ".sst") needed.push_back(entry.path());
     }
     ASSERT_GT(needed.size(), fixed);
-    const auto aside = folder_ + ".aside";
+    const auto aside = directory_ + ".aside";
     for (const auto& path : needed) {
         EXPECT_EQ(data->find_missing_file(), std::nullopt);
         std::filesystem::rename(path, aside);
@@ -71,8 +71,8 @@ TEST_F(ShardLifeCycleTest, EveryFileThatAnOpeningNeedsIsMissedOnceItIsGone) {
 TEST_F(ShardLifeCycleTest, TheOnlyReplicaServesReadsButRejectsWritesWithoutItsFiles) {
     const auto shard = open();
     ASSERT_TRUE(apply(*shard, upsert({test_point(1, 1)})).ok());
-    ASSERT_TRUE(store::remove_tree(folder_ + "/store").ok());
-    EXPECT_FALSE(shard->may_rest());
+    ASSERT_TRUE(store::remove_tree(directory_ + "/store").ok());
+    EXPECT_FALSE(shard->can_close_idle());
     ASSERT_TRUE(wait_until([&] { return shard->fault().has_value(); }));
     EXPECT_NE(shard->info().failure.find("store/CURRENT"), std::string::npos);
     EXPECT_FALSE(apply(*shard, upsert({test_point(2, 1)})).ok());
@@ -87,9 +87,9 @@ TEST(UpdateQueueFairness, ALaneThatAlwaysHasTasksYieldsItsThread) {
     // Like a follower under load, which finds new messages after each turn.
     std::function<void()> turn = [&] {
         if (++done == kTasks) return;
-        EXPECT_TRUE(queue.run_between(turn).ok());
+        EXPECT_TRUE(queue.run_between_batches(turn).ok());
     };
-    ASSERT_TRUE(queue.run_between(turn).ok());
+    ASSERT_TRUE(queue.run_between_batches(turn).ok());
     int done_before_other_shard = 0;
     EXPECT_TRUE(executor.post([&] { done_before_other_shard = done; }).ok());
     executor.run_all();

@@ -23,7 +23,7 @@ std::uint64_t record_checksum(std::uint64_t identity, OpSeq seq, std::string_vie
 
 replication::Entry entry_of(LogRecord record) {
     return {record.position, record.id,
-            std::make_shared<const std::string>(std::move(record.effect)), record.time};
+            std::make_shared<const std::string>(std::move(record.mutation)), record.time};
 }
 
 std::string log_key(OpSeq seq) {
@@ -42,10 +42,10 @@ Result<OpSeq> seq_of_log_key(std::string_view key) {
 }
 
 void encode_log_record(std::uint64_t identity, LogPosition position, OperationId id,
-                       std::string_view effect, std::string& out, WriteTime time) {
+                       std::string_view mutation, std::string& out, WriteTime time) {
     const bool timed = time != WriteTime();
     out.clear();
-    out.reserve(kHeaderBytes + effect.size());
+    out.reserve(kHeaderBytes + mutation.size());
     ByteWriter writer(out);
     writer.u8(timed ? kTimedLogRecordVersion : kLogRecordVersion);
     writer.u64(0);
@@ -53,7 +53,7 @@ void encode_log_record(std::uint64_t identity, LogPosition position, OperationId
     writer.u64(id.origin);
     writer.u64(id.counter);
     if (timed) writer.u64(time.value);
-    writer.raw(effect.data(), effect.size());
+    writer.raw(mutation.data(), mutation.size());
     const auto checksum = record_checksum(identity, position.seq, out);
     std::memcpy(out.data() + kChecksumAt, &checksum, sizeof checksum);
 }
@@ -81,14 +81,14 @@ Result<LogRecordView> view_log_record(std::uint64_t identity, std::string_view k
             ErrorCode::kChecksum,
             fmt::format("operation log: record {} does not match its checksum", seq.value)};
     }
-    record.effect = reader.take(reader.left());
+    record.mutation = reader.take(reader.left());
     return record;
 }
 
 Result<LogRecord> decode_log_record(std::uint64_t identity, std::string_view key,
                                     std::string_view value) {
     QD_ASSIGN(const auto record, view_log_record(identity, key, value));
-    return LogRecord{record.position, record.id, std::string(record.effect), record.time};
+    return LogRecord{record.position, record.id, std::string(record.mutation), record.time};
 }
 
 }  // namespace qdrantd::shard

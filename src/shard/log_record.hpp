@@ -21,7 +21,7 @@ using WriteTime = replication::WriteTime;
 struct LogRecord {
     LogPosition position;
     OperationId id;
-    std::string effect;  // encoded by engine::encode_effect
+    std::string mutation;  // encoded by engine::encode_mutation
     WriteTime time = {};
 };
 
@@ -29,7 +29,7 @@ struct LogRecord {
 struct LogRecordView {
     LogPosition position;
     OperationId id;
-    std::string_view effect;
+    std::string_view mutation;
     WriteTime time = {};
 };
 
@@ -41,7 +41,7 @@ std::string log_key(OpSeq seq);
 Result<OpSeq> seq_of_log_key(std::string_view key);
 /// Replaces `out` with the value of a record.
 void encode_log_record(std::uint64_t identity, LogPosition position, OperationId id,
-                       std::string_view effect, std::string& out, WriteTime time = {});
+                       std::string_view mutation, std::string& out, WriteTime time = {});
 Result<LogRecordView> view_log_record(std::uint64_t identity, std::string_view key,
                                       std::string_view value);
 Result<LogRecord> decode_log_record(std::uint64_t identity, std::string_view key,

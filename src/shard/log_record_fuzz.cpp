@@ -30,7 +30,7 @@ QD_FUZZ_TARGET(log_record_fuzz) {
     std::string record;
     encode_log_record(kIdentity, {Epoch(2), OpSeq(3)}, {4, 5}, input, record);
     const auto view = view_log_record(kIdentity, key, record);
-    QD_HOLDS(view.ok() && view->effect == input);
+    QD_HOLDS(view.ok() && view->mutation == input);
     QD_HOLDS(!view_log_record(kIdentity + 1, key, record).ok());
 
     const auto row = seal_row(input);

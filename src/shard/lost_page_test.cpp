@@ -12,11 +12,11 @@ namespace {
 
 class LostPageTest : public ::testing::Test {
   protected:
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
-    void TearDown() override { ASSERT_TRUE(store::remove_tree(folder_).ok()); }
+    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
+    void TearDown() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
 
     std::unique_ptr<Shard> open(const std::string& name) {
-        auto options = home_.options(folder_ + "/" + name);
+        auto options = home_.options(directory_ + "/" + name);
         options.config.params.vectors.by_name[""].on_disk = true;
         auto opened = Shard::open(std::move(options));
         EXPECT_TRUE(opened.ok()) << describe(opened.error());
@@ -25,14 +25,14 @@ class LostPageTest : public ::testing::Test {
     }
     void cut_vectors(const std::string& name) const {
         for (const auto& entry :
-             std::filesystem::recursive_directory_iterator(folder_ + "/" + name + "/segments")) {
+             std::filesystem::recursive_directory_iterator(directory_ + "/" + name + "/segments")) {
             if (entry.path().filename().string().starts_with("vec-"))
                 std::filesystem::resize_file(entry.path(), 0);
         }
     }
 
-    const std::string folder_ = ::testing::TempDir() + "/lost_page_test";
-    ShardHome home_;
+    const std::string directory_ = ::testing::TempDir() + "/lost_page_test";
+    ShardTestEnv home_;
 };
 
 TEST_F(LostPageTest, TheShardFailsAndIsOpenedAnewWhileOthersServe) {

@@ -35,18 +35,18 @@ Result<std::set<ShardId>> decode(std::string_view bytes, const std::string& name
         return Error{ErrorCode::kFormat, fmt::format("{}: has version {}, this build reads {}",
                                                      path, version, kVersion)};
     }
-    const Error damaged{ErrorCode::kChecksum, fmt::format("{}: damaged", path)};
-    if (bytes.size() < kChecksumBytes) return damaged;
+    const Error corrupt{ErrorCode::kChecksum, fmt::format("{}: damaged", path)};
+    if (bytes.size() < kChecksumBytes) return corrupt;
     ByteReader checksum(bytes.substr(bytes.size() - kChecksumBytes));
     if (checksum64(bytes.substr(0, bytes.size() - kChecksumBytes)) != checksum.u64()) {
-        return damaged;
+        return corrupt;
     }
     const auto found = reader.str();
     std::set<ShardId> ids;
     const auto count = reader.varint();
     for (std::uint64_t i = 0; i < count && reader.ok(); ++i)
         ids.insert(ShardId(reader.u32()));
-    if (!reader.ok() || reader.left() != kChecksumBytes) return damaged;
+    if (!reader.ok() || reader.left() != kChecksumBytes) return corrupt;
     if (found != name) {
         return Error{ErrorCode::kChecksum,
                      fmt::format("{}: belongs to the folder `{}`", path, found)};
@@ -54,25 +54,25 @@ Result<std::set<ShardId>> decode(std::string_view bytes, const std::string& name
     return ids;
 }
 
-std::string without_slash(std::string folder) {
-    while (folder.size() > 1 && folder.back() == '/')
-        folder.pop_back();
-    return folder;
+std::string without_slash(std::string directory) {
+    while (directory.size() > 1 && directory.back() == '/')
+        directory.pop_back();
+    return directory;
 }
 
 }  // namespace
 
-MadeShards::MadeShards(const std::string& collection_folder)
+ShardRegistry::ShardRegistry(const std::string& collection_folder)
     : path_(path_of(collection_folder)),
       name_(std::filesystem::path(without_slash(collection_folder)).filename().string()) {}
 
-std::string MadeShards::path_of(const std::string& collection_folder) {
+std::string ShardRegistry::path_of(const std::string& collection_folder) {
     return without_slash(collection_folder) + kExtension;
 }
 
-std::string MadeShards::place_of(ShardId id) const { return fmt::format("{}/{}", name_, id.value); }
+std::string ShardRegistry::place_of(ShardId id) const { return fmt::format("{}/{}", name_, id.value); }
 
-Status MadeShards::load() {
+Status ShardRegistry::load() {
     if (ids_) return {};
     const auto bytes = store::read_file(path_);
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
@@ -89,12 +89,12 @@ Status MadeShards::load() {
     return {};
 }
 
-void MadeShards::assume(std::set<ShardId> ids) {
+void ShardRegistry::assume(std::set<ShardId> ids) {
     const std::lock_guard lock(mutex_);
     assumed_ = std::move(ids);
 }
 
-Status MadeShards::save(std::set<ShardId> ids) {
+Status ShardRegistry::save(std::set<ShardId> ids) {
     // What an error leaves behind is read again.
     ids_.reset();
     QD_TRY(store::write_file_durably(path_, encode(name_, ids)));
@@ -102,12 +102,12 @@ Status MadeShards::save(std::set<ShardId> ids) {
     return {};
 }
 
-void MadeShards::keep_closed(ShardId id) {
+void ShardRegistry::block_opening(ShardId id) {
     const std::lock_guard lock(mutex_);
     closed_.insert(id);
 }
 
-Status MadeShards::may_open(ShardId id) const {
+Status ShardRegistry::may_open(ShardId id) const {
     if (!closed_.contains(id)) return {};
     return Error{ErrorCode::kIo,
                  fmt::format("shard {} stays closed until the next start: the disk failed while "
@@ -115,14 +115,14 @@ Status MadeShards::may_open(ShardId id) const {
                              id.value)};
 }
 
-Result<bool> MadeShards::contains(ShardId id) {
+Result<bool> ShardRegistry::contains(ShardId id) {
     const std::lock_guard lock(mutex_);
     QD_TRY(may_open(id));
     QD_TRY(load());
     return ids_->contains(id);
 }
 
-Status MadeShards::add(ShardId id) {
+Status ShardRegistry::add(ShardId id) {
     const std::lock_guard lock(mutex_);
     QD_TRY(may_open(id));
     QD_TRY(load());
@@ -131,7 +131,7 @@ Status MadeShards::add(ShardId id) {
     return save(std::move(ids));
 }
 
-Status MadeShards::remove(ShardId id) {
+Status ShardRegistry::remove(ShardId id) {
     const std::lock_guard lock(mutex_);
     QD_TRY(load());
     auto ids = *ids_;
@@ -139,11 +139,11 @@ Status MadeShards::remove(ShardId id) {
     return save(std::move(ids));
 }
 
-Status MadeShards::clear() {
+Status ShardRegistry::clear() {
     const std::lock_guard lock(mutex_);
     ids_.reset();
     QD_TRY(store::remove_file(path_));
-    return store::sync_folder(std::filesystem::path(path_).parent_path().string());
+    return store::sync_directory(std::filesystem::path(path_).parent_path().string());
 }
 
 }  // namespace qdrantd::shard

@@ -12,19 +12,19 @@ class MadeShardsTest : public ::testing::Test {
   protected:
     MadeShardsTest()
         : root_(::testing::TempDir() + "made_shards_" + std::to_string(Random::entropy())) {
-        EXPECT_TRUE(store::make_folder(root_).ok());
+        EXPECT_TRUE(store::create_directories_durably(root_).ok());
     }
     ~MadeShardsTest() override { EXPECT_TRUE(store::remove_tree(root_).ok()); }
 
     [[nodiscard]] std::string collection(int uid) const { return fmt::format("{}/{}", root_, uid); }
-    [[nodiscard]] std::string folder(int uid, std::uint32_t id) const {
+    [[nodiscard]] std::string directory(int uid, std::uint32_t id) const {
         return fmt::format("{}/{}", collection(uid), id);
     }
     /// A newly started process: nothing is remembered but what is on the disk.
     std::unique_ptr<Shard> open(int uid, std::uint32_t id) {
-        auto options = home_.options(folder(uid, id));
+        auto options = home_.options(directory(uid, id));
         options.id = ShardId(id);
-        options.made = std::make_shared<MadeShards>(collection(uid));
+        options.made = std::make_shared<ShardRegistry>(collection(uid));
         auto opened = Shard::open(std::move(options));
         EXPECT_TRUE(opened.ok());
         return std::move(opened).value();
@@ -40,63 +40,63 @@ class MadeShardsTest : public ::testing::Test {
     }
 
     const std::string root_;
-    ShardHome home_;
+    ShardTestEnv home_;
 };
 
 TEST_F(MadeShardsTest, KeepsWhatWasMade) {
-    MadeShards made(collection(7));
+    ShardRegistry made(collection(7));
     EXPECT_FALSE(*made.contains(ShardId(0)));
     ASSERT_TRUE(made.add(ShardId(0)).ok());
     ASSERT_TRUE(made.add(ShardId(300)).ok());
     ASSERT_TRUE(made.remove(ShardId(1)).ok());
-    MadeShards again(collection(7) + "/");
+    ShardRegistry again(collection(7) + "/");
     EXPECT_TRUE(*again.contains(ShardId(0)));
     EXPECT_TRUE(*again.contains(ShardId(300)));
     EXPECT_FALSE(*again.contains(ShardId(1)));
     ASSERT_TRUE(again.remove(ShardId(0)).ok());
-    EXPECT_FALSE(*MadeShards(collection(7)).contains(ShardId(0)));
+    EXPECT_FALSE(*ShardRegistry(collection(7)).contains(ShardId(0)));
     ASSERT_TRUE(again.clear().ok());
     EXPECT_FALSE(*again.contains(ShardId(300)));
-    EXPECT_FALSE(store::file_exists(MadeShards::path_of(collection(7))));
+    EXPECT_FALSE(store::file_exists(ShardRegistry::path_of(collection(7))));
 }
 
 TEST_F(MadeShardsTest, DamageAndForeignRecordsAreFound) {
-    MadeShards made(collection(7));
+    ShardRegistry made(collection(7));
     ASSERT_TRUE(made.add(ShardId(5)).ok());
-    const auto path = MadeShards::path_of(collection(7));
+    const auto path = ShardRegistry::path_of(collection(7));
     const auto bytes = store::read_file(path).value();
     for (std::size_t i = 0; i < bytes.size(); ++i) {
-        auto damaged = bytes;
-        damaged[i] = static_cast<char>(damaged[i] ^ 4);
-        ASSERT_TRUE(store::write_file_durably(path, damaged).ok());
-        const auto found = MadeShards(collection(7)).contains(ShardId(5));
+        auto corrupt = bytes;
+        corrupt[i] = static_cast<char>(corrupt[i] ^ 4);
+        ASSERT_TRUE(store::write_file_durably(path, corrupt).ok());
+        const auto found = ShardRegistry(collection(7)).contains(ShardId(5));
         ASSERT_FALSE(found.ok()) << i;
         EXPECT_EQ(found.error().code, i < 4 ? ErrorCode::kFormat : ErrorCode::kChecksum) << i;
         ASSERT_TRUE(store::write_file_durably(path, bytes.substr(0, i)).ok());
-        EXPECT_FALSE(MadeShards(collection(7)).contains(ShardId(5)).ok()) << i;
+        EXPECT_FALSE(ShardRegistry(collection(7)).contains(ShardId(5)).ok()) << i;
     }
-    ASSERT_TRUE(store::write_file_durably(MadeShards::path_of(collection(8)), bytes).ok());
-    EXPECT_EQ(MadeShards(collection(8)).contains(ShardId(5)).error().code, ErrorCode::kChecksum);
+    ASSERT_TRUE(store::write_file_durably(ShardRegistry::path_of(collection(8)), bytes).ok());
+    EXPECT_EQ(ShardRegistry(collection(8)).contains(ShardId(5)).error().code, ErrorCode::kChecksum);
 }
 
 TEST_F(MadeShardsTest, AMissingShardIsNotMadeAnew) {
     fill(1, 0);
-    ASSERT_TRUE(store::remove_tree(folder(1, 0)).ok());
+    ASSERT_TRUE(store::remove_tree(directory(1, 0)).ok());
     expect_refused(1, 0, "the folder of the shard is missing");
-    EXPECT_FALSE(store::file_exists(folder(1, 0)));
+    EXPECT_FALSE(store::file_exists(directory(1, 0)));
     // Nor where the folder stayed.
-    ASSERT_TRUE(store::make_folder(folder(1, 0)).ok());
+    ASSERT_TRUE(store::create_directories_durably(directory(1, 0)).ok());
     expect_refused(1, 0, "the durable mark is missing");
 }
 
 TEST_F(MadeShardsTest, AMarkMissingAfterTheFirstRunIsDamage) {
     fill(1, 0);
-    ASSERT_TRUE(store::remove_file(folder(1, 0) + "/durable-mark").ok());
+    ASSERT_TRUE(store::remove_file(directory(1, 0) + "/durable-mark").ok());
     expect_refused(1, 0, "the durable mark is missing");
     // Nor is it taken for an interrupted making where the record was lost as well.
-    ASSERT_TRUE(store::remove_file(MadeShards::path_of(collection(1))).ok());
+    ASSERT_TRUE(store::remove_file(ShardRegistry::path_of(collection(1))).ok());
     expect_refused(1, 0, "the durable mark is missing");
-    EXPECT_TRUE(store::file_exists(folder(1, 0) + "/store"));
+    EXPECT_TRUE(store::file_exists(directory(1, 0) + "/store"));
 }
 
 TEST_F(MadeShardsTest, FoldersThatWereSwappedAreFound) {
@@ -108,10 +108,10 @@ TEST_F(MadeShardsTest, FoldersThatWereSwappedAreFound) {
         ASSERT_TRUE(store::rename_durably(b, a).ok());
         ASSERT_TRUE(store::rename_durably(root_ + "/hold", b).ok());
     };
-    swap(folder(1, 0), folder(1, 1));
+    swap(directory(1, 0), directory(1, 1));
     expect_refused(1, 0, "holds shard `1/1` in place of `1/0`");
     expect_refused(1, 1, "holds shard `1/0` in place of `1/1`");
-    swap(folder(1, 0), folder(1, 1));
+    swap(directory(1, 0), directory(1, 1));
     swap(collection(1), collection(2));
     expect_refused(1, 0, "holds shard `2/0` in place of `1/0`");
     expect_refused(2, 0, "holds shard `1/0` in place of `2/0`");
@@ -121,9 +121,9 @@ TEST_F(MadeShardsTest, FoldersThatWereSwappedAreFound) {
 
 TEST_F(MadeShardsTest, AShardMadeButNotNotedIsOpenedAndNoted) {
     fill(1, 0);
-    ASSERT_TRUE(store::remove_file(MadeShards::path_of(collection(1))).ok());
+    ASSERT_TRUE(store::remove_file(ShardRegistry::path_of(collection(1))).ok());
     EXPECT_EQ(open(1, 0)->count({}, Deadline::never()).value(), 1U);
-    EXPECT_TRUE(*MadeShards(collection(1)).contains(ShardId(0)));
+    EXPECT_TRUE(*ShardRegistry(collection(1)).contains(ShardId(0)));
 }
 
 }  // namespace

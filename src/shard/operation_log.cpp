@@ -78,7 +78,7 @@ Status OperationLog::load_summary(OpSeq first, OpSeq covered) {
     QD_ASSIGN(const auto summary, decode_summary(*row));
     if (summary.identity != identity_)
         return Error{ErrorCode::kChecksum, "operation log: the summary is of another shard"};
-    state_.ids_kept = summary.through;
+    state_.ids_persisted_until = summary.through;
     state_.latest = summary.latest;
     const auto known = std::min(summary.through, covered);
     if (known <= first) return {};
@@ -121,7 +121,7 @@ Status OperationLog::load(const Replay& replay) {
         // Its id may have a row already, also one from before the record was cut off and written
         // anew.
         if (state_.recent.size() > 0 && state_.recent.entries().back().seq >= seq) {
-            state_.recent.cut_after(OpSeq(seq.value - 1));
+            state_.recent.truncate_after(OpSeq(seq.value - 1));
         }
         state_.count({record.position, record.id, rows->value().size(), record.time});
         if (replay.visit && seq > replay.covered) QD_TRY(replay.visit(record));
@@ -129,14 +129,14 @@ Status OperationLog::load(const Replay& replay) {
     return rows->status();
 }
 
-void OperationLog::append(LogPosition position, OperationId id, std::string_view effect,
+void OperationLog::append(LogPosition position, OperationId id, std::string_view mutation,
                           store::WriteBatch& batch, WriteTime time) {
     const auto before = !staged_.empty() ? staged_.back().position
                         : staged_cut_    ? staged_cut_->kept
                                          : state_.last;
     QD_ASSERT(position.seq == next(before.seq));
     QD_ASSERT(position.epoch >= before.epoch);
-    encode_log_record(identity_, position, id, effect, scratch_, time);
+    encode_log_record(identity_, position, id, mutation, scratch_, time);
     batch.put(engine::kLogFamily, log_key(position.seq), scratch_);
     staged_.push_back({position, id, scratch_.size(), time});
     if (position.epoch != before.epoch) {
@@ -169,9 +169,9 @@ void OperationLog::set_applied(OpSeq applied) {
     state_.applied = applied;
 }
 
-Status OperationLog::cut_after(OpSeq seq) {
+Status OperationLog::truncate_after(OpSeq seq) {
     store::WriteBatch batch;
-    cut_after(seq, batch);
+    truncate_after(seq, batch);
     auto written = store_.write(batch, store::Sync::kSync);
     if (written.ok()) {
         publish();
@@ -181,7 +181,7 @@ Status OperationLog::cut_after(OpSeq seq) {
     return written;
 }
 
-void OperationLog::cut_after(OpSeq seq, store::WriteBatch& batch) {
+void OperationLog::truncate_after(OpSeq seq, store::WriteBatch& batch) {
     QD_ASSERT(staged_.empty() && !staged_cut_);
     Cut cut;
     {
@@ -202,17 +202,17 @@ void OperationLog::State::cut(Cut cut) {
     const auto seq = cut.kept.seq;
     epochs = std::move(cut.epochs);
     last = cut.kept;
-    recent.cut_after(seq);
+    recent.truncate_after(seq);
     while (!sizes.empty() && sizes.back().seq > seq)
         sizes.pop_back();
     bytes = sizes.empty() ? bytes_cut : sizes.back().bytes_until;
 }
 
 /// REQUIRES: the lock is held.
-void OperationLog::keep_ids(OpSeq through, store::WriteBatch& batch) const {
+void OperationLog::persist_ids(OpSeq through, store::WriteBatch& batch) const {
     const auto& entries = state_.recent.entries();
     auto entry = std::upper_bound(
-        entries.begin(), entries.end(), state_.ids_kept,
+        entries.begin(), entries.end(), state_.ids_persisted_until,
         [](OpSeq at, const RecentOperations::Entry& other) { return at < other.seq; });
     for (; entry != entries.end() && entry->seq <= through; ++entry) {
         batch.put(engine::kMetaFamily, id_key(entry->seq), encode_id(entry->id));
@@ -222,7 +222,7 @@ void OperationLog::keep_ids(OpSeq through, store::WriteBatch& batch) const {
 void OperationLog::summarize(OpSeq covered, store::WriteBatch& batch) const {
     const std::lock_guard lock(mutex_);
     QD_ASSERT(covered <= state_.applied);
-    keep_ids(covered, batch);
+    persist_ids(covered, batch);
     const auto oldest = state_.recent.oldest();
     if (oldest.value > 1) {
         batch.erase_range(engine::kMetaFamily, id_key(OpSeq(0)), id_key(oldest));
@@ -238,7 +238,7 @@ void OperationLog::summarize(OpSeq covered, store::WriteBatch& batch) const {
 
 void OperationLog::summarized(OpSeq covered) {
     const std::lock_guard lock(mutex_);
-    state_.ids_kept = std::max(state_.ids_kept, covered);
+    state_.ids_persisted_until = std::max(state_.ids_persisted_until, covered);
 }
 
 Status OperationLog::cut_before(OpSeq seq) {
@@ -249,7 +249,7 @@ Status OperationLog::cut_before(OpSeq seq) {
         seq = std::min(seq, state_.applied);
         if (seq <= state_.first) return {};
         first = state_.first;
-        keep_ids(OpSeq(seq.value - 1), batch);
+        persist_ids(OpSeq(seq.value - 1), batch);
     }
     batch.erase_range(engine::kLogFamily, log_key(first), log_key(seq));
     if (fault_point("shard.log.cut")) return Error{ErrorCode::kIo, "fault: shard.log.cut"};
@@ -332,12 +332,12 @@ std::optional<OpSeq> OperationLog::find(OperationId id) const {
     return state_.recent.find(id);
 }
 
-std::uint64_t OperationLog::bytes_behind(OpSeq seq) const {
+std::uint64_t OperationLog::bytes_after(OpSeq seq) const {
     const std::lock_guard lock(mutex_);
     const auto& sizes = state_.sizes;
     // The last mark at or before `seq`.
     auto mark = std::upper_bound(sizes.begin(), sizes.end(), seq,
-                                 [](OpSeq at, const SizeMark& m) { return at < m.seq; });
+                                 [](OpSeq at, const SizeSample& m) { return at < m.seq; });
     if (mark == sizes.begin()) return state_.bytes - state_.bytes_cut;
     return state_.bytes - std::prev(mark)->bytes_until;
 }

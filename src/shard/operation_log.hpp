@@ -31,14 +31,14 @@ using EpochStart = replication::EpochStart;
 /// Of the records up to `through`: their ids have rows of their own.
 struct LogSummary {
     /// Cumulative size of the log at some records.
-    struct SizeMark {
+    struct SizeSample {
         OpSeq seq;
         std::uint64_t bytes_until = 0;  // of records up to and including seq
-        bool operator==(const SizeMark&) const = default;
+        bool operator==(const SizeSample&) const = default;
     };
     std::uint64_t identity = 0;  // of the shard
     OpSeq through;
-    std::vector<SizeMark> sizes;
+    std::vector<SizeSample> sizes;
     WriteTime latest = {};  // of all operations that were ever logged
     bool operator==(const LogSummary&) const = default;
 };
@@ -61,18 +61,18 @@ class OperationLog {
     // --- writer ---
     /// Puts the next record into `batch`. REQUIRES: position.seq follows the last one (staged ones
     /// included), its epoch is not lower.
-    void append(LogPosition position, OperationId id, std::string_view effect,
+    void append(LogPosition position, OperationId id, std::string_view mutation,
                 store::WriteBatch& batch, WriteTime time = {});
     /// The batch was written.
     void publish();
     void discard();
-    /// Tells how far the shard's state has come, behind which cut_after() may not reach.
+    /// Tells how far the shard's state has come, behind which truncate_after() may not reach.
     void set_applied(OpSeq applied);
     /// Cuts what was logged behind `seq`, durably; their ids are forgotten. REQUIRES: seq is not
     /// below applied, nothing is staged.
-    Status cut_after(OpSeq seq);
+    Status truncate_after(OpSeq seq);
     /// The same as a part of a batch, in front of what is appended to it.
-    void cut_after(OpSeq seq, store::WriteBatch& batch);
+    void truncate_after(OpSeq seq, store::WriteBatch& batch);
     /// Puts into `batch` what an opening has to know of records up to `covered`, so that it need
     /// not read them; once it is written, summarized() says so. REQUIRES: covered is applied.
     void summarize(OpSeq covered, store::WriteBatch& batch) const;
@@ -97,13 +97,13 @@ class OperationLog {
     /// The operation that was logged under this id, where it is still known.
     [[nodiscard]] std::optional<OpSeq> find(OperationId id) const;
     /// Bytes of records behind `seq`, to within a quarter of a MiB.
-    [[nodiscard]] std::uint64_t bytes_behind(OpSeq seq) const;
+    [[nodiscard]] std::uint64_t bytes_after(OpSeq seq) const;
     /// The lowest number whose record and followers take no more than `bytes`, to within a quarter
     /// of a MiB.
     [[nodiscard]] OpSeq start_of_tail(std::uint64_t bytes) const;
 
   private:
-    using SizeMark = LogSummary::SizeMark;
+    using SizeSample = LogSummary::SizeSample;
     struct Staged {
         LogPosition position;
         OperationId id;
@@ -118,11 +118,11 @@ class OperationLog {
         LogPosition last;
         OpSeq first{1};
         OpSeq applied;
-        OpSeq ids_kept;  // records up to here have rows for their ids
+        OpSeq ids_persisted_until;  // records up to here have rows for their ids
         std::vector<EpochStart> epochs;
         std::uint64_t bytes = 0;      // counted since opening
         std::uint64_t bytes_cut = 0;  // of those, in front of `first`
-        std::deque<SizeMark> sizes;
+        std::deque<SizeSample> sizes;
         WriteTime latest;
         RecentOperations recent;
         explicit State(const Clock& clock) : recent(clock) {}
@@ -134,7 +134,7 @@ class OperationLog {
     Status load(const Replay& replay);
     Status load_ids();
     Status load_summary(OpSeq first, OpSeq covered);
-    void keep_ids(OpSeq through, store::WriteBatch& batch) const;
+    void persist_ids(OpSeq through, store::WriteBatch& batch) const;
 
     store::KvStore& store_;
     const std::uint64_t identity_;

@@ -25,9 +25,9 @@ class OperationLogTest : public ::testing::Test {
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         log_ = std::move(opened).value();
     }
-    Status append(std::uint64_t epoch, std::uint64_t seq, std::string_view effect = "effect") {
+    Status append(std::uint64_t epoch, std::uint64_t seq, std::string_view mutation = "effect") {
         store::WriteBatch batch;
-        log_->append({Epoch(epoch), OpSeq(seq)}, {9, seq}, effect, batch);
+        log_->append({Epoch(epoch), OpSeq(seq)}, {9, seq}, mutation, batch);
         auto status = store_.write(batch, store::Sync::kNoSync);
         if (status.ok()) {
             log_->publish();
@@ -68,7 +68,7 @@ TEST_F(OperationLogTest, ReadsBackWhatWasAppendedAlsoAfterReopening) {
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(1), OpSeq(5)}));
     const auto records = log_->read_from(OpSeq(4), 1 << 20).value();
     ASSERT_EQ(records.size(), 2U);
-    EXPECT_EQ(records[0].effect, "effect 4");
+    EXPECT_EQ(records[0].mutation, "effect 4");
     EXPECT_EQ(records[1].id, (OperationId{9, 5}));
 }
 
@@ -86,7 +86,7 @@ TEST_F(OperationLogTest, FailedBatchLeavesNoTrace) {
     EXPECT_EQ(log_->last().seq, OpSeq(2));
     EXPECT_EQ(log_->epoch_history().size(), 1U);
     ASSERT_TRUE(append(1, 3, "again").ok());
-    EXPECT_EQ(log_->read_from(OpSeq(3), 100).value()[0].effect, "again");
+    EXPECT_EQ(log_->read_from(OpSeq(3), 100).value()[0].mutation, "again");
 }
 
 TEST_F(OperationLogTest, SeveralRecordsShareABatch) {
@@ -109,17 +109,17 @@ TEST_F(OperationLogTest, CutsWhatConflictsAboveApplied) {
     ASSERT_TRUE(append(2, 4).ok());
     ASSERT_TRUE(append(3, 5).ok());
     log_->set_applied(OpSeq(3));
-    ASSERT_TRUE(log_->cut_after(OpSeq(4)).ok());
+    ASSERT_TRUE(log_->truncate_after(OpSeq(4)).ok());
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(2), OpSeq(4)}));
     EXPECT_EQ(log_->find({9, 5}), std::nullopt);
     EXPECT_EQ(log_->find({9, 4}), OpSeq(4));
-    ASSERT_TRUE(log_->cut_after(OpSeq(3)).ok());
+    ASSERT_TRUE(log_->truncate_after(OpSeq(3)).ok());
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(1), OpSeq(3)}));
     EXPECT_EQ(log_->epoch_history().size(), 1U);
     ASSERT_TRUE(append(4, 4, "other").ok());
     open(3);
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(4), OpSeq(4)}));
-    EXPECT_EQ(log_->read_from(OpSeq(4), 100).value()[0].effect, "other");
+    EXPECT_EQ(log_->read_from(OpSeq(4), 100).value()[0].mutation, "other");
     const std::vector<EpochStart> wanted{{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(4)}};
     EXPECT_EQ(log_->epoch_history(), wanted);
 }
@@ -128,7 +128,7 @@ TEST_F(OperationLogTest, CutsAndAppendsInOneBatch) {
     fill(3);
     log_->set_applied(OpSeq(1));
     const auto stage = [&](store::WriteBatch& batch) {
-        log_->cut_after(OpSeq(1), batch);
+        log_->truncate_after(OpSeq(1), batch);
         log_->append({Epoch(5), OpSeq(2)}, {8, 1}, "new", batch);
     };
     store::WriteBatch failed;
@@ -153,7 +153,7 @@ TEST_F(OperationLogTest, CutsAndAppendsInOneBatch) {
 
 TEST_F(OperationLogTest, CutsEverythingOfALogThatAppliedNothing) {
     fill(2);
-    ASSERT_TRUE(log_->cut_after(OpSeq(0)).ok());
+    ASSERT_TRUE(log_->truncate_after(OpSeq(0)).ok());
     EXPECT_EQ(log_->last(), LogPosition{});
     ASSERT_TRUE(append(2, 1).ok());
     open(0);
@@ -163,7 +163,7 @@ TEST_F(OperationLogTest, CutsEverythingOfALogThatAppliedNothing) {
 TEST_F(OperationLogTest, NeverCutsWhatIsApplied) {
     fill(3);
     log_->set_applied(OpSeq(2));
-    EXPECT_DEATH(ignore_result(log_->cut_after(OpSeq(1)), "dies before it answers"), "applied");
+    EXPECT_DEATH(ignore_result(log_->truncate_after(OpSeq(1)), "dies before it answers"), "applied");
 }
 
 TEST_F(OperationLogTest, CutInFrontKeepsAppliedRecordEpochsAndIds) {
@@ -187,7 +187,7 @@ TEST_F(OperationLogTest, CutInFrontKeepsAppliedRecordEpochsAndIds) {
 
 TEST_F(OperationLogTest, RemembersTheLastIdsAndTenMinutes) {
     RecentOperations recent(clock_);
-    const auto kept = RecentOperations::kKept;
+    const auto kept = RecentOperations::kRetainedMin;
     for (std::uint64_t i = 1; i <= kept + 10; ++i)
         recent.add(OpSeq(i), {1, i});
     EXPECT_EQ(recent.size(), kept + 10);
@@ -203,14 +203,14 @@ TEST_F(OperationLogTest, MeasuresTheTail) {
     for (std::uint64_t seq = 1; seq <= 30; ++seq)
         ASSERT_TRUE(append(1, seq, large).ok());
     const auto slack = 512U << 10;
-    EXPECT_NEAR(static_cast<double>(log_->bytes_behind(OpSeq(10))), 2e6, slack);
+    EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(10))), 2e6, slack);
     const auto start = log_->start_of_tail(1'000'000);
     EXPECT_GE(start.value, 21U);
     EXPECT_LE(start.value, 27U);
     EXPECT_EQ(log_->start_of_tail(1 << 30), OpSeq(1));
     log_->set_applied(OpSeq(30));
     ASSERT_TRUE(log_->cut_before(start).ok());
-    EXPECT_NEAR(static_cast<double>(log_->bytes_behind(OpSeq(0))), 1e6, slack);
+    EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(0))), 1e6, slack);
     EXPECT_EQ(log_->start_of_tail(1 << 30), start);
 }
 
@@ -224,10 +224,10 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
     ASSERT_TRUE(store_.write(batch, store::Sync::kNoSync).ok());
     log_->summarized(OpSeq(25));
     ASSERT_TRUE(log_->cut_before(OpSeq(10)).ok());
-    const auto behind = log_->bytes_behind(OpSeq(0));
-    store::WriteBatch damage;
-    damage.put(engine::kLogFamily, log_key(OpSeq(15)), "not a record");
-    ASSERT_TRUE(store_.write(damage, store::Sync::kNoSync).ok());
+    const auto behind = log_->bytes_after(OpSeq(0));
+    store::WriteBatch corruption;
+    corruption.put(engine::kLogFamily, log_key(OpSeq(15)), "not a record");
+    ASSERT_TRUE(store_.write(corruption, store::Sync::kNoSync).ok());
     EXPECT_FALSE(OperationLog::open(store_, kIdentity, OpSeq(30), clock_).ok());
 
     for (const std::uint64_t covered : {25U, 20U}) {
@@ -244,7 +244,7 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
         EXPECT_EQ(seen.front(), covered + 1);
         EXPECT_EQ(log_->first(), OpSeq(10));
         EXPECT_EQ(log_->last(), (LogPosition{Epoch(2), OpSeq(30)}));
-        EXPECT_NEAR(static_cast<double>(log_->bytes_behind(OpSeq(0))), static_cast<double>(behind),
+        EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(0))), static_cast<double>(behind),
                     512U << 10);
         for (const std::uint64_t seq : {1U, 9U, 15U, 25U, 30U})
             EXPECT_EQ(log_->find({9, seq}), OpSeq(seq));
@@ -317,9 +317,9 @@ TEST(ShardMetaTest, UnknownFormatNamesBothVersions) {
     EXPECT_EQ(later.error().code, ErrorCode::kFormat);
     EXPECT_EQ(later.error().message,
               "shard has format version 7, this build reads versions 2 to 4");
-    auto damaged = encode_format({2, 5});
-    damaged[6] = 'x';
-    EXPECT_EQ(decode_format(damaged).error().code, ErrorCode::kChecksum);
+    auto corrupt = encode_format({2, 5});
+    corrupt[6] = 'x';
+    EXPECT_EQ(decode_format(corrupt).error().code, ErrorCode::kChecksum);
 }
 
 TEST(ShardMetaTest, RowsRoundTripAndDamageIsFound) {
@@ -333,9 +333,9 @@ TEST(ShardMetaTest, RowsRoundTripAndDamageIsFound) {
     const auto row = encode_epochs(epochs);
     EXPECT_EQ(decode_epochs(row).value(), epochs);
     for (std::size_t i = 0; i < row.size(); ++i) {
-        auto damaged = row;
-        damaged[i] = static_cast<char>(damaged[i] ^ 1);
-        EXPECT_FALSE(decode_epochs(damaged).ok());
+        auto corrupt = row;
+        corrupt[i] = static_cast<char>(corrupt[i] ^ 1);
+        EXPECT_FALSE(decode_epochs(corrupt).ok());
         EXPECT_FALSE(decode_epochs(row.substr(0, i)).ok());
     }
     const LogSummary summary{kIdentity, OpSeq(9), {{OpSeq(3), 300'000}, {OpSeq(8), 700'000}}};

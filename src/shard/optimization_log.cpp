@@ -24,7 +24,7 @@ model::PointId random_uuid() {
 }  // namespace
 
 void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, const Status& end,
-                          const engine::LinkingState& state) {
+                          const engine::IndexingProgress& state) {
     using Kind = model::Optimization::Kind;
     using End = model::Optimization::End;
     model::Optimization one;
@@ -39,7 +39,7 @@ void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, 
     one.indexed_vectors = state.indexed_vectors;
     auto ended = ended_.lock();
     if (!ended->empty() && kind == Kind::kIndexing && ended->front().kind == kind &&
-        started - ended->front().ended_micros <= kSameTurnMicros) {
+        started - ended->front().ended_micros <= kCoalesceMicros) {
         one.id = ended->front().id;
         one.started_micros = ended->front().started_micros;
         ended->front() = std::move(one);
@@ -47,7 +47,7 @@ void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, 
     }
     one.id = random_uuid();
     ended->push_front(std::move(one));
-    if (ended->size() > kKept) ended->pop_back();
+    if (ended->size() > kEntriesMax) ended->pop_back();
 }
 
 std::vector<model::Optimization> OptimizationLog::list() const {

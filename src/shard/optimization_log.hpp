@@ -18,16 +18,16 @@ namespace qdrantd::shard {
 
 class OptimizationLog {
   public:
-    static constexpr std::size_t kKept = 64;
+    static constexpr std::size_t kEntriesMax = 64;
     /// Indexing goes on by itself as points come: turns with no longer a pause count as one.
-    static constexpr std::int64_t kSameTurnMicros = 1'000'000;
+    static constexpr std::int64_t kCoalesceMicros = 1'000'000;
 
     explicit OptimizationLog(const Clock& clock = SystemClock::instance()) : clock_(clock) {}
 
     [[nodiscard]] std::int64_t now() const { return clock_.wall_micros(); }
     /// What began at `started` and ends now; `state`: the segment after it.
     void add(model::Optimization::Kind kind, std::int64_t started, const Status& end,
-             const engine::LinkingState& state);
+             const engine::IndexingProgress& state);
     /// The newest first.
     [[nodiscard]] std::vector<model::Optimization> list() const;
 

@@ -47,11 +47,11 @@ TEST(OptimizationLogTest, IndexingWithShortPausesIsOneTurn) {
 
 TEST(OptimizationLogTest, ForgetsTheOldest) {
     OptimizationLog log;
-    for (std::uint64_t i = 0; i < 2 * OptimizationLog::kKept; ++i)
+    for (std::uint64_t i = 0; i < 2 * OptimizationLog::kEntriesMax; ++i)
         log.add(WorkKind::kVacuum, log.now(), {}, {i, 0});
     const auto list = log.list();
-    ASSERT_EQ(list.size(), OptimizationLog::kKept);
-    EXPECT_EQ(list.front().points, 2 * OptimizationLog::kKept - 1);
+    ASSERT_EQ(list.size(), OptimizationLog::kEntriesMax);
+    EXPECT_EQ(list.front().points, 2 * OptimizationLog::kEntriesMax - 1);
 }
 
 }  // namespace

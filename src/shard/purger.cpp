@@ -29,7 +29,7 @@ bool has_old_segment(const ShardData& data) {
     const auto current = data.segment_number();
     std::error_code error;
     std::filesystem::directory_iterator entries(
-        fmt::format("{}/{}", data.folder(), kSegmentsFolder), error);
+        fmt::format("{}/{}", data.directory(), kSegmentsDirectory), error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto name = entries->path().filename().string();
         std::uint32_t number = current;
@@ -40,10 +40,10 @@ bool has_old_segment(const ShardData& data) {
 }
 
 bool has_space_to_rewrite(const ShardData& data) {
-    const auto& reserve = store::reserve_of(data.shared());
-    if (reserve && reserve->is_given()) return false;
+    const auto& reserve = store::write_reserve_of(data.shared());
+    if (reserve && reserve->is_released()) return false;
     std::error_code error;
-    const auto space = std::filesystem::space(data.folder(), error);
+    const auto space = std::filesystem::space(data.directory(), error);
     // If the file system does not say, the rewrite itself reports a lack of space.
     return error || space.available > data.store().disk_bytes();
 }
@@ -62,11 +62,11 @@ void Purger::request(OpSeq copied, store::WriteBatch& batch) {
 }
 
 void Purger::set_replicas(const replication::ReplicaSet& replicas) {
-    using replication::CopyState;
+    using replication::ReplicaState;
     replica_is_behind_ =
-        std::any_of(replicas.copies.begin(), replicas.copies.end(), [](const auto& replica) {
+        std::any_of(replicas.replicas.begin(), replicas.replicas.end(), [](const auto& replica) {
             return !replica.in_sync &&
-                   (replica.state == CopyState::kDead || replica.state == CopyState::kCatchingUp);
+                   (replica.state == ReplicaState::kDead || replica.state == ReplicaState::kCatchingUp);
         });
 }
 
@@ -102,11 +102,11 @@ void Purger::run(Duration pause) {
     // A shard that is opened again wakes the purger again.
     bool again = false;
     if (const auto data = options_.data()) {
-        const auto purged = or_out_of_memory([&] { return purge(*data); });
+        const auto purged = catch_out_of_memory([&] { return purge(*data); });
         if (purged.ok()) {
             again = !*purged;
         } else if (const auto code = purged.error().code; code != ErrorCode::kCancelled) {
-            log_warn("shard", "purge_failed", "folder={} error={:?}", data->folder(),
+            log_warn("shard", "purge_failed", "folder={} error={:?}", data->directory(),
                      describe(purged.error()));
             again = code == ErrorCode::kInsufficientStorage ||
                     (code == ErrorCode::kUnavailable && purged.error() != out_of_memory());
@@ -128,7 +128,7 @@ bool Purger::must_wait(const ShardData& data, OpSeq copied) const {
         if (now < not_before_) return true;
         if (replica_is_behind_ && now - waiting_since_ < kAbsentReplicaWait) return true;
     }
-    return std::min(data.log_pin(), data.log_kept()) < copied || has_old_segment(data) ||
+    return std::min(data.log_pin(), data.log_retained_from()) < copied || has_old_segment(data) ||
            !has_space_to_rewrite(data);
 }
 
@@ -153,7 +153,7 @@ Result<bool> Purger::purge(ShardData& data) {
     store::WriteBatch batch;
     batch.erase(engine::kMetaFamily, kPurgeKey);
     QD_TRY(data.store().write(batch, store::Sync::kSync));
-    log_info("shard", "purged", "folder={} through={}", data.folder(), copied.value);
+    log_info("shard", "purged", "folder={} through={}", data.directory(), copied.value);
     return true;
 }
 

@@ -22,7 +22,7 @@ namespace qdrantd::shard {
 class Purger {
   public:
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         std::function<void(const Error&)> on_error;
         std::uint64_t log_tail_bytes = 0;

@@ -11,8 +11,8 @@ void RecentOperations::add(OpSeq seq, OperationId id) {
     const auto now = clock_.now();
     entries_.push_back({id, seq, now});
     by_id_[id] = seq;
-    while (entries_.size() > kKeptMax ||
-           (entries_.size() > kKept && now - entries_.front().added > kKeptFor)) {
+    while (entries_.size() > kRetainedMax ||
+           (entries_.size() > kRetainedMin && now - entries_.front().added > kRetention)) {
         drop_oldest();
     }
 }
@@ -31,7 +31,7 @@ std::optional<OpSeq> RecentOperations::find(OperationId id) const {
     return found->second;
 }
 
-void RecentOperations::cut_after(OpSeq seq) {
+void RecentOperations::truncate_after(OpSeq seq) {
     while (!entries_.empty() && entries_.back().seq > seq) {
         by_id_.erase(entries_.back().id);
         entries_.pop_back();

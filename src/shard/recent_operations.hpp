@@ -15,9 +15,9 @@ namespace qdrantd::shard {
 
 class RecentOperations {
   public:
-    static constexpr std::size_t kKept = 65'536;
-    static constexpr std::size_t kKeptMax = 1'048'576;
-    static constexpr Duration kKeptFor = std::chrono::minutes(10);
+    static constexpr std::size_t kRetainedMin = 65'536;
+    static constexpr std::size_t kRetainedMax = 1'048'576;
+    static constexpr Duration kRetention = std::chrono::minutes(10);
 
     explicit RecentOperations(const Clock& clock) : clock_(clock) {}
 
@@ -26,7 +26,7 @@ class RecentOperations {
     void add(OpSeq seq, OperationId id);
     [[nodiscard]] std::optional<OpSeq> find(OperationId id) const;
     /// Forgets operations behind `seq`.
-    void cut_after(OpSeq seq);
+    void truncate_after(OpSeq seq);
     /// Number of the oldest one kept; OpSeq(0) when there is none.
     [[nodiscard]] OpSeq oldest() const;
     [[nodiscard]] std::size_t size() const { return entries_.size(); }

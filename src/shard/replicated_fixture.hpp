@@ -18,7 +18,7 @@
 namespace qdrantd::shard {
 
 /// On a disk in memory where there is one: every write is synced.
-inline std::string fast_test_folder(const std::string& name) {
+inline std::string fast_test_directory(const std::string& name) {
     std::error_code error;
     const auto space = std::filesystem::space("/dev/shm", error);
     const bool roomy = !error && space.available > (1UL << 28);
@@ -26,29 +26,29 @@ inline std::string fast_test_folder(const std::string& name) {
                        ::getpid());
 }
 
-class Copies {
+class ReplicaGroup {
   public:
     struct Peer;
     struct Port final : ReplicationPort {
-        void send(replication::Message message) override { copies->carry(std::move(message)); }
-        void propose(const replication::SetChange& change) override { copies->change(change); }
-        void transfer_needed(const replication::TransferNeeded& need) override {
+        void send(replication::Message message) override { replicas->deliver(std::move(message)); }
+        void propose(const replication::SetChange& change) override { replicas->change(change); }
+        void transfer_needed(const replication::ResyncRequest& need) override {
             transfers.fetch_add(need.peer.value > 0 ? 1 : 0);
         }
         bool lease_valid() override { return leased.load(); }
         replication::WriteTime now() override {
-            if (!copies->timed) return {};
-            return replication::WriteTime(copies->clock.fetch_add(1000) + ahead.load());
+            if (!replicas->timed) return {};
+            return replication::WriteTime(replicas->clock.fetch_add(1000) + ahead.load());
         }
-        Copies* copies = nullptr;
+        ReplicaGroup* replicas = nullptr;
         std::atomic<bool> leased{true};
         std::atomic<std::uint64_t> ahead{0};  // of the others' clock
         std::atomic<int> transfers{0};
     };
     struct Peer {
-        std::unique_ptr<ShardHome> home = std::make_unique<ShardHome>();
+        std::unique_ptr<ShardTestEnv> home = std::make_unique<ShardTestEnv>();
         Port port;
-        std::string folder;
+        std::string directory;
         std::unique_ptr<Shard> shard;
         std::string boot_id = "boot";
         std::function<void(ShardOptions&)> change;
@@ -56,26 +56,26 @@ class Copies {
         bool cut = false;  // from the others; guarded by links_
     };
 
-    Copies(std::size_t count, std::size_t members) : random_(seed_) {
+    ReplicaGroup(std::size_t count, std::size_t members) : random_(seed_) {
         set_.primary = PeerId(1);
         for (std::size_t i = 1; i <= count; ++i) {
             auto& one = peers_.at(i - 1);
-            one.port.copies = this;
-            one.folder = fast_test_folder(fmt::format("replicated_{}", i));
-            replication::CopyRecord copy;
+            one.port.replicas = this;
+            one.directory = fast_test_directory(fmt::format("replicated_{}", i));
+            replication::ReplicaRecord copy;
             copy.peer = PeerId(i);
             copy.in_sync = i <= members;
-            copy.state = i <= members ? replication::CopyState::kActive
-                                      : replication::CopyState::kCatchingUp;
-            set_.copies.push_back(copy);
-            std::filesystem::remove_all(one.folder);
+            copy.state = i <= members ? replication::ReplicaState::kActive
+                                      : replication::ReplicaState::kCatchingUp;
+            set_.replicas.push_back(copy);
+            std::filesystem::remove_all(one.directory);
         }
         ::testing::Test::RecordProperty("seed", std::to_string(seed_));
     }
-    ~Copies() {
-        for (std::size_t i = 1; i <= set_.copies.size(); ++i) {
+    ~ReplicaGroup() {
+        for (std::size_t i = 1; i <= set_.replicas.size(); ++i) {
             stop(i, true);
-            std::filesystem::remove_all(peer(i).folder);
+            std::filesystem::remove_all(peer(i).directory);
         }
         if (::testing::Test::HasFailure()) printf("%s\n", replay_command(seed_).c_str());
     }
@@ -90,7 +90,7 @@ class Copies {
     /// A process starts; the first of all is the one that the set was made for.
     void start(std::size_t i) {
         auto& one = peer(i);
-        auto options = one.home->options(one.folder);
+        auto options = one.home->options(one.directory);
         ReplicationOptions replication;
         replication.self = PeerId(i);
         replication.start = replication::ProcessStart(random() | 1);
@@ -98,7 +98,7 @@ class Copies {
         replication.boot_id = one.boot_id;
         replication.limits.tick_ms = 5;
         replication.limits.read_ticks = 400;
-        replication.limits.no_majority_ticks = 20;
+        replication.limits.no_quorum_ticks = 20;
         {
             const std::lock_guard lock(consensus_);
             if (set_.epoch == Epoch(1) && set_.primary == PeerId(i) &&
@@ -132,7 +132,7 @@ class Copies {
         const std::unique_lock lock(links_);
         peer(i).cut = cut;
     }
-    void be_unreliable(double loss, double late) {
+    void set_unreliable(double loss, double late) {
         const std::lock_guard lock(chance_);
         loss_ = loss;
         late_ = late;
@@ -146,10 +146,10 @@ class Copies {
     bool change(const replication::SetChange& change) {
         const std::lock_guard lock(consensus_);
         if (!commits || !replication::apply(set_, change)) return false;
-        tell();
+        broadcast_set();
         return true;
     }
-    bool set_state(std::size_t i, replication::CopyState state) {
+    bool set_state(std::size_t i, replication::ReplicaState state) {
         replication::SetChange change;
         change.kind = replication::ChangeKind::kSetState;
         {
@@ -167,7 +167,7 @@ class Copies {
         replication::PeerViews views;
         {
             const std::shared_lock lock(links_);
-            for (std::size_t i = 1; i <= set_.copies.size(); ++i) {
+            for (std::size_t i = 1; i <= set_.replicas.size(); ++i) {
                 auto& one = peer(i);
                 const auto report = one.up && !one.cut ? one.shard->report() : std::nullopt;
                 if (report) {
@@ -177,7 +177,7 @@ class Copies {
                 }
             }
         }
-        if (const auto next = replication::plan(set(), views, {})) change(*next);
+        if (const auto next = replication::plan_failover(set(), views, {})) change(*next);
     }
     /// Waits for it, while the controller works.
     bool reach(const std::function<bool()>& condition) {
@@ -218,7 +218,7 @@ class Copies {
 
     [[nodiscard]] bool settled(std::size_t i) {
         std::promise<bool> told;
-        shard(i).settle(Deadline::never(),
+        shard(i).wait_until_applied(Deadline::never(),
                         [&](Result<bool> result) { told.set_value(result.ok() && *result); });
         return told.get_future().get();
     }
@@ -236,10 +236,10 @@ class Copies {
         EXPECT_TRUE(reach([&] {
             for (const auto i : which) {
                 // As the recovery of dead copies does; nothing where it is fed already.
-                set_state(i, replication::CopyState::kCatchingUp);
+                set_state(i, replication::ReplicaState::kCatchingUp);
                 const auto report = shard(i).report();
                 if (!report || !set().in_sync(PeerId(i)) || applied(i) != applied(which.front()) ||
-                    report->logged.seq != applied(i))
+                    report->appended.seq != applied(i))
                     return false;
             }
             return true;
@@ -260,13 +260,13 @@ class Copies {
         return random_.next();
     }
     /// REQUIRES: the consensus is held.
-    void tell() {
+    void broadcast_set() {
         const std::shared_lock lock(links_);
         for (auto& one : peers_) {
             if (one.up) one.shard->set_replicas(set_);
         }
     }
-    void carry(replication::Message message) {
+    void deliver(replication::Message message) {
         std::vector<replication::Message> now;
         {
             const std::lock_guard lock(chance_);

@@ -29,7 +29,7 @@ std::size_t ReplicatedInbox::bytes_of(const replication::Message& message) {
     return bytes;
 }
 
-bool ReplicatedInbox::wake_lane() {
+bool ReplicatedInbox::wake_strand() {
     if (closed_ || waking_) return !closed_;
     // Under the lock, so that close() waits for it.
     waking_ = options_.wake().ok();
@@ -45,35 +45,35 @@ void ReplicatedInbox::put(replication::Message message) {
     message_bytes_ += bytes;
     inputs_.messages.push_back(std::move(message));
     // The next tick finds it where the lane has no room.
-    wake_lane();
+    wake_strand();
 }
 
 void ReplicatedInbox::put_set(const replication::ReplicaSet& set) {
     const std::lock_guard lock(mutex_);
     if (set.version <= set_.version) return;
     set_ = set;
-    mark_.break_off();
-    wake_lane();
+    mark_.invalidate();
+    wake_strand();
 }
 
 void ReplicatedInbox::put_majority(bool seen) {
     const std::lock_guard lock(mutex_);
     if (majority_ == seen) return;
     majority_ = inputs_.majority = seen;
-    wake_lane();
+    wake_strand();
 }
 
 void ReplicatedInbox::put_read(Reply<bool> reply) {
-    Told<bool> read(std::move(reply));
+    ReplyGuard<bool> read(std::move(reply));
     {
         const std::lock_guard lock(mutex_);
         if (!closed_ && inputs_.reads.size() < options_.reads_max) {
             inputs_.reads.push_back(std::move(read));
-            wake_lane();
+            wake_strand();
             return;
         }
     }
-    read.tell(false);
+    read.complete(false);
 }
 
 Status ReplicatedInbox::put(ReplicaTask task) {
@@ -83,7 +83,7 @@ Status ReplicatedInbox::put(ReplicaTask task) {
     if (closed_) return Error{ErrorCode::kUnavailable, "the shard is stopping"};
     if (inputs_.tasks.size() >= options_.tasks_max) return too_many();
     inputs_.tasks.push_back(std::move(held));
-    wake_lane();
+    wake_strand();
     return {};
 }
 
@@ -91,7 +91,7 @@ void ReplicatedInbox::wake() {
     const std::lock_guard lock(mutex_);
     // A turn that failed before take() would be waited for without end.
     waking_ = false;
-    wake_lane();
+    wake_strand();
 }
 
 void ReplicatedInbox::close() {
@@ -100,11 +100,11 @@ void ReplicatedInbox::close() {
         const std::lock_guard lock(mutex_);
         closed_ = true;
         if (armed_) Timer::instance().cancel(armed_->ticket);
-        mark_.break_off();
+        mark_.invalidate();
         std::swap(left, inputs_);
     }
     for (auto& read : left.reads)
-        read.tell(false);
+        read.complete(false);
 }
 
 ReplicaInputs ReplicatedInbox::take() {
@@ -116,30 +116,30 @@ ReplicaInputs ReplicatedInbox::take() {
     return inputs;
 }
 
-std::optional<KnownSet> ReplicatedInbox::newer_set(std::optional<std::uint64_t> generation) const {
+std::optional<VersionedReplicaSet> ReplicatedInbox::newer_set(std::optional<std::uint64_t> generation) const {
     const std::lock_guard lock(mutex_);
-    const auto now = mark_.look().generation;
+    const auto now = mark_.poll().generation;
     if (generation == now) return std::nullopt;
-    return KnownSet{set_, now};
+    return VersionedReplicaSet{set_, now};
 }
 
 void ReplicatedInbox::start() {
     const std::lock_guard lock(mutex_);
     const auto now = SystemClock::instance().now();
     clock_.start(now);
-    arm(clock_.turned(now, 1));
+    arm(clock_.finish_step(now, 1));
 }
 
-void ReplicatedInbox::turned(std::uint32_t rest) {
+void ReplicatedInbox::finish_step(std::uint32_t quiesce_ticks) {
     const std::lock_guard lock(mutex_);
     if (closed_) return;
-    const auto when = clock_.turned(SystemClock::instance().now(), rest);
+    const auto when = clock_.finish_step(SystemClock::instance().now(), quiesce_ticks);
     if (!armed_ || armed_->when != when) arm(when);
 }
 
 void ReplicatedInbox::arm(TimePoint when) {
     if (armed_) Timer::instance().cancel(armed_->ticket);
-    const auto number = ++armings_;
+    const auto number = ++timer_generation_;
     const auto ticket = Timer::instance().at(when, [weak = weak_from_this(), number] {
         if (const auto self = weak.lock()) self->on_tick(number);
     });
@@ -152,7 +152,7 @@ void ReplicatedInbox::on_tick(std::uint64_t number) {
     if (closed_ || !armed_ || armed_->number != number) return;
     armed_.reset();
     // The lane tells when the next one is to come; without room for it that is seen here.
-    if (!wake_lane()) arm(SystemClock::instance().now() + options_.tick);
+    if (!wake_strand()) arm(SystemClock::instance().now() + options_.tick);
 }
 
 }  // namespace qdrantd::shard

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What waits for the writer of a replicated shard, and the clock that ticks it. How to use: put in
-// from any thread; each has the lane run soon, which take()s everything and tells turned() at the
+// from any thread; each has the lane run soon, which take()s everything and tells finish_step() at the
 // end of its turn, whether or not it succeeded. When ticks come: tick_clock.hpp. close() when the
 // lane has ended.
 // Thread safety: all methods. Ownership: make it shared; the timer holds it weakly. Errors: none;
@@ -31,12 +31,12 @@ struct ReplicaInputs {
     std::uint32_t ticks = 0;  // to be carried out before all others
     std::vector<replication::Message> messages;
     std::optional<bool> majority;
-    std::vector<Told<bool>> reads;
+    std::vector<ReplyGuard<bool>> reads;
     std::vector<ReplicaTask> tasks;
 };
 
 /// A set and the generation of the mark that belongs to it.
-struct KnownSet {
+struct VersionedReplicaSet {
     replication::ReplicaSet set;
     std::uint64_t generation = 0;
 };
@@ -68,12 +68,12 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     void close();
 
     ReplicaInputs take();
-    /// The lane's turn ended. `rest`: in so many ticks at most it must come again, whatever is put
+    /// The lane's turn ended. `quiesce_ticks`: in so many ticks at most it must come again, whatever is put
     /// in; 1 where the copy does not rest.
-    void turned(std::uint32_t rest);
+    void finish_step(std::uint32_t quiesce_ticks);
     /// The set, where it is newer than `known`.
-    [[nodiscard]] std::optional<KnownSet> newer_set(std::optional<std::uint64_t> generation) const;
-    [[nodiscard]] SettledMark& mark() { return mark_; }
+    [[nodiscard]] std::optional<VersionedReplicaSet> newer_set(std::optional<std::uint64_t> generation) const;
+    [[nodiscard]] ReadBarrier& mark() { return mark_; }
 
   private:
     struct Armed {
@@ -84,11 +84,11 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     void on_tick(std::uint64_t number);
     /// REQUIRES: the lock is held, for the next as well.
     void arm(TimePoint when);
-    bool wake_lane();
+    bool wake_strand();
     [[nodiscard]] static std::size_t bytes_of(const replication::Message& message);
 
     const Options options_;
-    SettledMark mark_;
+    ReadBarrier mark_;
     mutable std::mutex mutex_;
     ReplicaInputs inputs_;
     std::size_t message_bytes_ = 0;
@@ -96,7 +96,7 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     std::optional<bool> majority_;  // as put in last
     TickClock clock_;
     std::optional<Armed> armed_;
-    std::uint64_t armings_ = 0;
+    std::uint64_t timer_generation_ = 0;
     bool waking_ = false;  // the lane will take()
     bool closed_ = false;
 };

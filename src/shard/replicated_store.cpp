@@ -23,14 +23,14 @@ OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
 const std::string& no_effect() {
     static const std::string bytes = [] {
         std::string out;
-        engine::encode_effect(engine::NoEffect{}, out);
+        engine::encode_mutation(engine::NoOp{}, out);
         return out;
     }();
     return bytes;
 }
 
 std::string_view bytes_of(const replication::Entry& entry) {
-    return entry.effect && !entry.effect->empty() ? *entry.effect : no_effect();
+    return entry.mutation && !entry.mutation->empty() ? *entry.mutation : no_effect();
 }
 
 void note(const Status& forgotten) {
@@ -41,7 +41,7 @@ void note(const Status& forgotten) {
 std::uint32_t format_for(const replication::Write& write) {
     const bool timed = std::any_of(write.entries.begin(), write.entries.end(),
                                    [](const auto& entry) { return entry.time != WriteTime(); });
-    const bool marked = write.hard_state && write.hard_state->branch;
+    const bool marked = write.hard_state && write.hard_state->divergence;
     return timed || marked ? kTimedFormatVersion : kReplicatedFormatVersion;
 }
 
@@ -56,11 +56,11 @@ LogPosition position_at(const OperationLog& log, OpSeq seq) {
 }  // namespace
 
 ReplicatedStore::ReplicatedStore(Durability durability, SpaceGuard space, std::string boot_id,
-                                 bool new_doubts)
+                                 bool fence_if_new)
     : durability_(durability),
       space_(std::move(space)),
       boot_id_(std::move(boot_id)),
-      new_doubts_(new_doubts) {}
+      fence_if_new_(fence_if_new) {}
 
 Status ReplicatedStore::write_row(ShardData& data, const ReplicaRow& row) {
     store::WriteBatch batch;
@@ -85,20 +85,20 @@ Result<replication::StartState> ReplicatedStore::open(std::shared_ptr<ShardData>
     auto wanted = row;
     wanted.boot_id = durability_ == Durability::kDisk ? std::string() : boot_id_;
     if (installed) {
-        wanted.hard.doubt = false;
-        wanted.hard.branch.reset();
-    } else if (!bytes && new_doubts_) {
-        log_warn("shard", "doubt", "folder={} made=anew", data->folder());
-        wanted.hard.doubt = true;
+        wanted.hard.fenced = false;
+        wanted.hard.divergence.reset();
+    } else if (!bytes && fence_if_new_) {
+        log_warn("shard", "doubt", "folder={} made=anew", data->directory());
+        wanted.hard.fenced = true;
     } else if (!row.boot_id.empty() && row.boot_id != boot_id_) {
-        log_warn("shard", "doubt", "folder={} boot={} before={}", data->folder(), boot_id_,
+        log_warn("shard", "doubt", "folder={} boot={} before={}", data->directory(), boot_id_,
                  row.boot_id);
-        wanted.hard.doubt = true;
+        wanted.hard.fenced = true;
     }
     row_ = row;
     if (!bytes || wanted != row) QD_TRY(write_row(*data, wanted));
     data_ = std::move(data);
-    if (row_.hard.branch) data_->keep_log_from(next(row_.hard.branch->applied));
+    if (row_.hard.divergence) data_->retain_log_from(next(row_.hard.divergence->applied));
     const auto& log = data_->log();
     replication::StartState state;
     state.hard_state = row_.hard;
@@ -117,9 +117,9 @@ Status ReplicatedStore::note_clean_stop(ShardData& data) {
     return write_row(data, row);
 }
 
-Status ReplicatedStore::stage_effect(engine::Segment& segment, OpSeq seq, std::string_view effect,
+Status ReplicatedStore::stage_mutation(engine::Segment& segment, OpSeq seq, std::string_view mutation,
                                      WriteTime time) {
-    QD_ASSIGN(const auto decoded, engine::decode_effect(effect));
+    QD_ASSIGN(const auto decoded, engine::decode_mutation(mutation));
     QD_TRY(segment.stage(seq, decoded, batch_));
     if (const auto* remove = std::get_if<engine::RemovePoints>(&decoded))
         data_->times().note_removed(remove->ids, time, batch_);
@@ -128,15 +128,15 @@ Status ReplicatedStore::stage_effect(engine::Segment& segment, OpSeq seq, std::s
 
 Status ReplicatedStore::stage_write(const replication::Write& write, LogPosition& last) {
     auto& log = data_->log();
-    if (write.cut_after) {
-        last = position_at(log, *write.cut_after);
+    if (write.truncate_after) {
+        last = position_at(log, *write.truncate_after);
         QD_TRY(data_->mark().lower(last));
-        log.cut_after(*write.cut_after, batch_);
+        log.truncate_after(*write.truncate_after, batch_);
     }
     const auto segment = write.apply_with_write ? data_->segment() : nullptr;
     for (const auto& entry : write.entries) {
         if (segment)
-            QD_TRY(stage_effect(*segment, entry.position.seq, bytes_of(entry), entry.time));
+            QD_TRY(stage_mutation(*segment, entry.position.seq, bytes_of(entry), entry.time));
         log.append(entry.position, entry.id, bytes_of(entry), batch_, entry.time);
         last = entry.position;
     }
@@ -167,29 +167,29 @@ Status ReplicatedStore::write(const replication::Write& write) {
     format_ = format;
     if (write.hard_state) row_.hard = *write.hard_state;
     data_->log().publish();
-    if (write.apply_with_write) show(*data_->segment(), last);
+    if (write.apply_with_write) publish_applied(*data_->segment(), last);
     return {};
 }
 
-void ReplicatedStore::show(engine::Segment& segment, LogPosition applied) {
+void ReplicatedStore::publish_applied(engine::Segment& segment, LogPosition applied) {
     if (fault_point("shard.batch.memory")) throw std::bad_alloc();
     data_->log().set_applied(applied.seq);
     segment.publish(applied.seq);
     // Last: who reads this number and then looks must find the operations up to it.
     data_->set_applied(applied);
-    look_at_moment();
+    expire_trigger();
 }
 
-void ReplicatedStore::when_at(OpSeq seq, Deadline until, Task task) {
-    moment_.emplace(Moment{seq, until, std::move(task)});
-    look_at_moment();
+void ReplicatedStore::run_at_seq(OpSeq seq, Deadline until, Task task) {
+    trigger_.emplace(SeqTrigger{seq, until, std::move(task)});
+    expire_trigger();
 }
 
-void ReplicatedStore::look_at_moment() {
-    if (!moment_) return;
+void ReplicatedStore::expire_trigger() {
+    if (!trigger_) return;
     const auto applied = data_->applied().seq;
-    if (applied < moment_->seq && !moment_->until.passed()) return;
-    auto moment = std::exchange(moment_, std::nullopt);
+    if (applied < trigger_->seq && !trigger_->until.passed()) return;
+    auto moment = std::exchange(trigger_, std::nullopt);
     if (applied == moment->seq) moment->task();
 }
 
@@ -202,7 +202,7 @@ Status ReplicatedStore::flush_applied(engine::Segment& segment, LogPosition posi
         segment.discard();
         return written;
     }
-    show(segment, position);
+    publish_applied(segment, position);
     return {};
 }
 
@@ -214,13 +214,13 @@ Status ReplicatedStore::apply_records(engine::Segment& segment, OpSeq through) {
         LogPosition position;
         for (const auto& record : records) {
             if (record.position.seq > through) break;
-            auto staged = stage_effect(segment, record.position.seq, record.effect, record.time);
+            auto staged = stage_mutation(segment, record.position.seq, record.mutation, record.time);
             if (!staged.ok()) {
                 segment.discard();
                 return staged;
             }
             position = record.position;
-            if (is_moment(position.seq)) break;
+            if (is_trigger_seq(position.seq)) break;
         }
         QD_TRY(flush_applied(segment, position));
     }
@@ -238,26 +238,26 @@ Status ReplicatedStore::apply(const replication::Apply& apply) {
         const auto& entry = entries[i];
         // Tried again: a part was applied before the disk was full.
         if (entry.position.seq <= data_->applied().seq) continue;
-        auto staged = stage_effect(*segment, entry.position.seq, bytes_of(entry), entry.time);
+        auto staged = stage_mutation(*segment, entry.position.seq, bytes_of(entry), entry.time);
         if (!staged.ok()) {
             segment->discard();
             return staged;
         }
         if (batch_.bytes() >= kApplyBytes || i + 1 == entries.size() ||
-            is_moment(entry.position.seq))
+            is_trigger_seq(entry.position.seq))
             QD_TRY(flush_applied(*segment, entry.position));
     }
     return {};
 }
 
-bool ReplicatedStore::times_settled() const {
+bool ReplicatedStore::write_times_idle() const {
     return data_->log().latest() == WriteTime() || data_->times().settled(data_->applied().seq);
 }
 
-void ReplicatedStore::turn_times() { note(data_->times().turn(data_->applied().seq)); }
+void ReplicatedStore::rotate_write_times() { note(data_->times().rotate(data_->applied().seq)); }
 
 void ReplicatedStore::forget_times() {
-    if (!times_settled()) note(data_->times().forget(data_->applied().seq));
+    if (!write_times_idle()) note(data_->times().forget(data_->applied().seq));
 }
 
 Result<bool> ReplicatedStore::fill(replication::Message& message, std::size_t bytes_max) const {

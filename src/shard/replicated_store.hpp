@@ -23,14 +23,14 @@ namespace qdrantd::shard {
 
 class ReplicatedStore {
   public:
-    /// `new_doubts`: files without a replica's row may lack what was acknowledged.
-    ReplicatedStore(Durability durability, SpaceGuard space, std::string boot_id, bool new_doubts);
+    /// `fence_if_new`: files without a replica's row may lack what was acknowledged.
+    ReplicatedStore(Durability durability, SpaceGuard space, std::string boot_id, bool fence_if_new);
 
     /// `installed`: the files are a state of another copy, whose doubts are not this one's. The
     /// set is left to the caller.
     Result<replication::StartState> open(std::shared_ptr<ShardData> data, bool installed);
     void close() {
-        moment_.reset();
+        trigger_.reset();
         data_.reset();
     }
     [[nodiscard]] const std::shared_ptr<ShardData>& data() const { return data_; }
@@ -41,32 +41,32 @@ class ReplicatedStore {
     /// Puts in what Message::fill_through asks for; false: drop the message.
     [[nodiscard]] Result<bool> fill(replication::Message& message, std::size_t bytes_max) const;
     /// See ReplicatedWriter. REQUIRES: it is open.
-    void when_at(OpSeq seq, Deadline until, Task task);
+    void run_at_seq(OpSeq seq, Deadline until, Task task);
     /// To be called now and then, for what never comes.
-    void look_at_moment();
+    void expire_trigger();
     /// See WriteTimes. A failure is told in the log: the next turn forgets the same, and more.
-    [[nodiscard]] bool times_settled() const;
-    void turn_times();
+    [[nodiscard]] bool write_times_idle() const;
+    void rotate_write_times();
     void forget_times();
     /// What this copy took alone, by what the disk has.
-    [[nodiscard]] std::optional<replication::BranchMark> branch() const { return row_.hard.branch; }
+    [[nodiscard]] std::optional<replication::DivergenceMarker> divergence() const { return row_.hard.divergence; }
     /// Everything is synced: the next start has nothing to doubt.
     Status note_clean_stop(ShardData& data);
 
-    /// Somebody waits for a moment: when_at().
-    [[nodiscard]] bool waits() const { return moment_.has_value(); }
+    /// Somebody waits for a moment: run_at_seq().
+    [[nodiscard]] bool waits() const { return trigger_.has_value(); }
 
   private:
     Status write_row(ShardData& data, const ReplicaRow& row);
     Status stage_write(const replication::Write& write, LogPosition& last);
-    Status stage_effect(engine::Segment& segment, OpSeq seq, std::string_view effect,
+    Status stage_mutation(engine::Segment& segment, OpSeq seq, std::string_view mutation,
                         WriteTime time);
     Status flush_applied(engine::Segment& segment, LogPosition position);
     Status apply_records(engine::Segment& segment, OpSeq through);
-    void show(engine::Segment& segment, LogPosition applied);
-    [[nodiscard]] bool is_moment(OpSeq seq) const { return moment_ && moment_->seq == seq; }
+    void publish_applied(engine::Segment& segment, LogPosition applied);
+    [[nodiscard]] bool is_trigger_seq(OpSeq seq) const { return trigger_ && trigger_->seq == seq; }
 
-    struct Moment {
+    struct SeqTrigger {
         OpSeq seq;
         Deadline until;
         Task task;
@@ -75,12 +75,12 @@ class ReplicatedStore {
     const Durability durability_;
     SpaceGuard space_;
     const std::string boot_id_;
-    const bool new_doubts_;
+    const bool fence_if_new_;
     std::shared_ptr<ShardData> data_;
     ReplicaRow row_;  // as the disk has it
     std::uint32_t format_ = kReplicatedFormatVersion;
     store::WriteBatch batch_;
-    std::optional<Moment> moment_;  // somebody waits for
+    std::optional<SeqTrigger> trigger_;  // somebody waits for
 };
 
 }  // namespace qdrantd::shard

@@ -49,9 +49,9 @@ bool resolvable_now(const model::UpdateOperation& operation) {
 /// What a record of the log may have for the messages of copies to carry it.
 constexpr std::size_t kRecordBytesMax = 60U << 20;
 
-Result<replication::Effect> encoded(const engine::Effect& effect) {
+Result<replication::Mutation> encoded(const engine::Mutation& mutation) {
     std::string bytes;
-    engine::encode_effect(effect, bytes);
+    engine::encode_mutation(mutation, bytes);
     if (bytes.size() > kRecordBytesMax) {
         return Error{ErrorCode::kBadRequest,
                      fmt::format("one point takes {} bytes, more than the {} that the replicas of "
@@ -61,9 +61,9 @@ Result<replication::Effect> encoded(const engine::Effect& effect) {
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
-replication::Effect no_effect() {
+replication::Mutation no_effect() {
     std::string bytes;
-    engine::encode_effect(engine::NoEffect{}, bytes);
+    engine::encode_mutation(engine::NoOp{}, bytes);
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
@@ -73,7 +73,7 @@ class StoredWrites final : public LastWrites {
     explicit StoredWrites(const ShardData& data) : data_(data), segment_(data.segment()) {}
 
     [[nodiscard]] Result<std::optional<LastWrite>> of(const model::PointId& id) override {
-        if (const auto seq = segment_->written_by(id)) {
+        if (const auto seq = segment_->last_write_seq(id)) {
             QD_ASSIGN(const auto time, time_of(*seq));
             return std::optional(LastWrite{time, false});
         }
@@ -90,8 +90,8 @@ class StoredWrites final : public LastWrites {
   private:
     /// An operation often wrote many of the points.
     Result<WriteTime> time_of(OpSeq seq) {
-        const auto known = times_.find(seq);
-        if (known != times_.end()) return known->second;
+        const auto existing_seq = times_.find(seq);
+        if (existing_seq != times_.end()) return existing_seq->second;
         QD_ASSIGN(const auto time, data_.times().of(seq));
         times_.emplace(seq, time);
         return time;
@@ -103,26 +103,26 @@ class StoredWrites final : public LastWrites {
 };
 
 Error not_primary(PeerId primary) {
-    return WriteFailure{Kind::kRefused, primary, "this replica is not the primary"}.to_error();
+    return WriteFailure{Kind::kRejected, primary, "this replica is not the primary"}.to_error();
 }
 
 WriteFailure refused(const Error& error, PeerId primary) {
     const bool disk = error.code == ErrorCode::kInsufficientStorage;
     const auto kind = disk                    ? Kind::kCannotLog
-                      : error.retry_after_sec ? Kind::kCrowded
-                                              : Kind::kRefused;
+                      : error.retry_after_sec ? Kind::kBackpressure
+                                              : Kind::kRejected;
     return {kind, primary, error.message};
 }
 
-WriteFailure failure_of(const replication::Answer& answer) {
-    using replication::AnswerKind;
+WriteFailure failure_of(const replication::WriteResponse& answer) {
+    using replication::WriteStatus;
     switch (answer.kind) {
-        case AnswerKind::kRefused:
-            return {Kind::kRefused, answer.primary, "this replica stopped being the primary"};
-        case AnswerKind::kNoMajority:
+        case WriteStatus::kRejected:
+            return {Kind::kRejected, answer.primary, "this replica stopped being the primary"};
+        case WriteStatus::kNoMajority:
             return {Kind::kNoMajority, answer.primary,
                     "replicas do not answer, and no majority of peers can change the set"};
-        case AnswerKind::kCannotLog:
+        case WriteStatus::kCannotLog:
             return {Kind::kCannotLog, answer.primary, "the disk of the primary is full"};
         default:
             return {Kind::kUnknown, answer.primary, "the primary changed meanwhile"};
@@ -131,23 +131,23 @@ WriteFailure failure_of(const replication::Answer& answer) {
 
 }  // namespace
 
-ReplicatedUpdates::ReplicatedUpdates(const EffectLimits& limits)
+ReplicatedUpdates::ReplicatedUpdates(const MutationLimits& limits)
     : limits_(limits), origin_(Random::entropy() | 1) {}
 
-Result<std::vector<replication::Effect>> ReplicatedUpdates::resolve_now(
+Result<std::vector<replication::Mutation>> ReplicatedUpdates::resolve_now(
     model::UpdateOperation operation, const model::CollectionParams& params,
-    std::optional<Error>& mistake) const {
+    std::optional<Error>& client_error) const {
     const AnyState state;
-    std::vector<replication::Effect> effects;
+    std::vector<replication::Mutation> mutations;
     QD_ASSIGN(auto resolution, Resolution::start(std::move(operation), params, state, limits_));
     while (true) {
-        QD_ASSIGN(const auto effect, resolution.next());
-        if (!effect) break;
-        QD_ASSIGN(auto record, encoded(*effect));
-        effects.push_back(std::move(record));
+        QD_ASSIGN(const auto mutation, resolution.next());
+        if (!mutation) break;
+        QD_ASSIGN(auto record, encoded(*mutation));
+        mutations.push_back(std::move(record));
     }
-    mistake = std::move(resolution.mistake());
-    return effects;
+    client_error = std::move(resolution.client_error());
+    return mutations;
 }
 
 void ReplicatedUpdates::take(PendingUpdate update, replication::Replica& replica,
@@ -158,20 +158,20 @@ void ReplicatedUpdates::take(PendingUpdate update, replication::Replica& replica
     replication::Operation operation;
     operation.id = update.id.origin != 0 ? update.id : OperationId{origin_, ++operations_};
     operation.wait = waiter->waits();
-    operation.known = data.log().find(operation.id);
-    Kept kept;
+    operation.existing_seq = data.log().find(operation.id);
+    InFlightUpdate kept;
     kept.waiter = waiter;
     kept.held = std::move(update.held);
-    if (!operation.known && resolvable_now(update.operation)) {
-        auto effects = or_out_of_memory(
-            [&] { return resolve_now(std::move(update.operation), *params, kept.mistake); });
-        if (!effects.ok()) return waiter->answer(std::move(effects).error());
-        if (effects->empty() && kept.mistake && waiter->waits())
-            return waiter->answer(std::move(*kept.mistake));
-        if (effects->empty()) effects->push_back(no_effect());
-        operation.effect = std::move(effects->back());
-        effects->pop_back();
-        operation.before = std::move(*effects);
+    if (!operation.existing_seq && resolvable_now(update.operation)) {
+        auto mutations = catch_out_of_memory(
+            [&] { return resolve_now(std::move(update.operation), *params, kept.client_error); });
+        if (!mutations.ok()) return waiter->answer(std::move(mutations).error());
+        if (mutations->empty() && kept.client_error && waiter->waits())
+            return waiter->answer(std::move(*kept.client_error));
+        if (mutations->empty()) mutations->push_back(no_effect());
+        operation.mutation = std::move(mutations->back());
+        mutations->pop_back();
+        operation.before = std::move(*mutations);
     } else {
         kept.operation = std::move(update.operation);
     }
@@ -183,21 +183,21 @@ void ReplicatedUpdates::take(Merge merge, replication::Replica& replica, const S
         return merge.waiter->answer(not_primary(replica.set().primary));
     replication::Operation operation;
     operation.id = merge.id;
-    operation.known = data.log().find(merge.id);
-    Kept kept;
+    operation.existing_seq = data.log().find(merge.id);
+    InFlightUpdate kept;
     kept.waiter = merge.waiter;
     kept.merge = std::move(merge);
     propose(std::move(operation), std::move(kept), replica);
 }
 
-void ReplicatedUpdates::propose(replication::Operation operation, Kept kept,
+void ReplicatedUpdates::propose(replication::Operation operation, InFlightUpdate kept,
                                 replication::Replica& replica) {
     const auto ticket = next_ticket_++;
     operation.ticket = ticket;
     const auto primary = replica.set().primary;
     if (auto proposed = replica.propose(std::move(operation)); !proposed.ok())
         return kept.waiter->answer(refused(proposed.error(), primary).to_error());
-    kept_.emplace(ticket, std::move(kept));
+    in_flight_.emplace(ticket, std::move(kept));
 }
 
 Result<std::vector<replication::MergedEntry>> ReplicatedUpdates::decide(Merge& merge,
@@ -213,7 +213,7 @@ Result<std::vector<replication::MergedEntry>> ReplicatedUpdates::decide(Merge& m
     return std::move(decision.entries);
 }
 
-Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(Kept& kept, const ShardData& data,
+Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(InFlightUpdate& kept, const ShardData& data,
                                                              const Params& params) const {
     if (!kept.resolving) {
         kept.resolving = std::make_unique<Resolving>(
@@ -225,28 +225,28 @@ Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(Kept& kept, const S
         kept.operation.reset();
     }
     auto& resolving = *kept.resolving;
-    if (resolving.mistaken) return Step{};
+    if (resolving.only_error_left) return Step{};
     // It may have been rebuilt since the effect before.
     resolving.state.rebind(data.segment());
-    QD_ASSIGN(const auto effect, resolving.resolution->next());
-    if (effect && !resolving.resolution->finished()) {
+    QD_ASSIGN(const auto mutation, resolving.resolution->next());
+    if (mutation && !resolving.resolution->finished()) {
         resolving.logged = true;
-        QD_ASSIGN(auto record, encoded(*effect));
+        QD_ASSIGN(auto record, encoded(*mutation));
         return Step{std::move(record), true};
     }
-    if (effect) {
+    if (mutation) {
         QD_ASSIGN(const auto none, resolving.resolution->next());
         if (none) return Error{ErrorCode::kInternal, "an update went on behind its end"};
     }
-    kept.mistake = std::move(resolving.resolution->mistake());
-    if (effect) {
-        QD_ASSIGN(auto record, encoded(*effect));
+    kept.client_error = std::move(resolving.resolution->client_error());
+    if (mutation) {
+        QD_ASSIGN(auto record, encoded(*mutation));
         return Step{std::move(record), false};
     }
-    if (!resolving.logged && kept.mistake && kept.waiter->waits()) {
+    if (!resolving.logged && kept.client_error && kept.waiter->waits()) {
         // It tells of the state, so it is told once an entry shows that this copy still reigns.
         // That has no id: a retry elsewhere is evaluated anew.
-        resolving.mistaken = true;
+        resolving.only_error_left = true;
         return Step{no_effect(), true};
     }
     return Step{no_effect(), false};
@@ -254,47 +254,47 @@ Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(Kept& kept, const S
 
 Status ReplicatedUpdates::resolve(std::uint64_t ticket, replication::Replica& replica,
                                   const ShardData& data, const Params& params) {
-    const auto at = kept_.find(ticket);
-    if (at == kept_.end()) {
+    const auto at = in_flight_.find(ticket);
+    if (at == in_flight_.end()) {
         replica.resolved(ticket, nullptr);
         return {};
     }
     if (auto& merge = at->second.merge) {
-        auto entries = or_out_of_memory([&] { return decide(*merge, data); });
+        auto entries = catch_out_of_memory([&] { return decide(*merge, data); });
         if (entries.ok()) {
             replica.merged(ticket, std::move(*entries));
             return {};
         }
-        at->second.mistake = entries.error();
+        at->second.client_error = entries.error();
         replica.resolved(ticket, nullptr);
         return entries.error().code == ErrorCode::kChecksum ? Status(std::move(entries).error())
                                                             : Status();
     }
-    auto step = or_out_of_memory([&] { return next_step(at->second, data, params); });
+    auto step = catch_out_of_memory([&] { return next_step(at->second, data, params); });
     if (step.ok()) {
-        replica.resolved(ticket, std::move(step->effect), step->more);
+        replica.resolved(ticket, std::move(step->mutation), step->more);
         return {};
     }
-    at->second.mistake = step.error();
+    at->second.client_error = step.error();
     replica.resolved(ticket, nullptr);
     return step.error().code == ErrorCode::kChecksum ? Status(std::move(step).error()) : Status();
 }
 
-void ReplicatedUpdates::answer(const replication::Answer& answer) {
-    auto node = kept_.extract(answer.ticket);
+void ReplicatedUpdates::answer(const replication::WriteResponse& answer) {
+    auto node = in_flight_.extract(answer.ticket);
     if (node.empty()) return;
     auto& kept = node.mapped();
-    if (answer.kind == replication::AnswerKind::kDone) {
-        kept.waiter->answer_done(answer.seq, std::move(kept.mistake));
-    } else if (answer.kind == replication::AnswerKind::kNotEvaluated && kept.mistake) {
-        kept.waiter->answer(std::move(*kept.mistake));
+    if (answer.kind == replication::WriteStatus::kDone) {
+        kept.waiter->answer_done(answer.seq, std::move(kept.client_error));
+    } else if (answer.kind == replication::WriteStatus::kNothingToLog && kept.client_error) {
+        kept.waiter->answer(std::move(*kept.client_error));
     } else {
         kept.waiter->answer(failure_of(answer).to_error());
     }
 }
 
 void ReplicatedUpdates::fail_all(const WriteFailure& failure) {
-    for (auto& [ticket, kept] : std::exchange(kept_, {}))
+    for (auto& [ticket, kept] : std::exchange(in_flight_, {}))
         kept.waiter->answer(failure.to_error());
 }
 

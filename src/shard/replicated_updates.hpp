@@ -23,7 +23,7 @@ namespace qdrantd::shard {
 class ReplicatedUpdates {
   public:
     using Params = std::shared_ptr<const model::CollectionParams>;
-    explicit ReplicatedUpdates(const EffectLimits& limits);
+    explicit ReplicatedUpdates(const MutationLimits& limits);
 
     void take(PendingUpdate update, replication::Replica& replica, const ShardData& data,
               const Params& params);
@@ -32,12 +32,12 @@ class ReplicatedUpdates {
         std::vector<replication::Entry> entries;
         OperationId id;
         std::shared_ptr<MergeOutcome> outcome;  // filled before the waiter is told that it is done
-        std::shared_ptr<Waiter> waiter;
+        std::shared_ptr<UpdateWaiter> waiter;
     };
     void take(Merge merge, replication::Replica& replica, const ShardData& data);
     Status resolve(std::uint64_t ticket, replication::Replica& replica, const ShardData& data,
                    const Params& params);
-    void answer(const replication::Answer& answer);
+    void answer(const replication::WriteResponse& answer);
     void fail_all(const WriteFailure& failure);
 
   private:
@@ -47,34 +47,34 @@ class ReplicatedUpdates {
         SegmentState state;
         std::optional<Resolution> resolution;  // borrows the two
         bool logged = false;                   // a part of it is
-        bool mistaken = false;                 // nothing but a mistake is left to be told
+        bool only_error_left = false;                 // nothing but a mistake is left to be told
     };
-    struct Kept {
-        std::shared_ptr<Waiter> waiter;
-        ByteBudget::Hold held;
-        std::optional<Error> mistake;
+    struct InFlightUpdate {
+        std::shared_ptr<UpdateWaiter> waiter;
+        ByteBudget::Reservation held;
+        std::optional<Error> client_error;
         std::optional<model::UpdateOperation> operation;  // until it is being resolved
         std::unique_ptr<Resolving> resolving;
         std::optional<Merge> merge;
     };
     struct Step {
-        replication::Effect effect;  // null: nothing to log
+        replication::Mutation mutation;  // null: nothing to log
         bool more = false;
     };
 
-    Result<std::vector<replication::Effect>> resolve_now(model::UpdateOperation operation,
+    Result<std::vector<replication::Mutation>> resolve_now(model::UpdateOperation operation,
                                                          const model::CollectionParams& params,
-                                                         std::optional<Error>& mistake) const;
-    void propose(replication::Operation operation, Kept kept, replication::Replica& replica);
+                                                         std::optional<Error>& client_error) const;
+    void propose(replication::Operation operation, InFlightUpdate kept, replication::Replica& replica);
     [[nodiscard]] static Result<std::vector<replication::MergedEntry>> decide(
         Merge& merge, const ShardData& data);
-    Result<Step> next_step(Kept& kept, const ShardData& data, const Params& params) const;
+    Result<Step> next_step(InFlightUpdate& kept, const ShardData& data, const Params& params) const;
 
-    const EffectLimits limits_;
+    const MutationLimits limits_;
     const std::uint64_t origin_;  // of the ids given here
     std::uint64_t operations_ = 0;
     std::uint64_t next_ticket_ = 1;
-    std::map<std::uint64_t, Kept> kept_;
+    std::map<std::uint64_t, InFlightUpdate> in_flight_;
 };
 
 }  // namespace qdrantd::shard

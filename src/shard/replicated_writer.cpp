@@ -15,7 +15,7 @@ namespace {
 
 using Kind = WriteFailure::Kind;
 using replication::Role;
-using State = SettledMark::State;
+using State = ReadBarrier::State;
 
 constexpr Duration kOneMs = std::chrono::milliseconds(1);
 /// At the free space of the disk, where nobody writes.
@@ -29,13 +29,13 @@ constexpr std::uint32_t kPrimaryRests = 20;
 /// The others are woken by that, and have nothing to tell by themselves.
 constexpr std::uint32_t kFollowerRests = 50;
 /// Between two turns of the times. A lease that holds after it was asked for behind the one before.
-constexpr Duration kTimesTurn = 5 * replication::kLeaseOutside;
+constexpr Duration kTimesTurn = 5 * replication::kLeaseDurationWithDrift;
 
 /// Whether nobody is outside of the set who may have taken writes alone.
 bool all_in_sync(const replication::ReplicaSet& set) {
-    return std::all_of(set.copies.begin(), set.copies.end(), [](const auto& copy) {
-        return copy.in_sync || copy.state == replication::CopyState::kGone ||
-               copy.state == replication::CopyState::kListener;
+    return std::all_of(set.replicas.begin(), set.replicas.end(), [](const auto& copy) {
+        return copy.in_sync || copy.state == replication::ReplicaState::kDropped ||
+               copy.state == replication::ReplicaState::kListener;
     });
 }
 
@@ -48,7 +48,7 @@ replication::Config config_of(const ReplicationOptions& options) {
     config.self = options.self;
     config.start = options.start;
     config.tick_early_ms = static_cast<std::uint32_t>(
-        (TickClock::early(std::chrono::milliseconds(config.tick_ms)) + kOneMs - Duration(1)) /
+        (TickClock::max_early(std::chrono::milliseconds(config.tick_ms)) + kOneMs - Duration(1)) /
         kOneMs);
     return config;
 }
@@ -68,26 +68,26 @@ ReplicatedWriter::ReplicatedWriter(Options options)
     : options_(std::move(options)),
       config_(config_of(options_.replication)),
       inbox_(std::make_shared<ReplicatedInbox>(
-          inbox_options(config_, [this] { return options_.run_between([this] { turn({}); }); }),
+          inbox_options(config_, [this] { return options_.run_between_batches([this] { run_step({}); }); }),
           options_.replication.set)),
       store_(options_.durability, options_.space, options_.replication.boot_id,
-             options_.replication.takes_place),
-      updates_(options_.limits.effect) {
+             options_.replication.replaces_lost_files),
+      updates_(options_.limits.mutation) {
     QD_ASSERT(options_.replication.port != nullptr);
     QD_ASSERT(config_.validate().empty());
 }
 
-void ReplicatedWriter::install(std::shared_ptr<ShardData> data, Error refusal) {
+void ReplicatedWriter::install(std::shared_ptr<ShardData> data, Error rejection) {
     bool start = false;
     {
         const std::lock_guard lock(mutex_);
         const bool installed = data && std::exchange(installed_, false);
-        next_ = Next{std::move(data), std::move(refusal), installed};
+        next_ = Next{std::move(data), std::move(rejection), installed};
         start = !std::exchange(ticking_, true);
     }
     if (start) inbox_->start();
     // Reads wait for the lane rather than being told that this copy does not serve.
-    if (start && options_.replication.goes_on) inbox_->mark().publish(0, State::kUnsettled);
+    if (start && options_.replication.resumes_term) inbox_->mark().publish(0, State::kPending);
     inbox_->wake();
 }
 
@@ -107,33 +107,33 @@ std::optional<replication::ReplicaReport> ReplicatedWriter::report() const {
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
     auto report = report_;
-    if (report && reigns_ && now - reported_at_ >= kStandsStill) report->resigns = true;
+    if (report && is_primary_ && now - reported_at_ >= kStandsStill) report->resigning = true;
     return report;
 }
 
 bool ReplicatedWriter::idle(const ShardData& data) const {
     const std::lock_guard lock(mutex_);
-    return !next_ && report_ && !report_->doubt && !report_->resigns &&
-           report_->applied == report_->logged.seq && data.log().last().seq == report_->applied;
+    return !next_ && report_ && !report_->fenced && !report_->resigning &&
+           report_->applied == report_->appended.seq && data.log().last().seq == report_->applied;
 }
 
-void ReplicatedWriter::commit(std::vector<PendingUpdate> group) { turn(std::move(group)); }
+void ReplicatedWriter::commit(std::vector<PendingUpdate> group) { run_step(std::move(group)); }
 
-void ReplicatedWriter::turn(std::vector<PendingUpdate> group) {
+void ReplicatedWriter::run_step(std::vector<PendingUpdate> group) {
     try {
-        if (const auto done = take_turn(std::move(group)); !done.ok()) give_up(done.error());
+        if (const auto done = process_inputs(std::move(group)); !done.ok()) fail_replica(done.error());
     } catch (const std::bad_alloc&) {
         // What is in memory may be half changed; the disk knows what is true.
-        give_up(out_of_memory());
+        fail_replica(out_of_memory());
     }
-    inbox_->turned(rest());
+    inbox_->finish_step(quiesce_ticks());
 }
 
-Status ReplicatedWriter::take_turn(std::vector<PendingUpdate> group) {
+Status ReplicatedWriter::process_inputs(std::vector<PendingUpdate> group) {
     take_next();
-    if (replica_) replica_->time_is(options_.replication.port->now());
+    if (replica_) replica_->set_cluster_time(options_.replication.port->now());
     take_inputs();
-    if (!group.empty()) store_.space().look_if_near();
+    if (!group.empty()) store_.space().poll_if_low();
     for (auto& update : group)
         take_update(std::move(update));
     if (!replica_) return {};
@@ -144,10 +144,10 @@ Status ReplicatedWriter::take_turn(std::vector<PendingUpdate> group) {
 }
 
 /// In how many ticks the copy wants to be looked at again, if nothing comes.
-std::uint32_t ReplicatedWriter::rest() const {
-    if (!replica_ || applying_ || disk_full_ || store_.waits() || !replica_->rests()) return 1;
+std::uint32_t ReplicatedWriter::quiesce_ticks() const {
+    if (!replica_ || applying_ || disk_full_ || store_.waits() || !replica_->is_quiescent()) return 1;
     if (replica_->role() == Role::kFollower) return kFollowerRests;
-    return std::clamp(config_.silent_ticks * 2 / 5, 1U, kPrimaryRests);
+    return std::clamp(config_.unresponsive_ticks * 2 / 5, 1U, kPrimaryRests);
 }
 
 /// Another opening of the shard's files, or none.
@@ -158,12 +158,12 @@ void ReplicatedWriter::take_next() {
         next = std::exchange(next_, std::nullopt);
     }
     if (!next) return;
-    let_go(next->refusal.message);
-    refusal_ = next->refusal;
+    release_data(next->rejection.message);
+    rejection_ = next->rejection;
     if (!next->data) return;
     if (const auto made = make_replica(*next); !made.ok()) {
         next->data.reset();
-        give_up(made.error());
+        fail_replica(made.error());
     }
 }
 
@@ -175,36 +175,36 @@ Status ReplicatedWriter::make_replica(const Next& next) {
     state.set = known.set;
     // An earlier life of this copy may have sent entries of the epoch that the disk never had,
     // unless it ended with all it had on the disk, and had nobody to send to.
-    const bool goes_on = first_life_ && options_.replication.goes_on;
+    const bool resumes_term = first_incarnation_ && options_.replication.resumes_term;
     const bool reigned = state.set.primary == config_.self &&
                          state.set.primary_start == config_.start &&
                          state.hard_state.epoch >= state.set.epoch;
-    if (!first_life_ || (reigned && !goes_on))
+    if (!first_incarnation_ || (reigned && !resumes_term))
         config_.start = replication::ProcessStart(Random::entropy() | 1);
-    first_life_ = false;
+    first_incarnation_ = false;
     role_ = Role::kFollower;
     log_first_ = state.log_first;
     // Told after the time, for a reign may begin with it.
     state.set.version = replication::SetVersion(0);
     replica_.emplace(config_, state);
-    replica_->time_is(options_.replication.port->now());
-    replica_->majority_seen(majority_);
-    replica_->set_changed(known.set);
-    times_turned_ = SystemClock::instance().now();
-    ask_for_releases(known.set);
+    replica_->set_cluster_time(options_.replication.port->now());
+    replica_->set_quorum_available(majority_);
+    replica_->on_replica_set_changed(known.set);
+    write_times_rotated_at_ = SystemClock::instance().now();
+    propose_self_removals(known.set);
     log_debug("shard", "replica", "folder={} epoch={} log={}..{} applied={}",
-              store_.data()->folder(), state.hard_state.epoch.value, state.log_first.value,
+              store_.data()->directory(), state.hard_state.epoch.value, state.log_first.value,
               state.log_last.seq.value, state.applied.value);
     return {};
 }
 
 /// What removed copies told before this replica began went to nobody. Without it, writes wait until
 /// their leases have run out, as if they had been removed just now.
-void ReplicatedWriter::ask_for_releases(const replication::ReplicaSet& set) {
-    for (const auto& copy : set.copies) {
+void ReplicatedWriter::propose_self_removals(const replication::ReplicaSet& set) {
+    for (const auto& copy : set.replicas) {
         if (copy.in_sync || copy.lease_ms == 0 || copy.peer == config_.self) continue;
         replication::Message asked;
-        asked.kind = replication::MessageKind::kReleaseWanted;
+        asked.kind = replication::MessageKind::kReleaseRequest;
         asked.from = config_.self;
         asked.to = copy.peer;
         asked.epoch = set.epoch;
@@ -216,50 +216,50 @@ void ReplicatedWriter::take_set() {
     auto newer = inbox_->newer_set(generation_);
     if (!newer || !replica_) return;
     const auto forced = replica_->set().forced_promotions;
-    replica_->set_changed(newer->set);
+    replica_->on_replica_set_changed(newer->set);
     generation_ = newer->generation;
     if (replica_->set().forced_promotions > forced) store_.forget_times();
 }
 
 /// Forgets what only a merge would ask for, once no copy can have a branch that does not know it.
-void ReplicatedWriter::follow_times() {
+void ReplicatedWriter::maintain_write_times() {
     const auto now = SystemClock::instance().now();
-    if (now - times_turned_ < kTimesTurn || store_.times_settled()) return;
+    if (now - write_times_rotated_at_ < kTimesTurn || store_.write_times_idle()) return;
     if (!options_.replication.port->lease_valid()) return;
     take_set();
     // What was taken alone has one copy, also once consensus is back.
-    if (replica_->report().branch || !all_in_sync(replica_->set())) return;
+    if (replica_->report().divergence || !all_in_sync(replica_->set())) return;
     if (!options_.replication.port->may_forget_times()) return;
-    times_turned_ = now;
-    store_.turn_times();
+    write_times_rotated_at_ = now;
+    store_.rotate_write_times();
 }
 
 Status ReplicatedWriter::load_marker() {
     marker_.reset();
-    const auto found = read_unmerged_marker(store_.data()->folder());
+    const auto found = read_unmerged_marker(store_.data()->directory());
     if (found.ok()) marker_ = found->mark;
     // The store decides: older versions write no marker, and a corrupt one is replaced.
-    if (const auto mark = store_.branch()) return write_marker(*mark);
+    if (const auto mark = store_.divergence()) return write_marker(*mark);
     if (found.ok() || found.error().code == ErrorCode::kNotFound) return {};
     if (found.error().code == ErrorCode::kIo) return found.error();
-    return remove_unmerged_marker(store_.data()->folder());
+    return remove_unmerged_marker(store_.data()->directory());
 }
 
-Status ReplicatedWriter::write_marker(const replication::BranchMark& mark) {
+Status ReplicatedWriter::write_marker(const replication::DivergenceMarker& mark) {
     if (marker_ == mark) return {};
     QD_TRY(
-        write_unmerged_marker(store_.data()->folder(), {mark, options_.replication.port->ring()}));
+        write_unmerged_marker(store_.data()->directory(), {mark, options_.replication.port->ring()}));
     marker_ = mark;
     return {};
 }
 
 Status ReplicatedWriter::remove_marker_if_merged() {
-    if (!marker_ || store_.branch() || replica_->report().branch) return {};
+    if (!marker_ || store_.divergence() || replica_->report().divergence) return {};
     // A forced promotion of another replica supersedes the writes. The marker stays, so that the
     // resync quarantines these files instead of deleting them.
     const auto& set = replica_->set();
     if (set.forced_promotions > marker_->forced_promotions && !set.in_sync(config_.self)) return {};
-    QD_TRY(remove_unmerged_marker(store_.data()->folder()));
+    QD_TRY(remove_unmerged_marker(store_.data()->directory()));
     marker_.reset();
     return {};
 }
@@ -267,11 +267,11 @@ Status ReplicatedWriter::remove_marker_if_merged() {
 void ReplicatedWriter::take_inputs() {
     auto inputs = inbox_->take();
     majority_ = inputs.majority.value_or(majority_);
-    if (inputs.ticks > ticks_to_look_) {
-        ticks_to_look_ = kTicksBetweenLooks;
-        store_.space().look();
+    if (inputs.ticks > ticks_until_space_check_) {
+        ticks_until_space_check_ = kTicksBetweenLooks;
+        store_.space().poll();
     } else {
-        ticks_to_look_ -= inputs.ticks;
+        ticks_until_space_check_ -= inputs.ticks;
     }
     // First, for times of what comes now count from the last of them.
     for (auto left = inputs.ticks; replica_ && left > 0; --left)
@@ -280,10 +280,10 @@ void ReplicatedWriter::take_inputs() {
     if (replica_) {
         if (const auto first = store_.data()->log().first(); first != log_first_) {
             log_first_ = first;
-            replica_->log_cut(first);
+            replica_->on_log_compacted(first);
         }
-        if (inputs.majority) replica_->majority_seen(*inputs.majority);
-        if (inputs.ticks > 0) follow_times();
+        if (inputs.majority) replica_->set_quorum_available(*inputs.majority);
+        if (inputs.ticks > 0) maintain_write_times();
         for (const auto& message : inputs.messages) {
             const auto taken = replica_->step(message);
             if (!taken.ok())
@@ -292,26 +292,26 @@ void ReplicatedWriter::take_inputs() {
         }
     }
     for (auto& read : inputs.reads)
-        take_read(std::move(read));
+        consume_read_options(std::move(read));
     for (auto& task : inputs.tasks)
         task(replica_ ? &*replica_ : nullptr);
 }
 
-void ReplicatedWriter::take_read(Told<bool> read) {
-    const auto note = replica_ ? replica_->note_read() : std::nullopt;
+void ReplicatedWriter::consume_read_options(ReplyGuard<bool> read) {
+    const auto note = replica_ ? replica_->begin_read_barrier() : std::nullopt;
     const bool leased = options_.replication.port->lease_valid();
     // The lease may be one that was given after a set that is not known here yet.
     take_set();
-    if (!note || !(leased || replica_->stands_in())) return read.tell(false);
+    if (!note || !(leased || replica_->degraded_mode())) return read.complete(false);
     const auto ticket = next_read_++;
-    if (!replica_->await_read(ticket, *note).ok()) return read.tell(false);
+    if (!replica_->await_read(ticket, *note).ok()) return read.complete(false);
     reads_.emplace(ticket, std::move(read));
 }
 
 void ReplicatedWriter::take_update(PendingUpdate update) {
     if (!replica_) {
         update.waiter->answer(
-            WriteFailure{Kind::kRefused, replication::kNoPeer, refusal_.message}.to_error());
+            WriteFailure{Kind::kRejected, replication::kNoPeer, rejection_.message}.to_error());
         return;
     }
     if (replica_->role() == Role::kPrimary) {
@@ -347,19 +347,19 @@ Status ReplicatedWriter::pump() {
             publish();
             // Last, for everything else takes no time: what is confirmed is applied and told first.
             if (ready.write) to_write = std::move(ready.write);
-            QD_TRY(carry_out(std::move(ready)));
+            QD_TRY(process_ready(std::move(ready)));
             continue;
         }
         publish();
         if (!to_write) break;
         QD_TRY(write(*std::exchange(to_write, std::nullopt)));
     }
-    store_.look_at_moment();
-    store_.data()->keep_log_from(replica_->keep_from());
+    store_.expire_trigger();
+    store_.data()->retain_log_from(replica_->retain_log_from());
     return {};
 }
 
-Status ReplicatedWriter::carry_out(replication::Ready ready) {
+Status ReplicatedWriter::process_ready(replication::Ready ready) {
     auto& port = *options_.replication.port;
     send(std::move(ready.messages));
     for (const auto& change : ready.proposals)
@@ -370,11 +370,11 @@ Status ReplicatedWriter::carry_out(replication::Ready ready) {
         applying_ = std::move(ready.apply);
         QD_TRY(apply());
     }
-    for (const auto& answer : ready.answers)
+    for (const auto& answer : ready.responses)
         updates_.answer(answer);
     for (const auto& done : ready.reads) {
         if (auto node = reads_.extract(done.ticket); !node.empty())
-            node.mapped().tell(done.settled);
+            node.mapped().complete(done.settled);
     }
     if (!ready.resolve) return {};
     ReplicatedUpdates::Params params;
@@ -392,7 +392,7 @@ void ReplicatedWriter::send(std::vector<replication::Message> messages) {
             if (!filled.ok()) {
                 const auto& error = filled.error();
                 log_debug("shard", "fill", "error={:?}", describe(error));
-                if (error.code == ErrorCode::kChecksum) options_.hooks.on_damage(error);
+                if (error.code == ErrorCode::kChecksum) options_.hooks.on_corruption(error);
             }
             if (!filled.ok() || !*filled) continue;
         }
@@ -404,22 +404,22 @@ Status ReplicatedWriter::write(const replication::Write& write) {
     Status status;
     // A primary's clients were refused before; what it sent is on its way to the others.
     if (!write.entries.empty() && replica_->role() == Role::kFollower) {
-        store_.space().look_if_near();
+        store_.space().poll_if_low();
         if (!store_.space().admit(write.entries).ok())
             status = Error{ErrorCode::kInsufficientStorage, "the disk is nearly full"};
     }
     // The marker must be durable before the first write without quorum is acknowledged.
-    if (status.ok() && write.hard_state && write.hard_state->branch)
-        status = write_marker(*write.hard_state->branch);
+    if (status.ok() && write.hard_state && write.hard_state->divergence)
+        status = write_marker(*write.hard_state->divergence);
     if (status.ok()) status = store_.write(write);
     const bool full = !status.ok() && status.error().code == ErrorCode::kInsufficientStorage;
     if (full != disk_full_) {
         disk_full_ = full;
         log_warn("shard", full ? "disk_full" : "disk_takes_writes", "folder={}",
-                 store_.data()->folder());
+                 store_.data()->directory());
     }
     if (full) {
-        replica_->write_failed();
+        replica_->on_write_failed();
         return {};
     }
     QD_TRY(status);
@@ -442,12 +442,12 @@ Status ReplicatedWriter::apply() {
 
 /// Tells reads whether anything that may have been acknowledged waits to be applied.
 void ReplicatedWriter::publish() {
-    alone_.store(replica_->stands_in());
-    const auto note = replica_->note_read();
-    const auto settled = note && note->noted <= store_.data()->applied().seq;
+    degraded_.store(replica_->degraded_mode());
+    const auto note = replica_->begin_read_barrier();
+    const auto settled = note && note->barrier_seq <= store_.data()->applied().seq;
     inbox_->mark().publish(*generation_, !note     ? State::kNotServing
-                                         : settled ? State::kSettled
-                                                   : State::kUnsettled);
+                                         : settled ? State::kCaughtUp
+                                                   : State::kPending);
 }
 
 void ReplicatedWriter::report_state() {
@@ -455,26 +455,26 @@ void ReplicatedWriter::report_state() {
     if (role != role_) {
         role_ = role;
         log_info("shard", role == Role::kPrimary ? "is_primary" : "is_primary_no_more",
-                 "folder={} epoch={}", store_.data()->folder(), replica_->set().epoch.value);
+                 "folder={} epoch={}", store_.data()->directory(), replica_->set().epoch.value);
     }
-    const auto stand_in = stand_in_now();
+    const auto stand_in = current_degraded_status();
     auto report = replica_->report();
-    report.full = store_.space().is_short();
+    report.full = store_.space().is_low();
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
     report_ = report;
-    reigns_ = role == Role::kPrimary;
+    is_primary_ = role == Role::kPrimary;
     reported_at_ = now;
-    stand_in_ = stand_in;
-    branch_ = replica_->branch();
-    note_fed(replica_->fed());
+    degraded_status_ = stand_in;
+    divergent_log_ = replica_->divergence();
+    update_catch_up_progress(replica_->catching_up_replicas());
 }
 
-std::optional<StandIn> ReplicatedWriter::stand_in_now() {
-    const auto mark = store_.branch();
-    if (!replica_->stands_in() || !mark) return std::nullopt;
+std::optional<DegradedStatus> ReplicatedWriter::current_degraded_status() {
+    const auto mark = store_.divergence();
+    if (!replica_->degraded_mode() || !mark) return std::nullopt;
     const auto& log = store_.data()->log();
-    auto now = stands_in().value_or(StandIn{});
+    auto now = degraded_mode().value_or(DegradedStatus{});
     if (now.since == replication::WriteTime()) {
         const OpSeq first(mark->applied.value + 1);
         const auto times = log.times(first, first);
@@ -484,70 +484,70 @@ std::optional<StandIn> ReplicatedWriter::stand_in_now() {
     return now;
 }
 
-std::optional<StandIn> ReplicatedWriter::stands_in() const {
+std::optional<DegradedStatus> ReplicatedWriter::degraded_mode() const {
     const std::lock_guard lock(mutex_);
-    return stand_in_;
+    return degraded_status_;
 }
 
-std::optional<replication::Branch> ReplicatedWriter::branch() const {
+std::optional<replication::DivergentRange> ReplicatedWriter::divergence() const {
     const std::lock_guard lock(mutex_);
-    return branch_;
+    return divergent_log_;
 }
 
 /// REQUIRES: the lock is held.
-void ReplicatedWriter::note_fed(const std::vector<replication::FedCopy>& now) {
-    auto before = std::exchange(fed_, {});
+void ReplicatedWriter::update_catch_up_progress(const std::vector<replication::CatchUpProgress>& now) {
+    auto before = std::exchange(catching_up_replicas_, {});
     for (const auto& one : now) {
-        const auto known = std::find_if(before.begin(), before.end(), [&](const Fed& other) {
+        const auto known = std::find_if(before.begin(), before.end(), [&](const CatchUpTracker& other) {
             return other.copy.peer == one.peer && other.from <= one.match;
         });
-        Fed fed = known != before.end() ? *known : Fed{{one.peer, reported_at_}, one.match};
-        fed.copy.done = one.match.value - fed.from.value;
-        fed.copy.all = one.last.value - fed.from.value;
-        fed_.push_back(fed);
+        CatchUpTracker catching_up_replicas = known != before.end() ? *known : CatchUpTracker{{one.peer, reported_at_}, one.match};
+        catching_up_replicas.copy.done = one.match.value - catching_up_replicas.from.value;
+        catching_up_replicas.copy.all = one.last.value - catching_up_replicas.from.value;
+        catching_up_replicas_.push_back(catching_up_replicas);
     }
 }
 
-std::vector<FedCopy> ReplicatedWriter::fed() const {
+std::vector<CatchUpProgress> ReplicatedWriter::catching_up_replicas() const {
     const std::lock_guard lock(mutex_);
-    std::vector<FedCopy> copies;
-    for (const auto& one : fed_)
-        copies.push_back(one.copy);
-    return copies;
+    std::vector<CatchUpProgress> replicas;
+    for (const auto& one : catching_up_replicas_)
+        replicas.push_back(one.copy);
+    return replicas;
 }
 
-void ReplicatedWriter::let_go(const std::string& why) {
+void ReplicatedWriter::release_data(const std::string& why) {
     if (generation_) inbox_->mark().publish(*generation_, State::kNotServing);
     {
         const std::lock_guard lock(mutex_);
         report_.reset();
-        stand_in_.reset();
-        branch_.reset();
-        fed_.clear();
+        degraded_status_.reset();
+        divergent_log_.reset();
+        catching_up_replicas_.clear();
     }
     replica_.reset();
     applying_.reset();
     store_.close();
     updates_.fail_all({Kind::kUnknown, replication::kNoPeer, why});
     for (auto& [ticket, read] : std::exchange(reads_, {}))
-        read.tell(false);
+        read.complete(false);
 }
 
-void ReplicatedWriter::give_up(const Error& error) {
-    refusal_ = {ErrorCode::kUnavailable, "the shard is being reopened"};
+void ReplicatedWriter::fail_replica(const Error& error) {
+    rejection_ = {ErrorCode::kUnavailable, "the shard is being reopened"};
     // What holds the store is let go first, so that it can be closed and opened anew.
-    let_go(refusal_.message);
+    release_data(rejection_.message);
     options_.hooks.on_failure(error);
 }
 
-void ReplicatedWriter::settle(Reply<bool> reply) {
+void ReplicatedWriter::wait_until_applied(Reply<bool> reply) {
     const auto& mark = inbox_->mark();
-    const auto first = mark.look();
-    if (first.state != State::kUnsettled) {
-        const bool leased = first.state == State::kSettled &&
-                            (alone_.load() || options_.replication.port->lease_valid());
+    const auto first = mark.poll();
+    if (first.state != State::kPending) {
+        const bool leased = first.state == State::kCaughtUp &&
+                            (degraded_.load() || options_.replication.port->lease_valid());
         // A set that came between, and with it perhaps the lease, is looked at on the lane.
-        if (mark.look().generation == first.generation) return reply(leased);
+        if (mark.poll().generation == first.generation) return reply(leased);
     }
     inbox_->put_read(std::move(reply));
 }
@@ -559,14 +559,14 @@ void ReplicatedWriter::merge(std::vector<replication::Entry> entries, OperationI
     merge.outcome = std::make_shared<MergeOutcome>();
     merge.id = id;
     merge.waiter =
-        std::make_shared<Waiter>(true, [outcome = merge.outcome, reply = std::move(reply)](
+        std::make_shared<UpdateWaiter>(true, [outcome = merge.outcome, reply = std::move(reply)](
                                            Result<model::UpdateResult> result) mutable {
             if (result.ok()) return reply(std::move(*outcome));
             reply(std::move(result).error());
         });
     merge.waiter->start_timer(deadline, not_merged());
     auto task = [this, merge = std::move(merge)](replication::Replica* replica) mutable {
-        if (replica == nullptr) return merge.waiter->answer(refusal_);
+        if (replica == nullptr) return merge.waiter->answer(rejection_);
         std::size_t bytes = 0;
         for (const auto& entry : merge.entries)
             bytes += replication::entry_bytes(entry);
@@ -579,16 +579,16 @@ void ReplicatedWriter::merge(std::vector<replication::Entry> entries, OperationI
     ignore_result(inbox_->put(std::move(task)), "told by its end");
 }
 
-void ReplicatedWriter::begin_install(replication::InstallMark mark, Reply<void> reply) {
+void ReplicatedWriter::begin_install(replication::SnapshotPosition mark, Reply<void> reply) {
     auto task = [this, mark = std::move(mark),
-                 told = Told<void>(std::move(reply))](replication::Replica* replica) mutable {
-        if (replica == nullptr) return told.tell(refusal_);
+                 told = ReplyGuard<void>(std::move(reply))](replication::Replica* replica) mutable {
+        if (replica == nullptr) return told.complete(rejection_);
         if (auto begun = replica->begin_install(mark); !begun.ok())
-            return told.tell(std::move(begun));
+            return told.complete(std::move(begun));
         // It keeps no promise that the disk does not know of, so the next one is made anew.
-        refusal_ = {ErrorCode::kUnavailable, "the shard is being replaced"};
-        let_go(refusal_.message);
-        told.tell({});
+        rejection_ = {ErrorCode::kUnavailable, "the shard is being replaced"};
+        release_data(rejection_.message);
+        told.complete({});
     };
     ignore_result(inbox_->put(std::move(task)), "told by its end");
 }
@@ -599,7 +599,7 @@ void ReplicatedWriter::stop() {
         const std::lock_guard lock(mutex_);
         next_.reset();
     }
-    let_go("the shard stopped");
+    release_data("the shard stopped");
 }
 
 }  // namespace qdrantd::shard

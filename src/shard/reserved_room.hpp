@@ -10,12 +10,12 @@
 namespace qdrantd::shard {
 
 template <typename Work>
-Status with_reserved_room(const ShardData& data, const Work& work) {
-    const auto reserve = store::reserve_of(data.shared());
-    const auto made = reserve ? reserve->times_made() : 0;
+Status with_write_reserve(const ShardData& data, const Work& work) {
+    const auto reserve = store::write_reserve_of(data.shared());
+    const auto made = reserve ? reserve->release_count() : 0;
     auto done = work();
     const bool is_full = !done.ok() && done.error().code == ErrorCode::kInsufficientStorage;
-    return is_full && reserve && reserve->make_room(made) ? work() : done;
+    return is_full && reserve && reserve->release_space(made) ? work() : done;
 }
 
 }  // namespace qdrantd::shard

@@ -67,7 +67,7 @@ class Selection {
         if (selected_) return ahead_;
         for (; !finished(); ++at_) {
             if (state.exists(ids_[at_])) return ids_[at_];
-            if (missing_ == Missing::kMistake && !mistake) mistake = no_such_point(ids_[at_]);
+            if (missing_ == Missing::kMistake && !client_error) client_error = no_such_point(ids_[at_]);
         }
         return std::nullopt;
     }
@@ -80,10 +80,10 @@ class Selection {
     }
     [[nodiscard]] bool finished() const {
         if (selected_) return !ahead_;
-        return at_ == ids_.size() || (mistake && at_ % kChunkIds == 0);
+        return at_ == ids_.size() || (client_error && at_ % kChunkIds == 0);
     }
 
-    std::optional<Error> mistake;
+    std::optional<Error> client_error;
 
   private:
     std::vector<model::PointId> ids_;
@@ -99,23 +99,23 @@ class Selection {
 class Resolution::Steps {
   public:
     Steps(const model::CollectionParams& params, const PointsState& state,
-          const EffectLimits& limits)
+          const MutationLimits& limits)
         : params_(params), state_(state), limits_(limits) {}
     virtual ~Steps() = default;
-    virtual Result<std::optional<engine::Effect>> next() = 0;
+    virtual Result<std::optional<engine::Mutation>> next() = 0;
     [[nodiscard]] virtual bool finished() const = 0;
-    virtual std::optional<Error>& mistake() { return mistake_; }
+    virtual std::optional<Error>& client_error() { return mistake_; }
 
   protected:
     const model::CollectionParams& params_;
     const PointsState& state_;
-    const EffectLimits limits_;
+    const MutationLimits limits_;
     std::optional<Error> mistake_;
 };
 
 namespace {
 
-using MaybeEffect = std::optional<engine::Effect>;
+using MaybeEffect = std::optional<engine::Mutation>;
 
 class UpsertSteps final : public Resolution::Steps {
   public:
@@ -127,7 +127,7 @@ class UpsertSteps final : public Resolution::Steps {
         // Conditions are answered by what is stored, whatever the request says of a point before.
         unwanted_.resize(points_.size());
         for (std::size_t i = 0; i < points_.size(); ++i) {
-            QD_ASSIGN(const bool wanted, is_wanted(upsert, points_[i].id));
+            QD_ASSIGN(const bool wanted, is_corrupt_in_sync(upsert, points_[i].id));
             unwanted_[i] = !wanted;
         }
         return {};
@@ -161,7 +161,7 @@ class UpsertSteps final : public Resolution::Steps {
     [[nodiscard]] bool finished() const override { return at_ == points_.size() || mistake_; }
 
   private:
-    Result<bool> is_wanted(const model::UpsertPoints& upsert, const model::PointId& id) const {
+    Result<bool> is_corrupt_in_sync(const model::UpsertPoints& upsert, const model::PointId& id) const {
         const bool exists = state_.exists(id);
         if (!exists) return upsert.mode != model::UpdateMode::kUpdateOnly;
         if (upsert.mode == model::UpdateMode::kInsertOnly) return false;
@@ -177,23 +177,23 @@ class UpsertSteps final : public Resolution::Steps {
 class RemoveSteps final : public Resolution::Steps {
   public:
     RemoveSteps(const model::CollectionParams& params, const PointsState& state,
-                const EffectLimits& limits, Selection selection)
+                const MutationLimits& limits, Selection selection)
         : Steps(params, state, limits), selection_(std::move(selection)) {}
 
     Result<MaybeEffect> next() override {
-        engine::RemovePoints effect;
+        engine::RemovePoints mutation;
         std::unordered_set<model::PointId> seen;
-        while (effect.ids.size() < limits_.removals) {
+        while (mutation.ids.size() < limits_.removals) {
             const auto id = selection_.peek(state_);
             if (!id) break;
             selection_.skip();
-            if (seen.insert(*id).second) effect.ids.push_back(*id);
+            if (seen.insert(*id).second) mutation.ids.push_back(*id);
         }
-        if (effect.ids.empty()) return MaybeEffect();
-        return MaybeEffect(std::move(effect));
+        if (mutation.ids.empty()) return MaybeEffect();
+        return MaybeEffect(std::move(mutation));
     }
     [[nodiscard]] bool finished() const override { return selection_.finished(); }
-    std::optional<Error>& mistake() override { return selection_.mistake; }
+    std::optional<Error>& client_error() override { return selection_.client_error; }
 
   private:
     Selection selection_;
@@ -202,7 +202,7 @@ class RemoveSteps final : public Resolution::Steps {
 class PatchSteps final : public Resolution::Steps {
   public:
     PatchSteps(const model::CollectionParams& params, const PointsState& state,
-               const EffectLimits& limits, Selection selection, engine::PatchPayload patch)
+               const MutationLimits& limits, Selection selection, engine::PatchPayload patch)
         : Steps(params, state, limits),
           selection_(std::move(selection)),
           patch_(std::move(patch)) {}
@@ -224,12 +224,12 @@ class PatchSteps final : public Resolution::Steps {
             selection_.skip();
         }
         if (ids.empty()) return MaybeEffect();
-        auto effect = patch_;
-        effect.ids = std::move(ids);
-        return MaybeEffect(std::move(effect));
+        auto mutation = patch_;
+        mutation.ids = std::move(ids);
+        return MaybeEffect(std::move(mutation));
     }
     [[nodiscard]] bool finished() const override { return selection_.finished(); }
-    std::optional<Error>& mistake() override { return selection_.mistake; }
+    std::optional<Error>& client_error() override { return selection_.client_error; }
 
   private:
     Selection selection_;
@@ -363,9 +363,9 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
         }
         return true;
     }
-    std::optional<Error>& mistake() override {
-        const bool named = !selections_.empty() && selections_.back().mistake;
-        return named ? selections_.back().mistake : mistake_;
+    std::optional<Error>& client_error() override {
+        const bool named = !selections_.empty() && selections_.back().client_error;
+        return named ? selections_.back().client_error : mistake_;
     }
 
   private:
@@ -384,7 +384,7 @@ struct Starter {
     using Started = Result<std::unique_ptr<Resolution::Steps>>;
     const model::CollectionParams& params;
     const PointsState& state;
-    const EffectLimits& limits;
+    const MutationLimits& limits;
 
     template <typename S, typename Operation>
     [[nodiscard]] Started started(Operation operation) const {
@@ -415,10 +415,10 @@ struct Starter {
             std::make_unique<RemoveSteps>(params, state, limits, std::move(selection)));
     }
     Started operator()(model::SetPayload& op) const {
-        engine::PatchPayload effect{op.key ? Kind::kMergeAt : Kind::kMerge, {}, {}, {}};
-        effect.payload = std::move(op.payload);
-        if (op.key) effect.keys.push_back(std::move(*op.key));
-        return patch(std::move(op.selector), std::move(effect));
+        engine::PatchPayload mutation{op.key ? Kind::kMergeAt : Kind::kMerge, {}, {}, {}};
+        mutation.payload = std::move(op.payload);
+        if (op.key) mutation.keys.push_back(std::move(*op.key));
+        return patch(std::move(op.selector), std::move(mutation));
     }
     Started operator()(model::OverwritePayload& op) const {
         return patch(std::move(op.selector), {Kind::kOverwrite, {}, std::move(op.payload), {}});
@@ -439,14 +439,14 @@ Resolution::~Resolution() = default;
 
 Result<Resolution> Resolution::start(model::UpdateOperation operation,
                                      const model::CollectionParams& params,
-                                     const PointsState& state, const EffectLimits& limits) {
+                                     const PointsState& state, const MutationLimits& limits) {
     QD_ASSIGN(auto steps, std::visit(Starter{params, state, limits}, operation));
     return Resolution(std::move(steps));
 }
 
-Result<std::optional<engine::Effect>> Resolution::next() { return steps_->next(); }
+Result<std::optional<engine::Mutation>> Resolution::next() { return steps_->next(); }
 bool Resolution::finished() const { return steps_->finished(); }
-std::optional<Error>& Resolution::mistake() { return steps_->mistake(); }
+std::optional<Error>& Resolution::client_error() { return steps_->client_error(); }
 
 bool needs_published_state(const model::UpdateOperation& operation) {
     return std::visit(

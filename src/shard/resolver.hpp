@@ -9,7 +9,7 @@
 // everything staged must be published first; then Resolution::start(), and next() until there is
 // none, each effect staged before the next is asked for, with no other update in between. Thread
 // safety: one thread, the shard's writer. Ownership: borrows state and parameters. Errors: those of
-// reading the state; a mistake of the request is mistake(), beside the effects of what came before
+// reading the state; a mistake of the request is client_error(), beside the effects of what came before
 // it.
 #pragma once
 
@@ -37,7 +37,7 @@ class PointsState {
   public:
     virtual ~PointsState() = default;
     [[nodiscard]] virtual bool exists(const model::PointId& id) const = 0;
-    /// By stored names (model/vector_lives.hpp), as effects have them. REQUIRES: the point exists.
+    /// By stored names (model/vector_generations.hpp), as effects have them. REQUIRES: the point exists.
     [[nodiscard]] virtual Result<model::NamedVectors> vectors_of(
         const model::PointId& id) const = 0;
     /// REQUIRES: the point exists.
@@ -51,7 +51,7 @@ class PointsState {
 };
 
 /// Bounds of one effect, and so of a log record; one point alone may pass them.
-struct EffectLimits {
+struct MutationLimits {
     std::size_t bytes = 4UL << 20;  // of what it writes, points' payloads included
     std::size_t points = 4096;      // whose payload or vectors it changes
     std::size_t removals = 16384;   // points it removes
@@ -62,18 +62,18 @@ class Resolution {
     /// Answers the filters of the operation.
     static Result<Resolution> start(model::UpdateOperation operation,
                                     const model::CollectionParams& params, const PointsState& state,
-                                    const EffectLimits& limits = {});
+                                    const MutationLimits& limits = {});
     Resolution(Resolution&& other) noexcept;
     Resolution& operator=(Resolution&&) = delete;
     ~Resolution();
 
     /// Nothing at the end; an operation that changes nothing has no effect at all. Ids in one
     /// effect are unique.
-    Result<std::optional<engine::Effect>> next();
+    Result<std::optional<engine::Mutation>> next();
     /// True: next() gives nothing any more. May be false where it does not either.
     [[nodiscard]] bool finished() const;
     /// Told to the client after the effects were applied. REQUIRES: next() gave nothing.
-    [[nodiscard]] std::optional<Error>& mistake();
+    [[nodiscard]] std::optional<Error>& client_error();
 
     class Steps;
 

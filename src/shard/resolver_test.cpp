@@ -71,34 +71,34 @@ class ResolverTest : public ::testing::Test {
         }
     }
     struct Resolved {
-        std::vector<engine::Effect> effects;  // at least one
-        std::optional<Error> mistake;
+        std::vector<engine::Mutation> mutations;  // at least one
+        std::optional<Error> client_error;
     };
     Resolved run(model::UpdateOperation operation) {
         auto resolution = Resolution::start(std::move(operation), params_, state_, limits_);
         EXPECT_TRUE(resolution.ok());
         Resolved resolved;
         while (true) {
-            auto effect = resolution->next();
-            EXPECT_TRUE(effect.ok());
-            if (!effect.ok() || !*effect) break;
-            resolved.effects.push_back(**effect);
-            const auto* removed = std::get_if<engine::RemovePoints>(&resolved.effects.back());
+            auto mutation = resolution->next();
+            EXPECT_TRUE(mutation.ok());
+            if (!mutation.ok() || !*mutation) break;
+            resolved.mutations.push_back(**mutation);
+            const auto* removed = std::get_if<engine::RemovePoints>(&resolved.mutations.back());
             if (!removed || !applies_) continue;
             for (const auto& id : removed->ids)
                 state_.points.erase(id);
         }
         EXPECT_TRUE(resolution->finished());
-        resolved.mistake = resolution->mistake();
-        if (resolved.effects.empty()) resolved.effects.emplace_back(engine::NoEffect{});
+        resolved.client_error = resolution->client_error();
+        if (resolved.mutations.empty()) resolved.mutations.emplace_back(engine::NoOp{});
         return resolved;
     }
-    template <typename Effect>
-    Effect only(const Resolved& resolved) {
-        EXPECT_EQ(resolved.effects.size(), 1U);
-        const auto* effect = std::get_if<Effect>(&resolved.effects.at(0));
-        EXPECT_NE(effect, nullptr);
-        return effect ? *effect : Effect{};
+    template <typename Mutation>
+    Mutation only(const Resolved& resolved) {
+        EXPECT_EQ(resolved.mutations.size(), 1U);
+        const auto* mutation = std::get_if<Mutation>(&resolved.mutations.at(0));
+        EXPECT_NE(mutation, nullptr);
+        return mutation ? *mutation : Mutation{};
     }
     static std::vector<std::uint64_t> numbers(const engine::PutPoints& put) {
         std::vector<std::uint64_t> out;
@@ -107,12 +107,12 @@ class ResolverTest : public ::testing::Test {
         return out;
     }
     static std::string message(const Resolved& resolved) {
-        return resolved.mistake ? resolved.mistake->message : "";
+        return resolved.client_error ? resolved.client_error->message : "";
     }
 
     model::CollectionParams params_;
     FakeState state_;
-    EffectLimits limits_;
+    MutationLimits limits_;
     bool applies_ = false;  // removals, before the next effect is asked for
 };
 
@@ -135,7 +135,7 @@ TEST_F(ResolverTest, UpsertKeepsPointsInFrontOfAMistake) {
     const auto resolved = run(upsert);
     EXPECT_EQ(numbers(only<engine::PutPoints>(resolved)), (std::vector<std::uint64_t>{7}));
     EXPECT_EQ(message(resolved), "Not existing vector name error: x");
-    EXPECT_EQ(resolved.mistake->code, ErrorCode::kBadInput);
+    EXPECT_EQ(resolved.client_error->code, ErrorCode::kBadInput);
 }
 
 TEST_F(ResolverTest, WrongKindAndDimensionAreMistakes) {
@@ -149,7 +149,7 @@ TEST_F(ResolverTest, WrongKindAndDimensionAreMistakes) {
     longer.points.push_back({PointId(7), plain({1, 2, 3}), {}});
     const auto resolved = run(longer);
     EXPECT_EQ(message(resolved), "Vector dimension error: expected dim: 2, got 3");
-    EXPECT_TRUE(std::holds_alternative<engine::NoEffect>(resolved.effects.at(0)));
+    EXPECT_TRUE(std::holds_alternative<engine::NoOp>(resolved.mutations.at(0)));
 }
 
 TEST_F(ResolverTest, ConditionalUpserts) {
@@ -163,7 +163,7 @@ TEST_F(ResolverTest, ConditionalUpserts) {
         }
         EXPECT_EQ(needs_published_state(upsert), filter);
         const auto resolved = run(upsert);
-        EXPECT_FALSE(resolved.mistake);
+        EXPECT_FALSE(resolved.client_error);
         return numbers(only<engine::PutPoints>(resolved));
     };
     using Numbers = std::vector<std::uint64_t>;
@@ -178,13 +178,13 @@ TEST_F(ResolverTest, ConditionalUpserts) {
 TEST_F(ResolverTest, DeleteIgnoresUnknownIds) {
     const auto removed = only<engine::RemovePoints>(run(model::DeletePoints{ids({2, 9, 2, 1})}));
     EXPECT_EQ(removed.ids, ids({2, 1}));
-    only<engine::NoEffect>(run(model::DeletePoints{ids({9})}));
+    only<engine::NoOp>(run(model::DeletePoints{ids({9})}));
 }
 
 TEST_F(ResolverTest, FiltersAreAnsweredOnce) {
     const model::DeletePoints remove{model::Filter{}};
     EXPECT_TRUE(needs_published_state(remove));
-    only<engine::NoEffect>(run(remove));
+    only<engine::NoOp>(run(remove));
     state_.selected = {PointId(1), PointId(3)};
     EXPECT_EQ(only<engine::RemovePoints>(run(remove)).ids, ids({1, 3}));
     state_.broken = true;
@@ -211,7 +211,7 @@ TEST_F(ResolverTest, UpdateVectorsOfAMissingPointKeepsTheChunk) {
     const auto resolved = run(update);
     EXPECT_EQ(only<engine::PutVectors>(resolved).points.size(), 1U);
     EXPECT_EQ(message(resolved), "No point with id 7 found");
-    EXPECT_EQ(resolved.mistake->code, ErrorCode::kNotFound);
+    EXPECT_EQ(resolved.client_error->code, ErrorCode::kNotFound);
 }
 
 TEST_F(ResolverTest, UpdateVectorsUnderAConditionSkipsSilently) {
@@ -221,7 +221,7 @@ TEST_F(ResolverTest, UpdateVectorsUnderAConditionSkipsSilently) {
     update.points.push_back({PointId(1), plain({0, 2})});
     update.points.push_back({PointId(2), plain({5, 5})});
     const auto resolved = run(update);
-    EXPECT_FALSE(resolved.mistake);
+    EXPECT_FALSE(resolved.client_error);
     EXPECT_EQ(only<engine::PutVectors>(resolved).points.at(0).id, PointId(2));
 }
 
@@ -238,7 +238,7 @@ TEST_F(ResolverTest, DeleteVectorsByIdsAndByFilter) {
     EXPECT_TRUE(put.points[2].vectors.empty());
     EXPECT_EQ(message(resolved), "No point with id 7 found");
 
-    only<engine::NoEffect>(run(model::DeleteVectors{{"cos"}, ids({1}), {}}));
+    only<engine::NoOp>(run(model::DeleteVectors{{"cos"}, ids({1}), {}}));
     EXPECT_EQ(message(run(model::DeleteVectors{{"x"}, ids({1}), {}})),
               "Not existing vector name error: x");
 }
@@ -251,10 +251,10 @@ TEST_F(ResolverTest, ManyPointsAreSplitOverSeveralRecords) {
         state_.selected.insert(PointId(n));
     }
     const auto resolved = run(remove);
-    ASSERT_EQ(resolved.effects.size(), 3U);
+    ASSERT_EQ(resolved.mutations.size(), 3U);
     std::size_t points = 0;
-    for (const auto& effect : resolved.effects) {
-        points += std::get<engine::PutVectors>(effect).points.size();
+    for (const auto& mutation : resolved.mutations) {
+        points += std::get<engine::PutVectors>(mutation).points.size();
     }
     EXPECT_EQ(points, 3000U);
 }
@@ -272,10 +272,10 @@ TEST_F(ResolverTest, EffectsAreBoundedByBytes) {
     for (const auto& operation : std::vector<model::UpdateOperation>{
              model::ClearPayload{model::Filter{}}, model::ClearPayload{all}}) {
         const auto resolved = run(operation);
-        ASSERT_EQ(resolved.effects.size(), 4U);  // 3 + 3 + 3 + 1
+        ASSERT_EQ(resolved.mutations.size(), 4U);  // 3 + 3 + 3 + 1
         Ids ids;
-        for (const auto& effect : resolved.effects) {
-            const auto& patch = std::get<engine::PatchPayload>(effect);
+        for (const auto& mutation : resolved.mutations) {
+            const auto& patch = std::get<engine::PatchPayload>(mutation);
             EXPECT_LE(patch.ids.size(), 3U);
             ids.insert(ids.end(), patch.ids.begin(), patch.ids.end());
         }
@@ -288,8 +288,8 @@ TEST_F(ResolverTest, EffectsAreBoundedByBytes) {
              model::Payload::trusted("{\"a\":\"" + std::string(600, 'x') + "\"}")});
     }
     const auto resolved = run(upsert);
-    EXPECT_EQ(resolved.effects.size(), 10U);
-    EXPECT_EQ(numbers(std::get<engine::PutPoints>(resolved.effects[9])),
+    EXPECT_EQ(resolved.mutations.size(), 10U);
+    EXPECT_EQ(numbers(std::get<engine::PutPoints>(resolved.mutations[9])),
               std::vector<std::uint64_t>{10});
 }
 
@@ -297,9 +297,9 @@ TEST_F(ResolverTest, RemovalsAreSplitAndRepeatedIdsCountOnce) {
     limits_.removals = 2;
     applies_ = true;
     const auto resolved = run(model::DeletePoints{ids({1, 2, 1, 3, 2, 1})});
-    ASSERT_EQ(resolved.effects.size(), 2U);
-    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.effects[0]).ids, ids({1, 2}));
-    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.effects[1]).ids, ids({3}));
+    ASSERT_EQ(resolved.mutations.size(), 2U);
+    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.mutations[0]).ids, ids({1, 2}));
+    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.mutations[1]).ids, ids({3}));
 }
 
 TEST_F(ResolverTest, PayloadOperations) {
@@ -321,7 +321,7 @@ TEST_F(ResolverTest, PayloadOperations) {
         only<engine::PatchPayload>(run(model::SetPayload{payload, ids({1}), model::JsonPath{}}));
     EXPECT_EQ(patch.kind, Kind::kMergeAt);
     EXPECT_EQ(patch.keys.size(), 1U);
-    only<engine::NoEffect>(run(model::ClearPayload{model::Filter{}}));
+    only<engine::NoOp>(run(model::ClearPayload{model::Filter{}}));
 }
 
 /// Chunks of 32: what comes after the failing chunk is not touched.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What reads look at without the writer's lane: whether everything in this copy's log is applied,
 // as of the set of replicas it was found for. How to use: the lane publish()es, before anything
-// that rests on what it logged leaves; who hands in a new set break_off()s first, so that nothing
+// that rests on what it logged leaves; who hands in a new set invalidate()s first, so that nothing
 // found for the older one counts. A read takes a look, then asks for the lease, then looks whether
 // the generation is the same. Thread safety: all methods. Invariant: a generation belongs to one
 // set.
@@ -12,21 +12,21 @@
 
 namespace qdrantd::shard {
 
-class SettledMark {
+class ReadBarrier {
   public:
-    enum class State : std::uint8_t { kNotServing = 0, kUnsettled = 1, kSettled = 2 };
-    struct Look {
+    enum class State : std::uint8_t { kNotServing = 0, kPending = 1, kCaughtUp = 2 };
+    struct Observation {
         std::uint64_t generation = 0;
         State state = State::kNotServing;
     };
 
-    [[nodiscard]] Look look() const {
+    [[nodiscard]] Observation poll() const {
         const auto value = value_.load(std::memory_order_acquire);
         return {value / kStates, static_cast<State>(value % kStates)};
     }
-    void break_off() {
+    void invalidate() {
         auto value = value_.load();
-        while (!value_.compare_exchange_weak(value, packed(value / kStates + 1, State::kUnsettled)))
+        while (!value_.compare_exchange_weak(value, packed(value / kStates + 1, State::kPending)))
             ;
     }
     /// Nothing where the generation is another one by now.

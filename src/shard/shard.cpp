@@ -23,9 +23,9 @@ Error not_replicated() {
 template <typename T, typename Work>
 void run_on_replica(ReplicatedWriter* writer, Reply<T> reply, Work work) {
     if (writer == nullptr) return reply(not_replicated());
-    auto task = [told = Told<T>(std::move(reply)),
+    auto task = [told = ReplyGuard<T>(std::move(reply)),
                  work = std::move(work)](replication::Replica* replica) mutable {
-        if (replica != nullptr) told.tell(work(*replica));
+        if (replica != nullptr) told.complete(work(*replica));
     };
     ignore_result(writer->inbox().put(std::move(task)), "told by its end");
 }
@@ -44,16 +44,16 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardOptions options) {
     return std::unique_ptr<Shard>(new Shard(std::move(impl)));
 }
 
-Status Shard::destroy(const std::string& folder) { return store::remove_tree(folder); }
+Status Shard::destroy(const std::string& directory) { return store::remove_tree(directory); }
 
 void Shard::update(model::UpdateOperation operation, WriteOptions options,
                    Reply<model::UpdateResult> reply) {
     impl_->update(std::move(operation), options, std::move(reply));
 }
 
-class Shard::Room final : public UpdateRoom {
+class Shard::Permit final : public UpdatePermit {
   public:
-    Room(Impl& impl, UpdateQueue::Room room) : impl_(impl), room_(std::move(room)) {}
+    Permit(Impl& impl, UpdateQueue::Permit room) : impl_(impl), room_(std::move(room)) {}
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         impl_.submit(std::move(operation), options, std::move(room_), std::move(reply));
@@ -61,16 +61,16 @@ class Shard::Room final : public UpdateRoom {
 
   private:
     Impl& impl_;
-    UpdateQueue::Room room_;
+    UpdateQueue::Permit room_;
 };
 
 void Shard::reserve(std::size_t bytes, Deadline deadline,
-                    Reply<std::unique_ptr<UpdateRoom>> reply) {
+                    Reply<std::unique_ptr<UpdatePermit>> reply) {
     impl_->reserve(
         bytes, deadline,
-        [impl = impl_.get(), reply = std::move(reply)](Result<UpdateQueue::Room> room) mutable {
+        [impl = impl_.get(), reply = std::move(reply)](Result<UpdateQueue::Permit> room) mutable {
             if (room.ok()) {
-                reply(std::unique_ptr<UpdateRoom>(std::make_unique<Room>(*impl, std::move(*room))));
+                reply(std::unique_ptr<UpdatePermit>(std::make_unique<Permit>(*impl, std::move(*room))));
             } else {
                 reply(std::move(room).error());
             }
@@ -78,55 +78,55 @@ void Shard::reserve(std::size_t bytes, Deadline deadline,
 }
 
 Result<std::vector<model::ScoredPoint>> Shard::query(const model::QueryRequest& request,
-                                                     Deadline deadline, AnswerRoom* room,
+                                                     Deadline deadline, ResponseReservation* room,
                                                      model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->query(request, deadline, room, report));
+    return impl_->check_read_result(*segment, segment->query(request, deadline, room, report));
 }
 
 Result<model::TermStatistics> Shard::term_statistics(const model::QueryRequest& request,
                                                      Deadline deadline) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->term_statistics(request, std::move(deadline)));
+    return impl_->check_read_result(*segment, segment->term_statistics(request, std::move(deadline)));
 }
 
-bool Shard::is_short(const model::QueryRequest& request) const {
+bool Shard::is_cheap(const model::QueryRequest& request) const {
     const auto segment = impl_->segment();
-    return segment.ok() && (*segment)->is_short(request);
+    return segment.ok() && (*segment)->is_cheap(request);
 }
 
 Result<std::vector<model::Record>> Shard::retrieve(const model::RetrieveRequest& request,
-                                                   Deadline deadline, AnswerRoom* room,
-                                                   bool hidden_too,
+                                                   Deadline deadline, ResponseReservation* room,
+                                                   bool include_deferred,
                                                    model::ReadReport* report) const {
     if (deadline.passed()) return Error{ErrorCode::kTimeout, "the deadline has passed"};
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->retrieve(request, room, hidden_too, report, deadline));
+    return impl_->check_read_result(*segment, segment->retrieve(request, room, include_deferred, report, deadline));
 }
 
 Result<model::ScrollPage> Shard::scroll(const model::ScrollRequest& request, Deadline deadline,
-                                        AnswerRoom* room, bool hidden_too,
+                                        ResponseReservation* room, bool include_deferred,
                                         model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->scroll(request, deadline, room, hidden_too, report));
+    return impl_->check_read_result(*segment, segment->scroll(request, deadline, room, include_deferred, report));
 }
 
 Result<std::uint64_t> Shard::count(const model::CountRequest& request, Deadline deadline,
-                                   bool hidden_too, model::ReadReport* report) const {
+                                   bool include_deferred, model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->count(request, deadline, hidden_too, report));
+    return impl_->check_read_result(*segment, segment->count(request, deadline, include_deferred, report));
 }
 
 void Shard::stop_waiting_for_index() { impl_->stop_waiting_for_index(); }
 
 Result<std::vector<model::FacetHit>> Shard::facet(const model::FacetRequest& request,
-                                                  Deadline deadline, AnswerRoom* room,
+                                                  Deadline deadline, ResponseReservation* room,
                                                   model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->watched(*segment, segment->facet(request, deadline, room, report));
+    return impl_->check_read_result(*segment, segment->facet(request, deadline, room, report));
 }
 
-bool Shard::must_load(const model::AskedFields& asked) const { return impl_->must_load(asked); }
+bool Shard::needs_loading_index(const model::ReferencedFields& asked) const { return impl_->needs_loading_index(asked); }
 
 void Shard::when_loaded(Deadline deadline, Reply<void> reply) {
     impl_->when_loaded(deadline, std::move(reply));
@@ -159,7 +159,7 @@ void Shard::set_replicas(const replication::ReplicaSet& set) {
     if (replicated()) impl_->set_replicas(set);
 }
 
-void Shard::majority_seen(bool seen) {
+void Shard::set_quorum_available(bool seen) {
     if (auto* writer = impl_->replicated()) writer->inbox().put_majority(seen);
 }
 
@@ -167,78 +167,78 @@ std::optional<replication::ReplicaReport> Shard::report() const {
     return replicated() ? impl_->report() : std::nullopt;
 }
 
-std::optional<CopyDamage> Shard::damage() const { return impl_->damage(); }
+std::optional<ReplicaCorruption> Shard::corruption() const { return impl_->corruption(); }
 
-std::optional<CopyFault> Shard::fault() const { return impl_->fault(); }
+std::optional<ReplicaFault> Shard::fault() const { return impl_->fault(); }
 
-void Shard::note_damage(const Error& reason) { impl_->note_damage(reason); }
+void Shard::report_corruption(const Error& reason) { impl_->report_corruption(reason); }
 
 void Shard::digest_at(OpSeq seq, Reply<StateDigest> reply) {
     if (!replicated()) return reply(not_replicated());
     impl_->digest_at(seq, std::move(reply));
 }
 
-std::optional<std::uint64_t> Shard::unlinked() const {
+std::optional<std::uint64_t> Shard::unindexed_vectors() const {
     const auto segment = impl_->segment();
     return segment.ok() ? std::optional((*segment)->info().pending_vectors) : std::nullopt;
 }
 
-void Shard::settle(Deadline deadline, Reply<bool> reply) {
+void Shard::wait_until_applied(Deadline deadline, Reply<bool> reply) {
     auto* writer = impl_->replicated();
     if (writer == nullptr) return reply(not_replicated());
-    if (deadline.passed() || impl_->others_answer()) return reply(false);
-    writer->settle(std::move(reply));
+    if (deadline.passed() || impl_->others_serve_reads()) return reply(false);
+    writer->wait_until_applied(std::move(reply));
 }
 
-bool Shard::unsettled() const {
+bool Shard::has_unapplied_entries() const {
     auto* writer = impl_->replicated();
-    return writer != nullptr && writer->unsettled();
+    return writer != nullptr && writer->has_unapplied_entries();
 }
 
-void Shard::hand_over(PeerId target, Reply<void> reply) {
+void Shard::transfer_leadership(PeerId target, Reply<void> reply) {
     run_on_replica<void>(
         impl_->replicated(), std::move(reply),
-        [target](replication::Replica& replica) -> Status { return replica.hand_over(target); });
+        [target](replication::Replica& replica) -> Status { return replica.transfer_leadership(target); });
 }
 
-void Shard::stand_in(Epoch epoch, Reply<void> reply) {
-    if (impl_->damage())
+void Shard::become_degraded_primary(Epoch epoch, Reply<void> reply) {
+    if (impl_->corruption())
         return reply(Error{ErrorCode::kPreconditionFailed, "this copy is damaged"});
     run_on_replica<void>(
         impl_->replicated(), std::move(reply),
-        [epoch](replication::Replica& replica) -> Status { return replica.stand_in(epoch); });
+        [epoch](replication::Replica& replica) -> Status { return replica.become_degraded_primary(epoch); });
 }
 
-std::optional<StandIn> Shard::stands_in() const {
+std::optional<DegradedStatus> Shard::degraded_mode() const {
     auto* writer = impl_->replicated();
-    return writer == nullptr ? std::nullopt : writer->stands_in();
+    return writer == nullptr ? std::nullopt : writer->degraded_mode();
 }
 
-std::optional<replication::Branch> Shard::branch() const {
+std::optional<replication::DivergentRange> Shard::divergence() const {
     auto* writer = impl_->replicated();
-    return writer == nullptr ? std::nullopt : writer->branch();
+    return writer == nullptr ? std::nullopt : writer->divergence();
 }
 
-Result<BranchPage> Shard::read_branch(BranchCursor from, std::size_t bytes) const {
+Result<DivergentLogPage> Shard::read_divergent_log(DivergentLogCursor from, std::size_t bytes) const {
     // Only the writer may look up the states of points and the operations that wrote them.
-    auto promise = std::make_shared<std::promise<Result<BranchPage>>>();
+    auto promise = std::make_shared<std::promise<Result<DivergentLogPage>>>();
     auto page = promise->get_future();
-    run_on_replica<BranchPage>(
+    run_on_replica<DivergentLogPage>(
         impl_->replicated(),
-        [promise](Result<BranchPage> read) { promise->set_value(std::move(read)); },
-        [this, from, bytes](replication::Replica& /*replica*/) -> Result<BranchPage> {
+        [promise](Result<DivergentLogPage> read) { promise->set_value(std::move(read)); },
+        [this, from, bytes](replication::Replica& /*replica*/) -> Result<DivergentLogPage> {
             const auto data = impl_->data();
             if (!data) return Error{ErrorCode::kUnavailable, "the shard is not open"};
-            return read_branch_page(*data, from, bytes);
+            return read_divergent_log_page(*data, from, bytes);
         });
     return page.get();
 }
 
-void Shard::branch_merged() {
+void Shard::divergence_merged() {
     run_on_replica<void>(
         impl_->replicated(), [](const Status&) {},
         [](replication::Replica& replica) -> Status {
-            replica.branch_merged();
+            replica.divergence_merged();
             return {};
         });
 }
@@ -250,10 +250,10 @@ void Shard::merge(std::vector<replication::Entry> entries, OperationId id, Deadl
     writer->merge(std::move(entries), id, deadline, std::move(reply));
 }
 
-void Shard::pin(PeerId target, Reply<replication::InstallMark> reply) {
-    run_on_replica<replication::InstallMark>(
+void Shard::pin(PeerId target, Reply<replication::SnapshotPosition> reply) {
+    run_on_replica<replication::SnapshotPosition>(
         impl_->replicated(), std::move(reply),
-        [target](replication::Replica& replica) -> Result<replication::InstallMark> {
+        [target](replication::Replica& replica) -> Result<replication::SnapshotPosition> {
             if (auto mark = replica.pin(target)) return std::move(*mark);
             return Error{ErrorCode::kUnavailable, "this replica gives no state now"};
         });
@@ -268,7 +268,7 @@ void Shard::unpin(PeerId target) {
         });
 }
 
-void Shard::begin_install(const replication::InstallMark& mark, Reply<void> reply) {
+void Shard::begin_install(const replication::SnapshotPosition& mark, Reply<void> reply) {
     if (!replicated()) return reply(not_replicated());
     impl_->begin_install(mark, std::move(reply));
 }
@@ -286,25 +286,25 @@ Result<ChangedPoints> Shard::changed_since(OpSeq seq) const {
 
 void Shard::digest(Reply<StateDigest> reply) { impl_->digest(std::move(reply)); }
 
-Result<SnapshotList> Shard::snapshot(const std::string& folder,
-                                     const std::function<Status()>& keep_going) {
-    return impl_->snapshot(folder, keep_going);
+Result<SnapshotFileList> Shard::snapshot(const std::string& directory,
+                                     const std::function<Status()>& check_cancelled) {
+    return impl_->snapshot(directory, check_cancelled);
 }
 
-Status Shard::ready_snapshot() { return impl_->ready_snapshot(); }
+Status Shard::checkpoint_for_snapshot() { return impl_->checkpoint_for_snapshot(); }
 
-Status Shard::link_snapshot(const std::string& folder, Deadline deadline) {
-    return impl_->link_snapshot(folder, deadline);
+Status Shard::link_snapshot(const std::string& directory, Deadline deadline) {
+    return impl_->link_snapshot(directory, deadline);
 }
 
-bool Shard::may_rest() const { return impl_->may_rest(); }
+bool Shard::can_close_idle() const { return impl_->can_close_idle(); }
 
 std::size_t Shard::open_files() const { return impl_->open_files(); }
 
-void Shard::stop() { impl_->stop(Impl::Ending::kCheckpoint); }
+void Shard::stop() { impl_->stop(Impl::StopMode::kCheckpoint); }
 
-void Shard::rest() { impl_->stop(Impl::Ending::kWrittenOut); }
+void Shard::close_idle() { impl_->stop(Impl::StopMode::kCheckpointAndFlush); }
 
-void Shard::abandon() { impl_->stop(Impl::Ending::kNothingKept); }
+void Shard::abandon() { impl_->stop(Impl::StopMode::kDiscard); }
 
 }  // namespace qdrantd::shard

@@ -52,13 +52,13 @@ class Window {
 };
 
 void upload(benchmark::State& state) {
-    const std::string folder = std::filesystem::temp_directory_path() / "qdrantd_shard_bench";
-    std::filesystem::remove_all(folder);
+    const std::string directory = std::filesystem::temp_directory_path() / "qdrantd_shard_bench";
+    std::filesystem::remove_all(directory);
     store::SharedResources shared(store::SharedResources::Options{});
     ThreadPool writers({.name = "writer", .threads = 1});
     ThreadPool background({.name = "background", .threads = 1, .nice = 19});
     ShardOptions options;
-    options.folder = folder;
+    options.directory = directory;
     options.durability = static_cast<Durability>(state.range(0));
     options.config.params.vectors.single = true;
     model::VectorParams params;
@@ -103,7 +103,7 @@ void upload(benchmark::State& state) {
     state.counters["cpu_us_per_point"] = used * 1e6 / static_cast<double>(id);
     opened.value()->stop();
     opened.value().reset();
-    std::filesystem::remove_all(folder);
+    std::filesystem::remove_all(directory);
 }
 
 BENCHMARK(upload)

@@ -30,11 +30,11 @@ Error missing_row(std::string_view name) {
 
 }  // namespace
 
-const std::vector<store::FamilySpec>& store_families() {
-    static const std::vector<store::FamilySpec> list{
-        {"log", store::FamilyKind::kLog},      {"points", store::FamilyKind::kPoints},
-        {"slots", store::FamilyKind::kPoints}, {"payload", store::FamilyKind::kPayload},
-        {"meta", store::FamilyKind::kSmall},
+const std::vector<store::ColumnFamilySpec>& store_families() {
+    static const std::vector<store::ColumnFamilySpec> list{
+        {"log", store::ColumnFamilyKind::kLog},      {"points", store::ColumnFamilyKind::kPoints},
+        {"slots", store::ColumnFamilyKind::kPoints}, {"payload", store::ColumnFamilyKind::kPayload},
+        {"meta", store::ColumnFamilyKind::kSmall},
     };
     return list;
 }
@@ -56,11 +56,11 @@ Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
         QD_ASSIGN(was_made, made->contains(data->options_.id));
     }
     was_made = was_made || data->options_.must_exist;
-    QD_ASSIGN(const bool is_new, data->prepare_folder(was_made));
+    QD_ASSIGN(const bool is_new, data->prepare_directory(was_made));
     data->is_new_ = is_new;
     QD_ASSIGN(
         data->store_,
-        store::open_rocksdb(data->path_of(kStoreFolder), store_families(), *data->options_.shared,
+        store::open_rocksdb(data->path_of(kStoreDirectory), store_families(), *data->options_.shared,
                             is_new ? store::OpenMode::kOpenOrCreate : store::OpenMode::kMustExist));
     QD_TRY(is_new ? data->create() : data->recover());
     QD_ASSIGN(data->times_, WriteTimes::open(*data->store_, *data->log_));
@@ -70,7 +70,7 @@ Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
 }
 
 std::string ShardData::path_of(std::string_view name) const {
-    return fmt::format("{}/{}", options_.folder, name);
+    return fmt::format("{}/{}", options_.directory, name);
 }
 
 /// Which shard of which collection this is, as its own store has it.
@@ -87,49 +87,49 @@ Status ShardData::check_place() const {
                  fmt::format("the folder holds shard `{}` in place of `{}`", found, place())};
 }
 
-Result<bool> ShardData::prepare_folder(bool was_made) {
-    if (was_made && !store::file_exists(options_.folder)) {
+Result<bool> ShardData::prepare_directory(bool was_made) {
+    if (was_made && !store::file_exists(options_.directory)) {
         return Error{ErrorCode::kChecksum, "the folder of the shard is missing"};
     }
     std::error_code error;
-    if (std::filesystem::is_regular_file(options_.folder, error))
+    if (std::filesystem::is_regular_file(options_.directory, error))
         return Error{ErrorCode::kChecksum, "there is a file in place of the shard's folder"};
-    QD_TRY(store::make_folder(options_.folder));
-    auto mark = DurableMark::open(path_of(kDurableMarkFile));
+    QD_TRY(store::create_directories_durably(options_.directory));
+    auto mark = DurableWatermark::open(path_of(kDurableWatermarkFile));
     if (mark.ok()) {
         mark_ = std::move(mark).value();
     } else if (mark.error().code != ErrorCode::kNotFound) {
         return std::move(mark).error();
     }
-    const bool making = store::file_exists(path_of(kMakingFile));
+    const bool making = store::file_exists(path_of(kCreatingFile));
     if (mark_ != nullptr) {
         if (!making) return false;
         // Only the last step was missing.
-        QD_TRY(store::remove_file(path_of(kMakingFile)));
-        QD_TRY(store::sync_folder(options_.folder));
+        QD_TRY(store::remove_file(path_of(kCreatingFile)));
+        QD_TRY(store::sync_directory(options_.directory));
         return false;
     }
     const bool found =
-        store::file_exists(path_of(kStoreFolder)) || store::file_exists(path_of(kSegmentsFolder));
+        store::file_exists(path_of(kStoreDirectory)) || store::file_exists(path_of(kSegmentsDirectory));
     if (was_made || (!making && found)) {
         return Error{ErrorCode::kChecksum, "the durable mark is missing"};
     }
     // A power loss may leave any part of what is made first, in any order.
-    QD_TRY(store::write_file_durably(path_of(kMakingFile), ""));
-    QD_TRY(store::remove_tree(path_of(kStoreFolder)));
-    QD_TRY(store::remove_tree(path_of(kSegmentsFolder)));
+    QD_TRY(store::write_file_durably(path_of(kCreatingFile), ""));
+    QD_TRY(store::remove_tree(path_of(kStoreDirectory)));
+    QD_TRY(store::remove_tree(path_of(kSegmentsDirectory)));
     return true;
 }
 
 engine::SegmentOptions ShardData::segment_options(std::uint32_t number) const {
     engine::SegmentOptions options;
-    options.folder = segment_folder(number);
+    options.directory = segment_directory(number);
     options.number = number;
     options.store = store_.get();
     const auto now = schema();
     options.config = now.config;
     options.schema = now.fields;
-    options.payloads_later = true;
+    options.defer_payload_load = true;
     return options;
 }
 
@@ -149,14 +149,14 @@ void ShardData::set_schema(ShardSchema schema) {
     ++schema_version_;
 }
 
-Status ShardData::at_step(std::string_view name) const {
-    log_debug("shard", "step", "folder={} name={}", options_.folder, name);
+Status ShardData::fault_point_step(std::string_view name) const {
+    log_debug("shard", "step", "folder={} name={}", options_.directory, name);
     if (fault_point(name)) return Error{ErrorCode::kIo, fmt::format("fault: {}", name)};
     return {};
 }
 
-std::string ShardData::segment_folder(std::uint32_t number) const {
-    return fmt::format("{}/{}/{}", options_.folder, kSegmentsFolder, number);
+std::string ShardData::segment_directory(std::uint32_t number) const {
+    return fmt::format("{}/{}/{}", options_.directory, kSegmentsDirectory, number);
 }
 
 std::shared_ptr<engine::Segment> ShardData::adopt(std::unique_ptr<engine::Segment> segment) const {
@@ -170,7 +170,7 @@ std::shared_ptr<engine::Segment> ShardData::adopt(std::unique_ptr<engine::Segmen
 
 Status ShardData::create() {
     identity_ = Random::entropy();
-    QD_TRY(store::make_folder(segment_folder(kFirstSegment)));
+    QD_TRY(store::create_directories_durably(segment_directory(kFirstSegment)));
     QD_ASSIGN(auto segment, engine::Segment::create(segment_options(kFirstSegment)));
     QD_ASSIGN(const auto manifest, segment->checkpoint());
     store::WriteBatch batch;
@@ -181,11 +181,11 @@ Status ShardData::create() {
     if (fault_point("shard.create.batch")) return Error{ErrorCode::kIo, "fault"};
     QD_TRY(store_->write(batch, store::Sync::kSync));
     if (fault_point("shard.create.mark")) return Error{ErrorCode::kIo, "fault"};
-    QD_ASSIGN(mark_, DurableMark::create(fmt::format("{}/{}", options_.folder, kDurableMarkFile),
+    QD_ASSIGN(mark_, DurableWatermark::create(fmt::format("{}/{}", options_.directory, kDurableWatermarkFile),
                                          identity_));
     // From now on a missing mark is damage.
-    QD_TRY(store::remove_file(path_of(kMakingFile)));
-    QD_TRY(store::sync_folder(options_.folder));
+    QD_TRY(store::remove_file(path_of(kCreatingFile)));
+    QD_TRY(store::sync_directory(options_.directory));
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, OpSeq(0)));
     set_segment(adopt(std::move(segment)), manifest);
     return {};
@@ -206,10 +206,10 @@ Status ShardData::recover() {
     QD_TRY(recover_segment(!options_.verifies_log));
     if (store_->iterate(engine::kSlotsFamily)->valid()) sign_wal();
     auto replayed = replay_log();
-    const auto saved = current_.segment->points_saved();
+    const auto saved = current_.segment->points_file_seq();
     if (!replayed.ok() && saved && *saved < current_.manifest.covered) {
         // What is wrong may be in the part of the log that only the file of points needs.
-        log_warn("shard", "points_dropped", "folder={} error={:?}", options_.folder,
+        log_warn("shard", "points_dropped", "folder={} error={:?}", options_.directory,
                  describe(replayed.error()));
         QD_TRY(recover_segment(false));
         replayed = replay_log();
@@ -222,22 +222,22 @@ Status ShardData::recover() {
                                  mark_->position().seq.value)};
     }
     if (!options_.replicated) QD_TRY(apply_unapplied());
-    QD_TRY(store::remove_file(path_of(kDoubtedFile)));
+    QD_TRY(store::remove_file(path_of(kNeedsVerificationFile)));
     return remove_leftovers();
 }
 
-void ShardData::doubt_files() const {
-    ignore_result(store::write_file_durably(path_of(kDoubtedFile), ""),
+void ShardData::require_verification() const {
+    ignore_result(store::write_file_durably(path_of(kNeedsVerificationFile), ""),
                   "without it the damage is found again, a little later");
 }
 
 std::optional<std::string> ShardData::find_missing_file() const {
     if (const auto name = store::find_missing_file(*store_))
-        return fmt::format("{}/{}", kStoreFolder, *name);
+        return fmt::format("{}/{}", kStoreDirectory, *name);
     const auto required = [this] {
         const std::lock_guard lock(mutex_);
-        const auto segment = fmt::format("{}/{}", kSegmentsFolder, current_.manifest.number);
-        std::vector<std::string> names{std::string(kDurableMarkFile), segment};
+        const auto segment = fmt::format("{}/{}", kSegmentsDirectory, current_.manifest.number);
+        std::vector<std::string> names{std::string(kDurableWatermarkFile), segment};
         for (const auto& file : current_.manifest.files) {
             if (file.name.starts_with("vec-")) names.push_back(segment + "/" + file.name);
         }
@@ -270,8 +270,8 @@ Status ShardData::recover_segment(bool with_points_file) {
     if (manifest.covered > current_.applied.seq) {
         return Error{ErrorCode::kChecksum, "the checkpoint is ahead of the store"};
     }
-    if (options_.verifies_vectors || store::file_exists(path_of(kDoubtedFile))) {
-        QD_TRY(engine::Segment::verify(segment_folder(manifest.number), manifest,
+    if (options_.verifies_vectors || store::file_exists(path_of(kNeedsVerificationFile))) {
+        QD_TRY(engine::Segment::verify(segment_directory(manifest.number), manifest,
                                        [] { return Status(); }));
     }
     auto options = segment_options(manifest.number);
@@ -291,13 +291,13 @@ Status ShardData::recover_segment(bool with_points_file) {
 /// Opens the log, and enters on the way what was applied after the checkpoint, or after the file of
 /// points.
 Status ShardData::replay_log() {
-    const auto covered = current_.segment->points_saved().value_or(current_.manifest.covered);
+    const auto covered = current_.segment->points_file_seq().value_or(current_.manifest.covered);
     const auto applied = current_.applied.seq;
     const auto enter = [&](const LogRecordView& record) -> Status {
         const auto seq = record.position.seq;
         if (seq <= covered || seq > applied) return {};
-        QD_ASSIGN(const auto effect, engine::decode_effect(record.effect));
-        return current_.segment->replay(seq, effect);
+        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        return current_.segment->replay(seq, mutation);
     };
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, applied, SystemClock::instance(),
                                        {options_.verifies_log ? OpSeq(0) : covered, enter}));
@@ -315,8 +315,8 @@ Status ShardData::apply_unapplied() {
         QD_ASSIGN(const auto records, log_->read_from(next(current_.applied.seq), kReplayBytes));
         store::WriteBatch batch;
         for (const auto& record : records) {
-            QD_ASSIGN(const auto effect, engine::decode_effect(record.effect));
-            QD_TRY(current_.segment->stage(record.position.seq, effect, batch));
+            QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+            QD_TRY(current_.segment->stage(record.position.seq, mutation, batch));
             current_.applied = record.position;
         }
         batch.put(kMetaFamily, kAppliedKey, encode_applied(current_.applied, identity_));
@@ -332,7 +332,7 @@ Status ShardData::remove_leftovers() {
     std::error_code error;
     std::vector<std::uint32_t> numbers;
     std::filesystem::directory_iterator entries(
-        fmt::format("{}/{}", options_.folder, kSegmentsFolder), error);
+        fmt::format("{}/{}", options_.directory, kSegmentsDirectory), error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto name = entries->path().filename().string();
         std::uint32_t number = 0;
@@ -345,8 +345,8 @@ Status ShardData::remove_leftovers() {
         store::WriteBatch batch;
         engine::Segment::erase_keys(number, batch);
         QD_TRY(store_->write(batch, store::Sync::kNoSync));
-        QD_TRY(store::remove_tree(segment_folder(number)));
-        log_info("shard", "leftover_removed", "folder={} segment={}", options_.folder, number);
+        QD_TRY(store::remove_tree(segment_directory(number)));
+        log_info("shard", "leftover_removed", "folder={} segment={}", options_.directory, number);
     }
     return {};
 }

@@ -38,9 +38,9 @@ struct ShardSchema {
 class ShardData {
   public:
     struct Options {
-        std::string folder;
+        std::string directory;
         ShardId id;
-        std::shared_ptr<MadeShards> made;  // null: the folder alone says whether it was made
+        std::shared_ptr<ShardRegistry> made;  // null: the folder alone says whether it was made
         bool must_exist = false;           // it was made, whatever `made` says
         store::SharedResources* shared = nullptr;
         ShardSchema schema;
@@ -55,14 +55,14 @@ class ShardData {
     };
     static Result<std::shared_ptr<ShardData>> open(Options options);
 
-    [[nodiscard]] const std::string& folder() const { return options_.folder; }
+    [[nodiscard]] const std::string& directory() const { return options_.directory; }
     /// It was made by this opening.
     [[nodiscard]] bool is_new() const { return is_new_; }
     [[nodiscard]] store::KvStore& store() const { return *store_; }
     [[nodiscard]] store::SharedResources& shared() const { return *options_.shared; }
-    [[nodiscard]] std::weak_ptr<store::KvStore> watch_store() const { return store_; }
+    [[nodiscard]] std::weak_ptr<store::KvStore> weak_store() const { return store_; }
     [[nodiscard]] OperationLog& log() const { return *log_; }
-    [[nodiscard]] DurableMark& mark() const { return *mark_; }
+    [[nodiscard]] DurableWatermark& mark() const { return *mark_; }
     [[nodiscard]] WriteTimes& times() const { return *times_; }
     [[nodiscard]] std::shared_ptr<engine::Segment> segment() const;
     [[nodiscard]] std::uint32_t segment_number() const;
@@ -72,12 +72,12 @@ class ShardData {
 
     /// Long work has come to the step `name`: told in the log for who debugs or tests. kIo where a
     /// test wants it to fail there.
-    [[nodiscard]] Status at_step(std::string_view name) const;
-    [[nodiscard]] std::string segment_folder(std::uint32_t number) const;
+    [[nodiscard]] Status fault_point_step(std::string_view name) const;
+    [[nodiscard]] std::string segment_directory(std::uint32_t number) const;
     [[nodiscard]] engine::SegmentOptions segment_options(std::uint32_t number) const;
     [[nodiscard]] ShardSchema schema() const;
     /// A file turned out to be damaged: the next opening verifies all of them.
-    void doubt_files() const;
+    void require_verification() const;
     /// The path, relative to the shard's folder, of a file that the next opening needs and that no
     /// longer exists. Files that can be rebuilt are not checked.
     [[nodiscard]] std::optional<std::string> find_missing_file() const;
@@ -90,8 +90,8 @@ class ShardData {
     void pin_log(OpSeq first) { log_pin_.store(first); }
     [[nodiscard]] OpSeq log_pin() const { return log_pin_.load(); }
     /// Other copies may ask for the log from here on; OpSeq(UINT64_MAX): none does.
-    void keep_log_from(OpSeq first) { log_kept_.store(first); }
-    [[nodiscard]] OpSeq log_kept() const { return log_kept_.load(); }
+    void retain_log_from(OpSeq first) { log_retained_from_.store(first); }
+    [[nodiscard]] OpSeq log_retained_from() const { return log_retained_from_.load(); }
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
     /// Keeps the store open as long as the segment.
     [[nodiscard]] std::shared_ptr<engine::Segment> adopt(
@@ -107,7 +107,7 @@ class ShardData {
     [[nodiscard]] std::string path_of(std::string_view name) const;
     /// Takes away what an interrupted making left. True when the shard must be made. `was_made`:
     /// never.
-    Result<bool> prepare_folder(bool was_made);
+    Result<bool> prepare_directory(bool was_made);
     [[nodiscard]] std::string place() const;
     [[nodiscard]] Status check_place() const;
     Status create();
@@ -128,28 +128,28 @@ class ShardData {
     bool is_new_ = false;
     std::uint64_t identity_ = 0;
     std::shared_ptr<store::KvStore> store_;
-    std::unique_ptr<DurableMark> mark_;
+    std::unique_ptr<DurableWatermark> mark_;
     std::unique_ptr<OperationLog> log_;
     std::unique_ptr<WriteTimes> times_;  // borrows the log
     mutable std::mutex checkpointing_;
     std::atomic<OpSeq> log_pin_{OpSeq(UINT64_MAX)};
-    std::atomic<OpSeq> log_kept_{OpSeq(UINT64_MAX)};
+    std::atomic<OpSeq> log_retained_from_{OpSeq(UINT64_MAX)};
     mutable std::mutex mutex_;
     ShardSchema schema_;
     std::uint64_t schema_version_ = 0;
     Current current_;
 };
 
-inline constexpr std::string_view kStoreFolder = "store";
-inline constexpr std::string_view kSegmentsFolder = "segments";
-inline constexpr std::string_view kDurableMarkFile = "durable-mark";
+inline constexpr std::string_view kStoreDirectory = "store";
+inline constexpr std::string_view kSegmentsDirectory = "segments";
+inline constexpr std::string_view kDurableWatermarkFile = "durable-mark";
 /// There while the shard is made; what is found with it and without a durable mark holds nothing.
-inline constexpr std::string_view kMakingFile = "making";
+inline constexpr std::string_view kCreatingFile = "making";
 /// There once files turned out to be damaged, until an opening finds them whole.
-inline constexpr std::string_view kDoubtedFile = "doubted";
+inline constexpr std::string_view kNeedsVerificationFile = "doubted";
 
 /// Column families in the order of engine::k…Family.
-const std::vector<store::FamilySpec>& store_families();
+const std::vector<store::ColumnFamilySpec>& store_families();
 std::string encode_manifest(const engine::SegmentManifest& manifest);
 Result<engine::SegmentManifest> decode_manifest(std::string_view row);
 

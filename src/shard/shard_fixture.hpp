@@ -55,20 +55,20 @@ inline std::string replay_command(std::uint64_t seed) {
 }
 
 /// Pools and store resources; outlives its shards.
-class ShardHome {
+class ShardTestEnv {
   public:
-    explicit ShardHome(rocksdb::Env* env = nullptr)
+    explicit ShardTestEnv(rocksdb::Env* env = nullptr)
         : shared({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20, .env = env}),
           writers({.name = "writer", .threads = 1}),
           background({.name = "background", .threads = 2}) {}
-    ~ShardHome() {
+    ~ShardTestEnv() {
         writers.stop();
         background.stop();
     }
 
-    ShardOptions options(const std::string& folder) {
+    ShardOptions options(const std::string& directory) {
         ShardOptions options;
-        options.folder = folder;
+        options.directory = directory;
         options.config = test_config();
         options.writers = &writers;
         options.background = &background;
@@ -115,8 +115,8 @@ inline Result<std::map<model::PointId, model::Record>> all_points(const Shard& s
 }
 
 /// Flips a bit of an operation in the log of a shard that is closed.
-inline void damage_record(const std::string& folder, store::SharedResources& shared, OpSeq seq) {
-    const auto store = store::open_rocksdb(folder + "/store", store_families(), shared,
+inline void corrupt_record(const std::string& directory, store::SharedResources& shared, OpSeq seq) {
+    const auto store = store::open_rocksdb(directory + "/store", store_families(), shared,
                                            store::OpenMode::kMustExist);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     auto record = (*store)->get(engine::kLogFamily, log_key(seq)).value().value();

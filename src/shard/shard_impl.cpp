@@ -47,25 +47,25 @@ Duration flush_interval(const model::CollectionConfig& config) {
 
 Shard::Impl::Impl(ShardOptions options)
     : options_(std::move(options)),
-      background_(std::make_shared<Background>(*options_.background)),
-      upkeep_(options_.checkpoints == nullptr
+      background_(std::make_shared<TaskGroup>(*options_.background)),
+      maintenance_(options_.checkpoints == nullptr
                   ? background_
-                  : std::make_shared<Background>(*options_.checkpoints)),
-      comparisons_(options_.comparisons == nullptr
+                  : std::make_shared<TaskGroup>(*options_.checkpoints)),
+      scrubbing_(options_.scrub_executor == nullptr
                        ? background_
-                       : std::make_shared<Background>(*options_.comparisons)),
-      loading_(std::make_shared<Background>(*options_.writers)),
-      damage_(options_.folder, options_.replication ? options_.replication->self : PeerId(),
+                       : std::make_shared<TaskGroup>(*options_.scrub_executor)),
+      loading_(std::make_shared<TaskGroup>(*options_.writers)),
+      corruption_(options_.directory, options_.replication ? options_.replication->self : PeerId(),
               options_.replication ? options_.replication->set : replication::ReplicaSet()),
-      shown_answers_(std::make_shared<ShownAnswers>([this]() -> std::optional<OpSeq> {
+      visibility_waiters_(std::make_shared<VisibilityWaiters>([this]() -> std::optional<OpSeq> {
           const auto data = this->data();
-          return data ? std::optional(data->segment()->shown_until()) : std::nullopt;
+          return data ? std::optional(data->segment()->visible_until()) : std::nullopt;
       })),
       checkpointer_(
-          {.background = upkeep_.get(),
+          {.background = maintenance_.get(),
            .data = [this] { return data(); },
            .on_error = [this](const Error& error) { fail(error); },
-           .on_done = [this] { vacuum_.consider(); },
+           .on_done = [this] { vacuum_.start_if_needed(); },
            .log_bytes_max = options_.checkpoint_log_bytes,
            .log_tail_bytes = options_.log_tail_bytes,
            .sync_interval = options_.durability == Durability::kInterval
@@ -75,11 +75,11 @@ Shard::Impl::Impl(ShardOptions options)
                 .data = [this] { return data(); },
                 .on_done = [this] { checkpointer_.request(); },
                 .log = &optimizations_,
-                .on_linked = [this] { shown_answers_->look(); }}),
+                .on_indexed = [this] { visibility_waiters_->poll(); }}),
       loader_({.background = loading_.get(),
                .data = [this] { return data(); },
                .on_error = [this](const Error& error) { fail(error); },
-               .on_done = [this] { vacuum_.consider(); }}),
+               .on_done = [this] { vacuum_.start_if_needed(); }}),
       field_indexes_({.background = background_.get(), .data = [this] { return data(); }},
                      options_.schema),
       purger_({.background = background_.get(),
@@ -89,14 +89,14 @@ Shard::Impl::Impl(ShardOptions options)
               options_.replication ? options_.replication->set : replication::ReplicaSet()),
       vacuum_({.background = background_.get(),
                .data = [this] { return data(); },
-               .run_between =
+               .run_between_batches =
                    [this](Task task) {
-                       ignore_result(queue_.run_between(std::move(task)), "told by its end");
+                       ignore_result(queue_.run_between_batches(std::move(task)), "told by its end");
                    },
                .on_error = [this](const Error& error) { fail(error); },
                .on_done =
                    [this] {
-                       shown_answers_->look();
+                       visibility_waiters_->poll();
                        indexer_.wake();
                        checkpointer_.request();
                        purger_.wake();
@@ -104,15 +104,15 @@ Shard::Impl::Impl(ShardOptions options)
                .log = &optimizations_}),
       digester_({.background = background_.get(),
                  .data = [this] { return data(); },
-                 .run_between =
+                 .run_between_batches =
                      [this](Task task) {
-                         ignore_result(queue_.run_between(std::move(task)), "told by its end");
+                         ignore_result(queue_.run_between_batches(std::move(task)), "told by its end");
                      }}),
-      comparing_({.background = comparisons_.get(),
+      scrub_digester_({.background = scrubbing_.get(),
                   .data = [this] { return data(); },
-                  .run_between = {},
+                  .run_between_batches = {},
                   .verifies_files = true,
-                  .on_damage = [this](const Error& error) { note_damage(error); }}),
+                  .on_corruption = [this](const Error& error) { report_corruption(error); }}),
       writer_(make_writer()),
       queue_({.executor = options_.writers,
               .operations_max = options_.queue_operations_max,
@@ -123,24 +123,24 @@ Shard::Impl::Impl(ShardOptions options)
     state_.schema = {options_.config, options_.schema};
     checkpointer_.set_flush_interval(flush_interval(options_.config));
     writer_->set_params(options_.config.params);
-    shown_answers_->set_active(options_.config.optimizers.prevent_unoptimized.value_or(false));
+    visibility_waiters_->set_active(options_.config.optimizers.prevent_unoptimized.value_or(false));
 }
 
 std::unique_ptr<ShardWriter> Shard::Impl::make_writer() {
     WriterHooks hooks{.on_applied =
                           [this] {
-                              checkpointer_.note_write();
+                              checkpointer_.on_write();
                               indexer_.wake();
                           },
                       .on_failure = [this](const Error& error) { fail(error); },
-                      .on_damage = [this](const Error& error) { note_damage(error); }};
+                      .on_corruption = [this](const Error& error) { report_corruption(error); }};
     const WriterLimits limits{
-        .effect = {.bytes = options_.effect_bytes_max, .points = options_.effect_points_max},
+        .mutation = {.bytes = options_.mutation_bytes_max, .points = options_.mutation_points_max},
         .atomic_bytes = options_.atomic_bytes};
-    auto space = SpaceGuard::of(options_.folder, options_.config.wal, options_.growth,
-                                store::reserve_of(*options_.shared));
+    auto space = SpaceGuard::of(options_.directory, options_.config.wal, options_.growth,
+                                store::write_reserve_of(*options_.shared));
     if (!options_.replication) {
-        return std::make_unique<Writer>(options_.durability, std::move(space), std::move(hooks),
+        return std::make_unique<StandaloneWriter>(options_.durability, std::move(space), std::move(hooks),
                                         limits);
     }
     auto writer = std::make_unique<ReplicatedWriter>(ReplicatedWriter::Options{
@@ -149,23 +149,23 @@ std::unique_ptr<ShardWriter> Shard::Impl::make_writer() {
         .space = std::move(space),
         .hooks = std::move(hooks),
         .limits = limits,
-        .run_between = [this](Task task) { return queue_.run_between(std::move(task)); }});
+        .run_between_batches = [this](Task task) { return queue_.run_between_batches(std::move(task)); }});
     replicated_ = writer.get();
     return writer;
 }
 
 Status Shard::Impl::open() {
-    damage_.load();
-    if (const auto reason = damage_.keeps_closed()) {
+    corruption_.load();
+    if (const auto reason = corruption_.open_blocker()) {
         fail(*reason);
         return {};
     }
     auto opened = ShardData::open(data_options(state_.schema));
     if (opened.ok()) {
-        const bool lost = options_.is_old && (*opened)->is_new();
+        const bool lost = options_.predates_process && (*opened)->is_new();
         install(std::move(opened).value());
-        if (lost && damage_.others_have_it())
-            damage_.note_content({ErrorCode::kChecksum, "the files of this copy are gone"});
+        if (lost && corruption_.has_in_sync_peer())
+            corruption_.record_bad_content({ErrorCode::kChecksum, "the files of this copy are gone"});
         return {};
     }
     // One of several copies tries again by itself.
@@ -190,16 +190,16 @@ void Shard::Impl::install(std::shared_ptr<ShardData> data) {
         state_.data = data;
         state_.failed = false;
         state_.reopen_pause = kReopenPauseMin;
-        state_.refused_since.reset();
+        state_.rejected_since.reset();
         state_.missing_file.reset();
-        misses_file_ = false;
+        has_missing_file_ = false;
     }
-    follow_config(data);
+    apply_config(data);
     {
         // A writer that held the data of a failed shard would keep it from ever being reopened.
         const std::lock_guard transition(transitions_);
         if (this->data() != data) return;
-        damage_.opened();
+        corruption_.opened();
         writer_->install(data, {});
     }
     load_vectors_later(data, kLoadPause);
@@ -218,23 +218,23 @@ void Shard::Impl::load_vectors_later(std::weak_ptr<ShardData> opened, Duration p
         if (!data || data != this->data()) return;
         const auto& clock = SystemClock::instance();
         const auto began = clock.now();
-        const auto loaded = or_out_of_memory([&] { return data->segment()->load_some(); });
+        const auto loaded = catch_out_of_memory([&] { return data->segment()->load_some(); });
         if (loaded.ok()) {
-            if (!*loaded) return vacuum_.consider();
+            if (!*loaded) return vacuum_.start_if_needed();
             // Half of the time the disk is left to others.
             return load_vectors_later(data, clock.now() - began);
         }
         const auto& error = loaded.error();
         // Whoever opens the files anew finds out what is left of them.
         if (error.code == ErrorCode::kChecksum || error.code == ErrorCode::kIo) return fail(error);
-        log_warn("shard", "load", "folder={} error={:?}", options_.folder, describe(error));
+        log_warn("shard", "load", "folder={} error={:?}", options_.directory, describe(error));
         load_vectors_later(data, kLoadAgainPause);
     });
 }
 
 /// Open descriptors keep deleted files readable and writable, so no other operation would notice.
 void Shard::Impl::check_files_later(std::weak_ptr<ShardData> opened) {
-    upkeep_->after(kFileCheckInterval, [this, opened = std::move(opened)] {
+    maintenance_->after(kFileCheckInterval, [this, opened = std::move(opened)] {
         const auto data = opened.lock();
         if (!data || data != this->data()) return;
         check_files(data);
@@ -252,21 +252,21 @@ void Shard::Impl::check_files(const std::shared_ptr<ShardData>& data) {
     // with unmerged writes stays open until they have been merged.
     const auto has_unmerged_writes = [this] {
         const auto report = replicated_->report();
-        return report && report->branch;
+        return report && report->divergence;
     };
-    const bool repairable = missing && damage_.is_replaceable() && !has_unmerged_writes();
-    if (repairable) note_damage(*missing);
+    const bool repairable = missing && corruption_.is_replaceable() && !has_unmerged_writes();
+    if (repairable) report_corruption(*missing);
     const std::lock_guard lock(mutex_);
     if (state_.data != data) return;
     if (missing && !state_.missing_file)
-        log_error("shard", "file_missing", "folder={} error={:?}", options_.folder,
+        log_error("shard", "file_missing", "folder={} error={:?}", options_.directory,
                   missing->message);
-    misses_file_ = missing && !repairable;
+    has_missing_file_ = missing && !repairable;
     state_.missing_file = std::move(missing);
 }
 
 std::optional<Error> Shard::Impl::lost_durability() const {
-    if (!misses_file_.load(std::memory_order_relaxed)) return std::nullopt;
+    if (!has_missing_file_.load(std::memory_order_relaxed)) return std::nullopt;
     const std::lock_guard lock(mutex_);
     if (!state_.data || !state_.missing_file) return std::nullopt;
     return Error{ErrorCode::kInternal,
@@ -278,7 +278,7 @@ std::optional<Error> Shard::Impl::lost_durability() const {
 void Shard::Impl::fail(const Error& error) {
     std::shared_ptr<ShardData> closing;
     const Error failure{ErrorCode::kInternal,
-                        fmt::format("shard {} failed: {}", options_.folder, describe(error))};
+                        fmt::format("shard {} failed: {}", options_.directory, describe(error))};
     std::unique_lock transition(transitions_);
     {
         const std::lock_guard lock(mutex_);
@@ -286,29 +286,29 @@ void Shard::Impl::fail(const Error& error) {
         if (state_.failed) return;
         closing = std::move(state_.data);
         state_.data.reset();
-        if (closing) state_.closing = closing->watch_store();
+        if (closing) state_.closing = closing->weak_store();
         state_.failed = true;
         state_.failure = failure;
     }
     writer_->install(nullptr, failure);
     transition.unlock();
-    shown_answers_->look();
-    loader_.refuse(failure);
-    if (closing && error.code == ErrorCode::kChecksum) closing->doubt_files();
-    note_refusal(error);
+    visibility_waiters_->poll();
+    loader_.reject(failure);
+    if (closing && error.code == ErrorCode::kChecksum) closing->require_verification();
+    record_rejection(error);
     if (may_pass(error)) {
-        log_warn("shard", "closed", "folder={} error={:?}", options_.folder, describe(error));
-        reopen_later(closing ? closing->watch_store() : std::weak_ptr<store::KvStore>());
+        log_warn("shard", "closed", "folder={} error={:?}", options_.directory, describe(error));
+        reopen_later(closing ? closing->weak_store() : std::weak_ptr<store::KvStore>());
     } else {
-        log_error("shard", "failed", "folder={} error={:?}", options_.folder, describe(error));
+        log_error("shard", "failed", "folder={} error={:?}", options_.directory, describe(error));
     }
 }
 
-void Shard::Impl::close_damaged() {
+void Shard::Impl::close_if_corrupt() {
     const auto posted = background_->post([this] {
         const auto data = this->data();
         if (!data) return;
-        if (const auto intact = data->segment()->intact(); !intact.ok()) fail(intact.error());
+        if (const auto mapping_status = data->segment()->mapping_status(); !mapping_status.ok()) fail(mapping_status.error());
     });
     ignore_result(posted, "the next reader finds it again");
 }
@@ -334,23 +334,23 @@ void Shard::Impl::reopen_later(std::weak_ptr<store::KvStore> closing) {
     });
 }
 
-void Shard::Impl::note_refusal(const Error& error) {
+void Shard::Impl::record_rejection(const Error& error) {
     bool lasts = !may_pass(error);
     if (!lasts) {
         const std::lock_guard lock(mutex_);
         const auto now = SystemClock::instance().now();
-        if (!state_.refused_since) state_.refused_since = now;
-        lasts = error.code == ErrorCode::kIo && now - *state_.refused_since >= kRefusalIsDamage;
+        if (!state_.rejected_since) state_.rejected_since = now;
+        lasts = error.code == ErrorCode::kIo && now - *state_.rejected_since >= kRefusalIsDamage;
     }
-    if (lasts) damage_.note_files(error);
+    if (lasts) corruption_.record_open_failure(error);
 }
 
 bool Shard::Impl::may_reopen() {
-    const auto reason = damage_.keeps_closed();
+    const auto reason = corruption_.open_blocker();
     const std::lock_guard lock(mutex_);
     if (reason) {
         state_.failure.message =
-            fmt::format("shard {} failed: {}", options_.folder, describe(*reason));
+            fmt::format("shard {} failed: {}", options_.directory, describe(*reason));
     }
     return !reason && !state_.data && !state_.replacing;
 }
@@ -368,7 +368,7 @@ void Shard::Impl::reopen() {
     options.verifies_vectors = true;
     auto opened = ShardData::open(std::move(options));
     if (opened.ok()) {
-        log_info("shard", "reopened", "folder={}", options_.folder);
+        log_info("shard", "reopened", "folder={}", options_.directory);
         install(std::move(opened).value());
         return;
     }
@@ -377,22 +377,22 @@ void Shard::Impl::reopen() {
     {
         const std::lock_guard lock(mutex_);
         state_.failure.message =
-            fmt::format("shard {} failed: {}", options_.folder, describe(opened.error()));
+            fmt::format("shard {} failed: {}", options_.directory, describe(opened.error()));
         failure = state_.failure;
     }
     writer_->install(nullptr, std::move(failure));
-    note_refusal(opened.error());
+    record_rejection(opened.error());
     if (again) {
         reopen_later({});
     } else {
-        log_error("shard", "failed", "folder={} error={:?}", options_.folder,
+        log_error("shard", "failed", "folder={} error={:?}", options_.directory,
                   describe(opened.error()));
     }
 }
 
-void Shard::Impl::begin_install(const replication::InstallMark& mark, Reply<void> reply) {
-    auto told = std::make_shared<Told<void>>(std::move(reply));
-    if (damage_.released()) {
+void Shard::Impl::begin_install(const replication::SnapshotPosition& mark, Reply<void> reply) {
+    auto told = std::make_shared<ReplyGuard<void>>(std::move(reply));
+    if (corruption_.released_start()) {
         // An opening that is under way uses the files.
         const std::lock_guard opening(reopening_);
         std::unique_lock lock(mutex_);
@@ -400,61 +400,61 @@ void Shard::Impl::begin_install(const replication::InstallMark& mark, Reply<void
             state_.replacing = true;
             const auto closing = state_.closing;
             lock.unlock();
-            return tell_closed(closing, told);
+            return notify_when_closed(closing, told);
         }
     }
     replicated_->begin_install(mark, [this, told](Status begun) {
-        if (!begun.ok()) return told->tell(std::move(begun));
+        if (!begun.ok()) return told->complete(std::move(begun));
         std::unique_lock lock(mutex_);
         const auto data = std::exchange(state_.data, nullptr);
         if (!data) {
             // It failed or stops; who said so closes it.
             auto failure = state_.failure;
             lock.unlock();
-            return told->tell(std::move(failure));
+            return told->complete(std::move(failure));
         }
         state_.failed = state_.replacing = true;
         state_.failure = {ErrorCode::kUnavailable, "the shard is being replaced"};
         lock.unlock();
-        tell_closed(data->watch_store(), told);
+        notify_when_closed(data->weak_store(), told);
     });
 }
 
-void Shard::Impl::tell_closed(const std::weak_ptr<store::KvStore>& closing,
-                              const std::shared_ptr<Told<void>>& told) {
+void Shard::Impl::notify_when_closed(const std::weak_ptr<store::KvStore>& closing,
+                              const std::shared_ptr<ReplyGuard<void>>& told) {
     background_->after(kClosingPause, [this, closing, told] {
-        if (!closing.expired()) return tell_closed(closing, told);
-        told->tell({});
+        if (!closing.expired()) return notify_when_closed(closing, told);
+        told->complete({});
     });
 }
 
 void Shard::Impl::end_install(bool done, Reply<void> reply) {
-    auto told = std::make_shared<Told<void>>(std::move(reply));
+    auto told = std::make_shared<ReplyGuard<void>>(std::move(reply));
     bool replacing = false;
     {
         const std::lock_guard lock(mutex_);
         replacing = std::exchange(state_.replacing, false);
     }
     if (!replacing)
-        return told->tell(Error{ErrorCode::kPreconditionFailed, "the shard is not being replaced"});
+        return told->complete(Error{ErrorCode::kPreconditionFailed, "the shard is not being replaced"});
     if (done) {
         replicated_->expect_installed();
-        damage_.forget();
+        corruption_.forget();
     }
     background_->after(Duration::zero(), [this, told] {
         reopen();
         auto opened = segment();
-        told->tell(opened.ok() ? Status() : Status(std::move(opened).error()));
+        told->complete(opened.ok() ? Status() : Status(std::move(opened).error()));
     });
 }
 
 void Shard::Impl::set_replicas(const replication::ReplicaSet& set) {
     purger_.set_replicas(set);
-    damage_.set_changed(set);
+    corruption_.on_replica_set_changed(set);
     // Before the replica begins its next life in the set, with content that is wrong.
-    if (const auto reason = damage_.keeps_closed()) {
+    if (const auto reason = corruption_.open_blocker()) {
         fail(*reason);
-    } else if (damage_.is_wanted()) {
+    } else if (corruption_.is_corrupt_in_sync()) {
         // Promoted by force: all that is left of the shard.
         background_->after(Duration::zero(), [this] { reopen(); });
     }
@@ -463,65 +463,65 @@ void Shard::Impl::set_replicas(const replication::ReplicaSet& set) {
 
 std::optional<replication::ReplicaReport> Shard::Impl::report() const {
     if (auto report = replicated_->report()) return report;
-    const auto released = damage_.released();
-    if (!released) return std::nullopt;
+    const auto released_start = corruption_.released_start();
+    if (!released_start) return std::nullopt;
     // It is there to be filled.
     replication::ReplicaReport report;
-    report.start = *released;
+    report.start = *released_start;
     return report;
 }
 
-std::optional<CopyDamage> Shard::Impl::damage() const {
-    auto damage = damage_.found();
-    if (damage) damage->open = replicated_->report().has_value();
-    return damage;
+std::optional<ReplicaCorruption> Shard::Impl::corruption() const {
+    auto corruption = corruption_.found();
+    if (corruption) corruption->open = replicated_->report().has_value();
+    return corruption;
 }
 
-std::optional<CopyFault> Shard::Impl::fault() const {
-    using Kind = CopyFault::Kind;
+std::optional<ReplicaFault> Shard::Impl::fault() const {
+    using Kind = ReplicaFault::Kind;
     if (auto lost = lost_durability())
-        return CopyFault{Kind::kDamaged, std::move(lost->message), false};
-    if (const auto damage = damage_.found())
-        return CopyFault{Kind::kDamaged, damage->reason.message, data() != nullptr};
+        return ReplicaFault{Kind::kCorrupt, std::move(lost->message), false};
+    if (const auto corruption = corruption_.found())
+        return ReplicaFault{Kind::kCorrupt, corruption->reason.message, data() != nullptr};
     {
         const std::lock_guard lock(mutex_);
-        if (state_.failed) return CopyFault{Kind::kNotOpened, state_.failure.message, false};
+        if (state_.failed) return ReplicaFault{Kind::kNotOpened, state_.failure.message, false};
     }
     const auto failed = field_indexes_.failures();
     if (failed.empty()) return std::nullopt;
     const auto& [path, reason] = *failed.begin();
-    return CopyFault{Kind::kIndex, fmt::format("`{}`: {}", path.to_string(), reason), true};
+    return ReplicaFault{Kind::kIndex, fmt::format("`{}`: {}", path.to_string(), reason), true};
 }
 
-void Shard::Impl::note_damage(const Error& reason) {
+void Shard::Impl::report_corruption(const Error& reason) {
     if (replicated_ == nullptr) return;
     const auto posted = background_->post([this, reason] {
-        damage_.note_content(reason);
-        if (const auto closed = damage_.keeps_closed()) fail(*closed);
+        corruption_.record_bad_content(reason);
+        if (const auto closed = corruption_.open_blocker()) fail(*closed);
     });
     ignore_result(posted, "found again");
 }
 
 void Shard::Impl::digest_at(OpSeq seq, Reply<StateDigest> reply) {
     const auto until = Deadline::after(kMomentMax);
-    auto task = [this, seq, until, moment = comparing_.at_moment(std::move(reply))](
+    auto task = [this, seq, until, moment = scrub_digester_.make_capture_task(std::move(reply))](
                     const replication::Replica* replica) mutable {
-        if (replica != nullptr) replicated_->when_at(seq, until, std::move(moment));
+        if (replica != nullptr) replicated_->run_at_seq(seq, until, std::move(moment));
     };
     ignore_result(replicated_->inbox().put(std::move(task)), "told by its end");
 }
 
-void Shard::Impl::stop(Ending ending) {
+void Shard::Impl::stop(StopMode ending) {
     const std::lock_guard once(stopping_);
-    shown_answers_->end();
+    visibility_waiters_->end();
     if (options_.pause) options_.pause->drain(this);
     queue_.stop();
     if (replicated_ != nullptr) replicated_->stop();
     loader_.end();
     loading_->stop();
     background_->stop();
-    upkeep_->stop();
-    comparisons_->stop();
+    maintenance_->stop();
+    scrubbing_->stop();
     field_indexes_.stop();
     std::shared_ptr<ShardData> data;
     {
@@ -532,35 +532,35 @@ void Shard::Impl::stop(Ending ending) {
         state_.failed = true;
     }
     writer_->install(nullptr, {ErrorCode::kUnavailable, "the shard stopped"});
-    if (!data || ending == Ending::kNothingKept) return;
+    if (!data || ending == StopMode::kDiscard) return;
     const auto made = make_checkpoint(*data, options_.log_tail_bytes, true);
     // The log has everything since the last one.
     if (!made.ok()) log_warn("shard", "checkpoint", "error={:?}", describe(made.error()));
     if (replicated_ != nullptr) {
-        auto noted = data->store().sync_log();
+        auto noted = data->store().sync_wal();
         if (noted.ok()) noted = replicated_->note_clean_stop(*data);
         if (!noted.ok()) log_warn("shard", "clean_stop", "error={:?}", describe(noted.error()));
     }
-    if (ending != Ending::kWrittenOut) return;
+    if (ending != StopMode::kCheckpointAndFlush) return;
     const auto flushed = data->store().flush();
     // The WAL has it.
     if (!flushed.ok()) log_warn("shard", "flush", "error={:?}", describe(flushed.error()));
 }
 
-bool Shard::Impl::may_rest() const {
+bool Shard::Impl::can_close_idle() const {
     const auto data = this->data();
     const bool idle = data && queue_.idle() && indexer_.idle() && field_indexes_.idle() &&
                       !vacuum_.running() && purger_.idle() && background_->idle() &&
-                      upkeep_->idle() && comparisons_->idle() && loading_->idle() &&
-                      !loader_.loading() && data->segment()->is_verified() && !damage_.found() &&
+                      maintenance_->idle() && scrubbing_->idle() && loading_->idle() &&
+                      !loader_.loading() && data->segment()->is_verified() && !corruption_.found() &&
                       (replicated_ == nullptr || replicated_->idle(*data));
     // Closing a shard whose files were deleted would discard what is left of it.
     if (!idle || data->find_missing_file()) return false;
     // RocksDB writes some files when it opens.
-    if (const auto& reserve = store::reserve_of(*options_.shared); reserve && reserve->is_given())
+    if (const auto& reserve = store::write_reserve_of(*options_.shared); reserve && reserve->is_released())
         return false;
-    auto space = SpaceGuard::of(options_.folder, options_.config.wal);
-    space.look();
+    auto space = SpaceGuard::of(options_.directory, options_.config.wal);
+    space.poll();
     return space.admit(0).ok();
 }
 
@@ -574,7 +574,7 @@ void Shard::Impl::update(model::UpdateOperation operation, WriteOptions options,
     const auto bytes = update_bytes(operation);
     queue_.reserve(bytes, options.deadline,
                    [this, operation = std::move(operation), options,
-                    reply = std::move(reply)](Result<UpdateQueue::Room> room) mutable {
+                    reply = std::move(reply)](Result<UpdateQueue::Permit> room) mutable {
                        if (room.ok()) {
                            submit(std::move(operation), options, std::move(*room),
                                   std::move(reply));
@@ -585,7 +585,7 @@ void Shard::Impl::update(model::UpdateOperation operation, WriteOptions options,
 }
 
 void Shard::Impl::submit(model::UpdateOperation operation, WriteOptions options,
-                         UpdateQueue::Room room, Reply<model::UpdateResult> reply) {
+                         UpdateQueue::Permit room, Reply<model::UpdateResult> reply) {
     const auto& pause = options_.pause;
     if (!pause || !pause->lasts())
         return submit_now(std::move(operation), options, std::move(room), std::move(reply));
@@ -596,12 +596,12 @@ void Shard::Impl::submit(model::UpdateOperation operation, WriteOptions options,
 }
 
 void Shard::Impl::submit_now(model::UpdateOperation operation, WriteOptions options,
-                             UpdateQueue::Room room, Reply<model::UpdateResult> reply) {
+                             UpdateQueue::Permit room, Reply<model::UpdateResult> reply) {
     if (auto lost = lost_durability()) {
         room = {};  // before the reply, after which the shard may be closed
         return reply(std::move(*lost));
     }
-    auto waiter = std::make_shared<Waiter>(options.wait, std::move(reply), shown_answers_);
+    auto waiter = std::make_shared<UpdateWaiter>(options.wait, std::move(reply), visibility_waiters_);
     if (replicated_ != nullptr) {
         waiter->start_timer(options.deadline, not_confirmed());
     } else {
@@ -617,14 +617,14 @@ Result<std::shared_ptr<engine::Segment>> Shard::Impl::segment() const {
     return state_.data->segment();
 }
 
-void Shard::Impl::set_field_indexes(const FieldIndexes::Fields& fields) {
+void Shard::Impl::set_field_indexes(const FieldIndexBuilder::Fields& fields) {
     {
         const std::lock_guard lock(mutex_);
         // Known first, so that a segment being rebuilt does not take over with the old ones.
         state_.schema.fields = fields;
         if (state_.data) state_.data->set_schema(state_.schema);
     }
-    field_indexes_.want(fields);
+    field_indexes_.set_desired(fields);
 }
 
 void Shard::Impl::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
@@ -636,9 +636,9 @@ void Shard::Impl::when_indexed(const model::JsonPath& path, const model::FieldSc
                         });
 }
 
-bool Shard::Impl::must_load(const model::AskedFields& asked) const {
+bool Shard::Impl::needs_loading_index(const model::ReferencedFields& asked) const {
     const auto data = this->data();
-    return data && data->segment()->payload_loading().is_asked(asked);
+    return data && data->segment()->payload_index_load().is_needed_for(asked);
 }
 
 void Shard::Impl::set_config(const model::CollectionConfig& config) {
@@ -653,14 +653,14 @@ void Shard::Impl::set_config(const model::CollectionConfig& config) {
     writer_->set_params(config.params);
     checkpointer_.set_flush_interval(flush_interval(config));
     // First, for who writes when points are hidden waits for them.
-    shown_answers_->set_active(config.optimizers.prevent_unoptimized.value_or(false));
-    if (data) follow_config(data);
-    shown_answers_->look();
+    visibility_waiters_->set_active(config.optimizers.prevent_unoptimized.value_or(false));
+    if (data) apply_config(data);
+    visibility_waiters_->poll();
     indexer_.wake();
-    vacuum_.consider();
+    vacuum_.start_if_needed();
 }
 
-void Shard::Impl::follow_config(const std::shared_ptr<ShardData>& data) {
+void Shard::Impl::apply_config(const std::shared_ptr<ShardData>& data) {
     std::shared_ptr<engine::Segment> segment;
     while (segment != data->segment()) {
         segment = data->segment();
@@ -679,16 +679,16 @@ ShardInfo Shard::Impl::info() const {
         data = state_.data;
         if (!data) info.failure = state_.failure.message;
     }
-    if (const auto damage = damage_.found(); damage && data)
-        info.failure = "the shard is damaged: " + damage->reason.message;
+    if (const auto corruption = corruption_.found(); corruption && data)
+        info.failure = "the shard is damaged: " + corruption->reason.message;
     if (auto lost = lost_durability()) info.failure = std::move(lost->message);
     info.failed_indexes = field_indexes_.failures();
-    info.disk_bytes = store::folder_bytes(options_.folder);
+    info.disk_bytes = store::directory_bytes(options_.directory);
     info.optimizations = optimizations_.list();
     if (!data) return info;
     const auto segment = data->segment()->info();
     info.points = segment.points;
-    info.hidden_points = segment.hidden_points;
+    info.deferred_points = segment.deferred_points;
     info.slots = segment.slots;
     info.indexed_vectors = segment.indexed_vectors;
     info.pending_vectors = segment.pending_vectors;
@@ -698,7 +698,7 @@ ShardInfo Shard::Impl::info() const {
     info.vector_bytes = segment.vector_bytes;
     info.payload_bytes = data->store().estimated_bytes(engine::kPayloadFamily);
     info.applied = data->applied().seq;
-    if (replicated_ != nullptr) info.fed = replicated_->fed();
+    if (replicated_ != nullptr) info.catching_up_replicas = replicated_->catching_up_replicas();
     info.optimizing = indexer_.optimizing() || vacuum_.running() || loader_.loading() ||
                       segment.pending_vectors > 0;
     return info;
@@ -713,7 +713,7 @@ Result<model::StoredSizes> Shard::Impl::sizes() const {
     }
     const auto info = data->segment()->info();
     model::StoredSizes sizes;
-    sizes.points = info.points + info.hidden_points;
+    sizes.points = info.points + info.deferred_points;
     sizes.vector_bytes = info.vector_bytes;
     sizes.payload_bytes = data->store().estimated_bytes(engine::kPayloadFamily);
     return sizes;
@@ -740,22 +740,22 @@ Result<std::shared_ptr<ShardData>> Shard::Impl::open_data() const {
     return state_.data;
 }
 
-Result<SnapshotList> Shard::Impl::snapshot(const std::string& folder,
-                                           const std::function<Status()>& keep_going) {
+Result<SnapshotFileList> Shard::Impl::snapshot(const std::string& directory,
+                                           const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto data, open_data());
-    return make_snapshot(*data, folder, options_.log_tail_bytes, keep_going);
+    return make_snapshot(*data, directory, options_.log_tail_bytes, check_cancelled);
 }
 
-Status Shard::Impl::ready_snapshot() {
+Status Shard::Impl::checkpoint_for_snapshot() {
     QD_ASSIGN(const auto data, open_data());
     QD_TRY(make_checkpoint(*data, options_.log_tail_bytes, false));
     return data->store().flush();
 }
 
-Status Shard::Impl::link_snapshot(const std::string& folder, Deadline deadline) {
+Status Shard::Impl::link_snapshot(const std::string& directory, Deadline deadline) {
     QD_ASSIGN(const auto data, open_data());
-    auto linked = shard::link_snapshot(*data, folder, deadline);
-    if (!linked.ok()) ignore_result(store::remove_tree(folder), "why it failed says more");
+    auto linked = shard::link_snapshot(*data, directory, deadline);
+    if (!linked.ok()) ignore_result(store::remove_tree(directory), "why it failed says more");
     return linked;
 }
 

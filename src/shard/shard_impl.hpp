@@ -32,34 +32,34 @@ inline constexpr Duration kReopenPauseMin = std::chrono::milliseconds(200);
 class Shard::Impl {
   public:
     explicit Impl(ShardOptions options);
-    ~Impl() { stop(Ending::kCheckpoint); }
+    ~Impl() { stop(StopMode::kCheckpoint); }
 
-    enum class Ending : std::uint8_t {
-        kNothingKept,
+    enum class StopMode : std::uint8_t {
+        kDiscard,
         kCheckpoint,
-        kWrittenOut,  // and no WAL is left to replay
+        kCheckpointAndFlush,  // and no WAL is left to replay
     };
     Status open();
-    void stop(Ending ending);
-    [[nodiscard]] bool may_rest() const;
+    void stop(StopMode ending);
+    [[nodiscard]] bool can_close_idle() const;
     [[nodiscard]] std::size_t open_files() const;
 
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply);
-    void reserve(std::size_t bytes, Deadline deadline, Reply<UpdateQueue::Room> reply) {
+    void reserve(std::size_t bytes, Deadline deadline, Reply<UpdateQueue::Permit> reply) {
         queue_.reserve(bytes, deadline, std::move(reply));
     }
-    void submit(model::UpdateOperation operation, WriteOptions options, UpdateQueue::Room room,
+    void submit(model::UpdateOperation operation, WriteOptions options, UpdateQueue::Permit room,
                 Reply<model::UpdateResult> reply);
     /// Whatever pause there is.
-    void submit_now(model::UpdateOperation operation, WriteOptions options, UpdateQueue::Room room,
+    void submit_now(model::UpdateOperation operation, WriteOptions options, UpdateQueue::Permit room,
                     Reply<model::UpdateResult> reply);
     /// The segment to read from.
     [[nodiscard]] Result<std::shared_ptr<engine::Segment>> segment() const;
-    void set_field_indexes(const FieldIndexes::Fields& fields);
+    void set_field_indexes(const FieldIndexBuilder::Fields& fields);
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                       Reply<OpSeq> reply);
-    [[nodiscard]] bool must_load(const model::AskedFields& asked) const;
+    [[nodiscard]] bool needs_loading_index(const model::ReferencedFields& asked) const;
     void when_loaded(Deadline deadline, Reply<void> reply) {
         loader_.when_loaded(deadline, std::move(reply));
     }
@@ -68,13 +68,13 @@ class Shard::Impl {
     [[nodiscard]] Result<model::StoredSizes> sizes() const;
     [[nodiscard]] Result<model::MemoryReport> memory() const;
     void digest(Reply<StateDigest> reply) { digester_.start(std::move(reply)); }
-    Result<SnapshotList> snapshot(const std::string& folder,
-                                  const std::function<Status()>& keep_going);
-    Status ready_snapshot();
-    Status link_snapshot(const std::string& folder, Deadline deadline);
+    Result<SnapshotFileList> snapshot(const std::string& directory,
+                                  const std::function<Status()>& check_cancelled);
+    Status checkpoint_for_snapshot();
+    Status link_snapshot(const std::string& directory, Deadline deadline);
 
     void stop_waiting_for_index() {
-        shown_answers_->end();
+        visibility_waiters_->end();
         loader_.end();
     }
 
@@ -83,25 +83,25 @@ class Shard::Impl {
 
     /// Null: there are no other copies.
     [[nodiscard]] ReplicatedWriter* replicated() const { return replicated_; }
-    void begin_install(const replication::InstallMark& mark, Reply<void> reply);
+    void begin_install(const replication::SnapshotPosition& mark, Reply<void> reply);
     void end_install(bool done, Reply<void> reply);
     void set_replicas(const replication::ReplicaSet& set);
     [[nodiscard]] std::optional<replication::ReplicaReport> report() const;
-    [[nodiscard]] std::optional<CopyDamage> damage() const;
-    [[nodiscard]] std::optional<CopyFault> fault() const;
-    void note_damage(const Error& reason);
+    [[nodiscard]] std::optional<ReplicaCorruption> corruption() const;
+    [[nodiscard]] std::optional<ReplicaFault> fault() const;
+    void report_corruption(const Error& reason);
     /// A damaged copy does not answer reads that another one can.
-    [[nodiscard]] bool others_answer() const { return damage_.others_answer(); }
+    [[nodiscard]] bool others_serve_reads() const { return corruption_.others_serve_reads(); }
     void digest_at(OpSeq seq, Reply<StateDigest> reply);
     /// `result` of a read from `segment`; notes damage that it tells of, or that it met.
     template <typename T>
-    Result<T> watched(const engine::Segment& segment, Result<T> result) {
-        if (auto intact = segment.intact(); !intact.ok()) {
-            close_damaged();
-            return std::move(intact).error();
+    Result<T> check_read_result(const engine::Segment& segment, Result<T> result) {
+        if (auto mapping_status = segment.mapping_status(); !mapping_status.ok()) {
+            close_if_corrupt();
+            return std::move(mapping_status).error();
         }
         if (!result.ok() && result.error().code == ErrorCode::kChecksum)
-            note_damage(result.error());
+            report_corruption(result.error());
         return result;
     }
 
@@ -115,14 +115,14 @@ class Shard::Impl {
         ShardSchema schema;
         Duration reopen_pause = kReopenPauseMin;
         std::weak_ptr<store::KvStore> closing;   // the files that were open before it failed
-        std::optional<TimePoint> refused_since;  // by the disk, for now
+        std::optional<TimePoint> rejected_since;  // by the disk, for now
         std::optional<Error> missing_file;       // of `data`, at the last check
     };
 
     /// The data, or why there is none.
     [[nodiscard]] Result<std::shared_ptr<ShardData>> open_data() const;
     [[nodiscard]] ShardData::Options data_options(ShardSchema schema) const {
-        return {options_.folder,
+        return {options_.directory,
                 options_.id,
                 options_.made,
                 options_.must_exist,
@@ -135,7 +135,7 @@ class Shard::Impl {
     std::unique_ptr<ShardWriter> make_writer();
     void install(std::shared_ptr<ShardData> data);
     /// Gives the segment the configuration as of now.
-    void follow_config(const std::shared_ptr<ShardData>& data);
+    void apply_config(const std::shared_ptr<ShardData>& data);
     void load_vectors_later(std::weak_ptr<ShardData> opened, Duration pause);
     void check_files_later(std::weak_ptr<ShardData> opened);
     void check_files(const std::shared_ptr<ShardData>& data);
@@ -143,39 +143,39 @@ class Shard::Impl {
     [[nodiscard]] std::optional<Error> lost_durability() const;
     void fail(const Error& error);
     /// Soon, if the open segment is not intact.
-    void close_damaged();
+    void close_if_corrupt();
     void reopen_later(std::weak_ptr<store::KvStore> closing);
     void reopen();
-    void note_refusal(const Error& error);
+    void record_rejection(const Error& error);
     /// False: it is open, or not to be opened.
     [[nodiscard]] bool may_reopen();
     /// Tells once nobody holds the files.
-    void tell_closed(const std::weak_ptr<store::KvStore>& closing,
-                     const std::shared_ptr<Told<void>>& told);
+    void notify_when_closed(const std::weak_ptr<store::KvStore>& closing,
+                     const std::shared_ptr<ReplyGuard<void>>& told);
 
     const ShardOptions options_;
-    const std::shared_ptr<Background> background_;
-    const std::shared_ptr<Background> upkeep_;  // of checkpoints
-    const std::shared_ptr<Background> comparisons_;
-    const std::shared_ptr<Background> loading_;  // among the writers: it is waited for
-    DamageNote damage_;
+    const std::shared_ptr<TaskGroup> background_;
+    const std::shared_ptr<TaskGroup> maintenance_;  // of checkpoints
+    const std::shared_ptr<TaskGroup> scrubbing_;
+    const std::shared_ptr<TaskGroup> loading_;  // among the writers: it is waited for
+    CorruptionTracker corruption_;
     mutable std::mutex mutex_;
     State state_;
-    std::atomic<bool> misses_file_{false};  // mirrors State::missing_file for the write path
+    std::atomic<bool> has_missing_file_{false};  // mirrors State::missing_file for the write path
     std::mutex transitions_;  // keeps the writer's data in step with State; taken before `mutex_`
     std::mutex stopping_;     // one stop at a time
     std::mutex reopening_;    // one opening at a time, and no exchange of files meanwhile
     std::mutex config_changes_;  // one change of the configuration at a time
-    const std::shared_ptr<ShownAnswers> shown_answers_;
+    const std::shared_ptr<VisibilityWaiters> visibility_waiters_;
     OptimizationLog optimizations_;
     Checkpointer checkpointer_;
     Indexer indexer_;
     IndexLoader loader_;
-    FieldIndexes field_indexes_;
+    FieldIndexBuilder field_indexes_;
     Purger purger_;
     Vacuum vacuum_;
     Digester digester_;
-    Digester comparing_;
+    Digester scrub_digester_;
     ReplicatedWriter* replicated_ = nullptr;  // is the writer, where there are other copies
     std::unique_ptr<ShardWriter> writer_;
     UpdateQueue queue_;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint8_t kRowVersion = 1;
 
-Error damaged(std::string_view what) {
+Error corrupt(std::string_view what) {
     return {ErrorCode::kChecksum, fmt::format("shard metadata: damaged row '{}'", what)};
 }
 
@@ -31,14 +31,14 @@ Result<std::string_view> unseal_row(std::string_view row, std::string_view what)
     ByteReader reader(row);
     const auto version = reader.u8();
     const auto checksum = reader.u64();
-    if (!reader.ok()) return damaged(what);
+    if (!reader.ok()) return corrupt(what);
     if (version != kRowVersion) {
         return Error{ErrorCode::kFormat,
                      fmt::format("shard metadata: row '{}' has version {}, this build reads {}",
                                  what, version, kRowVersion)};
     }
     const auto body = reader.take(reader.left());
-    if (checksum64(body, kRowVersion) != checksum) return damaged(what);
+    if (checksum64(body, kRowVersion) != checksum) return corrupt(what);
     return body;
 }
 
@@ -66,7 +66,7 @@ Result<ShardFormat> decode_format(std::string_view bytes) {
     format.identity = reader.u64();
     const auto checksum = reader.u64();
     if (!reader.ok() || !reader.at_end() || checksum64(bytes.substr(0, 12)) != checksum) {
-        return damaged(kFormatKey);
+        return corrupt(kFormatKey);
     }
     return format;
 }
@@ -75,11 +75,11 @@ std::string encode_replica_row(const ReplicaRow& row) {
     std::string body;
     ByteWriter writer(body);
     writer.u64(row.hard.epoch.value);
-    writer.u8(row.hard.doubt ? 1 : 0);
+    writer.u8(row.hard.fenced ? 1 : 0);
     writer.str(row.boot_id);
-    if (const auto& branch = row.hard.branch) {
-        writer.u64(branch->applied.value);
-        writer.u64(branch->forced_promotions);
+    if (const auto& divergence = row.hard.divergence) {
+        writer.u64(divergence->applied.value);
+        writer.u64(divergence->forced_promotions);
     }
     return seal_row(body);
 }
@@ -89,13 +89,13 @@ Result<ReplicaRow> decode_replica_row(std::string_view bytes) {
     ByteReader reader(body);
     ReplicaRow row;
     row.hard.epoch = Epoch(reader.u64());
-    row.hard.doubt = reader.u8() != 0;
+    row.hard.fenced = reader.u8() != 0;
     row.boot_id = std::string(reader.str());
     if (!reader.at_end()) {
         const OpSeq applied(reader.u64());
-        row.hard.branch = replication::BranchMark{applied, reader.u64()};
+        row.hard.divergence = replication::DivergenceMarker{applied, reader.u64()};
     }
-    if (!reader.ok() || !reader.at_end()) return damaged(kReplicaKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt(kReplicaKey);
     return row;
 }
 
@@ -117,7 +117,7 @@ Result<LogPosition> decode_applied(std::string_view bytes, std::uint64_t identit
     if (reader.ok() && reader.at_end()) return applied;
     const auto checksum = reader.u64();
     if (!reader.ok() || !reader.at_end() || checksum64(bytes.substr(0, 16), identity) != checksum)
-        return damaged(kAppliedKey);
+        return corrupt(kAppliedKey);
     return applied;
 }
 
@@ -143,7 +143,7 @@ Result<std::vector<EpochStart>> decode_epochs(std::string_view bytes) {
         start.first = OpSeq(reader.u64());
         epochs.push_back(start);
     }
-    if (!reader.ok() || !reader.at_end()) return damaged(kEpochsKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt(kEpochsKey);
     return epochs;
 }
 
@@ -174,7 +174,7 @@ Result<LogSummary> decode_summary(std::string_view bytes) {
     }
     // Of a shard whose operations have times.
     if (reader.ok() && !reader.at_end()) summary.latest = WriteTime(reader.u64());
-    if (!reader.ok() || !reader.at_end()) return damaged(kSummaryKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt(kSummaryKey);
     return summary;
 }
 
@@ -197,7 +197,7 @@ Result<OperationId> decode_id(std::string_view bytes) {
     OperationId id;
     id.origin = reader.u64();
     id.counter = reader.u64();
-    if (!reader.ok() || !reader.at_end()) return damaged(kIdKeyPrefix);
+    if (!reader.ok() || !reader.at_end()) return corrupt(kIdKeyPrefix);
     return id;
 }
 

@@ -30,7 +30,7 @@ struct ShardFormat {
 };
 
 inline constexpr std::string_view kFormatKey = "format";
-inline constexpr std::string_view kPlaceKey = "place";  // MadeShards::place_of()
+inline constexpr std::string_view kPlaceKey = "place";  // ShardRegistry::place_of()
 inline constexpr std::string_view kAppliedKey = "applied";
 inline constexpr std::string_view kManifestKey = "manifest";
 inline constexpr std::string_view kEpochsKey = "epochs";

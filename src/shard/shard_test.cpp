@@ -21,17 +21,17 @@ using model::PointId;
 class ShardTest : public ::testing::Test {
   protected:
     void SetUp() override {
-        folder_ = ::testing::TempDir() + "/shard_test_" +
+        directory_ = ::testing::TempDir() + "/shard_test_" +
                   ::testing::UnitTest::GetInstance()->current_test_info()->name();
-        ASSERT_TRUE(Shard::destroy(folder_).ok());
+        ASSERT_TRUE(Shard::destroy(directory_).ok());
     }
     void TearDown() override {
         shard_.reset();
-        ASSERT_TRUE(Shard::destroy(folder_).ok());
+        ASSERT_TRUE(Shard::destroy(directory_).ok());
     }
     void open(const std::function<void(ShardOptions&)>& change = {}) {
         shard_.reset();
-        auto options = home_.options(folder_);
+        auto options = home_.options(directory_);
         if (change) change(options);
         auto opened = Shard::open(std::move(options));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
@@ -55,8 +55,8 @@ class ShardTest : public ::testing::Test {
         ASSERT_TRUE(result.ok()) << describe(result.error());
     }
 
-    ShardHome home_;
-    std::string folder_;
+    ShardTestEnv home_;
+    std::string directory_;
     std::unique_ptr<Shard> shard_;
 };
 
@@ -190,7 +190,7 @@ struct Faults {
 }  // namespace
 
 TEST_F(ShardTest, AFilterOfManyPointsIsAppliedInBoundedRecords) {
-    open([](ShardOptions& options) { options.effect_points_max = 100; });
+    open([](ShardOptions& options) { options.mutation_points_max = 100; });
     const auto operation = [](std::int64_t from, std::int64_t to) {
         model::Filter filter;
         filter.must.emplace_back(model::FieldCondition{model::JsonPath::key("v"),
@@ -211,7 +211,7 @@ TEST_F(ShardTest, AFilterOfManyPointsIsAppliedInBoundedRecords) {
     EXPECT_EQ(shard_->info().applied.value, before + 11);
     // Over the atomic limit, in parts; the filter is answered once, before the first of them.
     open([](ShardOptions& options) {
-        options.effect_points_max = 100;
+        options.mutation_points_max = 100;
         options.atomic_bytes = 1;
     });
     EXPECT_EQ(payload_of(1050), R"({"v":2})");
@@ -242,7 +242,7 @@ TEST_F(ShardTest, AnOperationIsOneBatchUpToItsLimit) {
     }
     open([](ShardOptions& options) {
         options.atomic_bytes = 8UL << 20;
-        options.effect_bytes_max = 1UL << 20;
+        options.mutation_bytes_max = 1UL << 20;
     });
     const Faults batches("shard.batch.before");
     ASSERT_TRUE(apply(*shard_, large()).ok());
@@ -254,7 +254,7 @@ TEST_F(ShardTest, AnOperationIsOneBatchUpToItsLimit) {
 TEST_F(ShardTest, AFailingEffectLeavesNothingOfItsOperation) {
     ManualExecutor writers;
     const auto small = [&](ShardOptions& options) {
-        options.effect_points_max = 2;
+        options.mutation_points_max = 2;
         options.writers = &writers;
     };
     open(small);
@@ -267,7 +267,7 @@ TEST_F(ShardTest, AFailingEffectLeavesNothingOfItsOperation) {
                                      std::vector{PointId(1), PointId(2), PointId(3), PointId(4)}});
     auto behind = send(*shard_, upsert({test_point(5, 1)}));
     {
-        const Faults effects("shard.effect", 2);  // the second one of the overwriting
+        const Faults mutations("shard.effect", 2);  // the second one of the overwriting
         writers.run_all();
     }
     EXPECT_TRUE(ahead.get().ok());
@@ -342,8 +342,8 @@ TEST_F(ShardTest, RoomThatIsNotUsedGoesToTheNext) {
         options.writers = &writers;
         options.queue_operations_max = 1;
     });
-    std::unique_ptr<UpdateRoom> room;
-    const auto take = [&](Result<std::unique_ptr<UpdateRoom>> got) {
+    std::unique_ptr<UpdatePermit> room;
+    const auto take = [&](Result<std::unique_ptr<UpdatePermit>> got) {
         ASSERT_TRUE(got.ok());
         room = std::move(*got);
     };
@@ -374,8 +374,8 @@ TEST_F(ShardTest, WhoWaitsForRoomIsToldWhenTheShardStops) {
         options.writers = &writers;
         options.queue_operations_max = 1;
     });
-    std::unique_ptr<UpdateRoom> room;
-    shard_->reserve(100, Deadline::never(), [&](Result<std::unique_ptr<UpdateRoom>> got) {
+    std::unique_ptr<UpdatePermit> room;
+    shard_->reserve(100, Deadline::never(), [&](Result<std::unique_ptr<UpdatePermit>> got) {
         ASSERT_TRUE(got.ok());
         room = std::move(*got);
     });
@@ -415,7 +415,7 @@ TEST_F(ShardTest, WaitingUpdatesOfAllShardsShareABudget) {
         options.writers = &writers;
         options.update_budget = budget;
     });
-    auto neighbour_options = home_.options(folder_ + "_neighbour");
+    auto neighbour_options = home_.options(directory_ + "_neighbour");
     neighbour_options.writers = &writers;
     neighbour_options.update_budget = budget;
     auto neighbour = std::move(Shard::open(std::move(neighbour_options))).value();
@@ -434,7 +434,7 @@ TEST_F(ShardTest, WaitingUpdatesOfAllShardsShareABudget) {
     neighbour.reset();
     shard_.reset();
     EXPECT_EQ(budget->used(), 0U);
-    ASSERT_TRUE(Shard::destroy(folder_ + "_neighbour").ok());
+    ASSERT_TRUE(Shard::destroy(directory_ + "_neighbour").ok());
 }
 
 TEST_F(ShardTest, OutOfMemoryRefusesWhatIsStagedAndGoesOn) {
@@ -592,7 +592,7 @@ TEST_F(ShardTest, CheckpointsCutTheLog) {
     }
     shard_->stop();
     shard_.reset();
-    auto store = store::open_rocksdb(folder_ + "/store", store_families(), home_.shared);
+    auto store = store::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     std::size_t records = 0;
     for (auto i = store.value()->iterate(0); i->valid(); i->next())
@@ -642,7 +642,7 @@ TEST_F(ShardTest, DamageFailsTheShardAndNamesTheReason) {
     open();
     put(1, 100);
     shard_.reset();
-    ASSERT_TRUE(store::write_file_durably(folder_ + "/durable-mark", "not a mark").ok());
+    ASSERT_TRUE(store::write_file_durably(directory_ + "/durable-mark", "not a mark").ok());
     open();
     EXPECT_NE(shard_->info().failure, "");
     const auto read = shard_->count({}, Deadline::never());
@@ -665,8 +665,8 @@ TEST_F(ShardTest, ADamagedRecordInFrontOfTheCheckpointCostsOnlyTheFileOfPoints) 
     ASSERT_TRUE(apply(*shard_, model::DeletePoints{std::vector{PointId(1)}}).ok());
     const auto before = all_points(*shard_).value();
     shard_.reset();
-    ASSERT_TRUE(store::file_exists(folder_ + "/segments/1/points-1"));
-    damage_record(folder_, home_.shared, OpSeq(saved.value + 1));
+    ASSERT_TRUE(store::file_exists(directory_ + "/segments/1/points-1"));
+    corrupt_record(directory_, home_.shared, OpSeq(saved.value + 1));
     open();
     EXPECT_EQ(shard_->info().failure, "");
     const auto now = all_points(*shard_).value();
@@ -683,7 +683,7 @@ TEST_F(ShardTest, AStoreThatLostWhatWasDurableIsRefused) {
     put(11, 20);
     shard_.reset();
     {
-        auto mark = DurableMark::open(folder_ + "/durable-mark");
+        auto mark = DurableWatermark::open(directory_ + "/durable-mark");
         ASSERT_TRUE(mark.ok());
         ASSERT_TRUE(mark.value()->advance({Epoch(1), OpSeq(3)}).ok());
     }
@@ -698,7 +698,7 @@ TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
     put(1, 10);
     shard_.reset();
     {
-        auto store = store::open_rocksdb(folder_ + "/store", store_families(), home_.shared);
+        auto store = store::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
         ASSERT_TRUE(store.ok());
         store::WriteBatch batch;
         batch.put(engine::kMetaFamily, kFormatKey, encode_format({9, 1}));
@@ -715,14 +715,14 @@ TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
 class NoDescriptors final : public store::FileObserver {
   public:
     int before(store::FileStep step, const std::string& path) override {
-        if (step != store::FileStep::kSyncFolder || path.find("/segments/") == std::string::npos)
+        if (step != store::FileStep::kSyncDirectory || path.find("/segments/") == std::string::npos)
             return 0;
         ++seen;
-        return refuse ? EMFILE : 0;
+        return reject ? EMFILE : 0;
     }
     void after(store::FileStep /*step*/, const std::string& /*path*/) override {}
 
-    std::atomic<bool> refuse{false};
+    std::atomic<bool> reject{false};
     std::atomic<int> seen{0};
 };
 
@@ -731,13 +731,13 @@ TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
     store::install_file_observer(&disk);
     open([](ShardOptions& options) { options.config.optimizers.flush_interval_sec = 1; });
     put(1, 10);
-    disk.refuse = true;
+    disk.reject = true;
     disk.seen = 0;
     EXPECT_TRUE(wait_until([&] { return disk.seen >= 2; }));
     EXPECT_EQ(shard_->info().failure, "");
     EXPECT_EQ(count(), 10U);
     put(11, 20);
-    disk.refuse = false;
+    disk.reject = false;
     const int before = disk.seen;
     EXPECT_TRUE(wait_until([&] { return disk.seen > before; }));
     EXPECT_EQ(count(), 20U);
@@ -747,11 +747,11 @@ TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
 }
 
 TEST_F(ShardTest, AFolderThatCannotBeUsedIsAnError) {
-    ASSERT_TRUE(store::write_file_durably(folder_, "a file").ok());
-    const auto opened = Shard::open(home_.options(folder_ + "/x"));
+    ASSERT_TRUE(store::write_file_durably(directory_, "a file").ok());
+    const auto opened = Shard::open(home_.options(directory_ + "/x"));
     ASSERT_FALSE(opened.ok());
     EXPECT_EQ(opened.error().code, ErrorCode::kIo);
-    ASSERT_TRUE(store::remove_file(folder_).ok());
+    ASSERT_TRUE(store::remove_file(directory_).ok());
 }
 
 TEST_F(ShardTest, ADigestTellsPointsNotSlots) {

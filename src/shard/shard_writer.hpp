@@ -22,11 +22,11 @@ struct WriterHooks {
     /// The store is not to be trusted any more: reopen it, or give the shard up.
     std::function<void(const Error&)> on_failure;
     /// A part of the log that another copy needs is damaged; everything else goes on.
-    std::function<void(const Error&)> on_damage;
+    std::function<void(const Error&)> on_corruption;
 };
 
 struct WriterLimits {
-    EffectLimits effect;
+    MutationLimits mutation;
     /// An operation whose log records and rows take up to this is applied wholly or not at all; a
     /// larger one in parts of this size, whole points each. With other copies, each effect is a
     /// part.
@@ -37,7 +37,7 @@ class ShardWriter {
   public:
     virtual ~ShardWriter() = default;
     /// Null: refuse writes, saying why.
-    virtual void install(std::shared_ptr<ShardData> data, Error refusal) = 0;
+    virtual void install(std::shared_ptr<ShardData> data, Error rejection) = 0;
     virtual void set_params(const model::CollectionParams& params) = 0;
     virtual void commit(std::vector<PendingUpdate> group) = 0;
 };

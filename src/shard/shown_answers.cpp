@@ -3,9 +3,9 @@
 
 namespace qdrantd::shard {
 
-bool ShownAnswers::keep(const std::shared_ptr<Waiter>& waiter, OpSeq seq) {
+bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq) {
     if (!active_.load()) return false;
-    if (const auto shown = shown_(); shown && *shown >= seq) return false;
+    if (const auto shown = visible_seq_(); shown && *shown >= seq) return false;
     waiter->note_applied(seq);
     bool ended = false;
     {
@@ -14,15 +14,15 @@ bool ShownAnswers::keep(const std::shared_ptr<Waiter>& waiter, OpSeq seq) {
         if (!ended) waiting_.emplace(seq, waiter);
     }
     if (ended) {
-        waiter->answer_late();
+        waiter->respond_timed_out();
     } else {
-        look();  // it may have been shown meanwhile
+        poll();  // it may have been shown meanwhile
     }
     return true;
 }
 
-void ShownAnswers::look() {
-    const auto shown = shown_();
+void VisibilityWaiters::poll() {
+    const auto shown = visible_seq_();
     Waiting told;
     {
         const std::lock_guard lock(mutex_);
@@ -33,12 +33,12 @@ void ShownAnswers::look() {
         if (shown) {
             waiter->answer(model::UpdateResult{seq.value, model::UpdateStatus::kCompleted});
         } else {
-            waiter->answer_late();
+            waiter->respond_timed_out();
         }
     }
 }
 
-void ShownAnswers::end() {
+void VisibilityWaiters::end() {
     Waiting told;
     {
         const std::lock_guard lock(mutex_);
@@ -46,7 +46,7 @@ void ShownAnswers::end() {
         told.swap(waiting_);
     }
     for (const auto& [seq, waiter] : told)
-        waiter->answer_late();
+        waiter->respond_timed_out();
 }
 
 }  // namespace qdrantd::shard

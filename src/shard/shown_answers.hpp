@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writers who wait until readers see what they wrote, where points are hidden until they are
-// indexed (spec data.md §3.12). How to use: keep() a waiter whose operation is applied; look()
+// indexed (spec data.md §3.12). How to use: keep() a waiter whose operation is applied; poll()
 // whenever more may be shown. Thread safety: all methods. Ownership: shares the waiters, which
 // answer themselves at their deadlines. Errors: none; who is not told before this ends is told that
 // the waiting ended.
@@ -16,24 +16,24 @@
 
 namespace qdrantd::shard {
 
-class ShownAnswers {
+class VisibilityWaiters {
   public:
     /// The last operation that readers see; nothing while the shard is not open.
-    using Shown = std::function<std::optional<OpSeq>()>;
-    explicit ShownAnswers(Shown shown) : shown_(std::move(shown)) {}
+    using VisibleSeqFunction = std::function<std::optional<OpSeq>()>;
+    explicit VisibilityWaiters(VisibleSeqFunction shown) : visible_seq_(std::move(shown)) {}
 
     /// Whether anything may be hidden.
     void set_active(bool active) { active_.store(active); }
     /// True: the waiter is answered once operation `seq` shows. False: it does.
-    bool keep(const std::shared_ptr<Waiter>& waiter, OpSeq seq);
-    void look();
+    bool keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq);
+    void poll();
     /// Answers everybody, and later ones at once.
     void end();
 
   private:
-    using Waiting = std::multimap<OpSeq, std::shared_ptr<Waiter>>;
+    using Waiting = std::multimap<OpSeq, std::shared_ptr<UpdateWaiter>>;
 
-    const Shown shown_;
+    const VisibleSeqFunction visible_seq_;
     std::atomic<bool> active_{false};
     std::mutex mutex_;
     bool ended_ = false;

@@ -15,7 +15,7 @@ class ShownAnswersTest : public ::testing::Test {
     /// The status that whoever wrote operation `seq` is told, once it is.
     std::shared_ptr<std::optional<UpdateStatus>> write(std::uint64_t seq) {
         auto told = std::make_shared<std::optional<UpdateStatus>>();
-        const auto waiter = std::make_shared<Waiter>(
+        const auto waiter = std::make_shared<UpdateWaiter>(
             true,
             [told](Result<model::UpdateResult> result) {
                 if (result.ok()) *told = result->status;
@@ -26,8 +26,8 @@ class ShownAnswersTest : public ::testing::Test {
     }
 
     std::optional<OpSeq> shown = OpSeq(0);
-    std::shared_ptr<ShownAnswers> answers =
-        std::make_shared<ShownAnswers>([this] { return shown; });
+    std::shared_ptr<VisibilityWaiters> answers =
+        std::make_shared<VisibilityWaiters>([this] { return shown; });
 };
 
 TEST_F(ShownAnswersTest, WhoWaitsIsToldOnceItShows) {
@@ -37,12 +37,12 @@ TEST_F(ShownAnswersTest, WhoWaitsIsToldOnceItShows) {
     const auto second = write(2);
     EXPECT_FALSE(first->has_value());
     shown = OpSeq(1);
-    answers->look();
+    answers->poll();
     EXPECT_EQ(*first, UpdateStatus::kCompleted);
     EXPECT_FALSE(second->has_value());
     EXPECT_EQ(*write(1), UpdateStatus::kCompleted);
     shown.reset();
-    answers->look();
+    answers->poll();
     EXPECT_EQ(*second, UpdateStatus::kWaitTimeout) << "the shard failed, the write is there";
 }
 
@@ -55,10 +55,10 @@ TEST_F(ShownAnswersTest, NobodyWaitsForAShardThatEnds) {
 }
 
 TEST(HidingShardTest, AWriteThatIsWaitedForIsSeen) {
-    ShardHome home;
-    const auto folder = ::testing::TempDir() + "/hiding_shard_test";
-    ASSERT_TRUE(Shard::destroy(folder).ok());
-    auto options = home.options(folder);
+    ShardTestEnv home;
+    const auto directory = ::testing::TempDir() + "/hiding_shard_test";
+    ASSERT_TRUE(Shard::destroy(directory).ok());
+    auto options = home.options(directory);
     options.config.optimizers.indexing_threshold = 1;
     options.config.optimizers.prevent_unoptimized = true;
     auto opened = Shard::open(std::move(options));
@@ -74,9 +74,9 @@ TEST(HidingShardTest, AWriteThatIsWaitedForIsSeen) {
         EXPECT_EQ(result->status, UpdateStatus::kCompleted);
         EXPECT_EQ(shard.count({}, Deadline::never()).value(), from + kAtOnce);
     }
-    EXPECT_EQ(shard.info().hidden_points, 0U);
+    EXPECT_EQ(shard.info().deferred_points, 0U);
     opened->reset();
-    ASSERT_TRUE(Shard::destroy(folder).ok());
+    ASSERT_TRUE(Shard::destroy(directory).ok());
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ constexpr std::size_t kBlockBytes = std::size_t{1} << 20;
 /// Of the list of files, which is read whole.
 constexpr std::uintmax_t kListBytesMax = std::uintmax_t{64} << 20;
 
-Error damaged(const std::string& what) {
+Error corrupt(const std::string& what) {
     return {ErrorCode::kBadInput, "the snapshot is damaged: " + what};
 }
 
@@ -43,7 +43,7 @@ Error damaged(const std::string& what) {
 Error from_outside(const Error& error) {
     if (error.code == ErrorCode::kChecksum || error.code == ErrorCode::kFormat ||
         error.code == ErrorCode::kNotFound) {
-        return damaged(error.message);
+        return corrupt(error.message);
     }
     return error;
 }
@@ -83,12 +83,12 @@ class InputFile {
 
 /// Checksum of the first `bytes`; kNotFound where there are not as many.
 Result<std::uint64_t> checksum_of(const std::string& path, std::uint64_t bytes,
-                                  const std::function<Status()>& keep_going) {
+                                  const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto file, InputFile::open(path));
     std::vector<std::byte> block(kBlockBytes);
     std::uint64_t sum = 0;
     for (std::uint64_t done = 0; done < bytes;) {
-        if (keep_going) QD_TRY(keep_going());
+        if (check_cancelled) QD_TRY(check_cancelled());
         const auto wanted = std::min<std::uint64_t>(kBlockBytes, bytes - done);
         const auto part = std::span(block).first(static_cast<std::size_t>(wanted));
         QD_ASSIGN(const auto got, file.read(part));
@@ -99,22 +99,22 @@ Result<std::uint64_t> checksum_of(const std::string& path, std::uint64_t bytes,
     return sum;
 }
 
-/// Every regular file below `folder`, relative to it.
-Result<std::map<std::string, std::uint64_t>> files_below(const std::string& folder) {
+/// Every regular file below `directory`, relative to it.
+Result<std::map<std::string, std::uint64_t>> files_below(const std::string& directory) {
     std::map<std::string, std::uint64_t> found;
     std::error_code error;
-    std::filesystem::recursive_directory_iterator entries(folder, error);
+    std::filesystem::recursive_directory_iterator entries(directory, error);
     for (; !error && entries != std::filesystem::recursive_directory_iterator();
          entries.increment(error)) {
         std::error_code ignored;
         if (entries->is_directory(ignored) && !entries->is_symlink(ignored)) continue;
-        const auto name = std::filesystem::relative(entries->path(), folder, error).string();
+        const auto name = std::filesystem::relative(entries->path(), directory, error).string();
         if (error || found.size() > kSnapshotFilesMax) break;
         found.emplace(name,
                       entries->is_regular_file(ignored) ? entries->file_size(ignored) : UINT64_MAX);
     }
     if (error)
-        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", folder, error.message())};
+        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     return found;
 }
 
@@ -142,25 +142,25 @@ Result<StoredState> state_of(const store::KvStore& store) {
     return state;
 }
 
-std::string in(const std::string& folder, std::string_view name) {
-    return fmt::format("{}/{}", folder, name);
+std::string in(const std::string& directory, std::string_view name) {
+    return fmt::format("{}/{}", directory, name);
 }
 
 std::string name_in_snapshot(const engine::SegmentManifest& manifest, const std::string& file) {
-    return fmt::format("{}/{}/{}", kSegmentsFolder, manifest.number, file);
+    return fmt::format("{}/{}/{}", kSegmentsDirectory, manifest.number, file);
 }
 
 /// Another name for each file that the manifest covers.
 Status link_segment(const ShardData& data, const engine::SegmentManifest& manifest,
-                    const std::string& folder) {
-    const auto inside = in(folder, fmt::format("{}/{}", kSegmentsFolder, manifest.number));
-    QD_TRY(store::make_folder(inside));
+                    const std::string& directory) {
+    const auto inside = in(directory, fmt::format("{}/{}", kSegmentsDirectory, manifest.number));
+    QD_TRY(store::create_directories_durably(inside));
     for (const auto& file : manifest.files) {
         QD_TRY(
-            store::link_file(fmt::format("{}/{}", data.segment_folder(manifest.number), file.name),
-                             in(folder, name_in_snapshot(manifest, file.name))));
+            store::link_file(fmt::format("{}/{}", data.segment_directory(manifest.number), file.name),
+                             in(directory, name_in_snapshot(manifest, file.name))));
     }
-    return store::sync_folder(inside);
+    return store::sync_directory(inside);
 }
 
 /// Its mutex, if that is to be had until the deadline.
@@ -179,9 +179,9 @@ Result<std::unique_lock<std::mutex>> keep_files(const ShardData& data, Deadline 
 /// What the log and the replicas knew of each other goes: all that is left is the last operation,
 /// as one of the home's epoch; and vectors get their names there. REQUIRES: it is applied, the last
 /// in the log, and in the segment's files.
-Status start_new_life(store::KvStore& store, const SnapshotHome& home, store::WriteBatch& batch) {
+Status start_new_life(store::KvStore& store, const SnapshotTarget& home, store::WriteBatch& batch) {
     QD_ASSIGN(auto state, state_of(store));
-    const auto names = names_at_home(state.manifest, home.config.params);
+    const auto names = target_vector_names(state.manifest, home.config.params);
     if (!names.empty()) {
         QD_TRY(engine::Segment::rename_vectors(store, state.manifest, names));
         batch.put(kMetaFamily, kManifestKey, encode_manifest(state.manifest));
@@ -200,8 +200,8 @@ Status start_new_life(store::KvStore& store, const SnapshotHome& home, store::Wr
     if (!row) return Error{ErrorCode::kChecksum, "the last operation is missing in the log"};
     QD_ASSIGN(const auto record, decode_log_record(state.format.identity, log_key(seq), *row));
     std::string encoded;
-    QD_ASSIGN(const auto effect, renamed_effect(record.effect, names));
-    encode_log_record(state.format.identity, position, {}, effect, encoded);
+    QD_ASSIGN(const auto mutation, rename_mutation_vectors(record.mutation, names));
+    encode_log_record(state.format.identity, position, {}, mutation, encoded);
     // Cutting leaves what is in one piece with the tail: records of other epochs.
     batch.erase_range(engine::kLogFamily, log_key(OpSeq(0)), log_key(seq));
     batch.put(engine::kLogFamily, log_key(seq), encoded);
@@ -211,12 +211,12 @@ Status start_new_life(store::KvStore& store, const SnapshotHome& home, store::Wr
 }
 
 /// Says whose shard it is.
-Status write_place(const std::string& staged, const SnapshotHome& home, const std::string& place,
-                   bool new_life) {
-    QD_ASSIGN(const auto store, store::open_rocksdb(in(staged, kStoreFolder), store_families(),
+Status write_place(const std::string& staged, const SnapshotTarget& home, const std::string& place,
+                   bool new_incarnation) {
+    QD_ASSIGN(const auto store, store::open_rocksdb(in(staged, kStoreDirectory), store_families(),
                                                     *home.shared, store::OpenMode::kMustExist));
     store::WriteBatch batch;
-    if (new_life) QD_TRY(start_new_life(*store, home, batch));
+    if (new_incarnation) QD_TRY(start_new_life(*store, home, batch));
     batch.put(kMetaFamily, kPlaceKey, seal_row(place));
     QD_TRY(store->write(batch, store::Sync::kSync));
     return store->flush();
@@ -224,21 +224,21 @@ Status write_place(const std::string& staged, const SnapshotHome& home, const st
 
 }  // namespace
 
-Status link_snapshot(ShardData& data, const std::string& folder, Deadline deadline) {
-    QD_TRY(store::make_folder(folder));
+Status link_snapshot(ShardData& data, const std::string& directory, Deadline deadline) {
+    QD_TRY(store::create_directories_durably(directory));
     // Neither the manifest nor its files change meanwhile; writers go on.
     QD_ASSIGN(const auto lock, keep_files(data, deadline));
-    QD_TRY(data.at_step("shard.snapshot.copy"));
-    QD_TRY(data.store().copy_to(in(folder, kStoreFolder)));
+    QD_TRY(data.fault_point_step("shard.snapshot.copy"));
+    QD_TRY(data.store().create_checkpoint(in(directory, kStoreDirectory)));
     QD_ASSIGN(const auto manifest, row_of(data.store(), kManifestKey));
     QD_ASSIGN(const auto decoded, decode_manifest(manifest));
-    return link_segment(data, decoded, folder);
+    return link_segment(data, decoded, directory);
 }
 
-Result<SnapshotList> list_snapshot(const std::string& folder, store::SharedResources& shared) {
-    SnapshotList list;
+Result<SnapshotFileList> list_snapshot(const std::string& directory, store::SharedResources& shared) {
+    SnapshotFileList list;
     {
-        QD_ASSIGN(const auto copy, store::open_rocksdb(in(folder, kStoreFolder), store_families(),
+        QD_ASSIGN(const auto copy, store::open_rocksdb(in(directory, kStoreDirectory), store_families(),
                                                        shared, store::OpenMode::kReadOnly));
         QD_ASSIGN(const auto state, state_of(*copy));
         list.epoch = state.applied.epoch;
@@ -246,137 +246,137 @@ Result<SnapshotList> list_snapshot(const std::string& folder, store::SharedResou
         for (const auto& file : state.manifest.files)
             list.files.push_back({name_in_snapshot(state.manifest, file.name), file.bytes, 0});
     }
-    QD_ASSIGN(const auto found, files_below(in(folder, kStoreFolder)));
+    QD_ASSIGN(const auto found, files_below(in(directory, kStoreDirectory)));
     for (const auto& [name, bytes] : found)
-        list.files.push_back({fmt::format("{}/{}", kStoreFolder, name), bytes, 0});
+        list.files.push_back({fmt::format("{}/{}", kStoreDirectory, name), bytes, 0});
     return list;
 }
 
 namespace {
 
-Result<SnapshotList> fill_snapshot(ShardData& data, const std::string& folder,
-                                   const std::function<Status()>& keep_going) {
-    QD_TRY(link_snapshot(data, folder, Deadline::never()));
-    QD_TRY(data.at_step("shard.snapshot.linked"));
-    QD_ASSIGN(auto list, list_snapshot(folder, data.shared()));
+Result<SnapshotFileList> fill_snapshot(ShardData& data, const std::string& directory,
+                                   const std::function<Status()>& check_cancelled) {
+    QD_TRY(link_snapshot(data, directory, Deadline::never()));
+    QD_TRY(data.fault_point_step("shard.snapshot.linked"));
+    QD_ASSIGN(auto list, list_snapshot(directory, data.shared()));
     for (auto& file : list.files) {
-        QD_ASSIGN(file.checksum, checksum_of(in(folder, file.name), file.bytes, keep_going));
+        QD_ASSIGN(file.checksum, checksum_of(in(directory, file.name), file.bytes, check_cancelled));
     }
-    QD_TRY(store::write_file_durably(in(folder, kSnapshotListFile), list.encode()));
+    QD_TRY(store::write_file_durably(in(directory, kSnapshotListFile), list.encode()));
     return list;
 }
 
 }  // namespace
 
-Result<SnapshotList> make_snapshot(ShardData& data, const std::string& folder,
+Result<SnapshotFileList> make_snapshot(ShardData& data, const std::string& directory,
                                    std::uint64_t log_tail_bytes,
-                                   const std::function<Status()>& keep_going) {
+                                   const std::function<Status()>& check_cancelled) {
     // What is in files need not be replayed from the log.
     QD_TRY(make_checkpoint(data, log_tail_bytes, false));
-    auto list = fill_snapshot(data, folder, keep_going);
-    if (!list.ok()) ignore_result(store::remove_tree(folder), "why it failed says more");
+    auto list = fill_snapshot(data, directory, check_cancelled);
+    if (!list.ok()) ignore_result(store::remove_tree(directory), "why it failed says more");
     return list;
 }
 
-Result<SnapshotList> read_snapshot_list(const std::string& folder) {
-    const auto path = in(folder, kSnapshotListFile);
+Result<SnapshotFileList> read_snapshot_list(const std::string& directory) {
+    const auto path = in(directory, kSnapshotListFile);
     std::error_code error;
     const auto size = std::filesystem::file_size(path, error);
-    if (!error && size > kListBytesMax) return damaged("its list of files is too large");
+    if (!error && size > kListBytesMax) return corrupt("its list of files is too large");
     const auto bytes = store::read_file(path);
     if (!bytes.ok()) return from_outside(bytes.error());
-    return SnapshotList::decode(*bytes);
+    return SnapshotFileList::decode(*bytes);
 }
 
-Status verify_snapshot(const std::string& folder, const SnapshotList& list,
-                       const std::function<Status()>& keep_going) {
-    QD_ASSIGN(auto found, files_below(folder));
+Status verify_snapshot(const std::string& directory, const SnapshotFileList& list,
+                       const std::function<Status()>& check_cancelled) {
+    QD_ASSIGN(auto found, files_below(directory));
     found.erase(std::string(kSnapshotListFile));
     for (const auto& file : list.files) {
         const auto at = found.find(file.name);
-        if (at == found.end()) return damaged(file.name + " is missing");
-        if (at->second != file.bytes) return damaged(file.name + " has another size");
+        if (at == found.end()) return corrupt(file.name + " is missing");
+        if (at->second != file.bytes) return corrupt(file.name + " has another size");
         found.erase(at);
     }
-    if (!found.empty()) return damaged("nobody listed " + found.begin()->first);
+    if (!found.empty()) return corrupt("nobody listed " + found.begin()->first);
     for (const auto& file : list.files) {
-        const auto sum = checksum_of(in(folder, file.name), file.bytes, keep_going);
+        const auto sum = checksum_of(in(directory, file.name), file.bytes, check_cancelled);
         if (!sum.ok()) return from_outside(sum.error());
-        if (*sum != file.checksum) return damaged(file.name + " fails its checksum");
+        if (*sum != file.checksum) return corrupt(file.name + " fails its checksum");
     }
     return {};
 }
 
-Status prepare_snapshot(const std::string& staged, const SnapshotHome& home,
-                        const std::function<Status()>& keep_going) {
+Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
+                        const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto list, read_snapshot_list(staged));
-    QD_TRY(verify_snapshot(staged, list, keep_going));
+    QD_TRY(verify_snapshot(staged, list, check_cancelled));
     StoredState state;
     {
-        const auto store = store::open_rocksdb(in(staged, kStoreFolder), store_families(),
+        const auto store = store::open_rocksdb(in(staged, kStoreDirectory), store_families(),
                                                *home.shared, store::OpenMode::kReadOnly);
         if (!store.ok()) return from_outside(store.error());
         auto read = state_of(**store);
         if (!read.ok()) return from_outside(read.error());
         state = *std::move(read);
     }
-    QD_TRY(check_vectors(state.manifest, home.config.params, home.new_life));
-    if (keep_going) QD_TRY(keep_going());
+    QD_TRY(check_vectors(state.manifest, home.config.params, home.new_incarnation));
+    if (check_cancelled) QD_TRY(check_cancelled());
     // First without a place, for a trial that writes nothing outside of the folder.
     QD_TRY(write_place(staged, home, {}, false));
-    QD_TRY(DurableMark::create(in(staged, kDurableMarkFile), state.format.identity));
+    QD_TRY(DurableWatermark::create(in(staged, kDurableWatermarkFile), state.format.identity));
     QD_TRY(store::remove_file(in(staged, kSnapshotListFile)));
     {
         ShardData::Options options;
-        options.folder = staged;
+        options.directory = staged;
         options.id = home.id;
         options.must_exist = true;
         options.shared = home.shared;
-        options.schema = {home.new_life ? stored_config(state.manifest, home.config) : home.config,
+        options.schema = {home.new_incarnation ? stored_config(state.manifest, home.config) : home.config,
                           home.schema};
         // What was logged and not confirmed is no part of it.
         options.replicated = true;
         options.verifies_log = options.verifies_vectors = true;
         const auto opened = ShardData::open(std::move(options));
         if (!opened.ok()) return from_outside(opened.error());
-        if (home.new_life) QD_TRY((*opened)->log().cut_after((*opened)->applied().seq));
+        if (home.new_incarnation) QD_TRY((*opened)->log().truncate_after((*opened)->applied().seq));
         // With its log cut, where it starts anew: the numbers of other logs mean nothing then.
-        QD_TRY(make_checkpoint(**opened, home.new_life ? 0 : UINT64_MAX, true));
+        QD_TRY(make_checkpoint(**opened, home.new_incarnation ? 0 : UINT64_MAX, true));
     }
     QD_TRY(write_place(staged, home, home.made ? home.made->place_of(home.id) : std::string(),
-                       home.new_life));
-    return store::sync_folder(staged);
+                       home.new_incarnation));
+    return store::sync_directory(staged);
 }
 
 Status install_snapshots(const std::vector<PreparedSnapshot>& all,
                          const std::function<Status()>& agree) {
     if (all.empty()) return {};
     const auto folder_of = [](const PreparedSnapshot& one) {
-        return std::filesystem::path(one.home.folder);
+        return std::filesystem::path(one.home.directory);
     };
     const auto parent = folder_of(all.front()).parent_path();
-    StagedFolders staged;
+    StagedDirectories staged;
     for (const auto& one : all) {
         QD_ASSERT(folder_of(one).parent_path() == parent);
         staged.emplace(folder_of(one).filename().string(), one.staged);
     }
-    QD_TRY(store::make_folder(parent.string()));
-    const auto outcome = exchange_folders(parent.string(), staged, agree);
+    QD_TRY(store::create_directories_durably(parent.string()));
+    const auto outcome = exchange_directories(parent.string(), staged, agree);
     for (const auto& [from, home] : all) {
         if (home.made == nullptr) continue;
-        if (outcome.in_doubt) home.made->keep_closed(home.id);
+        if (outcome.rollback_failed) home.made->block_opening(home.id);
         if (!outcome.status.ok()) continue;
         const auto noted = home.made->add(home.id);
         // Opening it notes it, too.
         if (!noted.ok()) {
-            log_warn("shard", "install", "folder={} error={:?}", home.folder,
+            log_warn("shard", "install", "folder={} error={:?}", home.directory,
                      describe(noted.error()));
         }
     }
     return outcome.status;
 }
 
-Status install_snapshot(const std::string& staged, const SnapshotHome& home) {
+Status install_snapshot(const std::string& staged, const SnapshotTarget& home) {
     return install_snapshots({{staged, home}});
 }
 

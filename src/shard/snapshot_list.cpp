@@ -32,20 +32,20 @@ bool is_expected_name(const std::string& name) {
     for (const auto& part : parts) {
         if (part.empty() || part == "." || part == "..") return false;
     }
-    if (parts.size() == 2) return parts[0] == kStoreFolder;
-    return parts.size() == 3 && parts[0] == kSegmentsFolder;
+    if (parts.size() == 2) return parts[0] == kStoreDirectory;
+    return parts.size() == 3 && parts[0] == kSegmentsDirectory;
 }
 
 }  // namespace
 
-std::uint64_t SnapshotList::bytes() const {
+std::uint64_t SnapshotFileList::bytes() const {
     std::uint64_t sum = 0;
     for (const auto& file : files)
         sum += file.bytes;
     return sum;
 }
 
-std::string SnapshotList::encode() const {
+std::string SnapshotFileList::encode() const {
     std::string body;
     ByteWriter writer(body);
     writer.u64(epoch.value);
@@ -63,7 +63,7 @@ std::string SnapshotList::encode() const {
     return out + body;
 }
 
-Result<SnapshotList> SnapshotList::decode(std::string_view bytes) {
+Result<SnapshotFileList> SnapshotFileList::decode(std::string_view bytes) {
     ByteReader reader(bytes);
     const auto version = reader.u8();
     const auto checksum = reader.u64();
@@ -76,7 +76,7 @@ Result<SnapshotList> SnapshotList::decode(std::string_view bytes) {
     const auto body = reader.take(reader.left());
     if (checksum64(body, kListVersion) != checksum) return damaged_list("its list of files");
     ByteReader in(body);
-    SnapshotList list;
+    SnapshotFileList list;
     list.epoch = Epoch(in.u64());
     list.applied = OpSeq(in.u64());
     const auto count = in.varint();

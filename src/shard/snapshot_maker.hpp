@@ -13,14 +13,14 @@
 
 namespace qdrantd::shard {
 
-/// Makes the folder, on the file system of the shard, and fills it. `keep_going` is asked between
+/// Makes the folder, on the file system of the shard, and fills it. `check_cancelled` is asked between
 /// blocks; its error ends the work.
-Result<SnapshotList> make_snapshot(ShardData& data, const std::string& folder,
+Result<SnapshotFileList> make_snapshot(ShardData& data, const std::string& directory,
                                    std::uint64_t log_tail_bytes,
-                                   const std::function<Status()>& keep_going);
+                                   const std::function<Status()>& check_cancelled);
 
 /// The part of it that is short: the files as of one operation, in the new folder. kTimeout where a
 /// checkpoint or rebuilding goes on until the deadline.
-Status link_snapshot(ShardData& data, const std::string& folder, Deadline deadline);
+Status link_snapshot(ShardData& data, const std::string& directory, Deadline deadline);
 
 }  // namespace qdrantd::shard

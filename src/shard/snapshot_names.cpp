@@ -13,11 +13,11 @@ namespace {
 using VectorKind = engine::SegmentManifest::Kind;
 
 bool fits(const engine::SegmentManifest::Vector& vector, const model::CollectionParams& home) {
-    const std::string name(model::plain_name(vector.name));
+    const std::string name(model::configured_name(vector.name));
     const bool is_sparse = home.sparse_vectors.contains(name);
     const auto found = home.vectors.by_name.find(name);
     const bool is_dense = found != home.vectors.by_name.end();
-    if (vector.kind == VectorKind::kKept) return is_sparse || is_dense;
+    if (vector.kind == VectorKind::kUnconfigured) return is_sparse || is_dense;
     if (vector.kind == VectorKind::kSparse || !is_dense)
         return vector.kind == VectorKind::kSparse && is_sparse;
     const auto& wanted = found->second;
@@ -36,17 +36,17 @@ void rename(model::NamedVectors& vectors, const std::map<std::string, std::strin
 }  // namespace
 
 Status check_vectors(const engine::SegmentManifest& manifest, const model::CollectionParams& home,
-                     bool new_life) {
+                     bool new_incarnation) {
     if (manifest.slots == 0) return {};
     const auto& vectors = manifest.vectors;
     const auto count = home.vectors.by_name.size() + home.sparse_vectors.size();
     const auto is_known = [&](const auto& vector) {
         using model::VectorState;
-        const auto state = state_of(home, vector.name);
-        if (new_life || state == VectorState::kConfigured) return fits(vector, home);
+        const auto state = vector_state(home, vector.name);
+        if (new_incarnation || state == VectorState::kConfigured) return fits(vector, home);
         return state != VectorState::kUnknown;
     };
-    const bool complete = !new_life || vectors.size() == count;
+    const bool complete = !new_incarnation || vectors.size() == count;
     if (complete && std::all_of(vectors.begin(), vectors.end(), is_known)) return {};
     return Error{ErrorCode::kBadInput,
                  "Snapshot is not compatible with existing collection: other vectors"};
@@ -57,23 +57,23 @@ model::CollectionConfig stored_config(const engine::SegmentManifest& manifest,
     std::vector<std::string> stored;
     for (const auto& vector : manifest.vectors)
         stored.push_back(vector.name);
-    home.params.vector_lives = model::lives_of(stored);
+    home.params.vector_generations = model::generations_of(stored);
     return home;
 }
 
-std::map<std::string, std::string> names_at_home(const engine::SegmentManifest& manifest,
+std::map<std::string, std::string> target_vector_names(const engine::SegmentManifest& manifest,
                                                  const model::CollectionParams& home) {
     std::map<std::string, std::string> names;
     for (const auto& vector : manifest.vectors) {
-        auto name = model::stored_name(home, model::plain_name(vector.name));
+        auto name = model::stored_name(home, model::configured_name(vector.name));
         if (name != vector.name) names.emplace(vector.name, std::move(name));
     }
     return names;
 }
 
-Result<std::string> renamed_effect(std::string_view effect,
+Result<std::string> rename_mutation_vectors(std::string_view mutation,
                                    const std::map<std::string, std::string>& names) {
-    QD_ASSIGN(auto decoded, engine::decode_effect(effect));
+    QD_ASSIGN(auto decoded, engine::decode_mutation(mutation));
     if (auto* put = std::get_if<engine::PutPoints>(&decoded)) {
         for (auto& point : put->points)
             rename(point.vectors, names);
@@ -82,7 +82,7 @@ Result<std::string> renamed_effect(std::string_view effect,
             rename(point.vectors, names);
     }
     std::string out;
-    engine::encode_effect(decoded, out);
+    engine::encode_mutation(decoded, out);
     return out;
 }
 

@@ -70,32 +70,32 @@ class SnapshotTest : public ::testing::Test {
     std::unique_ptr<Shard> open(const std::string& collection, std::uint32_t id = 0) {
         auto options = home_.options(fmt::format("{}/{}/{}", root_, collection, id));
         options.id = ShardId(id);
-        options.made = std::make_shared<MadeShards>(root_ + "/" + collection);
+        options.made = std::make_shared<ShardRegistry>(root_ + "/" + collection);
         auto opened = Shard::open(std::move(options));
         EXPECT_TRUE(opened.ok()) << describe(opened.error());
         return std::move(opened).value();
     }
-    SnapshotHome target(std::uint32_t id = 3) {
-        SnapshotHome home;
-        home.folder = fmt::format("{}/new/{}", root_, id);
+    SnapshotTarget target(std::uint32_t id = 3) {
+        SnapshotTarget home;
+        home.directory = fmt::format("{}/new/{}", root_, id);
         home.id = ShardId(id);
-        home.made = std::make_shared<MadeShards>(root_ + "/new");
+        home.made = std::make_shared<ShardRegistry>(root_ + "/new");
         home.config = test_config();
         home.shared = &home_.shared;
         return home;
     }
-    /// A snapshot of `count` operations, in `folder`.
-    void make(const std::string& folder, std::uint64_t count) {
+    /// A snapshot of `count` operations, in `directory`.
+    void make(const std::string& directory, std::uint64_t count) {
         const auto shard = open("old");
         for (std::uint64_t k = 1; k <= count; ++k)
             ASSERT_TRUE(apply(*shard, operation(k)).ok());
-        const auto made = shard->snapshot(folder);
+        const auto made = shard->snapshot(directory);
         ASSERT_TRUE(made.ok()) << describe(made.error());
         EXPECT_EQ(made->applied.value, count);
         shard->stop();
-        carry(folder, folder + ".carried");
-        fs::remove_all(folder);
-        fs::rename(folder + ".carried", folder);
+        carry(directory, directory + ".carried");
+        fs::remove_all(directory);
+        fs::rename(directory + ".carried", directory);
     }
     /// What archives carry: the covered part of each file.
     static void carry(const std::string& from, const std::string& to) {
@@ -109,14 +109,14 @@ class SnapshotTest : public ::testing::Test {
         }
         fs::copy_file(from + "/snapshot-list", to + "/snapshot-list");
     }
-    Status restore(const std::string& staged, const SnapshotHome& home) {
+    Status restore(const std::string& staged, const SnapshotTarget& home) {
         QD_TRY(prepare_snapshot(staged, home));
         return install_snapshot(staged, home);
     }
 
     const std::string root_ = ::testing::TempDir() + "/snapshot_test." + std::to_string(::getpid());
     const std::string staged_ = root_ + "/staged";
-    ShardHome home_;
+    ShardTestEnv home_;
 };
 
 TEST_F(SnapshotTest, IsLinkedWhileWritesWait) {
@@ -124,7 +124,7 @@ TEST_F(SnapshotTest, IsLinkedWhileWritesWait) {
     const auto shard = open("old");
     for (std::uint64_t k = 1; k <= 20; ++k)
         ASSERT_TRUE(apply(*shard, operation(k)).ok());
-    ASSERT_TRUE(shard->ready_snapshot().ok());
+    ASSERT_TRUE(shard->checkpoint_for_snapshot().ok());
     const auto begun = home_.pause->begin(std::chrono::minutes(1));
     ASSERT_TRUE(begun.ok());
     auto waits = send(*shard, operation(21));
@@ -165,10 +165,10 @@ TEST_F(SnapshotTest, IsTheStateAtItsNumberWhileWritesGoOn) {
     ASSERT_EQ(numbers.size(), 4U);
     for (std::size_t i = 0; i < numbers.size(); ++i) {
         SCOPED_TRACE(numbers[i]);
-        const auto folder = fmt::format("{}{}.carried", staged_, i);
-        carry(fmt::format("{}{}", staged_, i), folder);
+        const auto directory = fmt::format("{}{}.carried", staged_, i);
+        carry(fmt::format("{}{}", staged_, i), directory);
         const auto id = static_cast<std::uint32_t>(i);
-        const auto restored = restore(folder, target(id));
+        const auto restored = restore(directory, target(id));
         ASSERT_TRUE(restored.ok()) << describe(restored.error());
         const auto copy = open("new", id);
         expect_state(*copy, numbers[i]);
@@ -236,24 +236,24 @@ TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
     make(staged_, 60);
     const auto list = read_snapshot_list(staged_);
     ASSERT_TRUE(list.ok());
-    const auto refuse = [&](const std::string& what, const auto& damage) {
+    const auto reject = [&](const std::string& what, const auto& corruption) {
         SCOPED_TRACE(what);
         const auto copy = root_ + "/damaged";
         fs::remove_all(copy);
         fs::copy(staged_, copy, fs::copy_options::recursive);
-        damage(copy);
+        corruption(copy);
         const auto status = restore(copy, target());
         ASSERT_FALSE(status.ok());
         EXPECT_EQ(status.error().code, ErrorCode::kBadInput) << describe(status.error());
-        EXPECT_FALSE(fs::exists(target().folder));
+        EXPECT_FALSE(fs::exists(target().directory));
     };
     for (const auto& file : list->files) {
         const auto path = "/" + file.name;
-        refuse("missing " + path, [&](const std::string& at) { fs::remove(at + path); });
+        reject("missing " + path, [&](const std::string& at) { fs::remove(at + path); });
         if (file.bytes == 0) continue;
-        refuse("cut " + path,
+        reject("cut " + path,
                [&](const std::string& at) { fs::resize_file(at + path, file.bytes - 1); });
-        refuse("flipped " + path, [&](const std::string& at) {
+        reject("flipped " + path, [&](const std::string& at) {
             std::fstream stream(at + path, std::ios::in | std::ios::out | std::ios::binary);
             stream.seekg(static_cast<std::streamoff>(file.bytes / 2));
             const auto byte = static_cast<char>(stream.get() ^ 0x40);
@@ -261,9 +261,9 @@ TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
             stream.put(byte);
         });
     }
-    refuse("one more file", [](const std::string& at) { std::ofstream(at + "/store/more") << 1; });
-    refuse("no list", [](const std::string& at) { fs::remove(at + "/snapshot-list"); });
-    refuse("cut list", [](const std::string& at) { fs::resize_file(at + "/snapshot-list", 30); });
+    reject("one more file", [](const std::string& at) { std::ofstream(at + "/store/more") << 1; });
+    reject("no list", [](const std::string& at) { fs::remove(at + "/snapshot-list"); });
+    reject("cut list", [](const std::string& at) { fs::resize_file(at + "/snapshot-list", 30); });
 }
 
 TEST_F(SnapshotTest, OtherVectorsAreRefused) {
@@ -329,18 +329,18 @@ TEST_F(SnapshotTest, EndsWhereverItIsToldTo) {
     };
     const auto shard = open("old");
     const auto copy = root_ + "/copy";
-    EXPECT_GT(last_ask([&](const auto& keep_going) -> Status {
+    EXPECT_GT(last_ask([&](const auto& check_cancelled) -> Status {
                   EXPECT_FALSE(fs::exists(copy));
-                  QD_TRY(shard->snapshot(copy, keep_going));
+                  QD_TRY(shard->snapshot(copy, check_cancelled));
                   return {};
               }),
               3);
     shard->stop();
-    EXPECT_GT(last_ask([&](const auto& keep_going) {
+    EXPECT_GT(last_ask([&](const auto& check_cancelled) {
                   const auto again = root_ + "/again";
                   fs::remove_all(again);
                   fs::copy(staged_, again, fs::copy_options::recursive);
-                  return prepare_snapshot(again, target(), keep_going);
+                  return prepare_snapshot(again, target(), check_cancelled);
               }),
               3);
 }
@@ -359,15 +359,15 @@ TEST_F(SnapshotTest, SeveralTakeTheirPlacesTogetherOrNotAtAll) {
     install_fault_handler([](std::string_view name) { return name == "shard.install.switched"; });
     EXPECT_FALSE(install_snapshots(both).ok());
     install_fault_handler({});
-    EXPECT_FALSE(fs::exists(target(4).folder));
+    EXPECT_FALSE(fs::exists(target(4).directory));
     {
         const auto old = open("new", 3);
         expect_state(*old, 1);
     }
-    const auto kept = std::make_shared<MadeShards>(root_ + "/new");
+    const auto kept = std::make_shared<ShardRegistry>(root_ + "/new");
     EXPECT_TRUE(*kept->contains(ShardId(3)));
     EXPECT_FALSE(*kept->contains(ShardId(4)));
-    kept->keep_closed(ShardId(3));
+    kept->block_opening(ShardId(3));
     EXPECT_FALSE(kept->contains(ShardId(3)).ok());
     EXPECT_FALSE(kept->add(ShardId(3)).ok());
 }
@@ -385,13 +385,13 @@ TEST_F(SnapshotTest, HugeListIsNotRead) {
 }
 
 TEST_F(SnapshotTest, ListsWithForeignNamesAreRefused) {
-    SnapshotList list;
+    SnapshotFileList list;
     list.files = {{"store/CURRENT", 5, 1}};
-    ASSERT_TRUE(SnapshotList::decode(list.encode()).ok());
+    ASSERT_TRUE(SnapshotFileList::decode(list.encode()).ok());
     for (const auto* name : {"../store/x", "store/../x", "/etc/passwd", "durable-mark", "store",
                              "segments/x", "store/a/b", "segments/1/.."}) {
         list.files = {{name, 5, 1}};
-        EXPECT_FALSE(SnapshotList::decode(list.encode()).ok()) << name;
+        EXPECT_FALSE(SnapshotFileList::decode(list.encode()).ok()) << name;
     }
 }
 

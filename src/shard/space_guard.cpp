@@ -27,11 +27,11 @@ bool takes_quota(const model::UpdateOperation& operation) {
 }
 
 bool takes_quota(const replication::Entry& entry) {
-    if (!entry.effect) return false;
-    const auto effect = engine::decode_effect(*entry.effect);
+    if (!entry.mutation) return false;
+    const auto mutation = engine::decode_mutation(*entry.mutation);
     // One that does not read is for whoever applies it to find.
-    return effect.ok() && !std::holds_alternative<engine::NoEffect>(*effect) &&
-           !std::holds_alternative<engine::RemovePoints>(*effect);
+    return mutation.ok() && !std::holds_alternative<engine::NoOp>(*mutation) &&
+           !std::holds_alternative<engine::RemovePoints>(*mutation);
 }
 
 }  // namespace
@@ -41,35 +41,35 @@ Error disk_full() {
             "No space left on device: WAL buffer size exceeds available disk space"};
 }
 
-SpaceGuard SpaceGuard::of(const std::string& folder, const model::WalConfig& wal,
-                          std::shared_ptr<GrowthLimit> quota,
+SpaceGuard SpaceGuard::of(const std::string& directory, const model::WalConfig& wal,
+                          std::shared_ptr<ResourceQuota> quota,
                           std::shared_ptr<store::WriteReserve> kept) {
     const auto mebibytes = std::min(wal.wal_capacity_mb, kReserveBytesMax >> 21U);
-    return {(2 * mebibytes) << 20U, [folder] { return store::free_bytes(folder); },
+    return {(2 * mebibytes) << 20U, [directory] { return store::free_bytes(directory); },
             std::move(quota), std::move(kept)};
 }
 
-void SpaceGuard::look() {
-    if (kept_) kept_->tend();
+void SpaceGuard::poll() {
+    if (write_reserve_) write_reserve_->maintain();
     free_ = free_bytes_();
-    short_ = free_ < reserve_ + (short_ ? reserve_ / 4 : 0);
+    low_ = free_ < reserve_ + (low_ ? reserve_ / 4 : 0);
 }
 
 Status SpaceGuard::admit(const model::UpdateOperation& operation, std::size_t bytes) {
     if (quota_ && takes_quota(operation)) QD_TRY(quota_->admit());
     if (!adds_data(operation)) return {};
-    if (is_given()) return disk_full();
+    if (is_released()) return disk_full();
     return take(bytes, reserve_);
 }
 
 Status SpaceGuard::admit(std::size_t bytes) {
-    if (is_given() && !kept_->take_copied(kCopies * bytes)) return disk_full();
+    if (is_released() && !write_reserve_->admit_replicated(kCopies * bytes)) return disk_full();
     return take(bytes, reserve_ / 2);
 }
 
 Status SpaceGuard::admit(const std::vector<replication::Entry>& entries) {
     const auto takes = [](const replication::Entry& entry) { return takes_quota(entry); };
-    if (quota_ && !quota_->takes_copied() && std::any_of(entries.begin(), entries.end(), takes))
+    if (quota_ && !quota_->admits_replicated() && std::any_of(entries.begin(), entries.end(), takes))
         return Error{ErrorCode::kInsufficientStorage, "this peer is far over a quota"};
     std::size_t bytes = 0;
     for (const auto& entry : entries)

@@ -4,9 +4,9 @@
 // (spec operations.md §5.4: twice wal_capacity_mb) and what they take. Quotas of the process are
 // asked first (§5.3), of which more kinds of writes take. A quota of the file system shows only
 // when it is used up: then the peer's reserve is given, and what adds data waits until that is
-// taken back. How to use: look() once per group of writes, then admit() each. Opens again by itself
+// taken back. How to use: poll() once per group of writes, then admit() each. Opens again by itself
 // when there is space. Thread safety: one thread. Errors: kIo with the text of the spec; those of
-// GrowthLimit.
+// ResourceQuota.
 #pragma once
 
 #include <cstdint>
@@ -31,26 +31,26 @@ class SpaceGuard {
     using FreeBytes = std::function<std::uint64_t()>;
 
     SpaceGuard(std::uint64_t reserve_bytes, FreeBytes free_bytes,
-               std::shared_ptr<GrowthLimit> quota = nullptr,
+               std::shared_ptr<ResourceQuota> quota = nullptr,
                std::shared_ptr<store::WriteReserve> kept = nullptr)
         : reserve_(reserve_bytes),
           free_bytes_(std::move(free_bytes)),
           quota_(std::move(quota)),
-          kept_(std::move(kept)) {}
-    /// For the disk below `folder`. `quota`, `kept`: null where there is none.
-    static SpaceGuard of(const std::string& folder, const model::WalConfig& wal,
-                         std::shared_ptr<GrowthLimit> quota = nullptr,
+          write_reserve_(std::move(kept)) {}
+    /// For the disk below `directory`. `quota`, `kept`: null where there is none.
+    static SpaceGuard of(const std::string& directory, const model::WalConfig& wal,
+                         std::shared_ptr<ResourceQuota> quota = nullptr,
                          std::shared_ptr<store::WriteReserve> kept = nullptr);
 
-    void look();
-    /// Looks only where the last look saw little. REQUIRES: look() is called now and then.
-    void look_if_near() {
-        if (is_given() || free_ < reserve_ + kFarBytes) look();
+    void poll();
+    /// Looks only where the last look saw little. REQUIRES: poll() is called now and then.
+    void poll_if_low() {
+        if (is_released() || free_ < reserve_ + kAmpleBytes) poll();
     }
     /// Whether writes that add data were refused at the last look; with some distance to the time
     /// when they are not any more.
-    [[nodiscard]] bool is_short() const {
-        return short_ || is_given() || (quota_ && quota_->reached());
+    [[nodiscard]] bool is_low() const {
+        return low_ || is_released() || (quota_ && quota_->reached());
     }
     /// `bytes` is about what the operation takes in memory.
     Status admit(const model::UpdateOperation& operation, std::size_t bytes);
@@ -60,18 +60,18 @@ class SpaceGuard {
     Status admit(const std::vector<replication::Entry>& entries);
 
   private:
-    [[nodiscard]] bool is_given() const { return kept_ && kept_->is_given(); }
+    [[nodiscard]] bool is_released() const { return write_reserve_ && write_reserve_->is_released(); }
     Status take(std::size_t bytes, std::uint64_t reserve);
 
     /// More than a disk takes between two looks.
-    static constexpr std::uint64_t kFarBytes = 8ULL << 30;
+    static constexpr std::uint64_t kAmpleBytes = 8ULL << 30;
 
     std::uint64_t reserve_;
     FreeBytes free_bytes_;
-    std::shared_ptr<GrowthLimit> quota_;
-    std::shared_ptr<store::WriteReserve> kept_;
+    std::shared_ptr<ResourceQuota> quota_;
+    std::shared_ptr<store::WriteReserve> write_reserve_;
     std::uint64_t free_ = 0;  // as of the last look, less what was let in since
-    bool short_ = false;
+    bool low_ = false;
 };
 
 }  // namespace qdrantd::shard

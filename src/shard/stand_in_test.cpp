@@ -56,21 +56,21 @@ Result<T> answered(Ask ask) {
 
 struct StandInTest : testing::Test {
     StandInTest() {
-        copies.start(1);
-        copies.start(2);
-        EXPECT_TRUE(copies.write(put(1, 10, R"({"a":1})")).ok());
+        replicas.start(1);
+        replicas.start(2);
+        EXPECT_TRUE(replicas.write(put(1, 10, R"({"a":1})")).ok());
     }
 
     std::string payload_of(std::size_t i, std::uint64_t id) {
         model::RetrieveRequest request;
         request.ids = {PointId(id)};
         request.with_payload = model::PayloadSelector::all();
-        const auto found = copies.shard(i).retrieve(request, Deadline::never());
+        const auto found = replicas.shard(i).retrieve(request, Deadline::never());
         return found.ok() && found->size() == 1 ? *found->front().payload_json : "none";
     }
     /// The payload and the vectors, without the id.
     std::string content_of(std::size_t i, const PointId& id) {
-        const auto found = copies.shard(i).retrieve(
+        const auto found = replicas.shard(i).retrieve(
             {{id}, model::PayloadSelector::all(), model::VectorSelector::all()}, Deadline::never());
         if (found.value().empty()) return "none";
         auto text = *found->front().payload_json;
@@ -80,60 +80,60 @@ struct StandInTest : testing::Test {
     }
     /// Both replicas accept writes without quorum.
     void split() {
-        copies.cut(2, true);
+        replicas.cut(2, true);
         lose_majority();
-        ASSERT_TRUE(stand_in(1, kFirstOwn).ok());
-        ASSERT_TRUE(stand_in(2, kSecondOwn).ok());
+        ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+        ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
     }
-    bool has_marker(std::size_t i) { return has_unmerged_marker(copies.peer(i).folder); }
+    bool has_marker(std::size_t i) { return has_unmerged_marker(replicas.peer(i).directory); }
     void lose_majority() {
-        copies.commits = false;
-        copies.peer(1).port.leased = false;
-        copies.peer(2).port.leased = false;
+        replicas.commits = false;
+        replicas.peer(1).port.leased = false;
+        replicas.peer(2).port.leased = false;
     }
-    Status stand_in(std::size_t i, Epoch epoch) {
+    Status become_degraded_primary(std::size_t i, Epoch epoch) {
         return answered<void>(
-            [&](Reply<void> reply) { copies.shard(i).stand_in(epoch, std::move(reply)); });
+            [&](Reply<void> reply) { replicas.shard(i).become_degraded_primary(epoch, std::move(reply)); });
     }
     void write(std::size_t i, const model::UpdateOperation& operation) {
-        const auto done = copies.try_write(i, operation, {30 + i, ++operations});
+        const auto done = replicas.try_write(i, operation, {30 + i, ++operations});
         ASSERT_TRUE(done.ok()) << describe(done.error());
     }
     /// Consensus is back, and takes the log of this copy for the shard's.
     void adopt(std::size_t i) {
-        copies.commits = true;
-        copies.peer(1).port.leased = true;
-        copies.peer(2).port.leased = true;
-        const auto report = copies.shard(i).report();
+        replicas.commits = true;
+        replicas.peer(1).port.leased = true;
+        replicas.peer(2).port.leased = true;
+        const auto report = replicas.shard(i).report();
         ASSERT_TRUE(report);
-        const auto set = copies.set();
+        const auto set = replicas.set();
         replication::SetChange change;
         change.kind = replication::ChangeKind::kForcePromote;
         change.epoch = set.epoch;
         change.version = set.version;
         change.peer = PeerId(i);
         change.start = report->start;
-        change.above = kSecondOwn;
-        ASSERT_TRUE(copies.change(change));
+        change.epoch_floor = kSecondOwn;
+        ASSERT_TRUE(replicas.change(change));
     }
     Result<MergeOutcome> merge(std::size_t to, std::vector<replication::Entry> entries) {
         return answered<MergeOutcome>([&](Reply<MergeOutcome> reply) {
-            copies.shard(to).merge(std::move(entries), {50, ++operations},
+            replicas.shard(to).merge(std::move(entries), {50, ++operations},
                                    Deadline::after(std::chrono::seconds(20)), std::move(reply));
         });
     }
     /// Hands the branch over in small calls.
     MergeOutcome merge_branch(std::size_t from, std::size_t to) {
         MergeOutcome sum;
-        std::optional<replication::Branch> branch;
+        std::optional<replication::DivergentRange> divergence;
         EXPECT_TRUE(wait_until([&] {
-            branch = copies.shard(from).branch();
-            return branch.has_value();
+            divergence = replicas.shard(from).divergence();
+            return divergence.has_value();
         }));
-        if (!branch) return sum;
-        EXPECT_EQ(branch->primary, PeerId(to));
-        for (BranchCursor cursor{branch->after, 0}; cursor.after < branch->last;) {
-            auto page = copies.shard(from).read_branch(cursor, 200).value();
+        if (!divergence) return sum;
+        EXPECT_EQ(divergence->primary, PeerId(to));
+        for (DivergentLogCursor cursor{divergence->after, 0}; cursor.after < divergence->last;) {
+            auto page = replicas.shard(from).read_divergent_log(cursor, 200).value();
             cursor = page.next;
             const auto outcome = merge(to, std::move(page.entries));
             EXPECT_TRUE(outcome.ok()) << describe(outcome.error());
@@ -147,78 +147,78 @@ struct StandInTest : testing::Test {
     }
     /// The files of copy 1 take the place of those of copy 2.
     void fill_second() {
-        copies.set_state(2, replication::CopyState::kCatchingUp);
+        replicas.set_state(2, replication::ReplicaState::kCatchingUp);
         EXPECT_TRUE(wait_until([&] {
-            const auto mark = answered<replication::InstallMark>(
-                [&](auto reply) { copies.shard(1).pin(PeerId(2), std::move(reply)); });
+            const auto mark = answered<replication::SnapshotPosition>(
+                [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
             return mark.ok() && answered<void>([&](Reply<void> reply) {
-                                    copies.shard(2).begin_install(*mark, std::move(reply));
+                                    replicas.shard(2).begin_install(*mark, std::move(reply));
                                 }).ok();
         }));
-        const auto staged = copies.peer(2).folder + ".staged";
+        const auto staged = replicas.peer(2).directory + ".staged";
         std::filesystem::remove_all(staged);
-        ASSERT_TRUE(copies.shard(1).snapshot(staged).ok());
-        SnapshotHome home;
-        home.folder = copies.peer(2).folder;
+        ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
+        SnapshotTarget home;
+        home.directory = replicas.peer(2).directory;
         home.config = test_config();
-        home.shared = &copies.peer(2).home->shared;
-        home.new_life = false;
+        home.shared = &replicas.peer(2).home->shared;
+        home.new_incarnation = false;
         const auto prepared = prepare_snapshot(staged, home);
         ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
         ASSERT_TRUE(install_snapshot(staged, home).ok());
         const auto ended = answered<void>(
-            [&](Reply<void> reply) { copies.shard(2).end_install(true, std::move(reply)); });
+            [&](Reply<void> reply) { replicas.shard(2).end_install(true, std::move(reply)); });
         EXPECT_TRUE(ended.ok()) << describe(ended.error());
         std::filesystem::remove_all(staged);
     }
 
-    Copies copies{2, 2};
+    ReplicaGroup replicas{2, 2};
     std::uint64_t operations = 0;
 };
 
 TEST_F(StandInTest, TheSurvivorTakesWritesAlsoAfterARestartAndIsAdopted) {
-    copies.stop(1, true);
+    replicas.stop(1, true);
     lose_majority();
-    EXPECT_FALSE(copies.settled(2));
-    EXPECT_EQ(stand_in(2, Epoch(1)).error().code, ErrorCode::kPreconditionFailed);
-    ASSERT_TRUE(stand_in(2, kFirstOwn).ok());
+    EXPECT_FALSE(replicas.settled(2));
+    EXPECT_EQ(become_degraded_primary(2, Epoch(1)).error().code, ErrorCode::kPreconditionFailed);
+    ASSERT_TRUE(become_degraded_primary(2, kFirstOwn).ok());
     write(2, put(11, 12, "{}"));
-    EXPECT_TRUE(copies.settled(2));
-    EXPECT_EQ(copies.count(2), 12U);
-    std::optional<StandIn> before;
-    EXPECT_TRUE(wait_until([&] { return (before = copies.shard(2).stands_in()).has_value(); }));
+    EXPECT_TRUE(replicas.settled(2));
+    EXPECT_EQ(replicas.count(2), 12U);
+    std::optional<DegradedStatus> before;
+    EXPECT_TRUE(wait_until([&] { return (before = replicas.shard(2).degraded_mode()).has_value(); }));
     EXPECT_GE(before->operations, 2U);
     EXPECT_GE(before->since, replication::WriteTime(1'700'000'000'000'000));
 
-    copies.stop(2, true);
-    copies.start(2);
+    replicas.stop(2, true);
+    replicas.start(2);
     EXPECT_TRUE(wait_until([&] {
-        const auto report = copies.shard(2).report();
-        return report && report->branch;
+        const auto report = replicas.shard(2).report();
+        return report && report->divergence;
     }));
-    EXPECT_FALSE(copies.shard(2).stands_in());
-    EXPECT_FALSE(copies.settled(2));
-    ASSERT_TRUE(stand_in(2, kSecondOwn).ok());
+    EXPECT_FALSE(replicas.shard(2).degraded_mode());
+    EXPECT_FALSE(replicas.settled(2));
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
     write(2, remove(1));
-    std::optional<StandIn> after;
-    EXPECT_TRUE(wait_until([&] { return (after = copies.shard(2).stands_in()).has_value(); }));
+    std::optional<DegradedStatus> after;
+    EXPECT_TRUE(wait_until([&] { return (after = replicas.shard(2).degraded_mode()).has_value(); }));
     EXPECT_EQ(after->since, before->since);
     EXPECT_GT(after->operations, before->operations);
 
     adopt(2);
-    copies.start(1);
-    copies.expect_equal({2, 1});
-    EXPECT_EQ(copies.count(1), 11U);
-    EXPECT_FALSE(copies.shard(2).report()->branch);
-    EXPECT_FALSE(copies.shard(2).stands_in());
-    EXPECT_FALSE(copies.shard(1).branch());
+    replicas.start(1);
+    replicas.expect_equal({2, 1});
+    EXPECT_EQ(replicas.count(1), 11U);
+    EXPECT_FALSE(replicas.shard(2).report()->divergence);
+    EXPECT_FALSE(replicas.shard(2).degraded_mode());
+    EXPECT_FALSE(replicas.shard(1).divergence());
 }
 
 TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
-    copies.cut(2, true);
+    replicas.cut(2, true);
     lose_majority();
-    ASSERT_TRUE(stand_in(1, kFirstOwn).ok());
-    ASSERT_TRUE(stand_in(2, kSecondOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
     write(1, put(1, 2, R"({"of":1})"));
     write(2, put(1, 1, R"({"of":2})"));
     write(2, remove(2));
@@ -238,7 +238,7 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
     write(2, patch(21, R"({"again":2})"));
 
     adopt(1);
-    copies.cut(2, false);
+    replicas.cut(2, false);
     const auto outcome = merge_branch(2, 1);
     EXPECT_EQ(outcome.merged, 8U);
     EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(6)}));
@@ -251,22 +251,22 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
         EXPECT_EQ(payload_of(i, 6), "none");
         EXPECT_EQ(payload_of(i, 7), "none");
         EXPECT_EQ(payload_of(i, 21), R"({"of":2,"again":2})");
-        EXPECT_EQ(copies.count(i), 11U);
+        EXPECT_EQ(replicas.count(i), 11U);
     };
     check(1);
     // The copy that stood in fell over before it heard the last answer.
-    copies.stop(2, true);
-    copies.start(2);
+    replicas.stop(2, true);
+    replicas.start(2);
     EXPECT_EQ(merge_branch(2, 1).merged, 0U);
     check(1);
 
     EXPECT_FALSE(has_marker(1)) << "its log was adopted";
     EXPECT_TRUE(has_marker(2));
-    copies.shard(2).branch_merged();
+    replicas.shard(2).divergence_merged();
     EXPECT_TRUE(wait_until([&] { return !has_marker(2); }));
-    EXPECT_TRUE(wait_until([&] { return !copies.shard(2).report()->branch; }));
+    EXPECT_TRUE(wait_until([&] { return !replicas.shard(2).report()->divergence; }));
     fill_second();
-    copies.expect_equal({1, 2});
+    replicas.expect_equal({1, 2});
     check(2);
 }
 
@@ -309,7 +309,7 @@ TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsA
             points.back().id = id_of(side, pair / kinds, pair % kinds);
         }
     }
-    ASSERT_TRUE(copies.write(upsert(points)).ok());
+    ASSERT_TRUE(replicas.write(upsert(points)).ok());
     split();
     for (const int round : {0, 1}) {
         for (const std::size_t first_side : {1U, 2U}) {
@@ -327,7 +327,7 @@ TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsA
         expected[points[i].id] = content_of(i < kinds * kinds ? 2 : 1, points[i].id);
 
     adopt(1);
-    copies.cut(2, false);
+    replicas.cut(2, false);
     merge_branch(2, 1);
     for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
         const auto one = id_of(1, pair / kinds, pair % kinds);
@@ -349,30 +349,30 @@ TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
         Result<model::Point> point(const PointId& /*id*/) override { return *state; }
         State state;
     };
-    const auto wins = [](const State& incoming, const State& stored) {
+    const auto last_write_wins = [](const State& incoming, const State& stored) {
         OnePoint here;
         here.state = stored;
-        engine::Effect effect = engine::RemovePoints{{PointId(1)}};
-        if (incoming) effect = engine::PutPoints{{*incoming}};
-        const replication::Entry entry{{}, {}, encode_shared(effect), WriteTime(5)};
+        engine::Mutation mutation = engine::RemovePoints{{PointId(1)}};
+        if (incoming) mutation = engine::PutPoints{{*incoming}};
+        const replication::Entry entry{{}, {}, encode_shared(mutation), WriteTime(5)};
         return !decide_merge({entry}, {}, here).value().entries.empty();
     };
     const std::vector<State> states{std::nullopt, test_point(1, 1), test_point(1, 2),
                                     test_point(1, 1, R"({"a":1})")};
     for (std::size_t a = 0; a < states.size(); ++a) {
-        EXPECT_FALSE(wins(states[a], states[a]));
+        EXPECT_FALSE(last_write_wins(states[a], states[a]));
         for (std::size_t b = 0; b < a; ++b)
-            EXPECT_NE(wins(states[a], states[b]), wins(states[b], states[a])) << a << " " << b;
+            EXPECT_NE(last_write_wins(states[a], states[b]), last_write_wins(states[b], states[a])) << a << " " << b;
     }
 }
 
 TEST_F(StandInTest, MigrationNeverOverrulesAClientsWrite) {
     split();
     write(2, put(1, 2, R"({"of":2})"));
-    ASSERT_TRUE(copies.try_write(1, put(1, 1, "{}"), {replication::kMigrationOrigin, 1}).ok());
-    ASSERT_TRUE(copies.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
+    ASSERT_TRUE(replicas.try_write(1, put(1, 1, "{}"), {replication::kMigrationOrigin, 1}).ok());
+    ASSERT_TRUE(replicas.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
     adopt(1);
-    copies.cut(2, false);
+    replicas.cut(2, false);
     EXPECT_EQ(merge_branch(2, 1).overruled, 0U);
     EXPECT_EQ(payload_of(1, 1), R"({"of":2})");
     EXPECT_EQ(payload_of(1, 2), R"({"of":2})");
@@ -381,17 +381,17 @@ TEST_F(StandInTest, MigrationNeverOverrulesAClientsWrite) {
 TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrites) {
     split();
     write(2, patch(1, R"({"applied":2})"));
-    copies.stop(2, false);
-    const auto root = fast_test_folder("quarantine");
+    replicas.stop(2, false);
+    const auto root = fast_test_directory("quarantine");
     const auto collection = root + "/7-70";
-    ASSERT_TRUE(store::make_folder(collection + "/staged").ok());
-    std::filesystem::copy(copies.peer(2).folder, collection + "/0",
+    ASSERT_TRUE(store::create_directories_durably(collection + "/staged").ok());
+    std::filesystem::copy(replicas.peer(2).directory, collection + "/0",
                           std::filesystem::copy_options::recursive);
-    auto& shared = copies.peer(2).home->shared;
+    auto& shared = replicas.peer(2).home->shared;
     {
         // A crash can leave an acknowledged entry in the log only.
         ShardData::Options options;
-        options.folder = collection + "/0";
+        options.directory = collection + "/0";
         options.shared = &shared;
         options.schema = {test_config(), {}};
         options.replicated = options.relocated = true;
@@ -406,7 +406,7 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
                            batch, WriteTime(data->log().latest().value + 1));
         ASSERT_TRUE(data->store().write(batch, store::Sync::kSync).ok());
     }
-    ASSERT_TRUE(exchange_folders(collection, {{"0", collection + "/staged"}}, {}).status.ok());
+    ASSERT_TRUE(exchange_directories(collection, {{"0", collection + "/staged"}}, {}).status.ok());
     EXPECT_FALSE(has_unmerged_marker(collection + "/0"));
 
     const auto kept = std::filesystem::directory_iterator(quarantine_directory(root))->path();
@@ -415,8 +415,8 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
         const auto replica = DetachedReplica::open(kept.string(), test_config(), shared).value();
         const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
         EXPECT_EQ(page.next.after, replica->last());
-        const auto effect = engine::decode_effect(*page.entries.back().effect).value();
-        const auto& point = std::get<engine::PutPoints>(effect).points.at(0);
+        const auto mutation = engine::decode_mutation(*page.entries.back().mutation).value();
+        const auto& point = std::get<engine::PutPoints>(mutation).points.at(0);
         EXPECT_EQ(point.payload.json(), R"({"a":1,"applied":2,"logged":2})");
         EXPECT_EQ(point.vectors, test_point(1, 1).vectors);
     }
@@ -424,34 +424,34 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
 }
 
 TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {
-    copies.stop(1, false);
-    copies.peer(1).change = [](ShardOptions& options) { options.log_tail_bytes = 0; };
-    copies.start(1);
-    copies.expect_equal({1, 2});
-    copies.cut(2, true);
+    replicas.stop(1, false);
+    replicas.peer(1).change = [](ShardOptions& options) { options.log_tail_bytes = 0; };
+    replicas.start(1);
+    replicas.expect_equal({1, 2});
+    replicas.cut(2, true);
     lose_majority();
-    ASSERT_TRUE(stand_in(1, kFirstOwn).ok());
-    ASSERT_TRUE(stand_in(2, kSecondOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
     write(2, put(1, 4, R"({"of":2})"));
     write(1, put(1, 1, R"({"of":1})"));
     write(1, remove(2));
     for (std::uint64_t i = 100; i < 140; ++i)
         write(1, put(i, i, "{}"));
-    const auto wrote = copies.applied(1);
+    const auto wrote = replicas.applied(1);
     adopt(1);
     // While it reigns as it was adopted, the log is kept for those that come back.
-    copies.stop(1, true);
-    copies.start(1);
-    ASSERT_TRUE(copies.write(put(200, 200, "{}")).ok());
+    replicas.stop(1, true);
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(200, 200, "{}")).ok());
     // Makes a checkpoint, and with it cuts the log.
-    const auto folder = copies.peer(1).folder + ".snapshot";
+    const auto directory = replicas.peer(1).directory + ".snapshot";
     EXPECT_TRUE(wait_until([&] {
-        std::filesystem::remove_all(folder);
-        EXPECT_TRUE(copies.shard(1).snapshot(folder).ok());
-        return !copies.shard(1).changed_since(OpSeq(wrote.value - 30)).ok();
+        std::filesystem::remove_all(directory);
+        EXPECT_TRUE(replicas.shard(1).snapshot(directory).ok());
+        return !replicas.shard(1).changed_since(OpSeq(wrote.value - 30)).ok();
     }));
-    std::filesystem::remove_all(folder);
-    copies.cut(2, false);
+    std::filesystem::remove_all(directory);
+    replicas.cut(2, false);
     const auto outcome = merge_branch(2, 1);
     EXPECT_EQ(outcome.merged, 2U);
     EXPECT_EQ(outcome.overruled, 2U);
@@ -461,18 +461,18 @@ TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {
 }
 
 TEST_F(StandInTest, ASnapshotThatBeginsAnewKnowsOfNoTimes) {
-    ASSERT_TRUE(copies.write(remove(3)).ok());
-    const auto staged = copies.peer(1).folder + ".anew";
+    ASSERT_TRUE(replicas.write(remove(3)).ok());
+    const auto staged = replicas.peer(1).directory + ".anew";
     std::filesystem::remove_all(staged);
-    ASSERT_TRUE(copies.shard(1).snapshot(staged).ok());
-    SnapshotHome home;
-    home.folder = copies.peer(1).folder + ".home";
+    ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
+    SnapshotTarget home;
+    home.directory = replicas.peer(1).directory + ".home";
     home.config = test_config();
-    home.shared = &copies.peer(1).home->shared;
+    home.shared = &replicas.peer(1).home->shared;
     const auto prepared = prepare_snapshot(staged, home);
     ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
     ShardData::Options options;
-    options.folder = staged;
+    options.directory = staged;
     options.must_exist = true;
     options.shared = home.shared;
     options.schema = {home.config, {}};
@@ -483,26 +483,26 @@ TEST_F(StandInTest, ASnapshotThatBeginsAnewKnowsOfNoTimes) {
     std::filesystem::remove_all(staged);
 }
 
-TEST(StandIn, WithoutACommonTimeAShardKeepsItsFormat) {
-    Copies copies(1, 1);
+TEST(DegradedStatus, WithoutACommonTimeAShardKeepsItsFormat) {
+    ReplicaGroup replicas(1, 1);
     const auto format = [&] {
         const auto store =
-            store::open_rocksdb(copies.peer(1).folder + "/store", store_families(),
-                                copies.peer(1).home->shared, store::OpenMode::kReadOnly);
+            store::open_rocksdb(replicas.peer(1).directory + "/store", store_families(),
+                                replicas.peer(1).home->shared, store::OpenMode::kReadOnly);
         return decode_format((*store)->get(engine::kMetaFamily, kFormatKey).value().value())
             .value()
             .version;
     };
-    copies.timed = false;
-    copies.start(1);
-    ASSERT_TRUE(copies.write(put(1, 1, "{}")).ok());
-    copies.stop(1, false);
+    replicas.timed = false;
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(1, 1, "{}")).ok());
+    replicas.stop(1, false);
     EXPECT_EQ(format(), kReplicatedFormatVersion);
-    copies.timed = true;
-    copies.start(1);
-    ASSERT_TRUE(copies.write(put(2, 2, "{}")).ok());
-    EXPECT_EQ(copies.count(1), 2U);
-    copies.stop(1, false);
+    replicas.timed = true;
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(2, 2, "{}")).ok());
+    EXPECT_EQ(replicas.count(1), 2U);
+    replicas.stop(1, false);
     EXPECT_EQ(format(), kTimedFormatVersion);
 }
 

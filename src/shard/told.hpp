@@ -10,15 +10,15 @@
 namespace qdrantd::shard {
 
 template <typename T>
-class Told {
+class ReplyGuard {
   public:
-    explicit Told(Reply<T> reply) : reply_(std::move(reply)) {}
-    Told(Told&& other) noexcept : reply_(std::exchange(other.reply_, {})) {}
-    Told& operator=(Told&&) = delete;
-    ~Told() { tell(Error{ErrorCode::kUnavailable, "the shard is not open"}); }
+    explicit ReplyGuard(Reply<T> reply) : reply_(std::move(reply)) {}
+    ReplyGuard(ReplyGuard&& other) noexcept : reply_(std::exchange(other.reply_, {})) {}
+    ReplyGuard& operator=(ReplyGuard&&) = delete;
+    ~ReplyGuard() { complete(Error{ErrorCode::kUnavailable, "the shard is not open"}); }
 
     /// The first one counts.
-    void tell(Result<T> result) {
+    void complete(Result<T> result) {
         if (auto reply = std::exchange(reply_, {})) reply(std::move(result));
     }
 

@@ -58,7 +58,7 @@ Status write_unmerged_marker(const std::string& shard_directory, const UnmergedM
 
 Status remove_unmerged_marker(const std::string& shard_directory) {
     QD_TRY(store::remove_file(unmerged_marker_path(shard_directory)));
-    return store::sync_folder(shard_directory);
+    return store::sync_directory(shard_directory);
 }
 
 std::string quarantine_directory(const std::string& collections_directory) {
@@ -72,7 +72,7 @@ Status quarantine_shard(const std::string& collection_directory,
     const auto target =
         fmt::format("{}/{}-{}-{}", quarantine, collection.filename().string(),
                     std::filesystem::path(shard_directory).filename().string(), Random::entropy());
-    QD_TRY(store::make_folder(quarantine));
+    QD_TRY(store::create_directories_durably(quarantine));
     QD_TRY(store::rename_durably(shard_directory, target));
     log_warn("shard", "replica_quarantined",
              "from={} to={} reason=\"it holds writes that were acknowledged without quorum\"",
@@ -84,7 +84,7 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     const std::string& directory, const model::CollectionConfig& config,
     store::SharedResources& shared) {
     ShardData::Options options;
-    options.folder = directory;
+    options.directory = directory;
     options.must_exist = true;
     options.shared = &shared;
     options.schema = {config, {}};
@@ -95,33 +95,33 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     QD_ASSIGN(const auto bytes, replica->data_->store().get(engine::kMetaFamily, kReplicaKey));
     if (!bytes) return Error{ErrorCode::kChecksum, "shard metadata: row 'replica' is missing"};
     QD_ASSIGN(const auto row, decode_replica_row(*bytes));
-    replica->mark_ = row.hard.branch;
+    replica->mark_ = row.hard.divergence;
     return replica;
 }
 
 OpSeq DetachedReplica::last() const { return data_->log().last().seq; }
 
-Result<BranchPage> DetachedReplica::read(BranchCursor from, std::size_t bytes_max) const {
-    return read_branch_page(*data_, from, bytes_max);
+Result<DivergentLogPage> DetachedReplica::read(DivergentLogCursor from, std::size_t bytes_max) const {
+    return read_divergent_log_page(*data_, from, bytes_max);
 }
 
 Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
     const std::vector<replication::Entry>& entries, ShardId source, const PointRouter& router) {
     std::map<ShardId, std::vector<replication::Entry>> routed;
     for (const auto& entry : entries) {
-        QD_ASSIGN(auto effect, engine::decode_effect(*entry.effect));
-        const auto add = [&](ShardId target, const engine::Effect& part) {
+        QD_ASSIGN(auto mutation, engine::decode_mutation(*entry.mutation));
+        const auto add = [&](ShardId target, const engine::Mutation& part) {
             const auto position = target == source ? entry.position : LogPosition();
             routed[target].push_back({position, entry.id, encode_shared(part), entry.time});
         };
         std::map<ShardId, engine::PutPoints> puts;
         std::map<ShardId, engine::RemovePoints> removals;
-        if (auto* put = std::get_if<engine::PutPoints>(&effect)) {
+        if (auto* put = std::get_if<engine::PutPoints>(&mutation)) {
             for (auto& point : put->points) {
                 if (const auto target = router(point.id))
                     puts[*target].points.push_back(std::move(point));
             }
-        } else if (const auto* removal = std::get_if<engine::RemovePoints>(&effect)) {
+        } else if (const auto* removal = std::get_if<engine::RemovePoints>(&mutation)) {
             for (const auto& id : removal->ids) {
                 if (const auto target = router(id)) removals[*target].ids.push_back(id);
             }

@@ -17,18 +17,18 @@ constexpr std::uint64_t kRoundsInARow = 4;
 
 /// One who asked for room. Its turn, its deadline or the end of the queue takes the reply; the
 /// first of them has it.
-class UpdateQueue::WaitingForRoom : public std::enable_shared_from_this<WaitingForRoom> {
+class UpdateQueue::PermitRequest : public std::enable_shared_from_this<PermitRequest> {
   public:
-    WaitingForRoom(std::size_t size, ByteBudget::Hold held, Reply<Room> reply)
+    PermitRequest(std::size_t size, ByteBudget::Reservation held, Reply<Permit> reply)
         : bytes(size), reply_(std::move(reply)), held_(std::move(held)) {}
 
     void start_timer(Deadline deadline) {
         if (deadline.is_never()) return;
-        std::weak_ptr<WaitingForRoom> self = weak_from_this();
+        std::weak_ptr<PermitRequest> self = weak_from_this();
         const auto ticket = Timer::instance().at(deadline.when(), [self = std::move(self)] {
             const auto waiting = self.lock();
             if (!waiting) return;
-            ByteBudget::Hold held;
+            ByteBudget::Reservation held;
             if (auto reply = waiting->take(held)) {
                 reply(Error{ErrorCode::kTimeout, "the update queue had no room in time", 1});
             }
@@ -37,7 +37,7 @@ class UpdateQueue::WaitingForRoom : public std::enable_shared_from_this<WaitingF
         ticket_ = ticket;
     }
     /// Empty when it was taken.
-    Reply<Room> take(ByteBudget::Hold& held) {
+    Reply<Permit> take(ByteBudget::Reservation& held) {
         const std::lock_guard lock(mutex_);
         if (ticket_.second != 0) Timer::instance().cancel(ticket_);
         ticket_ = {};
@@ -53,8 +53,8 @@ class UpdateQueue::WaitingForRoom : public std::enable_shared_from_this<WaitingF
 
   private:
     mutable std::mutex mutex_;  // after the queue's
-    Reply<Room> reply_;
-    ByteBudget::Hold held_;
+    Reply<Permit> reply_;
+    ByteBudget::Reservation held_;
     Timer::Ticket ticket_{};
 };
 
@@ -67,12 +67,12 @@ UpdateQueue::~UpdateQueue() { stop(); }
 
 /// REQUIRES: the lock is held. One update that is larger than the queue is let in alone.
 bool UpdateQueue::fits(std::size_t bytes) const {
-    return updates_.size() + in_work_ + reserved_ < options_.operations_max &&
+    return updates_.size() + in_progress_ + reserved_ < options_.operations_max &&
            (bytes_ == 0 || bytes_ + bytes <= options_.bytes_max);
 }
 
-void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Room> reply) {
-    ByteBudget::Hold held;
+void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Permit> reply) {
+    ByteBudget::Reservation held;
     if (options_.budget) {
         auto taken = options_.budget->take(bytes);
         if (!taken) {
@@ -82,7 +82,7 @@ void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Room> repl
         held = std::move(*taken);
     }
     std::optional<Error> refused;
-    Reply<Room> told;  // of the refusal
+    Reply<Permit> told;  // of the refusal
     Grants grants;
     {
         const std::lock_guard lock(mutex_);
@@ -92,7 +92,7 @@ void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Room> repl
         } else if (waiting_.empty() && fits(bytes)) {
             ++reserved_;
             bytes_ += bytes;
-            grants.emplace_back(std::move(reply), Room(*this, bytes, std::move(held)));
+            grants.emplace_back(std::move(reply), Permit(*this, bytes, std::move(held)));
         } else {
             if (waiting_.size() >= options_.waiting_max)
                 std::erase_if(waiting_, [](const auto& one) { return one->gone(); });
@@ -101,28 +101,28 @@ void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Room> repl
                 told = std::move(reply);
             } else {
                 waiting_.push_back(
-                    std::make_shared<WaitingForRoom>(bytes, std::move(held), std::move(reply)));
+                    std::make_shared<PermitRequest>(bytes, std::move(held), std::move(reply)));
                 waiting_.back()->start_timer(deadline);
                 // Those in front may have given up.
-                grants = grant_rooms();
+                grants = grant_permits();
             }
         }
     }
     if (refused) told(std::move(*refused));
-    tell(std::move(grants));
+    deliver_permits(std::move(grants));
 }
 
 /// Rooms for those whose turn it is. REQUIRES: the lock is held.
-UpdateQueue::Grants UpdateQueue::grant_rooms() {
+UpdateQueue::Grants UpdateQueue::grant_permits() {
     Grants grants;
     while (!waiting_.empty()) {
         auto& first = *waiting_.front();
         if (!first.gone() && !fits(first.bytes)) break;
-        ByteBudget::Hold held;
+        ByteBudget::Reservation held;
         if (auto reply = first.take(held)) {
             ++reserved_;
             bytes_ += first.bytes;
-            grants.emplace_back(std::move(reply), Room(*this, first.bytes, std::move(held)));
+            grants.emplace_back(std::move(reply), Permit(*this, first.bytes, std::move(held)));
         }
         waiting_.pop_front();
     }
@@ -130,7 +130,7 @@ UpdateQueue::Grants UpdateQueue::grant_rooms() {
 }
 
 /// Without the lock: who is told may ask the queue again.
-void UpdateQueue::tell(Grants&& grants) {
+void UpdateQueue::deliver_permits(Grants&& grants) {
     for (auto& [reply, room] : grants)
         reply(std::move(room));
 }
@@ -141,18 +141,18 @@ void UpdateQueue::give_back(std::size_t bytes) {
         const std::lock_guard lock(mutex_);
         --reserved_;
         bytes_ -= bytes;
-        grants = grant_rooms();
+        grants = grant_permits();
     }
-    tell(std::move(grants));
+    deliver_permits(std::move(grants));
 }
 
-Status UpdateQueue::submit(model::UpdateOperation operation, std::shared_ptr<Waiter> waiter,
-                           Room room, OperationId id) {
+Status UpdateQueue::submit(model::UpdateOperation operation, std::shared_ptr<UpdateWaiter> waiter,
+                           Permit room, OperationId id) {
     QD_ASSERT(room.queue_ == this);
     const std::lock_guard lock(mutex_);
     // The room is given back after the lock, on the way out.
     if (stopped_) return stopping();
-    QD_TRY(start_lane());
+    QD_TRY(start_strand());
     updates_.push_back(
         {std::move(operation), std::move(waiter), room.bytes_, std::move(room.held_), id});
     --reserved_;
@@ -160,20 +160,20 @@ Status UpdateQueue::submit(model::UpdateOperation operation, std::shared_ptr<Wai
     return {};
 }
 
-Status UpdateQueue::run_between(Task task) {
+Status UpdateQueue::run_between_batches(Task task) {
     // The task is destroyed after the lock where it is not taken.
     auto held = std::move(task);
     const std::lock_guard lock(mutex_);
     if (stopped_) return stopping();
-    QD_TRY(start_lane());
+    QD_TRY(start_strand());
     tasks_.push_back(std::move(held));
     return {};
 }
 
 /// REQUIRES: the lock is held, so that the lane finds what is put into the queue next.
-Status UpdateQueue::start_lane() {
+Status UpdateQueue::start_strand() {
     if (running_) return {};
-    if (!options_.executor->post([this] { run_lane(); }).ok()) {
+    if (!options_.executor->post([this] { run_strand(); }).ok()) {
         return Error{ErrorCode::kUnavailable, "too many shards are writing", 1};
     }
     running_ = true;
@@ -194,23 +194,23 @@ std::vector<PendingUpdate> UpdateQueue::take_group() {
 
 void UpdateQueue::commit_group(std::unique_lock<std::mutex>& lock) {
     auto group = take_group();
-    in_work_ = group.size();
+    in_progress_ = group.size();
     std::size_t bytes = 0;
     for (const auto& update : group)
         bytes += update.bytes;
     lock.unlock();
     work_(std::move(group));
     lock.lock();
-    in_work_ = 0;
+    in_progress_ = 0;
     bytes_ -= bytes;
-    auto grants = grant_rooms();
+    auto grants = grant_permits();
     if (grants.empty()) return;
     lock.unlock();
-    tell(std::move(grants));
+    deliver_permits(std::move(grants));
     lock.lock();
 }
 
-void UpdateQueue::run_lane() {
+void UpdateQueue::run_strand() {
     std::unique_lock lock(mutex_);
     for (std::uint64_t rounds = 1;; ++rounds) {
         // Those that are there; who puts in another one each time does not keep updates waiting.
@@ -227,21 +227,21 @@ void UpdateQueue::run_lane() {
         if (updates_.empty() && tasks_.empty()) break;
         if (rounds < kRoundsInARow) continue;
         // Give other shards a turn; when the executor is full or stopped, go on here.
-        if (!stopped_ && options_.executor->post([this] { run_lane(); }).ok()) return;
+        if (!stopped_ && options_.executor->post([this] { run_strand(); }).ok()) return;
     }
     running_ = false;
     idle_.notify_all();
 }
 
 void UpdateQueue::stop() {
-    std::deque<std::shared_ptr<WaitingForRoom>> refused;
+    std::deque<std::shared_ptr<PermitRequest>> refused;
     {
         const std::lock_guard lock(mutex_);
         stopped_ = true;
         refused.swap(waiting_);
     }
     for (const auto& one : refused) {
-        ByteBudget::Hold held;
+        ByteBudget::Reservation held;
         if (auto reply = one->take(held)) reply(stopping());
     }
     std::unique_lock lock(mutex_);
@@ -250,7 +250,7 @@ void UpdateQueue::stop() {
 
 std::size_t UpdateQueue::length() const {
     const std::lock_guard lock(mutex_);
-    return updates_.size() + in_work_;
+    return updates_.size() + in_progress_;
 }
 
 bool UpdateQueue::idle() const {

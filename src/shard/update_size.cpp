@@ -89,7 +89,7 @@ struct Written {
 
 }  // namespace
 
-model::HardwareUsage written_by(const model::UpdateOperation& operation, bool indexed) {
+model::HardwareUsage write_usage(const model::UpdateOperation& operation, bool indexed) {
     Written written;
     std::visit(written, operation);
     model::HardwareUsage usage;

@@ -31,19 +31,19 @@ Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
 /// Whether what lives fits beside the old segment into a part of the reserve, should that be all
 /// that is left. Deletions need the rest.
 bool fits_reserve(const ShardData& data) {
-    const auto& reserve = store::reserve_of(data.shared());
+    const auto& reserve = store::write_reserve_of(data.shared());
     if (!reserve) return true;
     const auto segment = data.segment();
     const auto payloads = static_cast<double>(data.store().estimated_bytes(engine::kPayloadFamily));
     // Payloads are in RocksDB's log, too, until it is written out.
     const auto needed = static_cast<double>(segment->info().vector_bytes) +
-                        2 * (1 - segment->dead_share()) * payloads;
+                        2 * (1 - segment->deleted_ratio()) * payloads;
     return needed <= static_cast<double>(reserve->bytes()) / 2;
 }
 
-bool is_given(const ShardData& data) {
-    const auto& reserve = store::reserve_of(data.shared());
-    return reserve && reserve->is_given();
+bool is_released(const ShardData& data) {
+    const auto& reserve = store::write_reserve_of(data.shared());
+    return reserve && reserve->is_released();
 }
 
 /// The outcome of a task that another thread runs or drops.
@@ -80,7 +80,7 @@ struct OutcomeGuard {
 }  // namespace
 
 // The writer waits, so the log is not cut behind what was applied before it is pinned.
-Rebuilding::Rebuilding(std::shared_ptr<ShardData> data)
+SegmentRebuild::SegmentRebuild(std::shared_ptr<ShardData> data)
     : data_(std::move(data)),
       old_number_(data_->segment_number()),
       number_(old_number_ + 1),
@@ -94,28 +94,28 @@ Rebuilding::Rebuilding(std::shared_ptr<ShardData> data)
     data_->pin_log(next(reached_));
 }
 
-Status Rebuilding::create() {
+Status SegmentRebuild::create() {
     const auto options = data_->segment_options(number_);
-    QD_TRY(store::remove_tree(options.folder));
-    QD_TRY(store::make_folder(options.folder));
+    QD_TRY(store::remove_tree(options.directory));
+    QD_TRY(store::create_directories_durably(options.directory));
     QD_ASSIGN(auto segment, engine::Segment::create(options));
     segment_ = data_->adopt(std::move(segment));
     return {};
 }
 
-Rebuilding::~Rebuilding() {
+SegmentRebuild::~SegmentRebuild() {
     data_->pin_log(OpSeq(UINT64_MAX));
     if (switching_ || !segment_) return;
     segment_.reset();
     store::WriteBatch batch;
     engine::Segment::erase_keys(number_, batch);
     auto removed = data_->store().write(batch, store::Sync::kSync);
-    if (removed.ok()) removed = store::remove_tree(data_->segment_folder(number_));
+    if (removed.ok()) removed = store::remove_tree(data_->segment_directory(number_));
     // Opening the shard removes it, too.
     if (!removed.ok()) log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
 }
 
-Status Rebuilding::write(store::WriteBatch& batch) {
+Status SegmentRebuild::write(store::WriteBatch& batch) {
     auto written = data_->store().write(batch, store::Sync::kNoSync);
     batch.clear();
     if (!written.ok()) {
@@ -126,7 +126,7 @@ Status Rebuilding::write(store::WriteBatch& batch) {
     return {};
 }
 
-Status Rebuilding::copy(const std::function<bool()>& stopping) {
+Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
     store::WriteBatch batch;
     OpSeq version;
     engine::PutPoints put;
@@ -134,7 +134,7 @@ Status Rebuilding::copy(const std::function<bool()>& stopping) {
         if (put.points.empty()) return {};
         QD_TRY(segment_->stage(version, put, batch));
         put.points.clear();
-        QD_TRY(data_->at_step("shard.vacuum.copy"));
+        QD_TRY(data_->fault_point_step("shard.vacuum.copy"));
         if (batch.bytes() < kCopyBytes) return {};
         return write(batch);
     };
@@ -147,14 +147,14 @@ Status Rebuilding::copy(const std::function<bool()>& stopping) {
         put.points.push_back(std::move(point));
         return {};
     };
-    QD_TRY(source_->points.for_each_laid_out(take));
+    QD_TRY(source_->points.for_each_in_storage_order(take));
     source_.reset();
     QD_TRY(stage());
     QD_TRY(write(batch));
     return {};
 }
 
-Result<bool> Rebuilding::catch_up(std::size_t bytes_max) {
+Result<bool> SegmentRebuild::catch_up(std::size_t bytes_max) {
     const auto applied = data_->applied().seq;
     if (reached_ >= applied) return true;
     QD_ASSIGN(const auto records, data_->log().read_from(next(reached_), bytes_max));
@@ -163,8 +163,8 @@ Result<bool> Rebuilding::catch_up(std::size_t bytes_max) {
     for (const auto& record : records) {
         const auto seq = record.position.seq;
         if (seq > applied) break;
-        QD_ASSIGN(const auto effect, engine::decode_effect(record.effect));
-        const auto staged = segment_->stage(seq, effect, batch);
+        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        const auto staged = segment_->stage(seq, mutation, batch);
         if (!staged.ok()) {
             segment_->discard();
             reached_ = before;
@@ -176,18 +176,18 @@ Result<bool> Rebuilding::catch_up(std::size_t bytes_max) {
     return reached_ >= applied;
 }
 
-bool Rebuilding::is_current() const {
+bool SegmentRebuild::is_current() const {
     return data_->schema_version() == schema_version_ && data_->segment_number() == old_number_;
 }
 
-Status Rebuilding::checkpoint() {
+Status SegmentRebuild::checkpoint() {
     QD_ASSIGN(manifest_, segment_->checkpoint(true, 0));
     return {};
 }
 
-Status Rebuilding::take_over() {
+Status SegmentRebuild::activate() {
     QD_ASSERT(reached_ == data_->applied().seq);
-    QD_TRY(data_->at_step("shard.vacuum.switch"));
+    QD_TRY(data_->fault_point_step("shard.vacuum.switch"));
     store::WriteBatch batch;
     batch.put(engine::kMetaFamily, kManifestKey, encode_manifest(manifest_));
     Purger::request(copied_, batch);
@@ -197,28 +197,28 @@ Status Rebuilding::take_over() {
     const auto written = data_->store().write(batch, store::Sync::kSync);
     if (!written.ok()) return Error{ErrorCode::kIo, written.error().message};
     // It may have linked less than the one whose place it takes.
-    segment_->show_all();
+    segment_->make_all_visible();
     data_->set_segment(segment_, manifest_);
     // Who changed the configuration since is_current() may have seen the old segment only.
     if (data_->schema_version() != schema_version_)
         QD_TRY(segment_->set_config(data_->schema().config));
     segment_->release_files(manifest_);
-    return data_->at_step("shard.vacuum.switched");
+    return data_->fault_point_step("shard.vacuum.switched");
 }
 
-void Vacuum::consider() {
+void Vacuum::start_if_needed() {
     const auto data = options_.data();
     if (!data) return;
     const auto optimizers = data->schema().config.optimizers;
     const auto segment = data->segment();
     // Payload indexes say which points are best stored together, and damage that is copied would
     // get new checksums.
-    if (!segment->payload_loading().is_done() || !segment->is_verified()) return;
-    const double dead_share = segment->dead_share();
-    if (optimizers.switched_off() || dead_share <= optimizers.deleted_threshold) return;
+    if (!segment->payload_index_load().is_done() || !segment->is_verified()) return;
+    const double deleted_ratio = segment->deleted_ratio();
+    if (optimizers.is_disabled() || deleted_ratio <= optimizers.deleted_threshold) return;
     // The minimum size saves the work of a rebuild, and an empty shard has none.
-    if (dead_share < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
-    if (is_given(*data) && !fits_reserve(*data)) return;
+    if (deleted_ratio < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
+    if (is_released(*data) && !fits_reserve(*data)) return;
     {
         const std::lock_guard lock(mutex_);
         if (running_) return;
@@ -228,13 +228,13 @@ void Vacuum::consider() {
         Status status;
         if (auto now = options_.data()) {
             const auto started = options_.log->now();
-            status = or_out_of_memory([&]() -> Status {
+            status = catch_out_of_memory([&]() -> Status {
                 if (!fits_reserve(*now)) return run(std::move(now));
-                return with_reserved_room(*now, [&] { return run(now); });
+                return with_write_reserve(*now, [&] { return run(now); });
             });
             const auto after = options_.data();
             options_.log->add(model::Optimization::Kind::kVacuum, started, status,
-                              after ? after->segment()->linking() : engine::LinkingState());
+                              after ? after->segment()->indexing_progress() : engine::IndexingProgress());
         }
         {
             const std::lock_guard lock(mutex_);
@@ -263,16 +263,16 @@ Status Vacuum::run(std::shared_ptr<ShardData> data) {
     const bool fits = fits_reserve(*data);
     const auto stopping = [this, &data, fits] {
         return options_.background->stopping() || options_.data() != data ||
-               (!fits && is_given(*data));
+               (!fits && is_released(*data));
     };
-    std::unique_ptr<Rebuilding> next_one;
+    std::unique_ptr<SegmentRebuild> next_one;
     const auto begin = [&]() -> Status {
-        next_one = std::make_unique<Rebuilding>(data);
+        next_one = std::make_unique<SegmentRebuild>(data);
         return {};
     };
     QD_TRY(between_batches(*data, begin));
     QD_TRY(next_one->create());
-    QD_TRY(data->at_step("shard.vacuum.begin"));
+    QD_TRY(data->fault_point_step("shard.vacuum.begin"));
     QD_TRY(next_one->copy(stopping));
     const auto catch_up = [&]() -> Status {
         while (!stopping()) {
@@ -291,18 +291,18 @@ Status Vacuum::run(std::shared_ptr<ShardData> data) {
             QD_TRY(catch_up());
         }
     }
-    QD_TRY(data->at_step("shard.vacuum.indexed"));
+    QD_TRY(data->fault_point_step("shard.vacuum.indexed"));
     QD_TRY(next_one->checkpoint());
-    QD_TRY(data->at_step("shard.vacuum.files"));
+    QD_TRY(data->fault_point_step("shard.vacuum.files"));
     QD_TRY(catch_up());
     QD_TRY(switch_over(*data, *next_one, catch_up));
-    remove_old(data, next_one->old_number(), next_one->watch_old());
+    remove_old(data, next_one->old_number(), next_one->weak_old_segment());
     return {};
 }
 
 Status Vacuum::between_batches(const ShardData& data, const std::function<Status()>& work) {
     auto outcome = std::make_shared<Outcome>();
-    options_.run_between([this, guard = OutcomeGuard(outcome), &data, &work] {
+    options_.run_between_batches([this, guard = OutcomeGuard(outcome), &data, &work] {
         // Where a write failed, the store may hold a batch that was never published.
         const bool served = options_.data().get() == &data;
         guard.outcome->set(served ? work() : Status(cancelled()));
@@ -310,7 +310,7 @@ Status Vacuum::between_batches(const ShardData& data, const std::function<Status
     return outcome->wait();
 }
 
-Status Vacuum::switch_over(ShardData& data, Rebuilding& next_one,
+Status Vacuum::switch_over(ShardData& data, SegmentRebuild& next_one,
                            const std::function<Status()>& catch_up) {
     // Checkpoints wait outside the lane, so that writers do not wait for one.
     const std::lock_guard lock(data.checkpointing());
@@ -320,7 +320,7 @@ Status Vacuum::switch_over(ShardData& data, Rebuilding& next_one,
         for (bool done = false; !done;) {
             QD_ASSIGN(done, next_one.catch_up(kCatchUpBytes));
         }
-        return next_one.take_over();
+        return next_one.activate();
     };
     return between_batches(data, work);
 }
@@ -339,7 +339,7 @@ void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t numb
         engine::Segment::erase_keys(number, batch);
         // Durable before the folder goes, by which the next start would find the rows.
         auto removed = data->store().write(batch, store::Sync::kSync);
-        if (removed.ok()) removed = store::remove_tree(data->segment_folder(number));
+        if (removed.ok()) removed = store::remove_tree(data->segment_directory(number));
         if (removed.ok()) removed = engine::Segment::reclaim_keys(number, data->store());
         if (!removed.ok()) {
             log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));

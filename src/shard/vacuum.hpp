@@ -3,7 +3,7 @@
 // one, from its live points and then from the log, indexed, checkpointed, and takes its place by
 // one batch. While the disk is full, only what fits into the reserve is rebuilt. A crash at any
 // point leaves the one or the other, whole; what is left over is removed when the shard is opened
-// next. How to use: consider() after checkpoints; it starts a rebuilding
+// next. How to use: start_if_needed() after checkpoints; it starts a rebuilding
 // where the share of dead slots asks for one. Thread safety: all methods. Ownership: borrows what
 // Options names; nothing runs after the background and the writer stopped. Errors: told to
 // Options::on_error, except a full disk, which is tried again later.
@@ -20,12 +20,12 @@
 namespace qdrantd::shard {
 
 /// The next generation while it is built. Thread safety: one thread at a time.
-class Rebuilding {
+class SegmentRebuild {
   public:
     /// Fixes what is copied and pins the log behind it. REQUIRES: the writer waits.
-    explicit Rebuilding(std::shared_ptr<ShardData> data);
+    explicit SegmentRebuild(std::shared_ptr<ShardData> data);
     /// Lets the log go; what was built and did not take over is removed.
-    ~Rebuilding();
+    ~SegmentRebuild();
     /// Makes the empty segment.
     Status create();
     /// Live points of the old segment, as they were when this began.
@@ -37,9 +37,9 @@ class Rebuilding {
     [[nodiscard]] bool is_current() const;
     Status checkpoint();
     /// REQUIRES: checkpoint(), caught up, the writer and other checkpoints wait.
-    Status take_over();
+    Status activate();
     [[nodiscard]] std::uint32_t old_number() const { return old_number_; }
-    [[nodiscard]] std::weak_ptr<engine::Segment> watch_old() const { return old_; }
+    [[nodiscard]] std::weak_ptr<engine::Segment> weak_old_segment() const { return old_; }
 
   private:
     /// A view of the old segment keeps it open. Order matters: the view goes first.
@@ -65,17 +65,17 @@ class Rebuilding {
 class Vacuum {
   public:
     struct Options {
-        Background* background = nullptr;
+        TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
         /// Runs a task on the writer's lane between two batches; destroys it where it cannot.
-        std::function<void(Task)> run_between;
+        std::function<void(Task)> run_between_batches;
         std::function<void(const Error&)> on_error;
         std::function<void()> on_done;
         OptimizationLog* log = nullptr;
     };
     explicit Vacuum(Options options) : options_(std::move(options)) {}
 
-    void consider();
+    void start_if_needed();
     [[nodiscard]] bool running() const;
 
   private:
@@ -83,7 +83,7 @@ class Vacuum {
     /// Runs `work` on the writer's lane and waits for it; cancelled where `data` is not served.
     Status between_batches(const ShardData& data, const std::function<Status()>& work);
     /// `catch_up`: so that little is left to the writers' lane.
-    Status switch_over(ShardData& data, Rebuilding& next, const std::function<Status()>& catch_up);
+    Status switch_over(ShardData& data, SegmentRebuild& next, const std::function<Status()>& catch_up);
     void remove_old(const std::weak_ptr<ShardData>& data, std::uint32_t number,
                     const std::weak_ptr<engine::Segment>& old);
 

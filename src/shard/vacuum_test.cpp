@@ -104,7 +104,7 @@ class Meddler {
             after = content_of(shard);
             done = true;
         } else {
-            copies += name == "shard.vacuum.copy" ? 1 : 0;
+            replicas += name == "shard.vacuum.copy" ? 1 : 0;
             change(shard);
         }
         return false;
@@ -112,7 +112,7 @@ class Meddler {
 
     Content before;
     Content after;
-    int copies = 0;
+    int replicas = 0;
     std::uint64_t changed = 0;
     std::atomic<bool> begun{false};
     std::atomic<bool> done{false};
@@ -135,16 +135,16 @@ class Meddler {
 TEST(VacuumTest, KeepsWhatIsWrittenMeanwhile) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
-    const auto folder = ::testing::TempDir() + "/vacuum_test";
-    ASSERT_TRUE(Shard::destroy(folder).ok());
-    ShardHome home;
+    const auto directory = ::testing::TempDir() + "/vacuum_test";
+    ASSERT_TRUE(Shard::destroy(directory).ok());
+    ShardTestEnv home;
     Meddler meddler(seed);
     std::atomic<Shard*> open_shard{nullptr};
     install_fault_handler([&](std::string_view name) {
         auto* shard = open_shard.load();
         return shard != nullptr && meddler.at(*shard, name);
     });
-    auto options = home.options(folder);
+    auto options = home.options(directory);
     options.config.optimizers.vacuum_min_vector_number = 100;
     options.checkpoint_log_bytes = 256 << 10;
     {
@@ -170,14 +170,14 @@ TEST(VacuumTest, KeepsWhatIsWrittenMeanwhile) {
     }
     install_fault_handler({});
     ASSERT_TRUE(meddler.done);
-    EXPECT_GE(meddler.copies, 2);
+    EXPECT_GE(meddler.replicas, 2);
     EXPECT_GT(meddler.changed, 50U);
     EXPECT_GT(meddler.before.size(), 50U);
     expect_same(meddler.after, meddler.before);
     auto shard = Shard::open(options).value();
     EXPECT_EQ(shard->info().failure, "");
     shard.reset();
-    ASSERT_TRUE(Shard::destroy(folder).ok());
+    ASSERT_TRUE(Shard::destroy(directory).ok());
 }
 
 }  // namespace

@@ -5,28 +5,28 @@
 
 namespace qdrantd::shard {
 
-Waiter::~Waiter() { answer(Error{ErrorCode::kUnavailable, "the shard stopped"}); }
+UpdateWaiter::~UpdateWaiter() { answer(Error{ErrorCode::kUnavailable, "the shard stopped"}); }
 
-void Waiter::start_timer(Deadline deadline) {
+void UpdateWaiter::start_timer(Deadline deadline) {
     if (!wait_) return;
     start_timer(deadline, model::UpdateResult{std::nullopt, model::UpdateStatus::kWaitTimeout});
 }
 
-void Waiter::start_timer(Deadline deadline, Result<model::UpdateResult> late) {
+void UpdateWaiter::start_timer(Deadline deadline, Result<model::UpdateResult> late) {
     if (deadline.is_never()) return;
     {
         const std::lock_guard lock(mutex_);
-        late_ = std::move(late);
+        timeout_response_ = std::move(late);
     }
-    std::weak_ptr<Waiter> self = weak_from_this();
+    std::weak_ptr<UpdateWaiter> self = weak_from_this();
     const auto ticket = Timer::instance().at(deadline.when(), [self = std::move(self)] {
-        if (const auto waiter = self.lock()) waiter->answer_late();
+        if (const auto waiter = self.lock()) waiter->respond_timed_out();
     });
     const std::lock_guard lock(mutex_);
     ticket_ = ticket;
 }
 
-void Waiter::answer(Result<model::UpdateResult> result) {
+void UpdateWaiter::answer(Result<model::UpdateResult> result) {
     Reply<model::UpdateResult> reply;
     Timer::Ticket ticket;
     {
@@ -40,23 +40,23 @@ void Waiter::answer(Result<model::UpdateResult> result) {
     reply(std::move(result));
 }
 
-void Waiter::note_applied(OpSeq seq) {
+void UpdateWaiter::note_applied(OpSeq seq) {
     const std::lock_guard lock(mutex_);
-    late_ = model::UpdateResult{seq.value, model::UpdateStatus::kWaitTimeout};
+    timeout_response_ = model::UpdateResult{seq.value, model::UpdateStatus::kWaitTimeout};
 }
 
-void Waiter::answer_late() {
+void UpdateWaiter::respond_timed_out() {
     std::optional<Result<model::UpdateResult>> late;
     {
         const std::lock_guard lock(mutex_);
-        late = late_;
+        late = timeout_response_;
     }
     if (late) answer(*std::move(late));
 }
 
-void Waiter::answer_done(OpSeq seq, std::optional<Error> mistake) {
-    if (mistake && wait_) return answer(std::move(*mistake));
-    if (wait_ && shown_ != nullptr && shown_->keep(shared_from_this(), seq)) return;
+void UpdateWaiter::answer_done(OpSeq seq, std::optional<Error> client_error) {
+    if (client_error && wait_) return answer(std::move(*client_error));
+    if (wait_ && visibility_waiters_ != nullptr && visibility_waiters_->keep(shared_from_this(), seq)) return;
     answer(model::UpdateResult{
         seq.value, wait_ ? model::UpdateStatus::kCompleted : model::UpdateStatus::kAcknowledged});
 }

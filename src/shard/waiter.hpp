@@ -16,17 +16,17 @@
 
 namespace qdrantd::shard {
 
-class ShownAnswers;
+class VisibilityWaiters;
 
-class Waiter : public std::enable_shared_from_this<Waiter> {
+class UpdateWaiter : public std::enable_shared_from_this<UpdateWaiter> {
   public:
     /// `shown`: keeps the answer of who waits until readers see what was done; null: nobody does.
-    Waiter(bool wait, Reply<model::UpdateResult> reply, std::shared_ptr<ShownAnswers> shown = {})
-        : wait_(wait), shown_(std::move(shown)), reply_(std::move(reply)) {}
-    Waiter(const Waiter&) = delete;
-    Waiter& operator=(const Waiter&) = delete;
+    UpdateWaiter(bool wait, Reply<model::UpdateResult> reply, std::shared_ptr<VisibilityWaiters> shown = {})
+        : wait_(wait), visibility_waiters_(std::move(shown)), reply_(std::move(reply)) {}
+    UpdateWaiter(const UpdateWaiter&) = delete;
+    UpdateWaiter& operator=(const UpdateWaiter&) = delete;
     /// Answers kUnavailable when nobody did.
-    ~Waiter();
+    ~UpdateWaiter();
 
     [[nodiscard]] bool waits() const { return wait_; }
     /// From `deadline` on, the answer is kWaitTimeout, where it waits.
@@ -36,17 +36,17 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     /// The first answer counts.
     void answer(Result<model::UpdateResult> result);
     /// It is done, as the operation `seq`. A mistake of the request is told to who waits.
-    void answer_done(OpSeq seq, std::optional<Error> mistake);
+    void answer_done(OpSeq seq, std::optional<Error> client_error);
     /// It is done, and not shown: from the deadline on, that is the answer.
     void note_applied(OpSeq seq);
     /// As at the deadline.
-    void answer_late();
+    void respond_timed_out();
 
   private:
     const bool wait_;
-    const std::shared_ptr<ShownAnswers> shown_;
+    const std::shared_ptr<VisibilityWaiters> visibility_waiters_;
     std::mutex mutex_;
-    std::optional<Result<model::UpdateResult>> late_;
+    std::optional<Result<model::UpdateResult>> timeout_response_;
     Reply<model::UpdateResult> reply_;
     Timer::Ticket ticket_{};
 };

@@ -9,8 +9,8 @@ namespace {
 using Kind = WriteFailure::Kind;
 
 TEST(WriteFailure, SurvivesAsAnErrorWithAnyLabel) {
-    for (const auto kind : {Kind::kRefused, Kind::kUnknown, Kind::kNoMajority, Kind::kCannotLog,
-                            Kind::kCrowded, Kind::kOverQuota}) {
+    for (const auto kind : {Kind::kRejected, Kind::kUnknown, Kind::kNoMajority, Kind::kCannotLog,
+                            Kind::kBackpressure, Kind::kOverQuota}) {
         const WriteFailure failure{kind, PeerId(UINT64_MAX), "since: it is so"};
         auto error = failure.to_error();
         EXPECT_EQ(error.code, kind == Kind::kCannotLog   ? ErrorCode::kIo
@@ -27,7 +27,7 @@ TEST(WriteFailure, OtherErrorsAreFinal) {
     EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, "write refused, primary=1: x"}));
     EXPECT_FALSE(
         WriteFailure::of(make_error(ErrorCode::kInternal, ErrorReason::kWriteRejected, "")));
-    EXPECT_FALSE(WriteFailure::of(make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent, "")));
+    EXPECT_FALSE(WriteFailure::of(make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText, "")));
 }
 
 }  // namespace

@@ -9,10 +9,10 @@ namespace qdrantd::shard {
 
 Result<std::uint64_t> WritePause::begin(Duration most) {
     const std::lock_guard lock(mutex_);
-    if (lasts_.load())
+    if (active_.load())
         return Error{ErrorCode::kUnavailable, "writes are held for another backup just now", 1};
     const auto pause = ++number_;
-    lasts_.store(true);
+    active_.store(true);
     Timer::instance().after(most, [held = weak_from_this(), pause] {
         if (const auto self = held.lock()) self->end(pause);
     });
@@ -21,8 +21,8 @@ Result<std::uint64_t> WritePause::begin(Duration most) {
 
 bool WritePause::end(std::uint64_t pause) {
     Lock lock(mutex_);
-    if (!lasts_.load() || pause != number_) return false;
-    lasts_.store(false);
+    if (!active_.load() || pause != number_) return false;
+    active_.store(false);
     while (!waiting_.empty()) {
         auto [shard, write] = std::move(waiting_.front());
         waiting_.pop_front();
@@ -34,7 +34,7 @@ bool WritePause::end(std::uint64_t pause) {
 void WritePause::pass(const void* shard, Task write) {
     {
         const std::lock_guard lock(mutex_);
-        if (lasts_.load()) {
+        if (active_.load()) {
             waiting_.emplace_back(shard, std::move(write));
             return;
         }

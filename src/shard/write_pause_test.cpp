@@ -19,7 +19,7 @@ TEST(WritePauseTest, HoldsWritesUntilItsEnd) {
     EXPECT_EQ(written, 1);
     const auto begun = pause->begin(kLong);
     ASSERT_TRUE(begun.ok());
-    EXPECT_TRUE(pause->lasts());
+    EXPECT_TRUE(pause->is_active());
     write();
     write();
     EXPECT_EQ(written, 1);
@@ -38,7 +38,7 @@ TEST(WritePauseTest, OneAtATime) {
     EXPECT_TRUE(pause->end(*first));
     EXPECT_TRUE(pause->begin(kLong).ok());
     EXPECT_FALSE(pause->end(*first)) << "an old number ends nothing";
-    EXPECT_TRUE(pause->lasts());
+    EXPECT_TRUE(pause->is_active());
 }
 
 TEST(WritePauseTest, EndsByItself) {

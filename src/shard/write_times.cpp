@@ -60,7 +60,7 @@ std::string WriteTimes::encode(const Row& row) {
     std::string body;
     ByteWriter writer(body);
     writer.u64(row.known.value);
-    writer.u64(row.turned.value);
+    writer.u64(row.rotated_at.value);
     writer.u8(row.removed);
     return seal_row(body);
 }
@@ -104,7 +104,7 @@ Result<std::unique_ptr<WriteTimes>> WriteTimes::open(store::KvStore& store,
     ByteReader reader(body);
     auto& row = times->row_;
     row.known = OpSeq(reader.u64());
-    row.turned = OpSeq(reader.u64());
+    row.rotated_at = OpSeq(reader.u64());
     row.removed = reader.u8();
     if (!reader.ok() || !reader.at_end() || row.removed > 1) return damaged_times(kTimesKey);
     return times;
@@ -156,7 +156,7 @@ void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime 
         batch.put(kMetaFamily, removed_key(set, id), value);
 }
 
-Status WriteTimes::keep_before(OpSeq seq) {
+Status WriteTimes::preserve_before(OpSeq seq) {
     auto first = std::max(behind(row().known), log_.first());
     if (log_.latest() == WriteTime()) return {};
     store::WriteBatch batch;
@@ -166,7 +166,7 @@ Status WriteTimes::keep_before(OpSeq seq) {
         QD_ASSIGN(block.times, log_.times(first, OpSeq(seq.value - 1)));
         first = OpSeq(first.value + block.times.size());
         batch.put(kMetaFamily, block_key(OpSeq(first.value - 1)), encode(block, false));
-        if (first.value > kExactMax) QD_TRY(thin(OpSeq(first.value - kExactMax), batch));
+        if (first.value > kExactMax) QD_TRY(downsample(OpSeq(first.value - kExactMax), batch));
     }
     if (batch.count() == 0) return {};
     // The cutting is synced, and comes later.
@@ -174,7 +174,7 @@ Status WriteTimes::keep_before(OpSeq seq) {
 }
 
 /// The block that `seq` is in, if there is one.
-Status WriteTimes::thin(OpSeq seq, store::WriteBatch& batch) const {
+Status WriteTimes::downsample(OpSeq seq, store::WriteBatch& batch) const {
     const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
     if (!rows->valid()) return rows->status();
     QD_ASSIGN(const auto block, decode_block(rows->value()));
@@ -196,9 +196,9 @@ Status WriteTimes::change(const Row& row, store::WriteBatch& batch) {
     return {};
 }
 
-Status WriteTimes::turn(OpSeq applied) {
+Status WriteTimes::rotate(OpSeq applied) {
     const auto before = row();
-    const Row now{before.turned, applied, other(before.removed)};
+    const Row now{before.rotated_at, applied, other(before.removed)};
     store::WriteBatch batch;
     const auto first = removed_prefix(now.removed);
     const auto last = removed_prefix(static_cast<std::uint8_t>(now.removed + 1));

@@ -4,8 +4,8 @@
 // that wrote it, and that one's time is in the log, or here once its record was cut. Removed points
 // have rows of their own. What every copy of the shard is known to have is forgotten: no branch can
 // come that does not know it, so it counts as older than all that is merged. How to use:
-// note_removed() in the batch that applies a removal; keep_before() before the log is cut; turn()
-// now and then while every copy is in the set. Thread safety: keep_before() from any thread, the
+// note_removed() in the batch that applies a removal; preserve_before() before the log is cut; rotate()
+// now and then while every copy is in the set. Thread safety: preserve_before() from any thread, the
 // rest by the shard's writer. Ownership: borrows store and log. Errors: those of the store,
 // kChecksum for damaged rows. Format: docs/formats/shard-store.md.
 #pragma once
@@ -33,19 +33,19 @@ class WriteTimes {
     void note_removed(const std::vector<model::PointId>& ids, WriteTime time,
                       store::WriteBatch& batch) const;
     /// Takes over the times of records that are about to be cut in front of `seq`.
-    Status keep_before(OpSeq seq);
+    Status preserve_before(OpSeq seq);
     /// Everything that was applied at the last call is known to be in every copy, and forgotten;
     /// `applied` is what will be by the next one.
-    Status turn(OpSeq applied);
+    Status rotate(OpSeq applied);
     /// Everything that is applied is: whatever a copy took alone before now is given up.
     Status forget(OpSeq applied);
-    /// turn() would change nothing.
+    /// rotate() would change nothing.
     [[nodiscard]] bool settled(OpSeq applied) const;
 
   private:
     struct Row {
         OpSeq known;               // by all copies
-        OpSeq turned;              // applied at the last turn
+        OpSeq rotated_at;              // applied at the last turn
         std::uint8_t removed = 0;  // which of two sets of rows takes removals now
     };
     /// Of operations in a row.
@@ -60,7 +60,7 @@ class WriteTimes {
     WriteTimes(store::KvStore& store, const OperationLog& log) : store_(store), log_(log) {}
     [[nodiscard]] Row row() const;
     Status change(const Row& row, store::WriteBatch& batch);
-    Status thin(OpSeq seq, store::WriteBatch& batch) const;
+    Status downsample(OpSeq seq, store::WriteBatch& batch) const;
     [[nodiscard]] static std::string encode(const Row& row);
     [[nodiscard]] static std::string encode(const Block& block, bool coarse);
     [[nodiscard]] static Result<Block> decode_block(std::string_view bytes);

@@ -38,7 +38,7 @@ struct WriteTimesTest : testing::Test {
         ASSERT_TRUE(store.write(batch, store::Sync::kNoSync).ok());
     }
     void cut_before(std::uint64_t seq) {
-        ASSERT_TRUE(times->keep_before(OpSeq(seq)).ok());
+        ASSERT_TRUE(times->preserve_before(OpSeq(seq)).ok());
         ASSERT_TRUE(log->cut_before(OpSeq(seq)).ok());
     }
     std::uint64_t of(std::uint64_t seq) { return times->of(OpSeq(seq)).value().value; }
@@ -70,20 +70,20 @@ TEST_F(WriteTimesTest, WhatEveryCopyHasIsForgottenATurnLater) {
     append(kStart + 1);
     remove(7, kStart + 1);
     EXPECT_FALSE(times->settled(OpSeq(2)));
-    ASSERT_TRUE(times->turn(OpSeq(2)).ok());
+    ASSERT_TRUE(times->rotate(OpSeq(2)).ok());
     EXPECT_EQ(of(2), kStart + 1);
     EXPECT_EQ(of_removal(7), kStart + 1);
     append(kStart + 2);
     remove(8, kStart + 2);
     remove(7, kStart + 2);
     EXPECT_EQ(of_removal(7), kStart + 2);
-    ASSERT_TRUE(times->turn(OpSeq(3)).ok());
+    ASSERT_TRUE(times->rotate(OpSeq(3)).ok());
     open(3);
     EXPECT_EQ(of(2), 0U);
     EXPECT_EQ(of(3), kStart + 2);
     EXPECT_EQ(of_removal(7), kStart + 2);
     EXPECT_EQ(of_removal(8), kStart + 2);
-    ASSERT_TRUE(times->turn(OpSeq(3)).ok());
+    ASSERT_TRUE(times->rotate(OpSeq(3)).ok());
     EXPECT_TRUE(times->settled(OpSeq(3)));
     EXPECT_EQ(of(3), 0U);
     EXPECT_EQ(of_removal(8), 0U);
@@ -125,7 +125,7 @@ TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
                       WriteTime(kStart));
     line("record", record);
     ReplicaRow replica;
-    replica.hard = {Epoch(258), false, replication::BranchMark{OpSeq(77), 3}};
+    replica.hard = {Epoch(258), false, replication::DivergenceMarker{OpSeq(77), 3}};
     line("replica", encode_replica_row(replica));
     EXPECT_EQ(decode_replica_row(encode_replica_row(replica)).value(), replica);
     const LogSummary summary{kShardIdentity, OpSeq(9), {}, WriteTime(kStart)};
@@ -135,7 +135,7 @@ TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
         append(time);
     ASSERT_TRUE(times->forget(OpSeq(0)).ok());
     remove(7, kStart + 2);
-    ASSERT_TRUE(times->keep_before(OpSeq(4)).ok());
+    ASSERT_TRUE(times->preserve_before(OpSeq(4)).ok());
     const auto rows = store.iterate(engine::kMetaFamily, "gone/", "timf");
     for (; rows->valid(); rows->next()) {
         const auto name = rows->key().substr(0, 5);

@@ -17,43 +17,43 @@
 
 namespace qdrantd::shard {
 
-class Writer final : public ShardWriter {
+class StandaloneWriter final : public ShardWriter {
   public:
-    Writer(Durability durability, SpaceGuard space, WriterHooks hooks, WriterLimits limits);
+    StandaloneWriter(Durability durability, SpaceGuard space, WriterHooks hooks, WriterLimits limits);
 
-    void install(std::shared_ptr<ShardData> data, Error refusal) override;
+    void install(std::shared_ptr<ShardData> data, Error rejection) override;
     void set_params(const model::CollectionParams& params) override;
     void commit(std::vector<PendingUpdate> group) override;
 
   private:
-    struct Answer {
-        std::shared_ptr<Waiter> waiter;
+    struct PendingResponse {
+        std::shared_ptr<UpdateWaiter> waiter;
         std::optional<OpSeq> seq;
-        std::optional<Error> mistake;
-        ByteBudget::Hold held;  // until it is applied or dropped
+        std::optional<Error> client_error;
+        ByteBudget::Reservation held;  // until it is applied or dropped
     };
     /// A batch in the making, and who waits for it.
-    struct Open {
+    struct OpenBatch {
         std::shared_ptr<ShardData> data;
         std::shared_ptr<engine::Segment> segment;
         model::CollectionParams params;
         store::WriteBatch batch;
         LogPosition last;
-        std::vector<Answer> answers;
+        std::vector<PendingResponse> answers;
         bool failed = false;
     };
 
-    void take(Open& open, PendingUpdate update);
-    Status apply(Open& open, PendingUpdate update);
-    Status stage_all(Open& open, Resolution& resolution, std::size_t& effects);
-    Status stage(Open& open, const engine::Effect& effect);
+    void take(OpenBatch& open, PendingUpdate update);
+    Status apply(OpenBatch& open, PendingUpdate update);
+    Status stage_all(OpenBatch& open, Resolution& resolution, std::size_t& mutations);
+    Status stage(OpenBatch& open, const engine::Mutation& mutation);
     /// Takes back what is staged; who waits for it is still to be told.
-    static void discard(Open& open);
+    static void discard(OpenBatch& open);
     /// Writes, shows and answers what is staged; on an error it was discarded and the waiters told.
-    Status flush(Open& open);
-    Status flush(Open& open, std::vector<Answer>& answers);
-    Status write(Open& open);
-    void refuse(Open& open, const Error& error);
+    Status flush(OpenBatch& open);
+    Status flush(OpenBatch& open, std::vector<PendingResponse>& answers);
+    Status write(OpenBatch& open);
+    void reject(OpenBatch& open, const Error& error);
 
     const Durability durability_;
     const WriterHooks hooks_;
@@ -62,13 +62,13 @@ class Writer final : public ShardWriter {
 
     std::mutex mutex_;
     std::shared_ptr<ShardData> data_;
-    Error refusal_;
+    Error rejection_;
     model::CollectionParams params_;
 
     // The lane's own.
     SpaceGuard space_;
     std::uint64_t operations_ = 0;
-    std::string effect_bytes_;
+    std::string mutation_bytes_;
 };
 
 }  // namespace qdrantd::shard

@@ -70,8 +70,8 @@ Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t w
 
 class TarWriter final : public ArchiveWriter {
   public:
-    TarWriter(std::string path, int file, KeepGoing keep_going)
-        : path_(std::move(path)), file_(file), keep_going_(std::move(keep_going)) {}
+    TarWriter(std::string path, int file, CancellationCheck check_cancelled)
+        : path_(std::move(path)), file_(file), keep_going_(std::move(check_cancelled)) {}
 
     ~TarWriter() override {
         if (tar_ != nullptr) ::archive_write_free(tar_);
@@ -168,7 +168,7 @@ class TarWriter final : public ArchiveWriter {
 
     const std::string path_;
     const OwnedFile file_;
-    const KeepGoing keep_going_;
+    const CancellationCheck keep_going_;
     archive* tar_ = nullptr;
     Sha256 sha256_;
     std::uint64_t bytes_ = 0;
@@ -191,12 +191,12 @@ std::optional<std::string> safe_name(const char* name) {
 
 class Extraction {
   public:
-    Extraction(std::string folder, std::uint64_t bytes_max, const ExtractLimits& limits,
-               const KeepGoing& keep_going)
-        : folder_(std::move(folder)),
+    Extraction(std::string directory, std::uint64_t bytes_max, const ExtractLimits& limits,
+               const CancellationCheck& check_cancelled)
+        : directory_(std::move(directory)),
           bytes_left_(bytes_max),
           entries_left_(limits.entries_max),
-          keep_going_(keep_going),
+          keep_going_(check_cancelled),
           buffer_(kPartBytes) {}
 
     Status run(const std::string& path) {
@@ -207,8 +207,8 @@ class Extraction {
             ::archive_read_open_filename(tar.get(), path.c_str(), kBlockBytes) != ARCHIVE_OK) {
             return bad_archive("it is no tar file");
         }
-        QD_TRY(make_folder(folder_));
-        folders_.insert(folder_);
+        QD_TRY(create_directories_durably(directory_));
+        directories_.insert(directory_);
         for (;;) {
             archive_entry* entry = nullptr;
             const auto status = ::archive_read_next_header(tar.get(), &entry);
@@ -222,8 +222,8 @@ class Extraction {
             if (keep_going_) QD_TRY(keep_going_());
             QD_TRY(take(tar.get(), entry));
         }
-        for (const auto& folder : folders_)
-            QD_TRY(sync_folder(folder));
+        for (const auto& directory : directories_)
+            QD_TRY(sync_directory(directory));
         return {};
     }
 
@@ -235,7 +235,7 @@ class Extraction {
             ::archive_entry_symlink(entry) != nullptr) {
             return bad_archive("it has links");
         }
-        const auto target = folder_ + "/" + *name;
+        const auto target = directory_ + "/" + *name;
         const auto type = ::archive_entry_filetype(entry);
         if (type == AE_IFDIR) return remember_folder(target);
         if (type != AE_IFREG) return bad_archive("it has entries that are no files");
@@ -243,9 +243,9 @@ class Extraction {
         return write_file(tar, target);
     }
 
-    Status remember_folder(const std::string& folder) {
-        if (!folders_.insert(folder).second) return {};
-        return make_folder(folder);
+    Status remember_folder(const std::string& directory) {
+        if (!directories_.insert(directory).second) return {};
+        return create_directories_durably(directory);
     }
 
     Status write_file(archive* tar, const std::string& target) {
@@ -270,33 +270,33 @@ class Extraction {
         return sync_file(file.get(), target);
     }
 
-    const std::string folder_;
+    const std::string directory_;
     std::uint64_t bytes_left_;
     std::uint64_t entries_left_;
-    const KeepGoing& keep_going_;
+    const CancellationCheck& keep_going_;
     std::vector<char> buffer_;
-    std::set<std::string> folders_;
+    std::set<std::string> directories_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::create(const std::string& path,
-                                                             KeepGoing keep_going) {
+                                                             CancellationCheck check_cancelled) {
     QD_TRY(observe_before(FileStep::kWrite, path));
     const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (file < 0) return file_error(errno, "open", path);
-    auto writer = std::make_unique<TarWriter>(path, file, std::move(keep_going));
+    auto writer = std::make_unique<TarWriter>(path, file, std::move(check_cancelled));
     QD_TRY(writer->open());
     return std::unique_ptr<ArchiveWriter>(std::move(writer));
 }
 
-Status extract_archive(const std::string& path, const std::string& folder,
-                       const ExtractLimits& limits, const KeepGoing& keep_going) {
+Status extract_archive(const std::string& path, const std::string& directory,
+                       const ExtractLimits& limits, const CancellationCheck& check_cancelled) {
     struct stat found {};
     if (::stat(path.c_str(), &found) != 0) return file_error(errno, "open", path);
-    Extraction extraction(folder, static_cast<std::uint64_t>(found.st_size), limits, keep_going);
+    Extraction extraction(directory, static_cast<std::uint64_t>(found.st_size), limits, check_cancelled);
     auto done = extraction.run(path);
-    if (!done.ok()) ignore_result(remove_tree(folder), "why it failed says more");
+    if (!done.ok()) ignore_result(remove_tree(directory), "why it failed says more");
     return done;
 }
 
@@ -306,13 +306,13 @@ std::string sha256_of(std::string_view bytes) {
     return sum.finish();
 }
 
-Result<std::string> sha256_of_file(const std::string& path, const KeepGoing& keep_going) {
+Result<std::string> sha256_of_file(const std::string& path, const CancellationCheck& check_cancelled) {
     const OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (file.get() < 0) return file_error(errno, "open", path);
     Sha256 sum;
     std::vector<char> buffer(kPartBytes);
     for (;;) {
-        if (keep_going) QD_TRY(keep_going());
+        if (check_cancelled) QD_TRY(check_cancelled());
         QD_ASSIGN(const auto got, read_some(file.get(), buffer, buffer.size(), path));
         if (got == 0) return sum.finish();
         sum.add({buffer.data(), got});

@@ -173,7 +173,7 @@ TEST_F(ArchiveTest, EndsWhenItIsToldTo) {
     auto writer = ArchiveWriter::create(tar_);
     ASSERT_TRUE((*writer)->add_bytes("a", std::string(100'000, 'a')).ok());
     ASSERT_TRUE((*writer)->finish().ok());
-    const KeepGoing stop = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
+    const CancellationCheck stop = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
     EXPECT_EQ(extract_archive(tar_, out_, {}, stop).error().code, ErrorCode::kCancelled);
     EXPECT_EQ(sha256_of_file(tar_, stop).error().code, ErrorCode::kCancelled);
 }

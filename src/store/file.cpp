@@ -120,32 +120,32 @@ bool file_exists(const std::string& path) {
     return ::stat(path.c_str(), &unused) == 0;
 }
 
-Status make_folder(const std::string& path) {
+Status create_directories_durably(const std::string& path) {
     struct stat found {};
     if (::stat(path.c_str(), &found) == 0) {
         if (S_ISDIR(found.st_mode)) return {};
         return file_error(ENOTDIR, "make folder", path);
     }
     const auto parent = parent_of(path);
-    if (parent != path) QD_TRY(make_folder(parent));
+    if (parent != path) QD_TRY(create_directories_durably(parent));
     QD_TRY(observe_before(FileStep::kWrite, path));
     if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
         return file_error(errno, "make folder", path);
     }
     observe_after(FileStep::kWrite, path);
-    return sync_folder(parent);
+    return sync_directory(parent);
 }
 
 Status rename_durably(const std::string& from, const std::string& to) {
     QD_TRY(observe_before(FileStep::kRename, to));
     if (::rename(from.c_str(), to.c_str()) != 0) return file_error(errno, "rename to", to);
     observe_after(FileStep::kRename, to);
-    QD_TRY(sync_folder(parent_of(to)));
-    if (parent_of(from) != parent_of(to)) QD_TRY(sync_folder(parent_of(from)));
+    QD_TRY(sync_directory(parent_of(to)));
+    if (parent_of(from) != parent_of(to)) QD_TRY(sync_directory(parent_of(from)));
     return {};
 }
 
-Status move_name(const std::string& from, const std::string& to) {
+Status rename_no_replace(const std::string& from, const std::string& to) {
     QD_TRY(observe_before(FileStep::kRename, to));
     if (file_exists(to)) return file_error(EEXIST, "rename to", to);
     if (::rename(from.c_str(), to.c_str()) != 0) return file_error(errno, "rename to", to);
@@ -153,7 +153,7 @@ Status move_name(const std::string& from, const std::string& to) {
     return {};
 }
 
-Status exchange_names(const std::string& one, const std::string& other) {
+Status exchange_paths(const std::string& one, const std::string& other) {
     QD_TRY(observe_before(FileStep::kRename, other));
     if (::renameat2(AT_FDCWD, one.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE) != 0) {
         if (errno != EINVAL && errno != ENOSYS) return file_error(errno, "exchange with", other);
@@ -172,7 +172,7 @@ Status link_file(const std::string& from, const std::string& to) {
 }
 
 Status copy_file_durably(const std::string& from, const std::string& to,
-                         const std::function<Status()>& keep_going) {
+                         const std::function<Status()>& check_cancelled) {
     auto copied = [&]() -> Status {
         const Descriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
         if (source.get() < 0) return file_error(errno, "open", from);
@@ -181,7 +181,7 @@ Status copy_file_durably(const std::string& from, const std::string& to,
         if (target.get() < 0) return file_error(errno, "open", to);
         std::string block(kCopiedBlockBytes, '\0');
         while (true) {
-            if (keep_going) QD_TRY(keep_going());
+            if (check_cancelled) QD_TRY(check_cancelled());
             const auto size = ::read(source.get(), block.data(), block.size());
             if (size < 0 && errno == EINTR) continue;
             if (size < 0) return file_error(errno, "read", from);
@@ -190,7 +190,7 @@ Status copy_file_durably(const std::string& from, const std::string& to,
         }
         observe_after(FileStep::kWrite, to);
         QD_TRY(sync_file(target.get(), to));
-        return sync_folder(parent_of(to));
+        return sync_directory(parent_of(to));
     }();
     if (!copied.ok()) ignore_result(remove_file(to), "why it failed says more");
     return copied;
@@ -219,16 +219,16 @@ Status sync_file(int descriptor, const std::string& path) {
     return {};
 }
 
-Status sync_folder(const std::string& path) {
-    QD_TRY(observe_before(FileStep::kSyncFolder, path));
-    const Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (folder.get() < 0) return file_error(errno, "open folder", path);
-    if (::fsync(folder.get()) != 0) return file_error(errno, "sync folder", path);
-    observe_after(FileStep::kSyncFolder, path);
+Status sync_directory(const std::string& path) {
+    QD_TRY(observe_before(FileStep::kSyncDirectory, path));
+    const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (directory.get() < 0) return file_error(errno, "open folder", path);
+    if (::fsync(directory.get()) != 0) return file_error(errno, "sync folder", path);
+    observe_after(FileStep::kSyncDirectory, path);
     return {};
 }
 
-std::uint64_t folder_bytes(const std::string& path) {
+std::uint64_t directory_bytes(const std::string& path) {
     std::uint64_t total = 0;
     std::error_code error;
     std::filesystem::recursive_directory_iterator entries(path, error);

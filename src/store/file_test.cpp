@@ -12,18 +12,18 @@ namespace {
 class FileTest : public ::testing::Test {
   protected:
     void SetUp() override {
-        folder_ = ::testing::TempDir() + "/file_test_" +
+        directory_ = ::testing::TempDir() + "/file_test_" +
                   ::testing::UnitTest::GetInstance()->current_test_info()->name();
-        ASSERT_TRUE(remove_tree(folder_).ok());
-        ASSERT_TRUE(make_folder(folder_).ok());
+        ASSERT_TRUE(remove_tree(directory_).ok());
+        ASSERT_TRUE(create_directories_durably(directory_).ok());
     }
     void TearDown() override {
         install_file_observer(nullptr);
-        ASSERT_TRUE(remove_tree(folder_).ok());
+        ASSERT_TRUE(remove_tree(directory_).ok());
     }
-    [[nodiscard]] std::string path(const std::string& name) const { return folder_ + "/" + name; }
+    [[nodiscard]] std::string path(const std::string& name) const { return directory_ + "/" + name; }
 
-    std::string folder_;
+    std::string directory_;
 };
 
 /// Fails the n-th step.
@@ -56,19 +56,19 @@ TEST_F(FileTest, MissingFileIsNotFound) {
 }
 
 TEST_F(FileTest, MakesAndRemovesTrees) {
-    ASSERT_TRUE(make_folder(path("x/y/z")).ok());
+    ASSERT_TRUE(create_directories_durably(path("x/y/z")).ok());
     ASSERT_TRUE(write_file_durably(path("x/y/z/f"), "12345").ok());
-    EXPECT_EQ(folder_bytes(folder_), 5U);
+    EXPECT_EQ(directory_bytes(directory_), 5U);
     ASSERT_TRUE(remove_tree(path("x")).ok());
     EXPECT_FALSE(file_exists(path("x")));
     EXPECT_TRUE(remove_tree(path("x")).ok());
     EXPECT_TRUE(remove_file(path("x")).ok());
-    EXPECT_EQ(folder_bytes(path("x")), 0U);
+    EXPECT_EQ(directory_bytes(path("x")), 0U);
 }
 
 TEST_F(FileTest, AFileInTheWayIsAnError) {
     ASSERT_TRUE(write_file_durably(path("f"), "").ok());
-    EXPECT_FALSE(make_folder(path("f/g")).ok());
+    EXPECT_FALSE(create_directories_durably(path("f/g")).ok());
     EXPECT_FALSE(write_file_durably(path("f/g"), "").ok());
 }
 
@@ -77,7 +77,7 @@ TEST_F(FileTest, SyncsFileBeforeRenameAndFolderAfter) {
     install_file_observer(&observer);
     ASSERT_TRUE(write_file_durably(path("a"), "b").ok());
     const std::vector<FileStep> wanted{FileStep::kWrite, FileStep::kSyncFile, FileStep::kRename,
-                                       FileStep::kSyncFolder};
+                                       FileStep::kSyncDirectory};
     EXPECT_EQ(observer.done_, wanted);
 }
 
@@ -126,14 +126,14 @@ TEST_F(FileTest, CopiesWholeOrNotAtAll) {
 TEST_F(FileTest, MovesOnlyToFreeNamesAndExchangesTaken) {
     ASSERT_TRUE(write_file_durably(path("a"), "a").ok());
     ASSERT_TRUE(write_file_durably(path("b"), "b").ok());
-    EXPECT_FALSE(move_name(path("a"), path("b")).ok());
-    ASSERT_TRUE(exchange_names(path("a"), path("b")).ok());
+    EXPECT_FALSE(rename_no_replace(path("a"), path("b")).ok());
+    ASSERT_TRUE(exchange_paths(path("a"), path("b")).ok());
     EXPECT_EQ(read_file(path("a")).value(), "b");
     EXPECT_EQ(read_file(path("b")).value(), "a");
-    ASSERT_TRUE(move_name(path("a"), path("c")).ok());
+    ASSERT_TRUE(rename_no_replace(path("a"), path("c")).ok());
     EXPECT_EQ(read_file(path("c")).value(), "b");
     EXPECT_FALSE(file_exists(path("a")));
-    EXPECT_FALSE(exchange_names(path("a"), path("b")).ok());
+    EXPECT_FALSE(exchange_paths(path("a"), path("b")).ok());
 }
 
 }  // namespace

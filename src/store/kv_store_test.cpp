@@ -16,8 +16,8 @@
 namespace qdrantd::store {
 namespace {
 
-const std::vector<FamilySpec> kFamilies{
-    {"log", FamilyKind::kLog}, {"payload", FamilyKind::kPayload}, {"meta", FamilyKind::kSmall}};
+const std::vector<ColumnFamilySpec> kFamilies{
+    {"log", ColumnFamilyKind::kLog}, {"payload", ColumnFamilyKind::kPayload}, {"meta", ColumnFamilyKind::kSmall}};
 
 std::string test_folder() {
     std::string name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
@@ -185,7 +185,7 @@ TEST_F(RocksdbStoreTest, MissingStoreIsRefusedWhereItMustExist) {
 TEST_F(RocksdbStoreTest, OtherFamiliesAreRefused) {
     fill("v");
     const auto other = open_rocksdb(
-        test_folder(), {{"log", FamilyKind::kLog}, {"other", FamilyKind::kPayload}}, shared_);
+        test_folder(), {{"log", ColumnFamilyKind::kLog}, {"other", ColumnFamilyKind::kPayload}}, shared_);
     ASSERT_FALSE(other.ok());
     EXPECT_EQ(other.error().code, ErrorCode::kFormat);
 }
@@ -288,7 +288,7 @@ TEST_F(RocksdbStoreTest, TidyingLeavesNothingOfWhatWasReclaimed) {
     ASSERT_TRUE((*store)->write(batch, Sync::kSync).ok());
     ASSERT_TRUE((*store)->reclaim(1, "a", "b").ok());
     std::atomic<bool> stopping{false};
-    ASSERT_TRUE((*store)->tidy(stopping).ok());
+    ASSERT_TRUE((*store)->compact_reclaimed(stopping).ok());
     EXPECT_LT((*store)->disk_bytes(), 1UL << 20);
     EXPECT_EQ((*store)->get(1, "b").value(), "stays");
 }

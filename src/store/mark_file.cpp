@@ -19,11 +19,11 @@ constexpr std::size_t kHalfBytes = 4096;
 
 struct Half {
     std::uint32_t version = 0;
-    MarkFile::Numbers numbers{};
+    WatermarkFile::Values numbers{};
     bool whole = false;
 };
 
-std::string encode_half(const MarkFile::Layout& layout, const MarkFile::Numbers& numbers) {
+std::string encode_half(const WatermarkFile::Layout& layout, const WatermarkFile::Values& numbers) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u32(layout.version);
@@ -33,7 +33,7 @@ std::string encode_half(const MarkFile::Layout& layout, const MarkFile::Numbers&
     return bytes;
 }
 
-Half decode_half(std::string_view bytes, const MarkFile::Layout& layout) {
+Half decode_half(std::string_view bytes, const WatermarkFile::Layout& layout) {
     ByteReader in(bytes);
     Half half;
     half.version = in.u32();
@@ -46,21 +46,21 @@ Half decode_half(std::string_view bytes, const MarkFile::Layout& layout) {
 
 }  // namespace
 
-MarkFile::MarkFile(std::string path, const Layout& layout, int descriptor, const Numbers& numbers)
+WatermarkFile::WatermarkFile(std::string path, const Layout& layout, int descriptor, const Values& numbers)
     : path_(std::move(path)), layout_(layout), descriptor_(descriptor), numbers_(numbers) {}
 
-MarkFile::~MarkFile() { ::close(descriptor_); }
+WatermarkFile::~WatermarkFile() { ::close(descriptor_); }
 
-Result<std::unique_ptr<MarkFile>> MarkFile::create(const std::string& path, const Layout& layout,
-                                                   const Numbers& numbers) {
-    QD_ASSERT(layout.turn < layout.count && layout.count <= kNumbersMax);
+Result<std::unique_ptr<WatermarkFile>> WatermarkFile::create(const std::string& path, const Layout& layout,
+                                                   const Values& numbers) {
+    QD_ASSERT(layout.counter_index < layout.count && layout.count <= kValuesMax);
     auto half = encode_half(layout, numbers);
     half.resize(kHalfBytes);
     QD_TRY(write_file_durably(path, half + half));
     return open(path, layout);
 }
 
-Result<std::unique_ptr<MarkFile>> MarkFile::open(const std::string& path, const Layout& layout) {
+Result<std::unique_ptr<WatermarkFile>> WatermarkFile::open(const std::string& path, const Layout& layout) {
     QD_ASSIGN(const auto bytes, read_file(path));
     const std::string_view view(bytes);
     const auto first = decode_half(view.substr(0, kHalfBytes), layout);
@@ -70,7 +70,7 @@ Result<std::unique_ptr<MarkFile>> MarkFile::open(const std::string& path, const 
         return Error{ErrorCode::kChecksum, fmt::format("{}: damaged", path)};
     }
     const bool newer =
-        second.whole && (!first.whole || second.numbers[layout.turn] > first.numbers[layout.turn]);
+        second.whole && (!first.whole || second.numbers[layout.counter_index] > first.numbers[layout.counter_index]);
     const auto& half = newer ? second : first;
     if (half.version != layout.version) {
         return Error{ErrorCode::kFormat, fmt::format("{}: has version {}, this build reads {}",
@@ -78,16 +78,16 @@ Result<std::unique_ptr<MarkFile>> MarkFile::open(const std::string& path, const 
     }
     const int descriptor = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
     if (descriptor < 0) return file_error(errno, "open", path);
-    return std::unique_ptr<MarkFile>(new MarkFile(path, layout, descriptor, half.numbers));
+    return std::unique_ptr<WatermarkFile>(new WatermarkFile(path, layout, descriptor, half.numbers));
 }
 
-Status MarkFile::write(Numbers numbers) {
-    const auto turn = numbers_[layout_.turn] + 1;
-    numbers[layout_.turn] = turn;
+Status WatermarkFile::write(Values numbers) {
+    const auto counter_index = numbers_[layout_.counter_index] + 1;
+    numbers[layout_.counter_index] = counter_index;
     const auto half = encode_half(layout_, numbers);
     QD_TRY(observe_before(FileStep::kWrite, path_));
     const auto written =
-        ::pwrite(descriptor_, half.data(), half.size(), static_cast<off_t>(turn % 2 * kHalfBytes));
+        ::pwrite(descriptor_, half.data(), half.size(), static_cast<off_t>(counter_index % 2 * kHalfBytes));
     if (written != static_cast<ssize_t>(half.size())) {
         return file_error(written < 0 ? errno : EIO, "write", path_);
     }
@@ -95,6 +95,6 @@ Status MarkFile::write(Numbers numbers) {
     return {};
 }
 
-Status MarkFile::persist() { return sync_file(descriptor_, path_); }
+Status WatermarkFile::persist() { return sync_file(descriptor_, path_); }
 
 }  // namespace qdrantd::store

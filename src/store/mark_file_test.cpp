@@ -9,7 +9,7 @@
 namespace qdrantd::store {
 namespace {
 
-constexpr MarkFile::Layout kLayout{.version = 3, .count = 2, .turn = 0};
+constexpr WatermarkFile::Layout kLayout{.version = 3, .count = 2, .counter_index = 0};
 constexpr std::streamoff kHalfBytes = 4096;
 
 class MarkFileTest : public testing::Test {
@@ -17,11 +17,11 @@ class MarkFileTest : public testing::Test {
     void SetUp() override {
         auto name = testing::TempDir() + "mark_file_XXXXXX";
         ASSERT_NE(::mkdtemp(name.data()), nullptr);
-        folder_ = name;
+        directory_ = name;
     }
-    void TearDown() override { std::filesystem::remove_all(folder_); }
+    void TearDown() override { std::filesystem::remove_all(directory_); }
 
-    [[nodiscard]] std::string path() const { return folder_ + "/mark"; }
+    [[nodiscard]] std::string path() const { return directory_ + "/mark"; }
 
     /// Changes one byte of a half, as a torn write would.
     void tear(std::streamoff half) const {
@@ -31,16 +31,16 @@ class MarkFileTest : public testing::Test {
     }
 
     [[nodiscard]] std::uint64_t read() const {
-        auto mark = MarkFile::open(path(), kLayout);
+        auto mark = WatermarkFile::open(path(), kLayout);
         EXPECT_TRUE(mark.ok());
         return mark.ok() ? (*mark)->numbers()[1] : 0;
     }
 
-    std::string folder_;
+    std::string directory_;
 };
 
 TEST_F(MarkFileTest, KeepsTheNewestNumbers) {
-    auto mark = MarkFile::create(path(), kLayout, {0, 10});
+    auto mark = WatermarkFile::create(path(), kLayout, {0, 10});
     ASSERT_TRUE(mark.ok());
     EXPECT_EQ(read(), 10U);
     for (std::uint64_t i = 11; i < 14; ++i) {
@@ -51,26 +51,26 @@ TEST_F(MarkFileTest, KeepsTheNewestNumbers) {
 }
 
 TEST_F(MarkFileTest, TornWriteLeavesTheNumbersBefore) {
-    auto mark = MarkFile::create(path(), kLayout, {0, 10});
+    auto mark = WatermarkFile::create(path(), kLayout, {0, 10});
     ASSERT_TRUE(mark.ok());
     ASSERT_TRUE((*mark)->write({0, 11}).ok());  // the second half
     ASSERT_TRUE((*mark)->write({0, 12}).ok());  // the first
     tear(0);
     EXPECT_EQ(read(), 11U);
     tear(1);
-    const auto none = MarkFile::open(path(), kLayout);
+    const auto none = WatermarkFile::open(path(), kLayout);
     ASSERT_FALSE(none.ok());
     EXPECT_EQ(none.error().code, ErrorCode::kChecksum);
 }
 
 TEST_F(MarkFileTest, TellsUnknownVersionAndMissingFile) {
-    const auto missing = MarkFile::open(path(), kLayout);
+    const auto missing = WatermarkFile::open(path(), kLayout);
     ASSERT_FALSE(missing.ok());
     EXPECT_EQ(missing.error().code, ErrorCode::kNotFound);
-    ASSERT_TRUE(MarkFile::create(path(), kLayout, {0, 10}).ok());
+    ASSERT_TRUE(WatermarkFile::create(path(), kLayout, {0, 10}).ok());
     auto other = kLayout;
     other.version = 4;
-    const auto unknown = MarkFile::open(path(), other);
+    const auto unknown = WatermarkFile::open(path(), other);
     ASSERT_FALSE(unknown.ok());
     EXPECT_EQ(unknown.error().code, ErrorCode::kFormat);
 }

@@ -65,7 +65,7 @@ class Applier final : public rocksdb::WriteBatch::Handler {
 
 }  // namespace
 
-Result<std::optional<std::string>> MemoryStore::get(Family family, std::string_view key) const {
+Result<std::optional<std::string>> MemoryStore::get(ColumnFamily family, std::string_view key) const {
     const std::lock_guard lock(mutex_);
     const auto found = families_[family].find(key);
     if (found == families_[family].end()) return std::optional<std::string>();
@@ -73,7 +73,7 @@ Result<std::optional<std::string>> MemoryStore::get(Family family, std::string_v
 }
 
 Result<std::vector<std::optional<std::string>>> MemoryStore::get_many(
-    Family family, const std::vector<std::string>& keys) const {
+    ColumnFamily family, const std::vector<std::string>& keys) const {
     std::vector<std::optional<std::string>> out;
     out.reserve(keys.size());
     for (const auto& key : keys) {
@@ -99,14 +99,14 @@ Status MemoryStore::write(WriteBatch& batch, Sync sync) {
     return {};
 }
 
-Status MemoryStore::sync_log() {
+Status MemoryStore::sync_wal() {
     const std::lock_guard lock(mutex_);
     QD_TRY(take_failure());
     ++syncs_;
     return {};
 }
 
-std::unique_ptr<Iterator> MemoryStore::iterate(Family family, std::string lower,
+std::unique_ptr<Iterator> MemoryStore::iterate(ColumnFamily family, std::string lower,
                                                std::string upper) const {
     const std::lock_guard lock(mutex_);
     const auto& rows = families_[family];
@@ -135,7 +135,7 @@ std::uint64_t MemoryStore::disk_bytes() const {
     return bytes;
 }
 
-std::uint64_t MemoryStore::estimated_bytes(Family family) const {
+std::uint64_t MemoryStore::estimated_bytes(ColumnFamily family) const {
     const std::lock_guard lock(mutex_);
     return bytes_of(families_.at(family));
 }

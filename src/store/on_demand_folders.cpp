@@ -16,12 +16,12 @@ class OnDemandFolder final : public rocksdb::FSDirectory {
 
     IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
         return with_folder(options, debug,
-                           [&](auto& folder) { return folder.Fsync(options, debug); });
+                           [&](auto& directory) { return directory.Fsync(options, debug); });
     }
     IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
                                  const rocksdb::DirFsyncOptions& why) override {
-        return with_folder(options, debug, [&](auto& folder) {
-            return folder.FsyncWithDirOptions(options, debug, why);
+        return with_folder(options, debug, [&](auto& directory) {
+            return directory.FsyncWithDirOptions(options, debug, why);
         });
     }
     IOStatus Close(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
@@ -31,12 +31,12 @@ class OnDemandFolder final : public rocksdb::FSDirectory {
   private:
     template <typename Act>
     IOStatus with_folder(const IOOptions& options, IODebugContext* debug, Act act) {
-        std::unique_ptr<rocksdb::FSDirectory> folder;
-        auto status = files_.NewDirectory(path_, options, &folder, debug);
+        std::unique_ptr<rocksdb::FSDirectory> directory;
+        auto status = files_.NewDirectory(path_, options, &directory, debug);
         if (!status.ok()) return status;
-        status = act(*folder);
+        status = act(*directory);
         // What was synchronised stays so, whatever closing says.
-        folder->Close(options, debug).PermitUncheckedError();
+        directory->Close(options, debug).PermitUncheckedError();
         return status;
     }
 
@@ -46,7 +46,7 @@ class OnDemandFolder final : public rocksdb::FSDirectory {
 
 }  // namespace
 
-rocksdb::IOStatus OnDemandFolders::NewDirectory(const std::string& path,
+rocksdb::IOStatus LazyDirectoryFileSystem::NewDirectory(const std::string& path,
                                                 const IOOptions& /*options*/,
                                                 std::unique_ptr<rocksdb::FSDirectory>* result,
                                                 IODebugContext* /*debug*/) {

@@ -11,7 +11,7 @@
 
 namespace qdrantd::store {
 
-class OnDemandFolders final : public rocksdb::FileSystemWrapper {
+class LazyDirectoryFileSystem final : public rocksdb::FileSystemWrapper {
   public:
     using FileSystemWrapper::FileSystemWrapper;
 

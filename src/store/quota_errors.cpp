@@ -73,7 +73,7 @@ class FileWithQuota final : public rocksdb::FSWritableFileOwnerWrapper {
     }
 };
 
-IOStatus with_quota(IOStatus status, QuotaErrors::NewFile& file) {
+IOStatus with_quota(IOStatus status, QuotaErrorFileSystem::NewFile& file) {
     if (!status.ok()) return told_as_no_space(std::move(status));
     file = std::make_unique<FileWithQuota>(std::move(file));
     return status;
@@ -81,32 +81,32 @@ IOStatus with_quota(IOStatus status, QuotaErrors::NewFile& file) {
 
 }  // namespace
 
-IOStatus QuotaErrors::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+IOStatus QuotaErrorFileSystem::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                       NewFile* result, Debug* debug) {
     return with_quota(target()->NewWritableFile(path, options, result, debug), *result);
 }
 
-IOStatus QuotaErrors::ReopenWritableFile(const std::string& path,
+IOStatus QuotaErrorFileSystem::ReopenWritableFile(const std::string& path,
                                          const rocksdb::FileOptions& options, NewFile* result,
                                          Debug* debug) {
     return with_quota(target()->ReopenWritableFile(path, options, result, debug), *result);
 }
 
-IOStatus QuotaErrors::CreateDir(const std::string& path, const Options& options, Debug* debug) {
+IOStatus QuotaErrorFileSystem::CreateDir(const std::string& path, const Options& options, Debug* debug) {
     return told_as_no_space(target()->CreateDir(path, options, debug));
 }
 
-IOStatus QuotaErrors::CreateDirIfMissing(const std::string& path, const Options& options,
+IOStatus QuotaErrorFileSystem::CreateDirIfMissing(const std::string& path, const Options& options,
                                          Debug* debug) {
     return told_as_no_space(target()->CreateDirIfMissing(path, options, debug));
 }
 
-IOStatus QuotaErrors::RenameFile(const std::string& from, const std::string& to,
+IOStatus QuotaErrorFileSystem::RenameFile(const std::string& from, const std::string& to,
                                  const Options& options, Debug* debug) {
     return told_as_no_space(target()->RenameFile(from, to, options, debug));
 }
 
-IOStatus QuotaErrors::LinkFile(const std::string& from, const std::string& to,
+IOStatus QuotaErrorFileSystem::LinkFile(const std::string& from, const std::string& to,
                                const Options& options, Debug* debug) {
     return told_as_no_space(target()->LinkFile(from, to, options, debug));
 }

@@ -12,7 +12,7 @@
 
 namespace qdrantd::store {
 
-class QuotaErrors final : public rocksdb::FileSystemWrapper {
+class QuotaErrorFileSystem final : public rocksdb::FileSystemWrapper {
   public:
     using FileSystemWrapper::FileSystemWrapper;
     using Options = rocksdb::IOOptions;

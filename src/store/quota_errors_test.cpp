@@ -24,7 +24,7 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
     IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* result,
                              rocksdb::IODebugContext* debug) override {
-        if (is_used_up) return refusal();
+        if (is_used_up) return rejection();
         auto made = target()->NewWritableFile(path, options, result, debug);
         if (made.ok()) *result = std::make_unique<File>(std::move(*result), is_used_up);
         return made;
@@ -33,7 +33,7 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
     std::atomic<bool> is_used_up{false};
 
   private:
-    static IOStatus refusal() {
+    static IOStatus rejection() {
         return IOStatus::IOError("While appending to file", std::strerror(EDQUOT));
     }
     class File final : public rocksdb::FSWritableFileOwnerWrapper {
@@ -43,7 +43,7 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
         using FSWritableFileWrapper::Append;
         IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                         rocksdb::IODebugContext* debug) override {
-            if (is_used_up_) return refusal();
+            if (is_used_up_) return rejection();
             return target()->Append(data, options, debug);
         }
 
@@ -53,13 +53,13 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
 };
 
 TEST(QuotaErrorsTest, AStoreReadsOnAndWritesAgainOnceThereIsRoom) {
-    const auto folder = ::testing::TempDir() + "/quota_errors_test";
-    ASSERT_TRUE(remove_tree(folder).ok());
+    const auto directory = ::testing::TempDir() + "/quota_errors_test";
+    ASSERT_TRUE(remove_tree(directory).ok());
     const auto disk = std::make_shared<QuotaDisk>(rocksdb::FileSystem::Default());
     const auto env = rocksdb::NewCompositeEnv(disk);
     SharedResources shared({.env = env.get()});
     const auto open = [&] {
-        return open_rocksdb(folder, {{"all", FamilyKind::kSmall}}, shared).value();
+        return open_rocksdb(directory, {{"all", ColumnFamilyKind::kSmall}}, shared).value();
     };
     auto store = open();
     const auto put = [&store](const std::string& key) {
@@ -85,7 +85,7 @@ TEST(QuotaErrorsTest, AStoreReadsOnAndWritesAgainOnceThereIsRoom) {
     EXPECT_TRUE(written.ok());
     EXPECT_EQ(store->get(0, "refused").value(), std::nullopt);
     store.reset();
-    ASSERT_TRUE(remove_tree(folder).ok());
+    ASSERT_TRUE(remove_tree(directory).ok());
 }
 
 }  // namespace

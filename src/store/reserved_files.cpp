@@ -18,9 +18,9 @@ using rocksdb::Slice;
 template <typename Act>
 IOStatus with_room(WriteReserve& reserve, Act act) {
     while (true) {
-        const auto made = reserve.times_made();
+        const auto made = reserve.release_count();
         auto status = act();
-        if (!status.IsNoSpace() || !reserve.make_room(made)) return status;
+        if (!status.IsNoSpace() || !reserve.release_space(made)) return status;
     }
 }
 
@@ -33,7 +33,7 @@ class ReservedFile final : public rocksdb::FSWritableFileOwnerWrapper {
           reserve_(std::move(reserve)) {}
 
     IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
-        const auto made = reserve_->times_made();
+        const auto made = reserve_->release_count();
         auto status = target()->Append(data, options, debug);
         return status.IsNoSpace() ? append_rest(data, made, std::move(status), options, debug)
                                   : status;
@@ -41,7 +41,7 @@ class ReservedFile final : public rocksdb::FSWritableFileOwnerWrapper {
     IOStatus Append(const Slice& data, const IOOptions& options,
                     const rocksdb::DataVerificationInfo& verification,
                     IODebugContext* debug) override {
-        const auto made = reserve_->times_made();
+        const auto made = reserve_->release_count();
         auto status = target()->Append(data, options, verification, debug);
         return status.IsNoSpace() ? append_rest(data, made, std::move(status), options, debug)
                                   : status;
@@ -52,13 +52,13 @@ class ReservedFile final : public rocksdb::FSWritableFileOwnerWrapper {
     IOStatus append_rest(const Slice& data, std::uint64_t made, IOStatus status,
                          const IOOptions& options, IODebugContext* debug) {
         const auto begin = target()->GetFileSize(options, debug);
-        while (status.IsNoSpace() && reserve_->make_room(made)) {
+        while (status.IsNoSpace() && reserve_->release_space(made)) {
             struct stat found {};
             if (::stat(path_.c_str(), &found) != 0) return status;
             const auto end = static_cast<std::uint64_t>(found.st_size);
             if (end < begin || end - begin > data.size()) return status;
             const Slice rest(data.data() + (end - begin), data.size() - (end - begin));
-            made = reserve_->times_made();
+            made = reserve_->release_count();
             status = target()->Append(rest, options, debug);
         }
         // It counts its bytes itself, without those of the part.
@@ -73,7 +73,7 @@ class ReservedFile final : public rocksdb::FSWritableFileOwnerWrapper {
 
 }  // namespace
 
-IOStatus ReservedFiles::NewWritableFile(const std::string& path,
+IOStatus WriteReserveFileSystem::NewWritableFile(const std::string& path,
                                         const rocksdb::FileOptions& options, NewFile* result,
                                         Debug* debug) {
     auto status = with_room(
@@ -82,21 +82,21 @@ IOStatus ReservedFiles::NewWritableFile(const std::string& path,
     return status;
 }
 
-IOStatus ReservedFiles::CreateDir(const std::string& path, const Options& options, Debug* debug) {
+IOStatus WriteReserveFileSystem::CreateDir(const std::string& path, const Options& options, Debug* debug) {
     return with_room(*reserve_, [&] { return target()->CreateDir(path, options, debug); });
 }
 
-IOStatus ReservedFiles::CreateDirIfMissing(const std::string& path, const Options& options,
+IOStatus WriteReserveFileSystem::CreateDirIfMissing(const std::string& path, const Options& options,
                                            Debug* debug) {
     return with_room(*reserve_, [&] { return target()->CreateDirIfMissing(path, options, debug); });
 }
 
-IOStatus ReservedFiles::RenameFile(const std::string& from, const std::string& to,
+IOStatus WriteReserveFileSystem::RenameFile(const std::string& from, const std::string& to,
                                    const Options& options, Debug* debug) {
     return with_room(*reserve_, [&] { return target()->RenameFile(from, to, options, debug); });
 }
 
-IOStatus ReservedFiles::LinkFile(const std::string& from, const std::string& to,
+IOStatus WriteReserveFileSystem::LinkFile(const std::string& from, const std::string& to,
                                  const Options& options, Debug* debug) {
     return with_room(*reserve_, [&] { return target()->LinkFile(from, to, options, debug); });
 }

@@ -14,9 +14,9 @@
 
 namespace qdrantd::store {
 
-class ReservedFiles final : public rocksdb::FileSystemWrapper {
+class WriteReserveFileSystem final : public rocksdb::FileSystemWrapper {
   public:
-    ReservedFiles(const std::shared_ptr<rocksdb::FileSystem>& below,
+    WriteReserveFileSystem(const std::shared_ptr<rocksdb::FileSystem>& below,
                   std::shared_ptr<WriteReserve> reserve)
         : FileSystemWrapper(below), reserve_(std::move(reserve)) {}
     using Options = rocksdb::IOOptions;

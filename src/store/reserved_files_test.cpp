@@ -61,26 +61,26 @@ class FullDisk final : public rocksdb::FileSystemWrapper {
 };
 
 TEST(ReservedFilesTest, AWriteThatFindsNoRoomGoesOnInTheReserve) {
-    const auto folder = ::testing::TempDir() + "/reserved_files_test";
-    ASSERT_TRUE(remove_tree(folder).ok());
-    ASSERT_TRUE(make_folder(folder).ok());
+    const auto directory = ::testing::TempDir() + "/reserved_files_test";
+    ASSERT_TRUE(remove_tree(directory).ok());
+    ASSERT_TRUE(create_directories_durably(directory).ok());
     const auto reserve = std::make_shared<WriteReserve>(
-        folder, WriteReserve::Sizes{.reserve = 4096, .plenty = 4096, .enough = 4096});
+        directory, WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
     reserve->start();
-    if (folder_bytes(folder) == 0) GTEST_SKIP() << "the folder is in memory";
-    ReservedFiles files(
-        std::make_shared<FullDisk>(rocksdb::FileSystem::Default(), folder + "/write-reserve"),
+    if (directory_bytes(directory) == 0) GTEST_SKIP() << "the folder is in memory";
+    WriteReserveFileSystem files(
+        std::make_shared<FullDisk>(rocksdb::FileSystem::Default(), directory + "/write-reserve"),
         reserve);
     const IOOptions options;
     std::unique_ptr<rocksdb::FSWritableFile> file;
-    ASSERT_TRUE(files.NewWritableFile(folder + "/log", {}, &file, nullptr).ok());
+    ASSERT_TRUE(files.NewWritableFile(directory + "/log", {}, &file, nullptr).ok());
     ASSERT_TRUE(file->Append("0123456789", options, nullptr).ok());
-    EXPECT_TRUE(reserve->is_given());
+    EXPECT_TRUE(reserve->is_released());
     ASSERT_TRUE(file->Append("abc", options, nullptr).ok());
     EXPECT_EQ(file->GetFileSize(options, nullptr), 13U);
     ASSERT_TRUE(file->Close(options, nullptr).ok());
-    EXPECT_EQ(read_file(folder + "/log").value(), "0123456789abc");
-    ASSERT_TRUE(remove_tree(folder).ok());
+    EXPECT_EQ(read_file(directory + "/log").value(), "0123456789abc");
+    ASSERT_TRUE(remove_tree(directory).ok());
 }
 
 }  // namespace

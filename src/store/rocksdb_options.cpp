@@ -43,21 +43,21 @@ class ForwardingLogger final : public rocksdb::Logger {
     }
 };
 
-std::size_t write_buffer_bytes(FamilyKind kind) {
+std::size_t write_buffer_bytes(ColumnFamilyKind kind) {
     switch (kind) {
-        case FamilyKind::kLog:
+        case ColumnFamilyKind::kLog:
             return 8 * kMiB;
-        case FamilyKind::kPayload:
+        case ColumnFamilyKind::kPayload:
             return 16 * kMiB;
-        case FamilyKind::kPoints:
+        case ColumnFamilyKind::kPoints:
             return 8 * kMiB;
-        case FamilyKind::kSmall:
+        case ColumnFamilyKind::kSmall:
             return 2 * kMiB;
     }
     return 2 * kMiB;
 }
 
-rocksdb::BlockBasedTableOptions table_options(FamilyKind kind, const SharedResources::Rep& shared) {
+rocksdb::BlockBasedTableOptions table_options(ColumnFamilyKind kind, const SharedResources::Rep& shared) {
     rocksdb::BlockBasedTableOptions table;
     table.checksum = rocksdb::kXXH3;
     table.format_version = 5;
@@ -66,9 +66,9 @@ rocksdb::BlockBasedTableOptions table_options(FamilyKind kind, const SharedResou
     table.cache_index_and_filter_blocks = true;
     table.cache_index_and_filter_blocks_with_high_priority = true;
     table.pin_l0_filter_and_index_blocks_in_cache = false;
-    table.block_size = kind == FamilyKind::kLog ? 64 * kKiB : 16 * kKiB;
+    table.block_size = kind == ColumnFamilyKind::kLog ? 64 * kKiB : 16 * kKiB;
     table.whole_key_filtering = true;
-    if (kind == FamilyKind::kPoints) {
+    if (kind == ColumnFamilyKind::kPoints) {
         table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10.0));
     }
     return table;
@@ -125,10 +125,10 @@ rocksdb::DBOptions database_options(const SharedResources::Rep& shared) {
     return options;
 }
 
-rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const SharedResources::Rep& shared) {
+rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind, const SharedResources::Rep& shared) {
     rocksdb::ColumnFamilyOptions options;
     options.write_buffer_size = write_buffer_bytes(kind);
-    options.arena_block_size = kind == FamilyKind::kSmall ? 8 * kKiB : 32 * kKiB;
+    options.arena_block_size = kind == ColumnFamilyKind::kSmall ? 8 * kKiB : 32 * kKiB;
     options.max_write_buffer_number = 8;
     options.min_write_buffer_number_to_merge = 1;
     options.compaction_style = rocksdb::kCompactionStyleLevel;
@@ -144,14 +144,14 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const SharedResourc
     options.ttl = 0;
     options.periodic_compaction_seconds = 0;
     options.compression =
-        kind == FamilyKind::kPayload ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+        kind == ColumnFamilyKind::kPayload ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
     options.bottommost_compression = rocksdb::kDisableCompressionOption;
     options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(kind, shared)));
     return options;
 }
 
 rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& shared) {
-    auto options = family_options(FamilyKind::kSmall, shared);
+    auto options = family_options(ColumnFamilyKind::kSmall, shared);
     options.write_buffer_size = 64 * kKiB;
     options.arena_block_size = 4 * kKiB;
     return options;
@@ -159,8 +159,8 @@ rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& s
 
 SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()) {
     auto* below = options.env != nullptr ? options.env : rocksdb::Env::Default();
-    rep_->files = std::make_shared<QuotaErrors>(below->GetFileSystem());
-    rep_->env = rocksdb::NewCompositeEnv(std::make_shared<OnDemandFolders>(rep_->files));
+    rep_->files = std::make_shared<QuotaErrorFileSystem>(below->GetFileSystem());
+    rep_->env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(rep_->files));
     rocksdb::LRUCacheOptions cache;
     cache.capacity = options.block_cache_bytes;
     cache.num_shard_bits = 4;
@@ -180,15 +180,15 @@ SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()
 
 SharedResources::~SharedResources() = default;
 
-void keep_reserve(SharedResources& shared, std::shared_ptr<WriteReserve> reserve) {
+void set_write_reserve(SharedResources& shared, std::shared_ptr<WriteReserve> reserve) {
     auto& rep = shared.rep();
     // Threads are of the system's environment below, and stay.
     rep.env = rocksdb::NewCompositeEnv(
-        std::make_shared<OnDemandFolders>(std::make_shared<ReservedFiles>(rep.files, reserve)));
+        std::make_shared<LazyDirectoryFileSystem>(std::make_shared<WriteReserveFileSystem>(rep.files, reserve)));
     rep.reserve = std::move(reserve);
 }
 
-const std::shared_ptr<WriteReserve>& reserve_of(const SharedResources& shared) {
+const std::shared_ptr<WriteReserve>& write_reserve_of(const SharedResources& shared) {
     return shared.rep().reserve;
 }
 

@@ -32,7 +32,7 @@ struct SharedResources::Rep {
 inline constexpr int kOpenTablesMax = 128;
 
 rocksdb::DBOptions database_options(const SharedResources::Rep& shared);
-rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const SharedResources::Rep& shared);
+rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind, const SharedResources::Rep& shared);
 /// For the family RocksDB insists on; nothing is kept in it.
 rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& shared);
 

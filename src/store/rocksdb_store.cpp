@@ -135,7 +135,7 @@ class RocksdbStore final : public KvStore {
         return true;
     }
 
-    [[nodiscard]] Result<std::optional<std::string>> get(Family family,
+    [[nodiscard]] Result<std::optional<std::string>> get(ColumnFamily family,
                                                          std::string_view key) const override {
         std::string value;
         const auto status = db_->Get(read_options(), handle(family), slice(key), &value);
@@ -145,7 +145,7 @@ class RocksdbStore final : public KvStore {
     }
 
     [[nodiscard]] Result<std::vector<std::optional<std::string>>> get_many(
-        Family family, const std::vector<std::string>& keys) const override {
+        ColumnFamily family, const std::vector<std::string>& keys) const override {
         const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
         std::vector<rocksdb::PinnableSlice> values(keys.size());
         std::vector<rocksdb::Status> statuses(keys.size());
@@ -170,7 +170,7 @@ class RocksdbStore final : public KvStore {
         return note(db_->Write(options, &batch.rep().batch));
     }
 
-    Status sync_log() noexcept override {
+    Status sync_wal() noexcept override {
         QD_TRY(resume_if_needed());
         return note(db_->SyncWAL());
     }
@@ -190,13 +190,13 @@ class RocksdbStore final : public KvStore {
         return bytes;
     }
 
-    [[nodiscard]] std::unique_ptr<Iterator> iterate(Family family, std::string lower,
+    [[nodiscard]] std::unique_ptr<Iterator> iterate(ColumnFamily family, std::string lower,
                                                     std::string upper) const override {
         return std::make_unique<RocksIterator>(*db_, handle(family), read_options(),
                                                std::move(lower), std::move(upper));
     }
 
-    [[nodiscard]] std::unique_ptr<Iterator> scan(Family family, std::string lower,
+    [[nodiscard]] std::unique_ptr<Iterator> scan(ColumnFamily family, std::string lower,
                                                  std::string upper) const override {
         auto options = read_options();
         options.fill_cache = false;
@@ -205,7 +205,7 @@ class RocksdbStore final : public KvStore {
                                                std::move(lower), std::move(upper));
     }
 
-    Status reclaim(Family family, std::string_view begin, std::string_view end) noexcept override {
+    Status reclaim(ColumnFamily family, std::string_view begin, std::string_view end) noexcept override {
         const auto first = slice(begin);
         const auto last = slice(end);
         const rocksdb::RangePtr range(&first, &last);
@@ -222,7 +222,7 @@ class RocksdbStore final : public KvStore {
     }
 
     /// Tables that nothing was merged with yet are neither deleted nor compacted by the above.
-    Status tidy(std::atomic<bool>& stopping) noexcept override {
+    Status compact_reclaimed(std::atomic<bool>& stopping) noexcept override {
         const auto ranges = *reclaimed_.lock();
         for (const auto& [family, range] : ranges) {
             const rocksdb::Slice begin(range.first);
@@ -258,7 +258,7 @@ class RocksdbStore final : public KvStore {
         return {};
     }
 
-    Status copy_to(const std::string& path) noexcept override {
+    Status create_checkpoint(const std::string& path) noexcept override {
         QD_TRY(resume_if_needed());
         rocksdb::Checkpoint* raw = nullptr;
         const auto made = rocksdb::Checkpoint::Create(db_.get(), &raw);
@@ -274,7 +274,7 @@ class RocksdbStore final : public KvStore {
         return first && first == look_for_missing_file() ? first : std::nullopt;
     }
 
-    [[nodiscard]] std::uint64_t disk_bytes() const override { return folder_bytes(path_); }
+    [[nodiscard]] std::uint64_t disk_bytes() const override { return directory_bytes(path_); }
 
     [[nodiscard]] std::size_t open_files() const override {
         std::size_t tables = 0;
@@ -287,7 +287,7 @@ class RocksdbStore final : public KvStore {
         return std::min<std::size_t>(tables, kOpenTablesMax) + kOthers;
     }
 
-    [[nodiscard]] std::uint64_t estimated_bytes(Family family) const override {
+    [[nodiscard]] std::uint64_t estimated_bytes(ColumnFamily family) const override {
         std::uint64_t files = 0;
         std::uint64_t memory = 0;
         // Either may be missing from a store that is closing; then it holds nothing worth counting.
@@ -296,8 +296,8 @@ class RocksdbStore final : public KvStore {
         return files + memory;
     }
 
-    [[nodiscard]] FamilyUse use_of(Family family) const override {
-        FamilyUse use;
+    [[nodiscard]] ColumnFamilyUsage family_usage(ColumnFamily family) const override {
+        ColumnFamilyUsage use;
         db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kCurSizeAllMemTables,
                             &use.memory);
         rocksdb::ColumnFamilyMetaData tables;
@@ -336,7 +336,7 @@ class RocksdbStore final : public KvStore {
     }
 
     /// All keys of `range` are erased.
-    [[nodiscard]] bool is_worth_rewriting(Family family, const rocksdb::Range& range) const {
+    [[nodiscard]] bool is_worth_rewriting(ColumnFamily family, const rocksdb::Range& range) const {
         rocksdb::SizeApproximationOptions options;
         options.include_memtables = true;
         options.include_files = true;
@@ -346,7 +346,7 @@ class RocksdbStore final : public KvStore {
         db_->GetColumnFamilyMetaData(handle(family), &files);
         return status.ok() && dead >= kRewrittenLeast && dead >= files.size / kRewrittenShare;
     }
-    [[nodiscard]] rocksdb::ColumnFamilyHandle* handle(Family family) const {
+    [[nodiscard]] rocksdb::ColumnFamilyHandle* handle(ColumnFamily family) const {
         QD_ASSERT(family + kFirstFamilyId < handles_.size());
         return handles_[family + kFirstFamilyId];
     }
@@ -388,8 +388,8 @@ class RocksdbStore final : public KvStore {
     /// Can what is held in memory be written out? Opening the store anew begins with that, and
     /// without room for it reads would end, too. Asked of the disk: quotas show no other way.
     [[nodiscard]] bool has_space() const {
-        const auto made = reserve_ ? reserve_->times_made() : 0;
-        return takes_probe() || (reserve_ && reserve_->make_room(made) && takes_probe());
+        const auto made = reserve_ ? reserve_->release_count() : 0;
+        return takes_probe() || (reserve_ && reserve_->release_space(made) && takes_probe());
     }
     [[nodiscard]] bool takes_probe() const {
         const auto probe = path_ + ".probe";
@@ -407,14 +407,14 @@ class RocksdbStore final : public KvStore {
     const std::unique_ptr<rocksdb::DB> db_;
     std::vector<rocksdb::ColumnFamilyHandle*> handles_;  // constant once open
     /// Of each family, from the first erased key to behind the last one.
-    Guarded<std::map<Family, std::pair<std::string, std::string>>> reclaimed_;
+    Guarded<std::map<ColumnFamily, std::pair<std::string, std::string>>> reclaimed_;
     std::atomic<bool> stopped_{false};
     std::atomic<TimePoint> resume_after_{TimePoint{}};
     std::atomic<int> busy_resumes_{0};  // in a row
 };
 
 /// The first families of those wanted, in the same order, or a store of something else.
-Status check_families(const std::string& path, const std::vector<FamilySpec>& families,
+Status check_families(const std::string& path, const std::vector<ColumnFamilySpec>& families,
                       const std::vector<std::string>& present) {
     bool same = !present.empty() && present.size() <= families.size() + 1;
     for (std::size_t i = 1; same && i < present.size(); ++i) {
@@ -425,7 +425,7 @@ Status check_families(const std::string& path, const std::vector<FamilySpec>& fa
 }
 
 /// Of the one RocksDB insists on and the first `count` of ours.
-std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(const std::vector<FamilySpec>& families,
+std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(const std::vector<ColumnFamilySpec>& families,
                                                          std::size_t count,
                                                          const SharedResources::Rep& shared) {
     std::vector<rocksdb::ColumnFamilyDescriptor> out;
@@ -466,9 +466,9 @@ Error opening_error(const rocksdb::Status& status) {
 }  // namespace
 
 Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
-                                              const std::vector<FamilySpec>& families,
+                                              const std::vector<ColumnFamilySpec>& families,
                                               SharedResources& shared, OpenMode mode) {
-    QD_ASSERT(families.size() < kFamiliesMax);
+    QD_ASSERT(families.size() < kColumnFamiliesMax);
     auto options = database_options(shared.rep());
     // CURRENT is made last, so without it the making was interrupted, or somebody took it away.
     const bool made = shared.rep().env->FileExists(path + "/CURRENT").ok();
@@ -484,7 +484,7 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
         return Error{made ? ErrorCode::kFormat : ErrorCode::kChecksum,
                      fmt::format("{}: no complete store here", path)};
     }
-    if (!made) QD_TRY(make_folder(path));
+    if (!made) QD_TRY(create_directories_durably(path));
     if (made && mode != OpenMode::kReadOnly) remove_empty_logs(*shared.rep().env, path);
     options.create_if_missing = !made;
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
@@ -495,7 +495,7 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
                             : rocksdb::DB::Open(options, path, wanted, &handles, &raw);
     if (!status.ok()) return made ? opening_error(status) : to_error(status);
     auto store = std::make_unique<RocksdbStore>(path, std::unique_ptr<rocksdb::DB>(raw),
-                                                std::move(handles), reserve_of(shared));
+                                                std::move(handles), write_reserve_of(shared));
     // Not made by Open: where RocksDB fails while it makes them there, it forgets a handle and
     // asserts.
     std::vector<rocksdb::ColumnFamilyDescriptor> missing;

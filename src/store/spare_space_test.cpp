@@ -9,28 +9,28 @@ namespace qdrantd::store {
 namespace {
 
 TEST(SpareSpaceTest, IsTakenFromPlentyAndGivenBackOneByOneWhenLittleIsLeft) {
-    const auto folder = ::testing::TempDir() + "/spare_space_test";
-    ASSERT_TRUE(remove_tree(folder).ok());
-    ASSERT_TRUE(make_folder(folder).ok());
-    std::uint64_t free = SpareSpace::kPlenty - 1;
-    SpareSpace spare(folder, [&free] { return free; });
-    spare.tend();
-    EXPECT_EQ(folder_bytes(folder), 0U);
-    free = SpareSpace::kPlenty;
-    spare.tend();
-    EXPECT_EQ(folder_bytes(folder), 2 * SpareSpace::kPartBytes);
-    free = SpareSpace::kLittle;
-    spare.tend();
-    EXPECT_EQ(folder_bytes(folder), 2 * SpareSpace::kPartBytes);
+    const auto directory = ::testing::TempDir() + "/spare_space_test";
+    ASSERT_TRUE(remove_tree(directory).ok());
+    ASSERT_TRUE(create_directories_durably(directory).ok());
+    std::uint64_t free = MetadataReserve::kAcquireAboveBytes - 1;
+    MetadataReserve spare(directory, [&free] { return free; });
+    spare.maintain();
+    EXPECT_EQ(directory_bytes(directory), 0U);
+    free = MetadataReserve::kAcquireAboveBytes;
+    spare.maintain();
+    EXPECT_EQ(directory_bytes(directory), 2 * MetadataReserve::kFileBytes);
+    free = MetadataReserve::kReleaseBelowBytes;
+    spare.maintain();
+    EXPECT_EQ(directory_bytes(directory), 2 * MetadataReserve::kFileBytes);
     free = 0;
-    spare.tend();
-    EXPECT_EQ(folder_bytes(folder), SpareSpace::kPartBytes);
+    spare.maintain();
+    EXPECT_EQ(directory_bytes(directory), MetadataReserve::kFileBytes);
     // After a start it is the same.
-    SpareSpace later(folder, [&free] { return free; });
-    EXPECT_TRUE(later.give());
-    EXPECT_FALSE(later.give());
-    EXPECT_EQ(folder_bytes(folder), 0U);
-    ASSERT_TRUE(remove_tree(folder).ok());
+    MetadataReserve later(directory, [&free] { return free; });
+    EXPECT_TRUE(later.release_one());
+    EXPECT_FALSE(later.release_one());
+    EXPECT_EQ(directory_bytes(directory), 0U);
+    ASSERT_TRUE(remove_tree(directory).ok());
 }
 
 }  // namespace

@@ -28,15 +28,15 @@ class NumberedFamily final : public rocksdb::ColumnFamilyHandle {
     const std::string name_;
 };
 
-rocksdb::ColumnFamilyHandle* handle_of(Family family) {
-    static std::array<std::unique_ptr<NumberedFamily>, kFamiliesMax> handles = [] {
-        std::array<std::unique_ptr<NumberedFamily>, kFamiliesMax> made;
-        for (Family i = 0; i < kFamiliesMax; ++i) {
+rocksdb::ColumnFamilyHandle* handle_of(ColumnFamily family) {
+    static std::array<std::unique_ptr<NumberedFamily>, kColumnFamiliesMax> handles = [] {
+        std::array<std::unique_ptr<NumberedFamily>, kColumnFamiliesMax> made;
+        for (ColumnFamily i = 0; i < kColumnFamiliesMax; ++i) {
             made[i] = std::make_unique<NumberedFamily>(i + kFirstFamilyId);
         }
         return made;
     }();
-    QD_ASSERT(family < kFamiliesMax);
+    QD_ASSERT(family < kColumnFamiliesMax);
     return handles[family].get();
 }
 
@@ -52,15 +52,15 @@ WriteBatch::~WriteBatch() = default;
 WriteBatch::WriteBatch(WriteBatch&&) noexcept = default;
 WriteBatch& WriteBatch::operator=(WriteBatch&&) noexcept = default;
 
-void WriteBatch::put(Family family, std::string_view key, std::string_view value) {
+void WriteBatch::put(ColumnFamily family, std::string_view key, std::string_view value) {
     check(rep_->batch.Put(handle_of(family), slice(key), slice(value)));
 }
 
-void WriteBatch::erase(Family family, std::string_view key) {
+void WriteBatch::erase(ColumnFamily family, std::string_view key) {
     check(rep_->batch.Delete(handle_of(family), slice(key)));
 }
 
-void WriteBatch::erase_range(Family family, std::string_view begin, std::string_view end) {
+void WriteBatch::erase_range(ColumnFamily family, std::string_view begin, std::string_view end) {
     check(rep_->batch.DeleteRange(handle_of(family), slice(begin), slice(end)));
 }
 

@@ -15,6 +15,6 @@ struct WriteBatch::Rep {
 };
 
 inline constexpr std::uint32_t kFirstFamilyId = 1;
-inline constexpr Family kFamiliesMax = 16;
+inline constexpr ColumnFamily kColumnFamiliesMax = 16;
 
 }  // namespace qdrantd::store

@@ -18,9 +18,9 @@ namespace {
 
 constexpr Duration kPause = std::chrono::seconds(1);
 
-bool is_on(const std::string& folder, std::uint64_t magic) {
+bool is_on(const std::string& directory, std::uint64_t magic) {
     struct statfs disk {};
-    return ::statfs(folder.c_str(), &disk) == 0 && static_cast<std::uint64_t>(disk.f_type) == magic;
+    return ::statfs(directory.c_str(), &disk) == 0 && static_cast<std::uint64_t>(disk.f_type) == magic;
 }
 
 /// 0, or the number of the error. `written`: where the file system cannot reserve, as some NFS.
@@ -40,10 +40,10 @@ int take_file(const std::string& path, std::uint64_t bytes, bool written) {
 
 }  // namespace
 
-WriteReserve::WriteReserve(std::string folder, Sizes sizes)
-    : folder_(std::move(folder)),
-      file_(folder_ + "/write-reserve"),
-      mark_(file_ + ".given"),
+WriteReserve::WriteReserve(std::string directory, Sizes sizes)
+    : directory_(std::move(directory)),
+      file_(directory_ + "/write-reserve"),
+      released_marker_(file_ + ".given"),
       probe_(file_ + ".probe"),
       sizes_(sizes) {}
 
@@ -55,15 +55,15 @@ void WriteReserve::start() {
     // Left by a start that ended while it was taken.
     if (is_there && !held_) ignore_result(remove_file(file_), "it is replaced");
     ignore_result(remove_file(probe_), "it is tried again");
-    given_.store(!held_ && file_exists(mark_));
-    if (held_ || given_.load()) return;
+    released_.store(!held_ && file_exists(released_marker_));
+    if (held_ || released_.load()) return;
     // There it would be memory.
-    if (is_on(folder_, TMPFS_MAGIC)) return;
-    held_ = take(sizes_.plenty);
+    if (is_on(directory_, TMPFS_MAGIC)) return;
+    held_ = acquire(sizes_.initial_headroom);
 }
 
-bool WriteReserve::take(std::uint64_t beside) {
-    if (free_bytes(folder_) < sizes_.reserve + beside) return false;
+bool WriteReserve::acquire(std::uint64_t beside) {
+    if (free_bytes(directory_) < sizes_.reserve + beside) return false;
     int refused = take_file(file_, sizes_.reserve, true);
     if (refused == 0) {
         // A quota shows in no other way how much it leaves. In a file of its own, for Btrfs would
@@ -77,58 +77,58 @@ bool WriteReserve::take(std::uint64_t beside) {
     return false;
 }
 
-void WriteReserve::tend() {
-    if (!is_given()) return;
+void WriteReserve::maintain() {
+    if (!is_released()) return;
     const auto now = SystemClock::instance().now();
-    auto next = next_look_.load();
-    if (now < next || !next_look_.compare_exchange_strong(next, now + kPause)) return;
+    auto next = next_check_.load();
+    if (now < next || !next_check_.compare_exchange_strong(next, now + kPause)) return;
     const std::lock_guard lock(mutex_);
-    if (held_ || !take(sizes_.enough)) return;
+    if (held_ || !acquire(sizes_.reacquire_headroom)) return;
     held_ = true;
-    note_given(false);
+    set_released(false);
 }
 
-bool WriteReserve::make_room(std::uint64_t times_made) {
+bool WriteReserve::release_space(std::uint64_t release_count) {
     const std::lock_guard lock(mutex_);
     // Somebody else did, since.
-    if (times_made_.load() != times_made) return true;
+    if (release_count_.load() != release_count) return true;
     if (held_) {
         if (!remove_file(file_).ok()) return false;
         held_ = false;
-        copied_.store(0);
-        note_given(true);
+        replicated_bytes_.store(0);
+        set_released(true);
     } else {
         // What was removed counts as free there once it is committed; newer kernels see to that.
         const auto now = SystemClock::instance().now();
-        if (!is_given() || now < next_commit_ || !is_on(folder_, BTRFS_SUPER_MAGIC)) return false;
-        const int folder = ::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (folder < 0) return false;
-        const bool committed = ::syncfs(folder) == 0;
-        ::close(folder);
+        if (!is_released() || now < next_commit_ || !is_on(directory_, BTRFS_SUPER_MAGIC)) return false;
+        const int directory = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (directory < 0) return false;
+        const bool committed = ::syncfs(directory) == 0;
+        ::close(directory);
         next_commit_ = SystemClock::instance().now() + kPause;
         if (!committed) return false;
     }
-    times_made_.fetch_add(1);
+    release_count_.fetch_add(1);
     return true;
 }
 
 /// REQUIRES: the lock is held.
-void WriteReserve::note_given(bool given) {
-    given_.store(given);
-    next_look_.store(SystemClock::instance().now() + kPause);
+void WriteReserve::set_released(bool given) {
+    released_.store(given);
+    next_check_.store(SystemClock::instance().now() + kPause);
     log_warn("store", given ? "write_reserve_given" : "write_reserve_taken", "folder={} bytes={}",
-             folder_, sizes_.reserve);
+             directory_, sizes_.reserve);
     // The next start needs to know.
-    const int mark = given ? ::open(mark_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
+    const int mark = given ? ::open(released_marker_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
     if (mark >= 0) ::close(mark);
-    if (!given) ignore_result(remove_file(mark_), "it counts only where there is no reserve");
+    if (!given) ignore_result(remove_file(released_marker_), "it counts only where there is no reserve");
 }
 
-bool WriteReserve::take_copied(std::uint64_t bytes) {
+bool WriteReserve::admit_replicated(std::uint64_t bytes) {
     const auto half = sizes_.reserve / 2;
-    auto taken = copied_.load();
+    auto taken = replicated_bytes_.load();
     while (taken <= half && bytes <= half - taken) {
-        if (copied_.compare_exchange_weak(taken, taken + bytes)) return true;
+        if (replicated_bytes_.compare_exchange_weak(taken, taken + bytes)) return true;
     }
     return false;
 }

@@ -34,8 +34,8 @@ using WordSet = std::unordered_set<std::string, Hash, std::equal_to<>>;
 
 /// Gives every longest run of characters that `belongs` accepts. With `keeps_marks`, combining
 /// marks continue a run, but never start one.
-template <typename Belongs, typename Take>
-void split(std::string_view text, bool keeps_marks, const Belongs& belongs, const Take& take) {
+template <typename Belongs, typename TokenSink>
+void split(std::string_view text, bool keeps_marks, const Belongs& belongs, const TokenSink& take) {
     std::size_t start = 0;
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t here = at;
@@ -57,7 +57,7 @@ struct Analyzer::Impl {
 
     /// One pass over a text: what it counts and writes on.
     struct Pass {
-        const Take& take;
+        const TokenSink& take;
         std::uint32_t position = 0;
         std::string folded, lower;
     };
@@ -66,7 +66,7 @@ struct Analyzer::Impl {
     [[nodiscard]] std::string_view fold(std::string_view word, Pass& pass) const {
         if (options.ascii_folding && !is_ascii(word)) {
             fold_to_ascii(word, pass.folded);
-            if (!options.legacy_tokens) remove_marks_of_ascii(pass.folded);
+            if (!options.legacy_tokens) strip_marks_after_ascii(pass.folded);
             word = pass.folded;
         }
         if (options.lowercase) {
@@ -85,17 +85,17 @@ struct Analyzer::Impl {
         stopwords.emplace(fold(word, pass));
         if (options.tokenizer != Tokenizer::kMultilingual) return;
         std::vector<std::string> segments;
-        each_segment(word, Numbers::kKept,
+        for_each_word(word, NumberPolicy::kKept,
                      [&](std::string_view segment) { segments.emplace_back(segment); });
         // The parts of a stop word are not stop words themselves.
         if (segments.size() == 1) stopwords.emplace(fold(segments.front(), pass));
     }
 
     Status read_stopwords() {
-        const Take unused;
+        const TokenSink unused;
         Pass pass{.take = unused};
         for (const auto& language : options.stopwords.languages) {
-            if (!each_stopword(language, [&](std::string_view word) { add_stopword(word, pass); }))
+            if (!for_each_stopword(language, [&](std::string_view word) { add_stopword(word, pass); }))
                 return Error{ErrorCode::kBadInput,
                              fmt::format("unknown stopwords language `{}`", language)};
         }
@@ -117,13 +117,13 @@ struct Analyzer::Impl {
 
     [[nodiscard]] bool length_fits(std::string_view token) const {
         if (!options.min_token_len && !options.max_token_len) return true;
-        const auto length = length_of(token);
+        const auto length = character_count(token);
         if (length < options.min_token_len.value_or(0)) return false;
         const auto longest = options.max_token_len.value_or(UINT64_MAX);
         if (length <= longest || options.legacy_tokens) return length <= longest;
         // `multilingual` decomposes its tokens, which triples the length of a Korean word.
         std::string buffer;
-        return length_of(to_nfc(token, buffer)) <= longest;
+        return character_count(to_nfc(token, buffer)) <= longest;
     }
 
     void take_word(std::string_view word, Pass& pass) const {
@@ -133,7 +133,7 @@ struct Analyzer::Impl {
 
     void take_joined(std::string_view word, Pass& pass) const {
         const auto token = normal_form(word, true, pass);
-        if (!token.empty() && length_fits(token)) pass.take(token, Token::kApart);
+        if (!token.empty() && length_fits(token)) pass.take(token, Token::kNoPosition);
     }
 
     void take_prefixes(std::string_view word, bool all, bool with_stopwords, Pass& pass) const {
@@ -142,7 +142,7 @@ struct Analyzer::Impl {
         const auto longest =
             std::min(options.max_token_len.value_or(kLongestPrefix), kLongestPrefix);
         const auto cut = first_characters(token, longest);
-        if (length_of(cut) < shortest) return;
+        if (character_count(cut) < shortest) return;
         if (!all) {
             pass.take(cut, pass.position++);
             return;
@@ -155,7 +155,7 @@ struct Analyzer::Impl {
     }
 
     void take_identifier(std::string_view identifier, bool joined, Pass& pass) const {
-        cut_identifier(
+        split_identifier(
             identifier, [&](std::string_view word) { take_word(word, pass); },
             [&](std::string_view word) {
                 if (joined) take_joined(word, pass);
@@ -178,7 +178,7 @@ Result<Analyzer> Analyzer::make(AnalyzerOptions options) {
     return Analyzer(std::move(impl));
 }
 
-void Analyzer::each(std::string_view text, Use use, const Take& take) const {
+void Analyzer::for_each_token(std::string_view text, AnalysisMode use, const TokenSink& take) const {
     const bool legacy = impl_->options.legacy_tokens;
     std::string buffer;
     if (!legacy) text = to_nfc(text, buffer);
@@ -190,10 +190,10 @@ void Analyzer::each(std::string_view text, Use use, const Take& take) const {
             return;
         case Tokenizer::kWhitespace:
             split(
-                text, !legacy, [](UChar32 c) { return c != kBroken && !is_white_space(c); }, word);
+                text, !legacy, [](UChar32 c) { return c != kInvalidCharacter && !is_white_space(c); }, word);
             return;
         case Tokenizer::kPrefix: {
-            const bool all = use == Use::kDocument || use == Use::kPhrase;
+            const bool all = use == AnalysisMode::kDocument || use == AnalysisMode::kPhrase;
             const auto take_all = [&](bool with_stopwords) {
                 split(text, !legacy, is_letter_or_number, [&](std::string_view one) {
                     impl_->take_prefixes(one, all, with_stopwords, pass);
@@ -201,33 +201,33 @@ void Analyzer::each(std::string_view text, Use use, const Take& take) const {
             };
             // Documents lack their stop words, so a filter must not require them. Where that is
             // harmless, a stop word counts as the start of a longer word: "the" finds "theory".
-            take_all(all || use == Use::kFilter);
-            if (use == Use::kFilter && pass.position == 0) take_all(false);
+            take_all(all || use == AnalysisMode::kFilter);
+            if (use == AnalysisMode::kFilter && pass.position == 0) take_all(false);
             return;
         }
         case Tokenizer::kMultilingual:
-            each_segment(text, legacy ? Numbers::kDropped : Numbers::kKept, word);
+            for_each_word(text, legacy ? NumberPolicy::kDropped : NumberPolicy::kKept, word);
             return;
         case Tokenizer::kCode: {
             // Joined identifiers are for queries that do not mind the case.
             const bool joined =
-                impl_->options.lowercase && (use == Use::kDocument || use == Use::kRanking);
-            split(text, !legacy, belongs_to_identifier,
+                impl_->options.lowercase && (use == AnalysisMode::kDocument || use == AnalysisMode::kRanking);
+            split(text, !legacy, is_identifier_character,
                   [&](std::string_view one) { impl_->take_identifier(one, joined, pass); });
             return;
         }
     }
 }
 
-void Analyzer::analyze(std::string_view text, Use use, std::vector<Token>& out) const {
-    each(text, use, [&out](std::string_view token, std::uint32_t position) {
+void Analyzer::analyze(std::string_view text, AnalysisMode use, std::vector<Token>& out) const {
+    for_each_token(text, use, [&out](std::string_view token, std::uint32_t position) {
         out.push_back({std::string(token), position});
     });
 }
 
-std::vector<std::string> Analyzer::tokens(std::string_view text, Use use) const {
+std::vector<std::string> Analyzer::tokens(std::string_view text, AnalysisMode use) const {
     std::vector<std::string> out;
-    each(text, use, [&out](std::string_view token, std::uint32_t) { out.emplace_back(token); });
+    for_each_token(text, use, [&out](std::string_view token, std::uint32_t) { out.emplace_back(token); });
     return out;
 }
 

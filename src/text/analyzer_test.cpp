@@ -12,13 +12,13 @@ using testing::IsEmpty;
 using testing::UnorderedElementsAre;
 using Words = std::vector<std::string>;
 
-Words cut(const AnalyzerOptions& options, std::string_view text, Use use = Use::kDocument) {
+Words cut(const AnalyzerOptions& options, std::string_view text, AnalysisMode use = AnalysisMode::kDocument) {
     auto analyzer = Analyzer::make(options);
     EXPECT_TRUE(analyzer.ok());
     return analyzer ? analyzer->tokens(text, use) : Words{};
 }
 
-Words code(std::string_view text, Use use = Use::kDocument) {
+Words code(std::string_view text, AnalysisMode use = AnalysisMode::kDocument) {
     return cut({.tokenizer = Tokenizer::kCode}, text, use);
 }
 
@@ -54,7 +54,7 @@ TEST(Analyzer, FindsATextByItsOwnWordsWithAllOptionsAndInBothNormalForms) {
             if ((flags & 16U) != 0) options.min_token_len = 2, options.max_token_len = 4;
             const auto stored = cut(options, kComposed);
             EXPECT_EQ(cut(options, kDecomposed), stored) << flags;
-            const auto asked = cut(options, kDecomposed, Use::kFilter);
+            const auto asked = cut(options, kDecomposed, AnalysisMode::kFilter);
             EXPECT_THAT(asked, testing::Contains("404")) << flags;
             EXPECT_THAT(asked, testing::IsSubsetOf(stored)) << flags;
         }
@@ -121,21 +121,21 @@ TEST(PrefixTokenizer, GivesDocumentsAllPrefixesAndQueriesTheLongest) {
     AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix};
     EXPECT_THAT(cut(options, "Hello yo"),
                 ElementsAre("h", "he", "hel", "hell", "hello", "y", "yo"));
-    EXPECT_THAT(cut(options, "Hello yo", Use::kFilter), ElementsAre("hello", "yo"));
+    EXPECT_THAT(cut(options, "Hello yo", AnalysisMode::kFilter), ElementsAre("hello", "yo"));
     options.min_token_len = 2;
     options.max_token_len = 3;
     EXPECT_THAT(cut(options, "Hello a éàüö"), ElementsAre("he", "hel", "éà", "éàü"));
-    EXPECT_THAT(cut(options, "Hello a éàüö", Use::kRanking), ElementsAre("hel", "éàü"));
-    EXPECT_THAT(cut(options, "Hello", Use::kPhrase), ElementsAre("he", "hel"));
+    EXPECT_THAT(cut(options, "Hello a éàüö", AnalysisMode::kRanking), ElementsAre("hel", "éàü"));
+    EXPECT_THAT(cut(options, "Hello", AnalysisMode::kPhrase), ElementsAre("he", "hel"));
 }
 
 TEST(PrefixTokenizer, DoesNotRequireStopwordsThatDocumentsLack) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix, .stopwords = {{"english"}, {}}};
     EXPECT_THAT(cut(options, "the ox"), ElementsAre("o", "ox"));
-    EXPECT_THAT(cut(options, "the ox", Use::kFilter), ElementsAre("ox"));
-    EXPECT_THAT(cut(options, "the", Use::kFilter), ElementsAre("the"));
-    EXPECT_THAT(cut(options, "the ox", Use::kAnyWord), ElementsAre("the", "ox"));
-    EXPECT_THAT(cut(options, "the ox", Use::kPhrase), ElementsAre("o", "ox"));
+    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kFilter), ElementsAre("ox"));
+    EXPECT_THAT(cut(options, "the", AnalysisMode::kFilter), ElementsAre("the"));
+    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kAnyWord), ElementsAre("the", "ox"));
+    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kPhrase), ElementsAre("o", "ox"));
 }
 
 TEST(PrefixTokenizer, FindsEndlessWordsByTheirBeginning) {
@@ -143,7 +143,7 @@ TEST(PrefixTokenizer, FindsEndlessWordsByTheirBeginning) {
     const std::string word(100'000, 'a');
     const auto stored = cut(options, word);
     EXPECT_EQ(stored.size(), 128);
-    EXPECT_THAT(cut(options, word, Use::kFilter), ElementsAre(stored.back()));
+    EXPECT_THAT(cut(options, word, AnalysisMode::kFilter), ElementsAre(stored.back()));
 }
 
 struct CodeCase {
@@ -175,9 +175,9 @@ TEST(CodeTokenizer, CutsIdentifiersAndJoinsThem) {
 }
 
 TEST(CodeTokenizer, JoinsForRankingAndNotForFilters) {
-    EXPECT_THAT(code("getUser", Use::kRanking), UnorderedElementsAre("get", "user", "getuser"));
-    EXPECT_THAT(code("getUser", Use::kFilter), ElementsAre("get", "user"));
-    EXPECT_THAT(code("getUser", Use::kPhrase), ElementsAre("get", "user"));
+    EXPECT_THAT(code("getUser", AnalysisMode::kRanking), UnorderedElementsAre("get", "user", "getuser"));
+    EXPECT_THAT(code("getUser", AnalysisMode::kFilter), ElementsAre("get", "user"));
+    EXPECT_THAT(code("getUser", AnalysisMode::kPhrase), ElementsAre("get", "user"));
     EXPECT_THAT(cut({.tokenizer = Tokenizer::kCode, .lowercase = false}, "getUser a_b"),
                 ElementsAre("get", "User", "a", "b"));
 }
@@ -186,13 +186,13 @@ TEST(CodeTokenizer, JoinedTokensStandBesideTheRow) {
     const auto analyzer = Analyzer::make({.tokenizer = Tokenizer::kCode});
     ASSERT_TRUE(analyzer.ok());
     std::vector<Analyzer::Token> tokens;
-    analyzer->analyze("HashMap::new", Use::kDocument, tokens);
+    analyzer->analyze("HashMap::new", AnalysisMode::kDocument, tokens);
     std::vector<std::pair<std::string, std::uint32_t>> row;
     for (const auto& token : tokens)
         row.emplace_back(token.text, token.position);
     EXPECT_THAT(row,
                 UnorderedElementsAre(std::pair("hash", 0), std::pair("map", 1), std::pair("new", 2),
-                                     std::pair("hashmap", Analyzer::Token::kApart)));
+                                     std::pair("hashmap", Analyzer::Token::kNoPosition)));
 }
 
 Words multilingual(std::string_view text) {

@@ -86,7 +86,7 @@ Result<Bm25Embedder> Bm25Embedder::make(Bm25Options options) {
 }
 
 TokenWeights Bm25Embedder::document(std::string_view text) const {
-    const auto tokens = analyzer_.tokens(text, Use::kDocument);
+    const auto tokens = analyzer_.tokens(text, AnalysisMode::kDocument);
     std::map<std::string_view, std::size_t> counts;
     for (const auto& token : tokens)
         ++counts[token];
@@ -103,7 +103,7 @@ TokenWeights Bm25Embedder::document(std::string_view text) const {
 TokenWeights Bm25Embedder::query(std::string_view text) const {
     std::map<std::uint32_t, float> weights;
     for (const auto* analyzer : {&analyzer_, &legacy_analyzer_}) {
-        for (const auto& token : analyzer->tokens(text, Use::kRanking))
+        for (const auto& token : analyzer->tokens(text, AnalysisMode::kRanking))
             weights[token_id(token)] = 1.0F;
     }
     return sorted(weights);

@@ -13,7 +13,7 @@
 namespace qdrantd::text {
 
 /// What next_character() gives for bytes that are no UTF-8. It belongs to no class.
-inline constexpr UChar32 kBroken = -1;
+inline constexpr UChar32 kInvalidCharacter = -1;
 
 /// The character at `at`, which moves behind it. REQUIRES: at < text.size().
 inline UChar32 next_character(std::string_view text, std::size_t& at) {
@@ -26,10 +26,10 @@ inline UChar32 next_character(std::string_view text, std::size_t& at) {
     const auto* bytes = reinterpret_cast<const std::uint8_t*>(text.data());
     auto i = static_cast<std::int64_t>(at);
     const auto size = static_cast<std::int64_t>(text.size());
-    UChar32 character = kBroken;
+    UChar32 character = kInvalidCharacter;
     U8_NEXT(bytes, i, size, character);  // NOLINT(bugprone-inc-dec-in-conditions): a macro of ICU.
     at = static_cast<std::size_t>(i);
-    return character < 0 ? kBroken : character;
+    return character < 0 ? kInvalidCharacter : character;
 }
 
 inline bool is_ascii_digit(UChar32 c) { return c >= '0' && c <= '9'; }
@@ -71,7 +71,7 @@ inline bool is_ascii(std::string_view text) {
 }
 
 /// In characters. REQUIRES: UTF-8.
-inline std::size_t length_of(std::string_view text) {
+inline std::size_t character_count(std::string_view text) {
     std::size_t length = 0;
     for (const char c : text)
         length += (static_cast<unsigned char>(c) & 0xC0U) != 0x80U ? 1 : 0;

@@ -15,8 +15,8 @@ namespace {
 
 constexpr std::array kTokenizers{Tokenizer::kWord, Tokenizer::kWhitespace, Tokenizer::kPrefix,
                                  Tokenizer::kMultilingual, Tokenizer::kCode};
-constexpr std::array kUses{Use::kDocument, Use::kFilter, Use::kAnyWord, Use::kRanking,
-                           Use::kPhrase};
+constexpr std::array kUses{AnalysisMode::kDocument, AnalysisMode::kFilter, AnalysisMode::kAnyWord, AnalysisMode::kRanking,
+                           AnalysisMode::kPhrase};
 constexpr std::array<std::string_view, 20> kPieces{
     "a",  "B",  "_",      "9",      " ",    "\u0301",   "\u00df", "\u0130", "\u05d0", "\u0643",
     "漢", "カ", "\u0e01", "\u0e33", "\xff", "\xe2\x82", "\xf0",   "\u200d", "\ufdfa", "\U0001d400"};
@@ -61,9 +61,9 @@ TEST(HostileText, GivesNoMoreTokensThanBytesAndJoinedOnes) {
             const auto text = random_text(random);
             for (const auto use : kUses) {
                 std::size_t tokens = 0, joined = 0;
-                analyzer->each(text, use, [&](std::string_view token, std::uint32_t position) {
+                analyzer->for_each_token(text, use, [&](std::string_view token, std::uint32_t position) {
                     EXPECT_FALSE(token.empty());
-                    ++(position == Analyzer::Token::kApart ? joined : tokens);
+                    ++(position == Analyzer::Token::kNoPosition ? joined : tokens);
                 });
                 ASSERT_LE(tokens, text.size());
                 ASSERT_LE(joined, tokens);
@@ -84,7 +84,7 @@ TEST(HostileText, TakesLinearTimeForEndlessWords) {
             const auto analyzer = Analyzer::make({.tokenizer = tokenizer, .stemmer = "german"});
             ASSERT_TRUE(analyzer.ok());
             std::size_t tokens = 0;
-            analyzer->each(text, Use::kDocument,
+            analyzer->for_each_token(text, AnalysisMode::kDocument,
                            [&](std::string_view, std::uint32_t) { ++tokens; });
             EXPECT_LE(tokens, 2 * text.size());
         }

@@ -23,7 +23,7 @@ std::size_t end_of_word(std::string_view part) {
         if (!upper && was_upper && last > 0 && is_letter(character)) {
             std::size_t behind = at;
             // The plural of an abbreviation, as in `getURLs`.
-            const auto next = at < part.size() ? next_character(part, behind) : kBroken;
+            const auto next = at < part.size() ? next_character(part, behind) : kInvalidCharacter;
             const bool plural = character == 's' && (!is_letter(next) || is_upper_case(next));
             if (!plural) return last;
         }
@@ -35,11 +35,11 @@ std::size_t end_of_word(std::string_view part) {
 
 }  // namespace
 
-bool belongs_to_identifier(std::int32_t character) {
+bool is_identifier_character(std::int32_t character) {
     return character == '_' || is_letter_or_number(character);
 }
 
-void cut_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
+void split_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
                     const std::function<void(std::string_view)>& joined) {
     std::string whole;
     std::size_t parts = 0;

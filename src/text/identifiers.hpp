@@ -10,12 +10,12 @@
 namespace qdrantd::text {
 
 /// Is it part of an identifier: a letter, a digit, `_`?
-bool belongs_to_identifier(std::int32_t character);
+bool is_identifier_character(std::int32_t character);
 
 /// Gives the words of one identifier (`getUser_id`: `get`, `User`, `id`) to `word`, and what they
 /// are joined (`getUser`, `getUserid`) to `joined`. REQUIRES: UTF-8 of characters that belong to
 /// one.
-void cut_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
+void split_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
                     const std::function<void(std::string_view)>& joined);
 
 }  // namespace qdrantd::text

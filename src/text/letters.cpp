@@ -70,7 +70,7 @@ void fold_to_ascii(std::string_view word, std::string& out) {
     }
 }
 
-void remove_marks_of_ascii(std::string& word) {
+void strip_marks_after_ascii(std::string& word) {
     std::size_t size = 0;
     bool follows_ascii = false;
     for (std::size_t at = 0; at < word.size();) {

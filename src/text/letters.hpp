@@ -15,6 +15,6 @@ void lower_case(std::string_view word, std::string& out);
 void fold_to_ascii(std::string_view word, std::string& out);
 /// Removes the combining marks that follow ASCII characters: after folding, these are the accents
 /// for which Unicode has no precomposed letter. REQUIRES: UTF-8.
-void remove_marks_of_ascii(std::string& word);
+void strip_marks_after_ascii(std::string& word);
 
 }  // namespace qdrantd::text

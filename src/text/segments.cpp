@@ -17,7 +17,7 @@ namespace {
 
 struct TakeSegment {
     const std::function<void(std::string_view)>& sink;
-    Numbers numbers;
+    NumberPolicy numbers;
     void operator()(std::string_view word) const { sink(word); }
 };
 
@@ -36,10 +36,10 @@ icu::BreakIterator& breaks_of_this_thread() {
     return *breaks;
 }
 
-bool is_word(std::string_view word, Numbers numbers) {
+bool is_word(std::string_view word, NumberPolicy numbers) {
     for (std::size_t at = 0; at < word.size();) {
         const auto character = next_character(word, at);
-        if (numbers == Numbers::kKept ? is_letter_or_number(character) : is_letter(character))
+        if (numbers == NumberPolicy::kKept ? is_letter_or_number(character) : is_letter(character))
             return true;
     }
     return false;
@@ -48,7 +48,7 @@ bool is_word(std::string_view word, Numbers numbers) {
 void take_segment(std::string_view word, UScriptCode script, const TakeSegment& take) {
     if (!is_word(word, take.numbers)) return;
     std::string written;
-    one_writing(word, script, written);
+    normalize_word(word, script, written);
     std::string_view rest = written;
     if (script == USCRIPT_ARABIC && rest.size() > kArabicArticle.size() &&
         rest.starts_with(kArabicArticle)) {
@@ -62,7 +62,7 @@ void take_segment(std::string_view word, UScriptCode script, const TakeSegment& 
 void cut_by_dictionary(std::string_view text, UScriptCode script, const TakeSegment& take) {
     std::string usual;
     if (script == USCRIPT_JAPANESE) {
-        usual_width(text, usual);
+        normalize_width(text, usual);
         text = usual;
     }
     UErrorCode error = U_ZERO_ERROR;
@@ -82,8 +82,8 @@ void cut_by_dictionary(std::string_view text, UScriptCode script, const TakeSegm
 
 void take_run(std::string_view run, UScriptCode script, const TakeSegment& take) {
     if (run.empty()) return;
-    if (!runs_on(script)) return take_segment(run, script, take);
-    if (take.numbers == Numbers::kDropped) return cut_by_dictionary(run, script, take);
+    if (!is_unspaced_script(script)) return take_segment(run, script, take);
+    if (take.numbers == NumberPolicy::kDropped) return cut_by_dictionary(run, script, take);
     // ICU would attach a number to the Thai, Lao, Khmer or Burmese word beside it.
     while (!run.empty()) {
         std::size_t end = 0;
@@ -110,7 +110,7 @@ bool belongs_to_word(UChar32 character) {
 
 }  // namespace
 
-void each_segment(std::string_view text, Numbers numbers,
+void for_each_word(std::string_view text, NumberPolicy numbers,
                   const std::function<void(std::string_view)>& sink) {
     const TakeSegment take{sink, numbers};
     std::size_t start = 0;
@@ -119,7 +119,7 @@ void each_segment(std::string_view text, Numbers numbers,
         const std::size_t here = at;
         const auto character = next_character(text, at);
         // The variation selector and keycap of an emoji must not become part of a number.
-        const bool decorates = numbers == Numbers::kKept && script == USCRIPT_COMMON &&
+        const bool decorates = numbers == NumberPolicy::kKept && script == USCRIPT_COMMON &&
                                !is_letter_or_number(character) && !is_combining_mark(character);
         const bool belongs = !decorates && belongs_to_word(character);
         const auto next = belongs ? script_of(character) : USCRIPT_COMMON;

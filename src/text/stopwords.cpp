@@ -56,7 +56,7 @@ std::optional<std::string_view> stopwords_language(std::string_view name) {
     return list->language;
 }
 
-bool each_stopword(std::string_view language, const std::function<void(std::string_view)>& take) {
+bool for_each_stopword(std::string_view language, const std::function<void(std::string_view)>& take) {
     const List* list = find_list(language);
     if (list == nullptr) return false;
     auto rest = list->words;

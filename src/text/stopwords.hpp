@@ -8,6 +8,6 @@
 namespace qdrantd::text {
 
 /// Gives every word of a language, by its full name; false when there is no such list.
-bool each_stopword(std::string_view language, const std::function<void(std::string_view)>& take);
+bool for_each_stopword(std::string_view language, const std::function<void(std::string_view)>& take);
 
 }  // namespace qdrantd::text

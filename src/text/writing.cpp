@@ -107,7 +107,7 @@ UScriptCode script_of(UChar32 character) {
     return script == USCRIPT_INHERITED ? USCRIPT_COMMON : script;
 }
 
-bool runs_on(UScriptCode script) {
+bool is_unspaced_script(UScriptCode script) {
     return script == USCRIPT_JAPANESE || script == USCRIPT_THAI || script == USCRIPT_LAO ||
            script == USCRIPT_KHMER || script == USCRIPT_MYANMAR;
 }
@@ -122,13 +122,13 @@ std::string_view to_nfc(std::string_view text, std::string& buffer) {
     return buffer;
 }
 
-void usual_width(std::string_view text, std::string& out) {
+void normalize_width(std::string_view text, std::string& out) {
     UErrorCode error = U_ZERO_ERROR;
     const auto* form = icu::Normalizer2::getNFKCInstance(error);
     normalize(form, error, text, out);
 }
 
-void one_writing(std::string_view word, UScriptCode script, std::string& out) {
+void normalize_word(std::string_view word, UScriptCode script, std::string& out) {
     if (is_ascii(word)) {
         lower_case(word, out);
         return;

@@ -13,15 +13,15 @@ namespace qdrantd::text {
 /// stand in one sentence. USCRIPT_COMMON for digits and marks, which take the script around them.
 UScriptCode script_of(UChar32 character);
 /// Has it no spaces between words?
-bool runs_on(UScriptCode script);
+bool is_unspaced_script(UScriptCode script);
 
 /// Returns `text` in Unicode normal form C: either `text` itself or a view of `buffer`. Bytes that
 /// are not UTF-8 are kept.
 std::string_view to_nfc(std::string_view text, std::string& buffer);
 /// Kana and Han in their usual width. Writes to `out`. REQUIRES: UTF-8.
-void usual_width(std::string_view text, std::string& out);
+void normalize_width(std::string_view text, std::string& out);
 /// Writes `word` to `out` in lower case, with one letter for those that the readers of `script`
 /// take for one. REQUIRES: UTF-8.
-void one_writing(std::string_view word, UScriptCode script, std::string& out);
+void normalize_word(std::string_view word, UScriptCode script, std::string& out);
 
 }  // namespace qdrantd::text

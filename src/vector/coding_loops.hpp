@@ -32,7 +32,7 @@ inline Register256::Floats butterflies(Register256::Floats x) noexcept {
 /// The steps between kCount registers that lie `half` numbers apart; numbers come in by `first`
 /// and go out by `last`.
 template <typename Floats, std::size_t kCount, typename First, typename Last>
-inline void transform_apart(float* values, std::size_t n, std::size_t half, const First& first,
+inline void strided_butterflies(float* values, std::size_t n, std::size_t half, const First& first,
                             const Last& last) noexcept {
     for (float* block = values; block < values + n; block += kCount * half) {
         for (float* at = block; at < block + half; at += sizeof(Floats) / sizeof(float)) {
@@ -65,13 +65,13 @@ inline void transform(float* values, std::size_t n) noexcept {
     const auto scaled = [scale](Floats x) { return x * scale; };
     const auto within = [](Floats x) { return butterflies(x); };
     std::size_t half = 2 * R::kLanes;
-    transform_apart<Floats, 2>(values, n, R::kLanes, within, same);
+    strided_butterflies<Floats, 2>(values, n, R::kLanes, within, same);
     for (; n > 8 * half; half *= 4)
-        transform_apart<Floats, 4>(values, n, half, same, same);
-    if (n == 8 * half) return transform_apart<Floats, 8>(values, n, half, same, scaled);
-    if (n == 4 * half) return transform_apart<Floats, 4>(values, n, half, same, scaled);
-    if (n == 2 * half) return transform_apart<Floats, 2>(values, n, half, same, scaled);
-    transform_apart<Floats, 1>(values, n, half, same, scaled);
+        strided_butterflies<Floats, 4>(values, n, half, same, same);
+    if (n == 8 * half) return strided_butterflies<Floats, 8>(values, n, half, same, scaled);
+    if (n == 4 * half) return strided_butterflies<Floats, 4>(values, n, half, same, scaled);
+    if (n == 2 * half) return strided_butterflies<Floats, 2>(values, n, half, same, scaled);
+    strided_butterflies<Floats, 1>(values, n, half, same, scaled);
 }
 
 /// Sixteen sums, each of every sixteenth product.
@@ -111,11 +111,11 @@ inline double sum_of_products(const float* numbers, const Other* others, std::si
 }  // namespace
 }  // namespace qdrantd::vec
 
-#define QD_DEFINE_CODING_KERNELS(Register)                                                        \
+#define QD_DEFINE_QUANTIZATION_KERNELS(Register)                                                        \
     void hadamard(float* values, std::size_t n) noexcept { transform<Register>(values, n); }      \
     double squared_length(const float* numbers, std::size_t n) noexcept {                         \
         return sum_of_products<Register>(numbers, numbers, n);                                    \
     }                                                                                             \
-    double dot_values(const float* numbers, const std::int16_t* values, std::size_t n) noexcept { \
+    double dot_f32_i16(const float* numbers, const std::int16_t* values, std::size_t n) noexcept { \
         return sum_of_products<Register>(numbers, values, n);                                     \
     }

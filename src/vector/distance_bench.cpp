@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::uint32_t kRows = 16;
 
-std::unique_ptr<VectorRows> random_rows(std::uint32_t dimension) {
-    auto rows = std::make_unique<VectorRows>(dimension, make_anonymous_chunks());
+std::unique_ptr<VectorStorage> random_rows(std::uint32_t dimension) {
+    auto rows = std::make_unique<VectorStorage>(dimension, make_anonymous_chunks());
     Random random(7);
     for (Slot slot = 0; slot < kRows; ++slot) {
         if (!rows->reserve(slot).ok()) return nullptr;

@@ -11,7 +11,7 @@
 namespace qdrantd::vec {
 namespace {
 
-/// vec::finite_raw(); a copy of its own, for an inline function shared with sources of another
+/// vec::clamp_similarity(); a copy of its own, for an inline function shared with sources of another
 /// instruction set may be linked from either.
 inline float finite(float raw) noexcept {
     const float from_below = raw > -FLT_MAX ? raw : -FLT_MAX;

@@ -29,7 +29,7 @@ namespace {
 #define QD_TAKE_CODING_KERNELS(table, level)        \
     (table).hadamard = level::hadamard;             \
     (table).squared_length = level::squared_length; \
-    (table).dot_values = level::dot_values
+    (table).dot_f32_i16 = level::dot_f32_i16
 
 constexpr void set_packed(KernelTable& table, Packing packing, KernelTable::PackedMany dot,
                           KernelTable::PackedMany euclid = nullptr,
@@ -47,21 +47,21 @@ constexpr KernelTable table_of(SimdLevel level) {
     if (level == SimdLevel::kSse2) {
         QD_TAKE_FLOAT_KERNELS(table, sse2);
         QD_TAKE_CODING_KERNELS(table, sse2);
-        QD_TAKE_PRODUCT_KERNELS(table, sse2, 127);
+        QD_INSTALL_PRODUCT_KERNELS(table, sse2, 127);
         return table;
     }
     QD_TAKE_FLOAT_KERNELS(table, avx2);
     QD_TAKE_CODING_KERNELS(table, avx2);
-    QD_TAKE_PRODUCT_KERNELS(table, avx2, kSmallCodeMax);
+    QD_INSTALL_PRODUCT_KERNELS(table, avx2, kSmallCodeMax);
     table.dot_s8_u8_many = avx2::dot_s8_u8_many;
-    table.add_looked_up = avx2::add_looked_up;
+    table.add_table_lookups = avx2::add_table_lookups;
     if (level == SimdLevel::kAvxVnni) {
-        QD_TAKE_PRODUCT_KERNELS(table, avxvnni, 127);
+        QD_INSTALL_PRODUCT_KERNELS(table, avxvnni, 127);
     } else if (level == SimdLevel::kAvx512Bw) {
-        QD_TAKE_PRODUCT_KERNELS(table, avx512bw, kSmallCodeMax);
+        QD_INSTALL_PRODUCT_KERNELS(table, avx512bw, kSmallCodeMax);
     } else if (level == SimdLevel::kAvx512) {
         QD_TAKE_FLOAT_KERNELS(table, avx512);
-        QD_TAKE_PRODUCT_KERNELS(table, avx512, 127);
+        QD_INSTALL_PRODUCT_KERNELS(table, avx512, 127);
     }
     return table;
 }

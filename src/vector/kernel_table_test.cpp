@@ -49,7 +49,7 @@ class KernelLevel : public testing::TestWithParam<SimdLevel> {
         const KernelTable* avx2 = kernels_of(SimdLevel::kAvx2);
         if (avx2 == nullptr) return;
         emulated_ = *avx2;
-        QD_TAKE_PRODUCT_KERNELS(emulated_, emulated, 127);
+        QD_INSTALL_PRODUCT_KERNELS(emulated_, emulated, 127);
         table_ = &emulated_;
     }
     KernelTable emulated_{};
@@ -132,10 +132,10 @@ TEST_P(KernelLevel, SumsThatOverflowStayFiniteAndOrdered) {
 }
 
 TEST(Distance, BoundsRawSimilarities) {
-    EXPECT_EQ(finite_raw(std::numeric_limits<float>::quiet_NaN()), -FLT_MAX);
-    EXPECT_EQ(finite_raw(std::numeric_limits<float>::infinity()), FLT_MAX);
-    EXPECT_EQ(finite_raw(-std::numeric_limits<float>::infinity()), -FLT_MAX);
-    EXPECT_EQ(finite_raw(-1.5F), -1.5F);
+    EXPECT_EQ(clamp_similarity(std::numeric_limits<float>::quiet_NaN()), -FLT_MAX);
+    EXPECT_EQ(clamp_similarity(std::numeric_limits<float>::infinity()), FLT_MAX);
+    EXPECT_EQ(clamp_similarity(-std::numeric_limits<float>::infinity()), -FLT_MAX);
+    EXPECT_EQ(clamp_similarity(-1.5F), -1.5F);
 }
 
 TEST_P(KernelLevel, CodeKernelIsExactAtRandomAndExtremeCodes) {
@@ -202,15 +202,15 @@ TEST_P(KernelLevel, KernelOfSmallQueryCodesIsExactUpToItsLargest) {
 class TestBlock {
   public:
     TestBlock(Random& random, std::size_t rows, std::size_t n, bool extreme)
-        : size_((rows + kTile - 1) / kTile * kTile), n_(n), tiles_(size_ * n), sums_(size_) {
-        constexpr int kMost = CodeBlock::kMostCode;
+        : size_((rows + kTileSize - 1) / kTileSize * kTileSize), n_(n), tiles_(size_ * n), sums_(size_) {
+        constexpr int kMost = CodeBlock::kCodeMax;
         const int edge = random.chance(0.5) ? kMost : -kMost;
         for (std::size_t i = 0; i < size_ * n; ++i) {
             codes_.push_back(
                 static_cast<std::int8_t>(extreme ? edge : random.between(-kMost, kMost)));
             const std::size_t row = i / n;
             const std::size_t at = i % n;
-            tiles_[(row / kTile * n + at / 4 * 4) * kTile + row % kTile * 4 + at % 4] =
+            tiles_[(row / kTileSize * n + at / 4 * 4) * kTileSize + row % kTileSize * 4 + at % 4] =
                 static_cast<std::uint8_t>(codes_[i] + kMost);
             sums_[row] += codes_[i];
         }
@@ -233,7 +233,7 @@ class TestBlock {
                static_cast<double>(biases_[row] + others.biases_[other]);
     }
 
-    static constexpr std::size_t kTile = CodeBlock::kTile;
+    static constexpr std::size_t kTileSize = CodeBlock::kTileSize;
 
   private:
     std::size_t size_, n_;
@@ -264,18 +264,18 @@ TEST_P(KernelLevel, KernelOfBlocksComparesAllPairs) {
     }
 }
 
-/// What nearest_in_block() finds for a row: the nearest of each hand, in order.
+/// What find_nearest_in_block() finds for a row: the nearest of each hand, in order.
 std::vector<double> nearest_of_hands(const TestBlock& rows, std::size_t count, std::size_t compared,
                                      std::size_t row) {
-    constexpr std::size_t kTile = TestBlock::kTile;
-    std::vector<double> hands(2 * kTile, -FLT_MAX);
+    constexpr std::size_t kTileSize = TestBlock::kTileSize;
+    std::vector<double> buckets(2 * kTileSize, -FLT_MAX);
     for (std::size_t other = 0; other < count; ++other) {
-        if (other == row || std::min(row, other) / kTile * kTile >= compared) continue;
-        double& hand = hands[other % kTile + (other / kTile < row / kTile ? 0 : kTile)];
+        if (other == row || std::min(row, other) / kTileSize * kTileSize >= compared) continue;
+        double& hand = buckets[other % kTileSize + (other / kTileSize < row / kTileSize ? 0 : kTileSize)];
         hand = std::max(hand, rows.similarity(row, rows, other));
     }
-    std::sort(hands.rbegin(), hands.rend());
-    return hands;
+    std::sort(buckets.rbegin(), buckets.rend());
+    return buckets;
 }
 
 TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
@@ -285,10 +285,10 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
     for (const std::size_t count : {1U, 3U, 16U, 45U, 512U}) {
         const TestBlock rows(random, count, 64, false);
         const std::size_t size = rows.block().size;
-        std::vector<float> scratch(size * CodeBlock::kScratch);
+        std::vector<float> scratch(size * CodeBlock::kScratchPerVector);
         std::vector<float> out(size * CodeBlock::kNearest);
         for (const std::size_t compared : {count, count / 3}) {
-            table_->nearest_in_block(rows.block(), compared, scratch.data(), out.data());
+            table_->find_nearest_in_block(rows.block(), compared, scratch.data(), out.data());
             for (std::size_t row = 0; row < count; ++row) {
                 SCOPED_TRACE(std::to_string(row) + " of " + std::to_string(count));
                 const auto expected = nearest_of_hands(rows, count, compared, row);
@@ -298,7 +298,7 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
                     ASSERT_NEAR(found, expected[i], slack);
                     if (found == -FLT_MAX) continue;
                     const std::size_t other =
-                        std::bit_cast<std::uint32_t>(found) % CodeBlock::kMostRows;
+                        std::bit_cast<std::uint32_t>(found) % CodeBlock::kBlockVectorsMax;
                     ASSERT_LT(other, count);
                     ASSERT_NE(other, row);
                     ASSERT_NEAR(found, rows.similarity(row, rows, other), slack);
@@ -311,19 +311,19 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
 TEST_P(KernelLevel, RowsWhoseSimilaritiesOverflowAreNearest) {
     Random random(1);
     const TestBlock rows(random, 3, 64, true);
-    const std::vector<float> scales(CodeBlock::kTile, 1e19F);
+    const std::vector<float> scales(CodeBlock::kTileSize, 1e19F);
     CodeBlock block = rows.block();
     block.scales = scales.data();
-    std::vector<float> scratch(block.size * CodeBlock::kScratch);
+    std::vector<float> scratch(block.size * CodeBlock::kScratchPerVector);
     std::vector<float> out(block.size * CodeBlock::kNearest);
-    table_->nearest_in_block(block, 3, scratch.data(), out.data());
+    table_->find_nearest_in_block(block, 3, scratch.data(), out.data());
     EXPECT_GT(out[0], 1e38F);
     EXPECT_GT(out[block.size], 1e38F);
     EXPECT_EQ(out[2 * block.size], -FLT_MAX);
 }
 
 TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
-    if (table_->add_looked_up == nullptr) {
+    if (table_->add_table_lookups == nullptr) {
         EXPECT_EQ(GetParam(), SimdLevel::kSse2);
         return;
     }
@@ -343,7 +343,7 @@ TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
     const std::uint8_t* const columns[] = {codes.data(), &codes[kBytes], &codes[2 * kBytes],
                                            &codes[3 * kBytes]};
     auto sums = before;
-    table_->add_looked_up(columns, tables.data(), kBytes, sums.data());
+    table_->add_table_lookups(columns, tables.data(), kBytes, sums.data());
     for (std::size_t i = 0; i < sums.size(); ++i) {
         int expected = before[i];
         for (std::size_t c = 0; c < 4; ++c)
@@ -391,11 +391,11 @@ TEST_P(KernelLevel, SumsOfDoublesAreThoseOfEveryLevel) {
             product += number * values.back();
         }
         EXPECT_NEAR(table_->squared_length(numbers.data(), n), squared, 1e-9);
-        EXPECT_NEAR(table_->dot_values(numbers.data(), values.data(), n), product, 1e-7);
+        EXPECT_NEAR(table_->dot_f32_i16(numbers.data(), values.data(), n), product, 1e-7);
         EXPECT_EQ(table_->squared_length(numbers.data(), n),
                   baseline.squared_length(numbers.data(), n));
-        EXPECT_EQ(table_->dot_values(numbers.data(), values.data(), n),
-                  baseline.dot_values(numbers.data(), values.data(), n));
+        EXPECT_EQ(table_->dot_f32_i16(numbers.data(), values.data(), n),
+                  baseline.dot_f32_i16(numbers.data(), values.data(), n));
     }
 }
 

@@ -33,12 +33,12 @@
     QD_DECLARE_CODE_KERNEL(dot_s8_u1_many)                                                \
     void compare_block(const CodeBlock& rows, std::size_t first, const CodeBlock& others, \
                        float* out) noexcept;                                              \
-    void nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch,   \
+    void find_nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch,   \
                           float* out) noexcept;                                           \
     }
 
 /// Has a table take them. Small codes reach `most`; all are small where that is 127.
-#define QD_TAKE_PRODUCT_KERNELS(table, level, most)                       \
+#define QD_INSTALL_PRODUCT_KERNELS(table, level, most)                       \
     if ((most) == 127) (table).dot_s8_u8_many = level::dot_small_u8_many; \
     (table).dot_small_u8_many = level::dot_small_u8_many;                 \
     (table).small_code_max = (most);                                      \
@@ -46,13 +46,13 @@
     (table).dot_s8_u2_many = level::dot_s8_u2_many;                       \
     (table).dot_s8_u1_many = level::dot_s8_u1_many;                       \
     (table).compare_block = level::compare_block;                         \
-    (table).nearest_in_block = level::nearest_in_block
+    (table).find_nearest_in_block = level::find_nearest_in_block
 
-#define QD_DECLARE_CODING_KERNELS(level)                                                         \
+#define QD_DECLARE_QUANTIZATION_KERNELS(level)                                                         \
     namespace level {                                                                            \
     void hadamard(float* values, std::size_t n) noexcept;                                        \
     double squared_length(const float* numbers, std::size_t n) noexcept;                         \
-    double dot_values(const float* numbers, const std::int16_t* values, std::size_t n) noexcept; \
+    double dot_f32_i16(const float* numbers, const std::int16_t* values, std::size_t n) noexcept; \
     }
 
 #define QD_DECLARE_KERNELS(level)                                                                 \
@@ -91,22 +91,22 @@ inline constexpr std::int32_t kSmallCodeMax = 64;
 QD_DECLARE_KERNELS(sse2)
 QD_DECLARE_KERNELS(avx2)
 QD_DECLARE_KERNELS(avx512)
-QD_DECLARE_CODING_KERNELS(sse2)
-QD_DECLARE_CODING_KERNELS(avx2)
+QD_DECLARE_QUANTIZATION_KERNELS(sse2)
+QD_DECLARE_QUANTIZATION_KERNELS(avx2)
 QD_DECLARE_PRODUCT_KERNELS(avxvnni)
 QD_DECLARE_PRODUCT_KERNELS(avx512bw)
 QD_DECLARE_PRODUCT_KERNELS(emulated)  // defined by the tests
 
 namespace avx2 {
 QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)
-void add_looked_up(const std::uint8_t* const* columns, const std::uint8_t* tables,
+void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* tables,
                    std::size_t bytes, std::uint8_t* sums) noexcept;
 }  // namespace avx2
 
 }  // namespace qdrantd::vec
 
 #undef QD_DECLARE_KERNELS
-#undef QD_DECLARE_CODING_KERNELS
+#undef QD_DECLARE_QUANTIZATION_KERNELS
 #undef QD_DECLARE_PRODUCT_KERNELS
 #undef QD_DECLARE_PACKED_KERNEL
 #undef QD_DECLARE_CODE_KERNEL

@@ -81,7 +81,7 @@ namespace avx2 {
 
 QD_DEFINE_FLOAT_KERNELS(Avx2Lane)
 QD_DEFINE_PACKED_KERNELS(Avx2Lane)
-QD_DEFINE_CODING_KERNELS(Register256)
+QD_DEFINE_QUANTIZATION_KERNELS(Register256)
 QD_DEFINE_PRODUCT_KERNELS(NarrowProducts<Register256>)
 
 void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
@@ -117,7 +117,7 @@ void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, s
     }
 }
 
-void add_looked_up(const std::uint8_t* const* columns, const std::uint8_t* tables,
+void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* tables,
                    std::size_t bytes, std::uint8_t* sums) noexcept {
     constexpr std::size_t kAhead = 8 * kCacheLine;
     const __m256i mask = _mm256_set1_epi8(15);

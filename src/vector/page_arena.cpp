@@ -65,9 +65,9 @@ Status PageArena::open_file_region(std::size_t at_least) {
         const bool is_full = code == ENOSPC || code == EDQUOT;
         return Error{
             is_full ? ErrorCode::kInsufficientStorage : ErrorCode::kIo,
-            fmt::format("cannot {} {} bytes in {}: {}", what, size, folder_, std::strerror(code))};
+            fmt::format("cannot {} {} bytes in {}: {}", what, size, directory_, std::strerror(code))};
     };
-    std::string path = folder_ + "/scratch-XXXXXX";
+    std::string path = directory_ + "/scratch-XXXXXX";
     const int file = ::mkostemp(path.data(), O_CLOEXEC);
     if (file < 0) return failed("make a file of", errno);
     ::unlink(path.c_str());
@@ -82,13 +82,13 @@ Status PageArena::open_file_region(std::size_t at_least) {
     ::close(file);
     if (base == MAP_FAILED) return failed("map", code);
     auto* const memory = static_cast<std::byte*>(base);
-    regions_.push_back({memory, size, CoveredPages({memory, size}, folder_)});
+    regions_.push_back({memory, size, MappingGuard({memory, size}, directory_)});
     used_ = 0;
     return {};
 }
 
 Status PageArena::open_region(std::size_t at_least) {
-    if (!folder_.empty()) return open_file_region(at_least);
+    if (!directory_.empty()) return open_file_region(at_least);
     const bool first = regions_.empty();
     const std::size_t size =
         round_up(std::max(at_least, first ? kFirstRegion : kRegion), kHugePage);
@@ -97,7 +97,7 @@ Status PageArena::open_region(std::size_t at_least) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("cannot map {} bytes of memory: {}", size, std::strerror(errno))};
     }
-    const bool is_small = first && (pages_ == Pages::kSmallAtFirst || at_least < kHugePage);
+    const bool is_small = first && (pages_ == Pages::kSmallThenHuge || at_least < kHugePage);
     ::madvise(base, size, is_small ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
     // The owner has become large: its first region joins the huge pages.
     if (regions_.size() == 1) make_huge(regions_[0].base, regions_[0].size);
@@ -115,14 +115,14 @@ Result<std::span<std::byte>> PageArena::allocate(std::size_t size) {
     used_ += rounded;
     // Small pieces are about to be used; a large one may be a table that is hardly touched.
     const bool fills_page = rounded < kHugePage && used_ >= page + kHugePage;
-    if (fills_page && regions_.size() == 1 && folder_.empty())
+    if (fills_page && regions_.size() == 1 && directory_.empty())
         make_huge(regions_[0].base + page, kHugePage);
     bytes_.fetch_add(rounded, std::memory_order_relaxed);
     return std::span<std::byte>(piece, size);
 }
 
 std::uint64_t PageArena::cached() const {
-    if (folder_.empty()) return 0;
+    if (directory_.empty()) return 0;
     const std::lock_guard lock(mutex_);
     std::uint64_t sum = 0;
     for (const Region& region : regions_)

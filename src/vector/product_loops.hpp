@@ -11,7 +11,7 @@ namespace qdrantd::vec {
 namespace {
 
 /// The sums of four registers.
-inline __m128i sums_of(__m256i a, __m256i b, __m256i c, __m256i d) noexcept {
+inline __m128i horizontal_sums(__m256i a, __m256i b, __m256i c, __m256i d) noexcept {
     const __m256i ab = _mm256_add_epi32(_mm256_unpacklo_epi32(a, b), _mm256_unpackhi_epi32(a, b));
     const __m256i cd = _mm256_add_epi32(_mm256_unpacklo_epi32(c, d), _mm256_unpackhi_epi32(c, d));
     const __m256i all =
@@ -23,7 +23,7 @@ inline __m128i sums_of(__m256i a, __m256i b, __m256i c, __m256i d) noexcept {
 template <typename P, int kBits, typename Read>
 inline void add_codes(const std::int8_t* query, const std::uint8_t* const (&rows)[4],
                       std::size_t bytes, std::size_t at, const Read& read,
-                      typename P::Part (&parts)[4]) noexcept {
+                      typename P::Accumulator (&parts)[4]) noexcept {
     using Shorts = typename P::Shorts;
     constexpr auto kMask = static_cast<std::uint16_t>(((1 << kBits) - 1) * 0x101);
     Shorts codes[4];
@@ -45,11 +45,11 @@ __attribute__((always_inline)) inline __m128i dot_four(const std::int8_t* query,
     using Ints = typename P::Ints;
     constexpr std::size_t kStep = sizeof(Ints);
     constexpr std::size_t kMostQuery = kBits == 8 ? kSmallCodeMax : 127;
-    constexpr std::size_t kRun = P::kRoom / (16 / kBits * ((1U << kBits) - 1) * kMostQuery) * kStep;
+    constexpr std::size_t kRun = P::kAccumulatorMax / (16 / kBits * ((1U << kBits) - 1) * kMostQuery) * kStep;
     const std::size_t whole = bytes / kStep * kStep;
     Ints sums[4] = {};
     for (std::size_t at = 0; at < whole;) {
-        typename P::Part parts[4] = {};
+        typename P::Accumulator parts[4] = {};
         const std::size_t end = kRun == kStep || whole - at > kRun ? at + kRun : whole;
         for (; at < end; at += kStep)
             add_codes<P, kBits>(query, rows, bytes, at, load<Ints>, parts);
@@ -57,13 +57,13 @@ __attribute__((always_inline)) inline __m128i dot_four(const std::int8_t* query,
             sums[r] += P::total(parts[r]);
     }
     if (kBits < 8 && whole < bytes) {
-        typename P::Part parts[4] = {};
-        const auto read = [&](const void* from) { return P::load_part(from, bytes - whole); };
+        typename P::Accumulator parts[4] = {};
+        const auto read = [&](const void* from) { return P::load_partial(from, bytes - whole); };
         add_codes<P, kBits>(query, rows, bytes, whole, read, parts);
         for (std::size_t r = 0; r < 4; ++r)
             sums[r] += P::total(parts[r]);
     }
-    return sums_of(P::fold(sums[0]), P::fold(sums[1]), P::fold(sums[2]), P::fold(sums[3]));
+    return horizontal_sums(P::reduce_to_256(sums[0]), P::reduce_to_256(sums[1]), P::reduce_to_256(sums[2]), P::reduce_to_256(sums[3]));
 }
 
 /// Always four rows at a time: some twice cost less than a branch that nobody could foretell.

@@ -83,11 +83,11 @@ struct Register256 {
         return _mm256_cvtepi32_pd(_mm_cvtepi16_epi32(_mm_loadu_si64(from)));
     }
     /// Fewer bytes than there is room for, a multiple of 16, and zeros.
-    static Ints load_part(const void* from, std::size_t /*bytes*/) noexcept {
+    static Ints load_partial(const void* from, std::size_t /*bytes*/) noexcept {
         return as<Ints>(_mm256_zextsi128_si256(load<__m128i>(from)));
     }
     /// Eight numbers with the same sum.
-    static __m256i fold(Ints numbers) noexcept { return as<__m256i>(numbers); }
+    static __m256i reduce_to_256(Ints numbers) noexcept { return as<__m256i>(numbers); }
 };
 #endif
 
@@ -106,10 +106,10 @@ struct Register512 {
     static Ints widen(Shorts pairs) noexcept {
         return as<Ints>(_mm512_madd_epi16(as<__m512i>(pairs), _mm512_set1_epi16(1)));
     }
-    static Ints load_part(const void* from, std::size_t bytes) noexcept {
+    static Ints load_partial(const void* from, std::size_t bytes) noexcept {
         return as<Ints>(_mm512_maskz_loadu_epi8((__mmask64{1} << bytes) - 1, from));
     }
-    static __m256i fold(Ints numbers) noexcept {
+    static __m256i reduce_to_256(Ints numbers) noexcept {
         const auto all = as<__m512i>(numbers);
         return _mm256_add_epi32(_mm512_castsi512_si256(all), _mm512_extracti64x4_epi64(all, 1));
     }
@@ -120,22 +120,22 @@ struct Register512 {
 /// holds sums of 16 bits only: whoever adds has to take total() of it in time.
 template <typename Register>
 struct NarrowProducts : Register {
-    using Part = typename Register::Shorts;
+    using Accumulator = typename Register::Shorts;
     using Ints = typename Register::Ints;
     /// What the sums of two products that go into one lane of a Part may add up to.
-    static constexpr std::size_t kRoom = INT16_MAX;
-    static Part add(Part part, Ints rows, Ints codes) noexcept {
+    static constexpr std::size_t kAccumulatorMax = INT16_MAX;
+    static Accumulator add(Accumulator part, Ints rows, Ints codes) noexcept {
         return part + Register::pairs(rows, codes);
     }
-    static Ints total(Part part) noexcept { return Register::widen(part); }
+    static Ints total(Accumulator part) noexcept { return Register::widen(part); }
 };
 
 /// The same with VNNI, whose add() each level has of its own.
 template <typename Register>
 struct WideProducts : Register {
-    using Part = typename Register::Ints;
-    static constexpr std::size_t kRoom = INT32_MAX;
-    static Part total(Part part) noexcept { return part; }
+    using Accumulator = typename Register::Ints;
+    static constexpr std::size_t kAccumulatorMax = INT32_MAX;
+    static Accumulator total(Accumulator part) noexcept { return part; }
 };
 
 }  // namespace

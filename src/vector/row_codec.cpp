@@ -54,7 +54,7 @@ std::uint8_t byte_of(float value) {
     return value > 0 ? static_cast<std::uint8_t>(std::min(value, 255.0F)) : std::uint8_t{0};
 }
 
-float largest_of(const float* values, std::size_t n) {
+float max_abs(const float* values, std::size_t n) {
     float largest = 0;
     for (std::size_t i = 0; i < n; ++i)
         largest = std::max(largest, std::fabs(values[i]));
@@ -126,7 +126,7 @@ void choose_codes4(float* rotated, std::size_t n, std::uint8_t* codes) {
 }  // namespace
 
 void scale_for_cosine(std::span<float> vector, Datatype datatype) {
-    if (datatype != Datatype::kUint8) return model::normalise(vector);
+    if (datatype != Datatype::kUint8) return model::normalize(vector);
     // Values that overshoot the range only slightly are meant as bytes, and saturate.
     constexpr float kSaturatedBelow = 512;
     float largest = 0;
@@ -137,45 +137,45 @@ void scale_for_cosine(std::span<float> vector, Datatype datatype) {
         value = std::round(std::max(value, 0.0F) / largest * 255);
 }
 
-RowCodec::RowCodec(std::uint32_t dimension, Distance distance, Datatype datatype)
+VectorCodec::VectorCodec(std::uint32_t dimension, Distance distance, Datatype datatype)
     : dimension_(dimension),
       distance_(distance),
       datatype_(datatype),
-      numbers_(whole_units(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
-      tail_at_(numbers_bytes(datatype, numbers_)),
-      row_bytes_(tail_at_) {
+      padded_dimension_(whole_units(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
+      trailer_offset_(numbers_bytes(datatype, padded_dimension_)),
+      encoded_bytes_(trailer_offset_) {
     QD_ASSERT(dimension > 0);
     if (rotates(datatype)) {
-        rotation_ = std::make_shared<Rotation>(numbers_);
-        row_bytes_ += (distance == Distance::kEuclid ? 2 : 1) * sizeof(float);
+        rotation_ = std::make_shared<Rotation>(padded_dimension_);
+        encoded_bytes_ += (distance == Distance::kEuclid ? 2 : 1) * sizeof(float);
     } else if (datatype == Datatype::kUint8 && distance == Distance::kCosine) {
-        row_bytes_ += sizeof(std::uint32_t);
+        encoded_bytes_ += sizeof(std::uint32_t);
     }
 }
 
-void RowCodec::encode(const float* vector, std::byte* row) const {
+void VectorCodec::encode(const float* vector, std::byte* row) const {
     switch (datatype_) {
         case Datatype::kFloat32:
             std::memcpy(row, vector, dimension_ * sizeof(float));
             std::memset(row + dimension_ * sizeof(float), 0,
-                        row_bytes_ - dimension_ * sizeof(float));
+                        encoded_bytes_ - dimension_ * sizeof(float));
             return;
         case Datatype::kFloat16:
-            std::memset(row, 0, row_bytes_);
+            std::memset(row, 0, encoded_bytes_);
             for (std::size_t i = 0; i < dimension_; ++i) {
-                const std::uint16_t half = half_of(vector[i]);
+                const std::uint16_t half = float_to_half(vector[i]);
                 std::memcpy(row + 2 * i, &half, sizeof(half));
             }
             return;
         case Datatype::kUint8: {
-            std::memset(row, 0, row_bytes_);
+            std::memset(row, 0, encoded_bytes_);
             std::uint32_t squared = 0;  // at most 65536 * 255^2, which fits
             for (std::size_t i = 0; i < dimension_; ++i) {
                 const std::uint8_t byte = byte_of(vector[i]);
                 row[i] = static_cast<std::byte>(byte);
                 squared += std::uint32_t{byte} * byte;
             }
-            if (row_bytes_ > tail_at_) std::memcpy(row + tail_at_, &squared, sizeof(squared));
+            if (encoded_bytes_ > trailer_offset_) std::memcpy(row + trailer_offset_, &squared, sizeof(squared));
             return;
         }
         case Datatype::kTurbo4:
@@ -185,24 +185,24 @@ void RowCodec::encode(const float* vector, std::byte* row) const {
     }
 }
 
-void RowCodec::encode_rotated(const float* vector, std::byte* row) const {
-    std::vector<float> rotated(numbers_);
+void VectorCodec::encode_rotated(const float* vector, std::byte* row) const {
+    std::vector<float> rotated(padded_dimension_);
     // In units of the largest number nothing overflows or vanishes.
-    const float unit = largest_of(vector, dimension_);
+    const float unit = max_abs(vector, dimension_);
     for (std::size_t i = 0; unit > 0 && i < dimension_; ++i)
         rotated[i] = vector[i] / unit;
     rotation_->apply(rotated.data());
-    const double length = std::sqrt(squared_length_of(rotated.data(), numbers_));
+    const double length = std::sqrt(squared_length_of(rotated.data(), padded_dimension_));
     if (datatype_ == Datatype::kTurbo4) {
-        std::vector<std::uint8_t> codes(numbers_);
-        if (unit > 0) choose_codes4(rotated.data(), numbers_, codes.data());
-        const std::size_t half = numbers_ / 2;
+        std::vector<std::uint8_t> codes(padded_dimension_);
+        if (unit > 0) choose_codes4(rotated.data(), padded_dimension_, codes.data());
+        const std::size_t half = padded_dimension_ / 2;
         for (std::size_t i = 0; i < half; ++i)
             row[i] = static_cast<std::byte>(codes[i] | codes[i + half] << 4);
     } else {
         const float most = datatype_ == Datatype::kTurbo8 ? 127.0F : 32767.0F;
-        const float step = unit > 0 ? largest_of(rotated.data(), numbers_) / most : 1.0F;
-        for (std::size_t i = 0; i < numbers_; ++i) {
+        const float step = unit > 0 ? max_abs(rotated.data(), padded_dimension_) / most : 1.0F;
+        for (std::size_t i = 0; i < padded_dimension_; ++i) {
             const auto code = static_cast<std::int16_t>(std::lrintf(rotated[i] / step));
             rotated[i] = code;
             if (datatype_ == Datatype::kTurbo8) {
@@ -213,24 +213,24 @@ void RowCodec::encode_rotated(const float* vector, std::byte* row) const {
         }
     }
     // Decoded, a row is as long as it was. What codes say of numbers past the last is dropped.
-    if (dimension_ < numbers_) rotation_->invert(rotated.data());
+    if (dimension_ < padded_dimension_) rotation_->invert(rotated.data());
     const double code_length = std::sqrt(squared_length_of(
-        rotated.data(), dimension_ < numbers_ ? std::size_t{dimension_} : numbers_));
+        rotated.data(), dimension_ < padded_dimension_ ? std::size_t{dimension_} : padded_dimension_));
     const double size = static_cast<double>(unit);
     const std::array<float, 2> tail{code_length > 0 ? bounded(size * length / code_length) : 0.0F,
                                     bounded(size * size * length * length)};
-    std::memcpy(row + tail_at_, tail.data(), row_bytes_ - tail_at_);
+    std::memcpy(row + trailer_offset_, tail.data(), encoded_bytes_ - trailer_offset_);
 }
 
-RowCodec::Tail RowCodec::tail_of(const std::byte* row) const {
+VectorCodec::Trailer VectorCodec::trailer_of(const std::byte* row) const {
     std::array<float, 2> tail{};
-    std::memcpy(tail.data(), row + tail_at_, row_bytes_ - tail_at_);
+    std::memcpy(tail.data(), row + trailer_offset_, encoded_bytes_ - trailer_offset_);
     return {tail[0], tail[1]};
 }
 
-void RowCodec::codes_of(const std::byte* row, float* codes) const {
-    const std::size_t half = numbers_ / 2;
-    for (std::size_t i = 0; i < numbers_; ++i) {
+void VectorCodec::unpack_codes(const std::byte* row, float* codes) const {
+    const std::size_t half = padded_dimension_ / 2;
+    for (std::size_t i = 0; i < padded_dimension_; ++i) {
         if (datatype_ == Datatype::kTurbo8) {
             codes[i] = static_cast<float>(std::to_integer<int>(row[i]) - 128);
         } else if (datatype_ == Datatype::kTurbo16) {
@@ -244,18 +244,18 @@ void RowCodec::codes_of(const std::byte* row, float* codes) const {
     }
 }
 
-void RowCodec::decode(const std::byte* row, float* vector) const {
+void VectorCodec::decode(const std::byte* row, float* vector) const {
     if (datatype_ == Datatype::kFloat32) {
         std::memcpy(vector, row, dimension_ * sizeof(float));
         return;
     }
     if (is_rotated()) {
-        std::vector<float> codes(numbers_);
-        codes_of(row, codes.data());
+        std::vector<float> codes(padded_dimension_);
+        unpack_codes(row, codes.data());
         rotation_->invert(codes.data());
-        const float factor = tail_of(row).factor;
+        const float factor = trailer_of(row).factor;
         for (std::size_t i = 0; i < dimension_; ++i)
-            vector[i] = finite_raw(factor * codes[i]);
+            vector[i] = clamp_similarity(factor * codes[i]);
         return;
     }
     for (std::size_t i = 0; i < dimension_; ++i) {
@@ -264,12 +264,12 @@ void RowCodec::decode(const std::byte* row, float* vector) const {
         } else {
             std::uint16_t half = 0;
             std::memcpy(&half, row + 2 * i, sizeof(half));
-            vector[i] = float_of(half);
+            vector[i] = half_to_float(half);
         }
     }
 }
 
-RowQuery::Floats RowQuery::floats(std::size_t count) {
+VectorScorer::Floats VectorScorer::floats(std::size_t count) {
     constexpr std::size_t kCacheLineBytes = 64;
     const std::size_t bytes = whole_units(count * sizeof(float), kCacheLineBytes);
     Floats memory(static_cast<float*>(std::aligned_alloc(kCacheLineBytes, bytes)));
@@ -278,11 +278,11 @@ RowQuery::Floats RowQuery::floats(std::size_t count) {
     return memory;
 }
 
-RowQuery::RowQuery(RowCodec codec)
+VectorScorer::VectorScorer(VectorCodec codec)
     : codec_(std::move(codec)),
       float_kernel_(kernels().similarity_many(codec_.distance())),
-      own_(floats(codec_.numbers_)),
-      query_(own_.get()) {
+      query_buffer_(floats(codec_.padded_dimension_)),
+      query_(query_buffer_.get()) {
     constexpr auto kDot = Distance::kDot;
     switch (codec_.datatype_) {
         case Datatype::kFloat32:
@@ -304,20 +304,20 @@ RowQuery::RowQuery(RowCodec codec)
             break;
     }
     if (codec_.is_rotated() && codec_.distance() == Distance::kManhattan)
-        decoded_ = floats(codec_.numbers_);
+        decoded_ = floats(codec_.padded_dimension_);
 }
 
-void RowQuery::set_vector(const float* vector) {
-    float* own = own_.get();
+void VectorScorer::set_vector(const float* vector) {
+    float* own = query_buffer_.get();
     const std::size_t n = codec_.dimension_;
     query_ = own;
     std::memcpy(own, vector, n * sizeof(float));
-    std::memset(own + n, 0, (codec_.numbers_ - n) * sizeof(float));
+    std::memset(own + n, 0, (codec_.padded_dimension_ - n) * sizeof(float));
     if (codec_.distance() == Distance::kCosine)
         scale_for_cosine(std::span(own, n), codec_.datatype_);
     if (codec_.datatype_ == Datatype::kFloat16) {
         for (std::size_t i = 0; i < n; ++i)
-            own[i] = float_of(half_of(own[i]));
+            own[i] = half_to_float(float_to_half(own[i]));
     } else if (codec_.datatype_ == Datatype::kUint8) {
         for (std::size_t i = 0; i < n; ++i)
             own[i] = byte_of(own[i]);
@@ -325,41 +325,41 @@ void RowQuery::set_vector(const float* vector) {
     finish_query();
 }
 
-void RowQuery::finish_query() {
-    float* own = own_.get();
+void VectorScorer::finish_query() {
+    float* own = query_buffer_.get();
     if (codec_.is_rotated() && codec_.distance() != Distance::kManhattan) {
-        scale_ = largest_of(own, codec_.dimension_);
+        scale_ = max_abs(own, codec_.dimension_);
         for (std::size_t i = 0; scale_ > 0 && i < codec_.dimension_; ++i)
             own[i] /= scale_;
         codec_.rotation_->apply(own);
     }
-    squared_length_ = bounded(squared_length_of(own, codec_.numbers_) *
+    squared_length_ = bounded(squared_length_of(own, codec_.padded_dimension_) *
                               static_cast<double>(scale_) * static_cast<double>(scale_));
 }
 
-void RowQuery::set_linked_row(const std::byte* row) {
+void VectorScorer::set_stored_for_indexing(const std::byte* row) {
     const bool is_turned = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
-    if (!is_turned) return set_row(row);
-    codec_.codes_of(row, own_.get());
-    const auto tail = codec_.tail_of(row);
+    if (!is_turned) return set_stored_vector(row);
+    codec_.unpack_codes(row, query_buffer_.get());
+    const auto tail = codec_.trailer_of(row);
     scale_ = tail.factor;
     squared_length_ = tail.squared_length;
 }
 
-void RowQuery::set_row(const std::byte* row) {
+void VectorScorer::set_stored_vector(const std::byte* row) {
     if (codec_.datatype_ == Datatype::kFloat32) {
         query_ = reinterpret_cast<const float*>(row);
         return;
     }
     const bool is_turned = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
     // What codes say of numbers past the last does not count.
-    if (is_turned && codec_.dimension_ == codec_.numbers_) return set_linked_row(row);
-    std::memset(own_.get(), 0, codec_.numbers_ * sizeof(float));
-    codec_.decode(row, own_.get());
+    if (is_turned && codec_.dimension_ == codec_.padded_dimension_) return set_stored_for_indexing(row);
+    std::memset(query_buffer_.get(), 0, codec_.padded_dimension_ * sizeof(float));
+    codec_.decode(row, query_buffer_.get());
     finish_query();
 }
 
-void RowQuery::raw_many(const std::byte* const* rows, std::size_t count, float* out) const {
+void VectorScorer::score_batch(const std::byte* const* rows, std::size_t count, float* out) const {
     if (codec_.datatype_ == Datatype::kFloat32) {
         constexpr std::size_t kBatch = 32;
         std::array<const float*, kBatch> pointers;
@@ -367,40 +367,40 @@ void RowQuery::raw_many(const std::byte* const* rows, std::size_t count, float* 
             const std::size_t batch = std::min(kBatch, count - done);
             for (std::size_t i = 0; i < batch; ++i)
                 pointers[i] = reinterpret_cast<const float*>(rows[done + i]);
-            float_kernel_(query_, pointers.data(), batch, codec_.numbers_, out + done);
+            float_kernel_(query_, pointers.data(), batch, codec_.padded_dimension_, out + done);
         }
         return;
     }
     if (decoded_ != nullptr) return manhattan_rotated(rows, count, out);
-    packed_kernel_(query_, rows, count, codec_.numbers_, out);
+    packed_kernel_(query_, rows, count, codec_.padded_dimension_, out);
     if (codec_.is_rotated()) return finish_rotated(rows, count, out);
     if (codec_.datatype_ != Datatype::kUint8 || codec_.distance() != Distance::kCosine) return;
     for (std::size_t i = 0; i < count; ++i) {
         std::uint32_t squared = 0;
-        std::memcpy(&squared, rows[i] + codec_.tail_at_, sizeof(squared));
+        std::memcpy(&squared, rows[i] + codec_.trailer_offset_, sizeof(squared));
         const double lengths =
             std::sqrt(static_cast<double>(squared_length_) * static_cast<double>(squared));
         out[i] = lengths > 0 ? static_cast<float>(static_cast<double>(out[i]) / lengths) : 0.0F;
     }
 }
 
-void RowQuery::finish_rotated(const std::byte* const* rows, std::size_t count, float* out) const {
+void VectorScorer::finish_rotated(const std::byte* const* rows, std::size_t count, float* out) const {
     const bool is_euclid = codec_.distance() == Distance::kEuclid;
     for (std::size_t i = 0; i < count; ++i) {
-        const auto tail = codec_.tail_of(rows[i]);
+        const auto tail = codec_.trailer_of(rows[i]);
         const float dot = out[i] * tail.factor * scale_;
-        out[i] = finite_raw(
+        out[i] = clamp_similarity(
             is_euclid ? std::min(2 * dot - squared_length_ - tail.squared_length, 0.0F) : dot);
     }
 }
 
 /// Sums of differences do not survive a rotation.
-void RowQuery::manhattan_rotated(const std::byte* const* rows, std::size_t count,
+void VectorScorer::manhattan_rotated(const std::byte* const* rows, std::size_t count,
                                  float* out) const {
     for (std::size_t i = 0; i < count; ++i) {
         codec_.decode(rows[i], decoded_.get());
         const float* row = decoded_.get();
-        float_kernel_(query_, &row, 1, codec_.numbers_, out + i);
+        float_kernel_(query_, &row, 1, codec_.padded_dimension_, out + i);
     }
 }
 

@@ -36,13 +36,13 @@ Floats normal(Random& random, std::size_t n) {
     return values;
 }
 
-std::vector<std::byte> encoded(const RowCodec& codec, const Floats& vector) {
-    std::vector<std::byte> row(codec.row_bytes(), std::byte{0x55});
+std::vector<std::byte> encoded(const VectorCodec& codec, const Floats& vector) {
+    std::vector<std::byte> row(codec.encoded_bytes(), std::byte{0x55});
     codec.encode(vector.data(), row.data());
     return row;
 }
 
-Floats decoded(const RowCodec& codec, const Floats& vector) {
+Floats decoded(const VectorCodec& codec, const Floats& vector) {
     Floats out(vector.size());
     codec.decode(encoded(codec, vector).data(), out.data());
     return out;
@@ -61,12 +61,12 @@ float reference(Distance distance, const Floats& a, const Floats& b) {
 
 float length(const Floats& a) { return std::sqrt(reference_dot(a.data(), a.data(), a.size())); }
 
-TEST(RowCodec, ScoresAreThoseOfWhatIsReadBack) {
+TEST(VectorCodec, ScoresAreThoseOfWhatIsReadBack) {
     Random random(7);
     for (const auto datatype : kDatatypes) {
         for (const auto distance : kDistances) {
             for (const std::uint32_t n : {1U, 3U, 16U, 33U, 100U, 384U, 1000U}) {
-                const RowCodec codec(n, distance, datatype);
+                const VectorCodec codec(n, distance, datatype);
                 Floats query = normal(random, n);
                 Floats vector = normal(random, n);
                 if (datatype == Datatype::kUint8) {
@@ -75,12 +75,12 @@ TEST(RowCodec, ScoresAreThoseOfWhatIsReadBack) {
                             value = std::round(std::fabs(value) * 60);
                     }
                 } else if (distance == Distance::kCosine) {
-                    model::normalise(vector);
-                    model::normalise(query);
+                    model::normalize(vector);
+                    model::normalize(query);
                 }
                 const auto row = encoded(codec, vector);
                 const Floats back = decoded(codec, vector);
-                RowQuery prepared(codec);
+                VectorScorer prepared(codec);
                 prepared.set_vector(query.data());
                 float expected = reference(distance, query, back);
                 if (datatype == Datatype::kUint8 && distance == Distance::kCosine)
@@ -97,16 +97,16 @@ TEST(RowCodec, ScoresAreThoseOfWhatIsReadBack) {
                 const auto other = encoded(codec, query);
                 const auto* pointer = row.data();
                 float one = 0;
-                prepared.set_row(other.data());
-                prepared.raw_many(&pointer, 1, &one);
+                prepared.set_stored_vector(other.data());
+                prepared.score_batch(&pointer, 1, &one);
                 Floats read(n);
                 codec.decode(other.data(), read.data());
                 expected = reference(distance, read, back);
                 if (datatype == Datatype::kUint8 && distance == Distance::kCosine)
                     expected /= std::max(length(read) * length(back), 1e-20F);
                 EXPECT_NEAR(one, expected, 2e-5F * size + 1e-6F) << "row against row";
-                prepared.set_linked_row(other.data());
-                prepared.raw_many(&pointer, 1, &one);
+                prepared.set_stored_for_indexing(other.data());
+                prepared.score_batch(&pointer, 1, &one);
                 EXPECT_NEAR(one, expected, 2e-2F * size + 1e-6F) << "row linked to row";
             }
         }
@@ -122,15 +122,15 @@ Errors errors_of(Datatype datatype) {
     constexpr std::uint32_t kDimension = 128;
     constexpr std::size_t kRows = 1000;
     Random random(11);
-    const RowCodec codec(kDimension, Distance::kCosine, datatype);
-    RowQuery query(codec);
+    const VectorCodec codec(kDimension, Distance::kCosine, datatype);
+    VectorScorer query(codec);
     std::vector<double> relative;
     Errors errors;
     for (std::size_t i = 0; i < kRows; ++i) {
         Floats asked = normal(random, kDimension);
         Floats vector = normal(random, kDimension);
-        model::normalise(asked);
-        model::normalise(vector);
+        model::normalize(asked);
+        model::normalize(vector);
         const Floats back = decoded(codec, vector);
         relative.push_back(std::sqrt(
             static_cast<double>(reference_squared_euclid(vector.data(), back.data(), kDimension))));
@@ -144,7 +144,7 @@ Errors errors_of(Datatype datatype) {
     return errors;
 }
 
-TEST(RowCodec, ErrorsStayWithinTheBoundsOfEachDatatype) {
+TEST(VectorCodec, ErrorsStayWithinTheBoundsOfEachDatatype) {
     const Errors half = errors_of(Datatype::kFloat16);
     EXPECT_LE(half.median_of_rows, 2.2e-4);
     EXPECT_LE(half.largest_of_scores, 1e-4);
@@ -159,9 +159,9 @@ TEST(RowCodec, ErrorsStayWithinTheBoundsOfEachDatatype) {
     EXPECT_LE(sixteen.largest_of_scores, 1e-5);
 }
 
-TEST(RowCodec, RowsShrink) {
+TEST(VectorCodec, RowsShrink) {
     const auto bytes = [](Datatype datatype, Distance distance = Distance::kDot) {
-        return RowCodec(384, distance, datatype).row_bytes();
+        return VectorCodec(384, distance, datatype).encoded_bytes();
     };
     EXPECT_EQ(bytes(Datatype::kFloat32), 1536U);
     EXPECT_EQ(bytes(Datatype::kFloat16), 768U);
@@ -173,14 +173,14 @@ TEST(RowCodec, RowsShrink) {
     EXPECT_EQ(bytes(Datatype::kTurbo4, Distance::kEuclid), 200U);
 }
 
-TEST(RowCodec, BytesAreCutAndBounded) {
-    const RowCodec codec(7, Distance::kDot, Datatype::kUint8);
+TEST(VectorCodec, BytesAreCutAndBounded) {
+    const VectorCodec codec(7, Distance::kDot, Datatype::kUint8);
     EXPECT_EQ(decoded(codec, {-10, 0.99F, 1.81F, 255, 256.19F, 1e30F, std::nanf("")}),
               (Floats{0, 0, 1, 255, 255, 255, 0}));
 }
 
-TEST(RowCodec, HalvesAreRoundedToTheNearest) {
-    const RowCodec codec(10, Distance::kDot, Datatype::kFloat16);
+TEST(VectorCodec, HalvesAreRoundedToTheNearest) {
+    const VectorCodec codec(10, Distance::kDot, Datatype::kFloat16);
     // 2049 lies between 2048 and 2050, 2051 between 2050 and 2052: ties go to the even half.
     EXPECT_EQ(decoded(codec, {1.5F, -0.1F, 2049, 2051, 65504, 1e9F, -1e9F, 0x1p-24F, 0x1p-26F,
                               -0x1.8p-15F}),
@@ -188,31 +188,31 @@ TEST(RowCodec, HalvesAreRoundedToTheNearest) {
                       -0x1.8p-15F}));
 }
 
-TEST(RowCodec, ZeroVectorsStayZero) {
+TEST(VectorCodec, ZeroVectorsStayZero) {
     for (const auto datatype : kDatatypes) {
         for (const auto distance : kDistances) {
-            const RowCodec codec(40, distance, datatype);
+            const VectorCodec codec(40, distance, datatype);
             const Floats zero(40);
             EXPECT_EQ(decoded(codec, zero), zero);
             const auto row = encoded(codec, zero);
-            RowQuery query(codec);
+            VectorScorer query(codec);
             query.set_vector(zero.data());
             EXPECT_EQ(query.raw(row.data()), 0.0F);
-            query.set_row(row.data());
+            query.set_stored_vector(row.data());
             EXPECT_EQ(query.raw(row.data()), 0.0F);
         }
     }
 }
 
-TEST(RowCodec, HugeAndTinyNumbersStayFinite) {
+TEST(VectorCodec, HugeAndTinyNumbersStayFinite) {
     for (const auto datatype : kDatatypes) {
         for (const auto distance : kDistances) {
             for (const float size : {3e38F, 1e-40F}) {
-                const RowCodec codec(100, distance, datatype);
+                const VectorCodec codec(100, distance, datatype);
                 const Floats vector(100, size);
                 for (const float value : decoded(codec, vector))
                     EXPECT_TRUE(std::isfinite(value));
-                RowQuery query(codec);
+                VectorScorer query(codec);
                 query.set_vector(vector.data());
                 EXPECT_TRUE(std::isfinite(query.raw(encoded(codec, vector).data())));
             }
@@ -240,11 +240,11 @@ TEST(Rotation, KeepsLengthsAndTurnsBack) {
     }
 }
 
-TEST(RowCodec, BytesMatchTheGoldenFile) {
+TEST(VectorCodec, BytesMatchTheGoldenFile) {
     std::string text;
     for (const auto datatype : kDatatypes) {
         for (const auto distance : {Distance::kCosine, Distance::kEuclid}) {
-            const RowCodec codec(5, distance, datatype);
+            const VectorCodec codec(5, distance, datatype);
             text += fmt::format("datatype{}_distance{}", int(datatype), int(distance));
             for (const auto byte : encoded(codec, {1, -2.5F, 0.125F, 200, 3}))
                 text += fmt::format(" {:02x}", std::to_integer<unsigned>(byte));

@@ -24,18 +24,18 @@ long waits_of_thread() {
 
 }  // namespace
 
-RowReads::RowReads()
-    : from_disk_(turns_from_disk.load(std::memory_order_relaxed) > 0), waits_(waits_of_thread()) {}
+DiskPrefetcher::DiskPrefetcher()
+    : from_disk_(turns_from_disk.load(std::memory_order_relaxed) > 0), major_faults_(waits_of_thread()) {}
 
-RowReads::~RowReads() {
-    if (waits_of_thread() != waits_) {
+DiskPrefetcher::~DiskPrefetcher() {
+    if (waits_of_thread() != major_faults_) {
         turns_from_disk.store(kTurnsToForget, std::memory_order_relaxed);
     } else if (from_disk_) {
         turns_from_disk.fetch_sub(1, std::memory_order_relaxed);
     }
 }
 
-void RowReads::ask_for(std::span<const std::byte> row) const noexcept {
+void DiskPrefetcher::read_ahead(std::span<const std::byte> row) const noexcept {
     static const auto page = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
     if (!from_disk_ || row.empty()) return;
     const auto at = reinterpret_cast<std::uintptr_t>(row.data());

@@ -58,29 +58,29 @@ class MappedFile {
 /// Reads a row that memory does not hold.
 void wait_for_the_disk() {
     const MappedFile file;
-    const RowReads reads;
+    const DiskPrefetcher reads;
     EXPECT_EQ(file.row(kBytes / 2)[0], std::byte{'r'});
 }
 
-TEST(RowReads, ReadsTheRowsAskedForAndNothingAround) {
+TEST(DiskPrefetcher, ReadsTheRowsAskedForAndNothingAround) {
     const MappedFile file;
     if (file.cached() != 0) GTEST_SKIP() << "this file system keeps its files in memory";
     wait_for_the_disk();
     {
-        const RowReads reads;
+        const DiskPrefetcher reads;
         ASSERT_TRUE(reads.from_disk());
         for (std::size_t at = 0; at < kBytes; at += kBytes / 8)
-            reads.ask_for(file.row(at));
+            reads.read_ahead(file.row(at));
         for (std::size_t at = 0; at < kBytes; at += kBytes / 8)
             EXPECT_EQ(file.row(at)[kRow - 1], std::byte{'r'});
     }
     EXPECT_LE(file.cached(), 8U * 8192);
 }
 
-TEST(RowReads, AsksNoLongerOnceMemoryHasAll) {
+TEST(DiskPrefetcher, AsksNoLongerOnceMemoryHasAll) {
     bool from_disk = true;
     for (int turn = 0; turn < 100'000 && from_disk; ++turn)
-        from_disk = RowReads().from_disk();
+        from_disk = DiskPrefetcher().from_disk();
     EXPECT_FALSE(from_disk);
 }
 

@@ -35,25 +35,25 @@ class AnonymousChunks final : public ChunkSource {
 
 std::unique_ptr<ChunkSource> make_anonymous_chunks() { return std::make_unique<AnonymousChunks>(); }
 
-std::size_t VectorRows::rows_per_chunk(const RowCodec& codec) {
-    return std::max(kMinRows, std::bit_floor(kChunkBytes / codec.row_bytes()));
+std::size_t VectorStorage::vectors_per_chunk(const VectorCodec& codec) {
+    return std::max(kMinRows, std::bit_floor(kChunkBytes / codec.encoded_bytes()));
 }
 
-VectorRows::VectorRows(std::uint32_t dimension, std::unique_ptr<ChunkSource> source)
-    : VectorRows(RowCodec(dimension, model::Distance::kDot), std::move(source)) {}
+VectorStorage::VectorStorage(std::uint32_t dimension, std::unique_ptr<ChunkSource> source)
+    : VectorStorage(VectorCodec(dimension, model::Distance::kDot), std::move(source)) {}
 
-VectorRows::VectorRows(RowCodec codec, std::unique_ptr<ChunkSource> source)
-    : VectorRows(std::move(codec), std::move(source), false) {}
+VectorStorage::VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> source)
+    : VectorStorage(std::move(codec), std::move(source), false) {}
 
-VectorRows::VectorRows(RowCodec codec)
-    : VectorRows(std::move(codec), make_anonymous_chunks(), true) {}
+VectorStorage::VectorStorage(VectorCodec codec)
+    : VectorStorage(std::move(codec), make_anonymous_chunks(), true) {}
 
-VectorRows::VectorRows(RowCodec codec, std::unique_ptr<ChunkSource> source, bool listed)
+VectorStorage::VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> source, bool indirect)
     : codec_(std::move(codec)),
-      listed_(listed),
-      step_(listed ? sizeof(const std::byte*) : codec_.row_bytes()),
+      indirect_(indirect),
+      entry_bytes_(indirect ? sizeof(const std::byte*) : codec_.encoded_bytes()),
       shift_(static_cast<std::uint32_t>(
-          std::countr_zero(listed ? kListedRows : rows_per_chunk(codec_)))),
+          std::countr_zero(indirect ? kListedRows : vectors_per_chunk(codec_)))),
       mask_((1U << shift_) - 1),
       source_(std::move(source)) {
     auto table = table_memory_.allocate(kMaxChunks * sizeof(std::atomic<std::byte*>));
@@ -62,9 +62,9 @@ VectorRows::VectorRows(RowCodec codec, std::unique_ptr<ChunkSource> source, bool
     chunks_ = reinterpret_cast<std::atomic<std::byte*>*>(table->data());
 }
 
-VectorRows::~VectorRows() = default;
+VectorStorage::~VectorStorage() = default;
 
-Status VectorRows::reserve(Slot slot) {
+Status VectorStorage::reserve(Slot slot) {
     const std::size_t index = slot >> shift_;
     if (index >= kMaxChunks) {
         return Error{ErrorCode::kInsufficientStorage,
@@ -76,17 +76,17 @@ Status VectorRows::reserve(Slot slot) {
     return {};
 }
 
-Result<std::span<std::byte>> VectorRows::new_chunk(Slot slot) {
+Result<std::span<std::byte>> VectorStorage::new_chunk(Slot slot) {
     return source_->chunk(slot >> shift_, chunk_bytes());
 }
 
-void VectorRows::set_chunk(Slot slot, std::span<const std::byte> memory) {
+void VectorStorage::set_chunk(Slot slot, std::span<const std::byte> memory) {
     QD_ASSERT(memory.size() == chunk_bytes());
     auto* rows = const_cast<std::byte*>(memory.data());
     const auto* before = chunks_[slot >> shift_].exchange(rows, std::memory_order_acq_rel);
     if (before == nullptr) chunk_count_.fetch_add(1, std::memory_order_relaxed);
 }
 
-std::size_t VectorRows::bytes() const { return chunk_count() * chunk_bytes(); }
+std::size_t VectorStorage::bytes() const { return chunk_count() * chunk_bytes(); }
 
 }  // namespace qdrantd::vec

@@ -22,11 +22,11 @@ std::size_t resident_bytes() {
     return resident * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 }
 
-RowCodec floats_of(std::uint32_t dimension) { return {dimension, model::Distance::kDot}; }
+VectorCodec floats_of(std::uint32_t dimension) { return {dimension, model::Distance::kDot}; }
 
-TEST(VectorRows, RowsPerChunkIsAPowerOfTwoNearFourMebibytes) {
+TEST(VectorStorage, RowsPerChunkIsAPowerOfTwoNearFourMebibytes) {
     for (const std::uint32_t dimension : {1U, 3U, 16U, 17U, 128U, 384U, 1536U, 4096U, 65536U}) {
-        const std::size_t rows = VectorRows::rows_per_chunk(floats_of(dimension));
+        const std::size_t rows = VectorStorage::vectors_per_chunk(floats_of(dimension));
         EXPECT_TRUE(std::has_single_bit(rows));
         EXPECT_GE(rows, 64U);
         if (rows > 64) {
@@ -34,16 +34,16 @@ TEST(VectorRows, RowsPerChunkIsAPowerOfTwoNearFourMebibytes) {
         }
     }
     // Part of the disk format: do not change.
-    EXPECT_EQ(VectorRows::rows_per_chunk(floats_of(384)), 2048U);
-    EXPECT_EQ(VectorRows::rows_per_chunk(floats_of(1)), 65536U);
-    const RowCodec turbo8(384, model::Distance::kCosine, model::Datatype::kTurbo8);
-    EXPECT_EQ(VectorRows::rows_per_chunk(turbo8), 8192U);
+    EXPECT_EQ(VectorStorage::vectors_per_chunk(floats_of(384)), 2048U);
+    EXPECT_EQ(VectorStorage::vectors_per_chunk(floats_of(1)), 65536U);
+    const VectorCodec turbo8(384, model::Distance::kCosine, model::Datatype::kTurbo8);
+    EXPECT_EQ(VectorStorage::vectors_per_chunk(turbo8), 8192U);
 }
 
-TEST(VectorRows, RowsAreAlignedPaddedAndStayInPlace) {
-    VectorRows rows(21, make_anonymous_chunks());
+TEST(VectorStorage, RowsAreAlignedPaddedAndStayInPlace) {
+    VectorStorage rows(21, make_anonymous_chunks());
     EXPECT_EQ(rows.stride(), 32U);
-    const auto per_chunk = static_cast<Slot>(VectorRows::rows_per_chunk(floats_of(21)));
+    const auto per_chunk = static_cast<Slot>(VectorStorage::vectors_per_chunk(floats_of(21)));
     ASSERT_TRUE(rows.reserve(0).ok());
     const float* first = rows.row(0);
     for (Slot slot = 0; slot < 3 * per_chunk; slot += per_chunk / 2) {
@@ -64,38 +64,38 @@ TEST(VectorRows, RowsAreAlignedPaddedAndStayInPlace) {
     EXPECT_FALSE(rows.has_chunk(kNoSlot));
 }
 
-TEST(VectorRows, RowsThatLieElsewhereAreReadInTheirPlace) {
-    const RowCodec codec(2, model::Distance::kDot);
-    VectorRows rows(codec);
-    std::vector<std::byte> memory(3 * codec.row_bytes());
+TEST(VectorStorage, RowsThatLieElsewhereAreReadInTheirPlace) {
+    const VectorCodec codec(2, model::Distance::kDot);
+    VectorStorage rows(codec);
+    std::vector<std::byte> memory(3 * codec.encoded_bytes());
     const std::array<Slot, 3> slots{0, 1, 100000};
     for (std::size_t i = 0; i < slots.size(); ++i) {
-        auto* row = memory.data() + i * codec.row_bytes();
+        auto* row = memory.data() + i * codec.encoded_bytes();
         const std::array<float, 2> vector{static_cast<float>(i), 1};
         codec.encode(vector.data(), row);
         ASSERT_TRUE(rows.reserve(slots[i]).ok());
         rows.place(slots[i], row);
     }
     for (std::size_t i = 0; i < slots.size(); ++i) {
-        EXPECT_EQ(rows.encoded(slots[i]), memory.data() + i * codec.row_bytes());
+        EXPECT_EQ(rows.encoded(slots[i]), memory.data() + i * codec.encoded_bytes());
         EXPECT_EQ(rows.row(slots[i])[0], static_cast<float>(i));
     }
     ASSERT_TRUE(rows.reserve(kNoSlot - 1).ok());
 }
 
-TEST(VectorRows, RefusesASlotPastTheLastChunk) {
-    VectorRows rows(65536, make_anonymous_chunks());
+TEST(VectorStorage, RefusesASlotPastTheLastChunk) {
+    VectorStorage rows(65536, make_anonymous_chunks());
     const Status status = rows.reserve(kNoSlot - 1);
     ASSERT_FALSE(status.ok());
     EXPECT_EQ(status.error().code, ErrorCode::kInsufficientStorage);
 }
 
-TEST(VectorRows, AFewRowsCostLittleMemory) {
+TEST(VectorStorage, AFewRowsCostLittleMemory) {
     constexpr std::size_t kOwners = 64;
-    std::vector<std::unique_ptr<VectorRows>> owners;
+    std::vector<std::unique_ptr<VectorStorage>> owners;
     const std::size_t before = resident_bytes();
     for (std::size_t i = 0; i < kOwners; ++i) {
-        owners.push_back(std::make_unique<VectorRows>(384, make_anonymous_chunks()));
+        owners.push_back(std::make_unique<VectorStorage>(384, make_anonymous_chunks()));
         ASSERT_TRUE(owners.back()->reserve(0).ok());
         for (Slot slot = 0; slot < 10; ++slot)
             owners.back()->mutable_row(slot)[0] = 1.0F;

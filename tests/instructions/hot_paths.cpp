@@ -50,14 +50,14 @@ model::JsonPath number_path() { return taken(model::JsonPath::parse("n")); }
 
 class HotPaths {
   public:
-    explicit HotPaths(const std::string& folder) : store_(5) {
+    explicit HotPaths(const std::string& directory) : store_(5) {
         model::CollectionConfig config;
         config.params.vectors.by_name["dense"].size = kDimension;
         config.params.sparse_vectors["sparse"] = {};
         config.hnsw.full_scan_threshold = 0;
         config.optimizers.indexing_threshold = 1;
         segment_ = taken(engine::Segment::create(
-            {folder, 1, &store_, config, {{number_path(), {model::FieldType::kInteger}}}}));
+            {directory, 1, &store_, config, {{number_path(), {model::FieldType::kInteger}}}}));
     }
 
     void count() {
@@ -102,7 +102,7 @@ class HotPaths {
         model::DenseVector vector(kDimension);
         for (auto& value : vector)
             value = static_cast<float>(centre.unit() - 0.5 + 0.5 * (random_.unit() - 0.5));
-        model::normalise(vector);
+        model::normalize(vector);
         return vector;
     }
     model::SparseVector sparse() {

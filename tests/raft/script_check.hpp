@@ -17,9 +17,9 @@
 namespace qdrantd::raft {
 
 /// Of all scripts in a folder, sorted.
-inline std::vector<std::string> script_names(const std::string& folder) {
+inline std::vector<std::string> script_names(const std::string& directory) {
     std::vector<std::string> names;
-    for (const auto& file : std::filesystem::directory_iterator(folder)) {
+    for (const auto& file : std::filesystem::directory_iterator(directory)) {
         if (file.path().extension() == ".txt") names.push_back(file.path().stem().string());
     }
     std::sort(names.begin(), names.end());

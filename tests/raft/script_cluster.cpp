@@ -188,14 +188,14 @@ void ScriptCluster::take_ready(Peer& peer) {
     }
     peer.taken = std::make_unique<Ready>(std::move(ready).value());
     print_ready(peer.config.id.value, *peer.taken);
-    bag_.insert(bag_.end(), peer.taken->messages.begin(), peer.taken->messages.end());
+    in_flight_.insert(in_flight_.end(), peer.taken->messages.begin(), peer.taken->messages.end());
 }
 
 void ScriptCluster::finish_ready(Peer& peer) {
     if (!peer.taken) throw std::invalid_argument("no ready is out");
     const auto ready = std::exchange(peer.taken, nullptr);
     peer.log.save(*ready);
-    bag_.insert(bag_.end(), ready->messages_after_sync.begin(), ready->messages_after_sync.end());
+    in_flight_.insert(in_flight_.end(), ready->messages_after_sync.begin(), ready->messages_after_sync.end());
     apply(peer, *ready);
     peer.node->advance();
 }
@@ -218,11 +218,11 @@ void ScriptCluster::apply(Peer& peer, const Ready& ready) {
 bool ScriptCluster::deliver(const std::vector<std::uint64_t>& to) {
     std::vector<Message> rest;
     std::vector<Message> now;
-    for (auto& message : bag_) {
+    for (auto& message : in_flight_) {
         const bool wanted = std::find(to.begin(), to.end(), message.to.value) != to.end();
         (wanted ? now : rest).push_back(std::move(message));
     }
-    bag_ = std::move(rest);
+    in_flight_ = std::move(rest);
     for (const auto& message : now) {
         print(describe(message));
         auto& receiver = peer(message.to.value);
@@ -254,7 +254,7 @@ void ScriptCluster::move_messages(const Arguments& arguments, std::vector<Messag
         return place == arguments.named.end() || place->second == value;
     };
     std::vector<Message> rest;
-    for (auto& message : bag_) {
+    for (auto& message : in_flight_) {
         if (wanted("from", std::to_string(message.from.value)) &&
             wanted("to", std::to_string(message.to.value)) &&
             wanted("kind", describe(message.kind))) {
@@ -264,11 +264,11 @@ void ScriptCluster::move_messages(const Arguments& arguments, std::vector<Messag
             rest.push_back(std::move(message));
         }
     }
-    bag_ = std::move(rest);
+    in_flight_ = std::move(rest);
 }
 
 void ScriptCluster::release(const Arguments& arguments) {
-    bag_.insert(bag_.end(), held_.begin(), held_.end());
+    in_flight_.insert(in_flight_.end(), held_.begin(), held_.end());
     if (arguments.words.empty() || arguments.words[0] != "copy") held_.clear();
 }
 
@@ -373,7 +373,7 @@ bool ScriptCluster::dispatch_fault(const std::string& command, const Arguments& 
     } else if (command == "report-unreachable") {
         peer(arguments.number(0)).node->report_unreachable(PeerId{arguments.number(1)});
     } else if (command == "report-gone") {
-        peer(arguments.number(0)).node->report_gone(PeerId{arguments.number(1)});
+        peer(arguments.number(0)).node->report_peer_down(PeerId{arguments.number(1)});
     } else if (command == "report-snapshot") {
         peer(arguments.number(0))
             .node->report_snapshot(PeerId{arguments.number(1)},

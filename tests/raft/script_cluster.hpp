@@ -62,7 +62,7 @@ class ScriptCluster final : private EventSink {
     bool dispatch_show(const std::string& command, const Arguments& arguments);
 
     std::map<std::uint64_t, Peer> peers_;
-    std::vector<Message> bag_;
+    std::vector<Message> in_flight_;
     std::vector<Message> held_;
     std::string out_;
     bool quiet_ = false;

@@ -17,7 +17,7 @@ std::string path_of(const std::string& name) {
 class ReplicationScript : public testing::TestWithParam<std::string> {};
 
 TEST_P(ReplicationScript, OutputIsAsWritten) {
-    raft::check_script<ScriptCopies>(path_of(GetParam()));
+    raft::check_script<ScriptReplicas>(path_of(GetParam()));
 }
 
 TEST_P(ReplicationScript, TellsThePlantedBug) {
@@ -31,9 +31,9 @@ TEST_P(ReplicationScript, TellsThePlantedBug) {
         active_mutant = sim::mutant_by_name(comment.substr(mark.size()));
         ASSERT_NE(active_mutant, Mutant::kNone) << comment;
         bool differs = false;
-        ScriptCopies copies;
+        ScriptReplicas replicas;
         for (const auto& block : script->blocks) {
-            differs = copies.run(block.command) != block.expected;
+            differs = replicas.run(block.command) != block.expected;
             if (differs) break;
         }
         active_mutant = Mutant::kNone;

@@ -17,12 +17,12 @@
 
 namespace qdrantd::replication {
 
-class ScriptCopies {
+class ScriptReplicas {
   public:
     std::string run(const std::string& line);
 
   private:
-    struct Copy {
+    struct Node {
         sim::Disk disk;
         std::optional<Replica> replica;
         std::uint64_t starts = 0;
@@ -31,7 +31,7 @@ class ScriptCopies {
         bool full = false;
         std::optional<Write> write;
         sim::Content state;  // taken for a transfer
-        std::optional<InstallMark> mark;
+        std::optional<SnapshotPosition> mark;
         std::map<OperationId, OpSeq> ids;
         std::uint64_t source = 0;
         LeaseHolder lease;
@@ -48,12 +48,12 @@ class ScriptCopies {
     void print(const std::string& line) { out_ += line + "\n"; }
 
     bool setup(const std::string& command, const Arguments& arguments);
-    bool ask(const std::string& command, const Arguments& arguments);
+    bool make_request(const std::string& command, const Arguments& arguments);
     bool move(const std::string& command, const Arguments& arguments);
     bool show(const std::string& command, const Arguments& arguments);
 
-    void add_copies(const Arguments& arguments);
-    void start(std::uint64_t id, bool doubtful);
+    void add_replicas(const Arguments& arguments);
+    void start(std::uint64_t id, bool may_have_lost_entries);
     void change(const Arguments& arguments);
     void commit(const SetChange& change);
     void propose(const Arguments& arguments);
@@ -70,12 +70,12 @@ class ScriptCopies {
     void stabilize(const Arguments& arguments);
     [[nodiscard]] bool matches(const Message& message, const Arguments& arguments) const;
 
-    std::map<std::uint64_t, Copy> copies_;
+    std::map<std::uint64_t, Node> replicas_;
     std::vector<ReplicaSet> sets_;
     std::vector<SetChange> proposals_;
-    std::vector<Message> bag_;
+    std::vector<Message> in_flight_;
     std::vector<Message> held_;
-    std::map<std::uint64_t, Effect> effects_;  // of state-dependent operations, by ticket
+    std::map<std::uint64_t, Mutation> mutations_;  // of state-dependent operations, by ticket
     std::string out_;
     bool quiet_ = false;
     std::size_t message_entries_ = 1024;

@@ -23,7 +23,7 @@ std::size_t voter_difference(const ConfState& a, const ConfState& b) {
 
 }  // namespace
 
-void Checker::link(Shadow& shadow, const Entry& entry) {
+void Checker::link(ShadowLog& shadow, const Entry& entry) {
     const auto hash = hash_entry(shadow.chain.back(), entry);
     shadow.chain.push_back(hash);
     const auto key = entry.index << 20U | entry.term;
@@ -36,9 +36,9 @@ void Checker::link(Shadow& shadow, const Entry& entry) {
     }
 }
 
-void Checker::started(const Core& core, Shadow& shadow, const Stored& stored) {
+void Checker::started(const Core& core, ShadowLog& shadow, const DiskImage& stored) {
     const auto& log = stored.log;
-    shadow = Shadow{};
+    shadow = ShadowLog{};
     shadow.base = log.first_index() - 1;
     shadow.chain.push_back(0);
     if (shadow.base > 0) {
@@ -59,7 +59,7 @@ void Checker::started(const Core& core, Shadow& shadow, const Stored& stored) {
     }
 }
 
-void Checker::stepped(const Core& core, Shadow& shadow) {
+void Checker::stepped(const Core& core, ShadowLog& shadow) {
     if (core.term() < shadow.term) fail("6 a term fell");
     if (core.log().committed() < shadow.commit) fail("6 a commit index fell");
     const bool is_leader = core.role() == Role::kLeader;
@@ -161,7 +161,7 @@ void Checker::check_read_quorum(const Core& core) {
     }
 }
 
-void Checker::check_conf_proposed(const Core& core, const Shadow& before) {
+void Checker::check_conf_proposed(const Core& core, const ShadowLog& before) {
     if (core.log().committed() < core.term_start()) {
         fail("7 membership change before an entry of the term is committed");
     }
@@ -193,7 +193,7 @@ void Checker::check_limits(const Core& core) {
     }
 }
 
-void Checker::ready_taken(const Core& core, Shadow& shadow, const Ready& ready) {
+void Checker::ready_taken(const Core& core, ShadowLog& shadow, const Ready& ready) {
     if (ready.snapshot) {
         const auto& snapshot = *ready.snapshot;
         if (snapshot.index > committed_.size() ||
@@ -280,7 +280,7 @@ void Checker::check_acknowledged(const Message& message) const {
     }
 }
 
-void Checker::applied(const Entry& entry, const Machine& machine) {
+void Checker::applied(const Entry& entry, const StateMachine& machine) {
     if (entry.index > committed_.size()) fail("4 an entry is applied that nobody committed");
     if (entry.index > digests_.size()) {
         if (entry.index != digests_.size() + 1) fail("4 application skips an entry");
@@ -298,7 +298,7 @@ void Checker::applied(const Entry& entry, const Machine& machine) {
     }
 }
 
-void Checker::installed(const Snapshot& snapshot, const Machine& machine) {
+void Checker::installed(const Snapshot& snapshot, const StateMachine& machine) {
     if (snapshot.index > digests_.size() || digests_[snapshot.index - 1] != machine.digest) {
         fail("8 a snapshot holds another state");
     }

@@ -19,7 +19,7 @@ struct Violation : std::runtime_error {
 };
 
 /// The checker's own record of one peer's log, kept from what its Ready values said.
-struct Shadow {
+struct ShadowLog {
     Index base = 0;
     std::vector<std::uint64_t> chain;  // chain[i]: hash of everything up to base + i
     std::map<Index, ConfState> confs;  // the last one must hold
@@ -37,18 +37,18 @@ struct Shadow {
 class Checker {
   public:
     /// Borrows both maps: what is on each peer's disk, and the checker's own record of each peer.
-    Checker(const std::map<PeerId, const Stored*>& durable,
-            const std::map<PeerId, const Shadow*>& shadows)
+    Checker(const std::map<PeerId, const DiskImage*>& durable,
+            const std::map<PeerId, const ShadowLog*>& shadows)
         : durable_(&durable), shadows_(&shadows) {}
 
     /// The peer has (re)started from `stored`.
-    void started(const Core& core, Shadow& shadow, const Stored& stored);
+    void started(const Core& core, ShadowLog& shadow, const DiskImage& stored);
     /// After every input.
-    void stepped(const Core& core, Shadow& shadow);
-    void ready_taken(const Core& core, Shadow& shadow, const Ready& ready);
+    void stepped(const Core& core, ShadowLog& shadow);
+    void ready_taken(const Core& core, ShadowLog& shadow, const Ready& ready);
     void sent(const Message& message);
-    void applied(const Entry& entry, const Machine& machine);
-    void installed(const Snapshot& snapshot, const Machine& machine);
+    void applied(const Entry& entry, const StateMachine& machine);
+    void installed(const Snapshot& snapshot, const StateMachine& machine);
     void read_begun(PeerId peer, ReadId id);
     void read_answered(PeerId peer, const ReadState& read, const Core& core);
     void read_lost(PeerId peer, ReadId id) { reads_.erase({peer, id}); }
@@ -72,13 +72,13 @@ class Checker {
     void check_commit(const Core& core, Index from, bool is_leader);
     void check_acknowledged(const Message& message) const;
     void check_commit_quorum(const Core& core);
-    void check_conf_proposed(const Core& core, const Shadow& before);
+    void check_conf_proposed(const Core& core, const ShadowLog& before);
     void check_read_quorum(const Core& core);
     void check_limits(const Core& core);
-    void link(Shadow& shadow, const Entry& entry);
+    void link(ShadowLog& shadow, const Entry& entry);
 
-    const std::map<PeerId, const Stored*>* durable_;
-    const std::map<PeerId, const Shadow*>* shadows_;
+    const std::map<PeerId, const DiskImage*>* durable_;
+    const std::map<PeerId, const ShadowLog*>* shadows_;
     std::map<Term, PeerId> leaders_;
     std::map<std::pair<PeerId, Term>, PeerId> votes_;
     std::unordered_map<std::uint64_t, std::uint64_t> chain_at_;  // of (index, term)

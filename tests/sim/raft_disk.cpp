@@ -8,7 +8,7 @@
 
 namespace qdrantd::raft::sim {
 
-void Machine::apply(const Entry& entry) {
+void StateMachine::apply(const Entry& entry) {
     digest = hash_entry(digest, entry);
     // "c<client>:<number>"; everything else only counts for the digest.
     if (entry.kind != EntryKind::kData || entry.data.size() < 4 || entry.data[0] != 'c') return;
@@ -21,21 +21,21 @@ void Machine::apply(const Entry& entry) {
     ++executed[client];
 }
 
-std::string Machine::encode() const {
-    static_assert(std::is_trivially_copyable_v<Machine>);
-    return {reinterpret_cast<const char*>(this), sizeof(Machine)};
+std::string StateMachine::encode() const {
+    static_assert(std::is_trivially_copyable_v<StateMachine>);
+    return {reinterpret_cast<const char*>(this), sizeof(StateMachine)};
 }
 
-Machine Machine::decode(const std::string& bytes) {
-    Machine machine;
-    QD_ASSERT(bytes.size() == sizeof(Machine));
-    std::memcpy(&machine, bytes.data(), sizeof(Machine));
+StateMachine StateMachine::decode(const std::string& bytes) {
+    StateMachine machine;
+    QD_ASSERT(bytes.size() == sizeof(StateMachine));
+    std::memcpy(&machine, bytes.data(), sizeof(StateMachine));
     return machine;
 }
 
 namespace {
 
-void apply(Stored& stored, const Write& write) {
+void apply(DiskImage& stored, const Write& write) {
     if (write.ready) stored.log.save(*write.ready);
     if (write.applied) {
         stored.machine = write.machine;
@@ -71,7 +71,7 @@ void Disk::crash(Random& random, double torn, std::optional<Write> under_way) {
     // A snapshot that was written but not installed is installed on the way up.
     if (durable_.log.applied() + 1 < durable_.log.first_index()) {
         const auto snapshot = durable_.log.snapshot();
-        durable_.machine = Machine::decode((*snapshot)->data);
+        durable_.machine = StateMachine::decode((*snapshot)->data);
         durable_.log.set_applied((*snapshot)->index);
     }
     live_ = durable_;

@@ -19,27 +19,27 @@ inline constexpr std::size_t kClients = 4;
 
 /// The replicated machine: a digest over all entries, and for each client the last command carried
 /// out.
-struct Machine {
+struct StateMachine {
     std::uint64_t digest = 0;
     std::array<std::uint64_t, kClients> done{};
     std::array<std::uint64_t, kClients> executed{};
 
-    bool operator==(const Machine&) const = default;
+    bool operator==(const StateMachine&) const = default;
     void apply(const Entry& entry);
     std::string encode() const;
-    static Machine decode(const std::string& bytes);
+    static StateMachine decode(const std::string& bytes);
 };
 
 /// What is on the disk.
-struct Stored {
+struct DiskImage {
     MemoryLog log;
-    Machine machine;
+    StateMachine machine;
 };
 
 struct Write {
     std::shared_ptr<const Ready> ready;  // snapshot, entries, hard state
     std::optional<Index> applied;        // with `machine`, and `conf` if it changed
-    Machine machine;
+    StateMachine machine;
     std::optional<std::pair<Index, ConfState>> conf;
     std::optional<Index> compact_to;  // behind a snapshot of what is applied
 };
@@ -49,8 +49,8 @@ class Disk {
     Disk() = default;
     explicit Disk(ConfState conf) { live_.log = durable_.log = MemoryLog(std::move(conf)); }
 
-    const Stored& live() const { return live_; }
-    const Stored& durable() const { return durable_; }
+    const DiskImage& live() const { return live_; }
+    const DiskImage& durable() const { return durable_; }
 
     void write(Write write);
     void sync();
@@ -58,8 +58,8 @@ class Disk {
     void crash(Random& random, double torn, std::optional<Write> under_way);
 
   private:
-    Stored live_;     // as the process sees it
-    Stored durable_;  // as a crash leaves it at worst
+    DiskImage live_;     // as the process sees it
+    DiskImage durable_;  // as a crash leaves it at worst
     std::vector<Write> cached_;
 };
 

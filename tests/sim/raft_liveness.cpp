@@ -11,7 +11,7 @@
 namespace qdrantd::raft::sim {
 
 void World::heal() {
-    calm_ = true;
+    faults_stopped_ = true;
     network_.heal();
     for (auto& [id, peer] : peers_) {
         peer.rate = 1;
@@ -21,7 +21,7 @@ void World::heal() {
     }
 }
 
-void World::demand(const char* what, std::uint64_t timeouts, const std::function<bool()>& reached) {
+void World::require_within(const char* what, std::uint64_t timeouts, const std::function<bool()>& reached) {
     // With a window of one entry, catching up takes a round trip or two for each that is missing.
     Index longest = checker_.committed();
     for (const auto& [id, peer] : peers_) {
@@ -84,26 +84,26 @@ void World::settle() {
     // Messages of before are still under way; the longest are as late as the reordering window.
     for (std::uint64_t tick = 0; tick < plan_.reorder_ticks; ++tick)
         tick_once();
-    demand("no stable leader", 20, [&] { return one_leader(); });
+    require_within("no stable leader", 20, [&] { return one_leader(); });
     for (std::size_t client = 0; client < kClients; ++client) {
-        if (asked_[client] == acked_[client]) ++asked_[client];
+        if (issued_[client] == acked_[client]) ++issued_[client];
     }
-    demand("commands are not carried out", 50, [&] {
+    require_within("commands are not carried out", 50, [&] {
         bool all = true;
         for (std::size_t client = 0; client < kClients; ++client) {
-            if (acked_[client] == asked_[client]) continue;
+            if (acked_[client] == issued_[client]) continue;
             all = false;
             if (now_ % plan_.limits.election_ticks != 0) continue;
             auto& peer = any_peer();
             if (!peer.node) continue;
-            tolerate(peer.node->propose(fmt::format("c{}:{}", client, asked_[client])));
+            tolerate(peer.node->propose(fmt::format("c{}:{}", client, issued_[client])));
             after(peer);
         }
         return all;
     });
     const Index target = checker_.committed();
-    demand("members do not catch up", 50, [&] { return all_applied(target); });
-    demand("leader does not stay", 20, [&] { return one_leader(); });
+    require_within("members do not catch up", 50, [&] { return all_applied(target); });
+    require_within("leader does not stay", 20, [&] { return one_leader(); });
 }
 
 // A follower that was alone comes back without disturbing anybody; nor do peers that were removed.
@@ -138,7 +138,7 @@ void World::isolate_leader() {
             Checker::fail("11 a leader without a majority goes on leading");
         }
         if (conf.voters.size() > 2) {
-            demand("no new leader without the old one", 20, [&] {
+            require_within("no new leader without the old one", 20, [&] {
                 const auto* now = leader();
                 return now != nullptr && now->id != old;
             });

@@ -21,17 +21,17 @@ void World::propose_command() {
     // A client has one command at a time and repeats it, anywhere, until it is known to be carried
     // out.
     const auto client = random_.below(kClients);
-    if (asked_[client] == acked_[client]) ++asked_[client];
-    const auto copies = random_.chance(plan_.burst) ? 20U : 1U;
-    for (unsigned copy = 0; copy < copies && peer.node; ++copy) {
-        tolerate(peer.node->propose(fmt::format("c{}:{}", client, asked_[client])));
+    if (issued_[client] == acked_[client]) ++issued_[client];
+    const auto replicas = random_.chance(plan_.burst) ? 20U : 1U;
+    for (unsigned copy = 0; copy < replicas && peer.node; ++copy) {
+        tolerate(peer.node->propose(fmt::format("c{}:{}", client, issued_[client])));
         after(peer);
     }
 }
 
-void World::acknowledge(const Machine& machine) {
+void World::acknowledge(const StateMachine& machine) {
     for (std::size_t client = 0; client < kClients; ++client) {
-        if (machine.done[client] > asked_[client])
+        if (machine.done[client] > issued_[client])
             Checker::fail("10 a command nobody sent is carried out");
         if (machine.executed[client] != machine.done[client])
             Checker::fail("10 a command is repeated");
@@ -138,7 +138,7 @@ void World::load() {
             const auto other = any_peer().id;
             // Also where it is not true.
             if (random_.chance(0.5)) {
-                peer.node->report_gone(other);
+                peer.node->report_peer_down(other);
             } else {
                 peer.node->report_unreachable(other);
             }

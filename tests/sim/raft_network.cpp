@@ -13,19 +13,19 @@ void Network::send(Message message, std::uint64_t now) {
         return at;
     };
     if (healed_) {
-        under_way_.emplace(arrival(), std::move(message));
+        in_flight_.emplace(arrival(), std::move(message));
         return;
     }
     if (random_->chance(plan_->loss)) return;
-    if (random_->chance(plan_->duplication)) under_way_.emplace(arrival(), message);
-    under_way_.emplace(arrival(), std::move(message));
+    if (random_->chance(plan_->duplication)) in_flight_.emplace(arrival(), message);
+    in_flight_.emplace(arrival(), std::move(message));
 }
 
 std::vector<Message> Network::arrivals(std::uint64_t now) {
     std::vector<Message> arrived;
-    while (!under_way_.empty() && under_way_.begin()->first <= now) {
-        auto message = std::move(under_way_.begin()->second);
-        under_way_.erase(under_way_.begin());
+    while (!in_flight_.empty() && in_flight_.begin()->first <= now) {
+        auto message = std::move(in_flight_.begin()->second);
+        in_flight_.erase(in_flight_.begin());
         if (!is_cut(message.from, message.to)) arrived.push_back(std::move(message));
     }
     return arrived;

@@ -44,7 +44,7 @@ class Network {
     const Plan* plan_;
     Random* random_;
     bool healed_ = false;
-    std::multimap<std::uint64_t, Message> under_way_;
+    std::multimap<std::uint64_t, Message> in_flight_;
     std::multimap<std::uint64_t, LinkEvent> link_events_;
     std::map<std::pair<PeerId, PeerId>, int> cuts_;
     std::set<std::pair<PeerId, PeerId>> cut_;

@@ -14,7 +14,7 @@ int main(int argc, char** argv) {
     sim.turn = "tick";
     sim.turns = 2500;
     sim.mutant_names = raft::sim::kMutantNames;
-    sim.hunted = [](std::size_t) { return true; };
+    sim.must_detect = [](std::size_t) { return true; };
     sim.run = [](const sim::SeedRun& run) {
         raft::active_mutant = static_cast<raft::Mutant>(run.mutant);
         return sim::run_world<raft::sim::World>(run, "tick");

@@ -60,7 +60,7 @@ void World::add_peer(PeerId id, const ConfState& conf) {
     auto& peer = peers_[id];
     peer.id = id;
     peer.disk = Disk(conf);
-    peer.rate = plan_.tick_skew && !calm_ ? 0.5 + 1.5 * random_.unit() : 1.0;
+    peer.rate = plan_.tick_skew && !faults_stopped_ ? 0.5 + 1.5 * random_.unit() : 1.0;
     durable_[id] = &peer.disk.durable();
     shadows_[id] = &peer.shadow;
     start(peer);
@@ -138,7 +138,7 @@ void World::send(Peer& peer, const std::vector<Message>& messages) {
         checker_.sent(message);
         mix_in(static_cast<std::uint64_t>(message.kind) << 48U | message.index << 20U |
                message.term);
-        if (message.kind == MessageKind::kSnapshot && !calm_ &&
+        if (message.kind == MessageKind::kSnapshot && !faults_stopped_ &&
             random_.chance(plan_.snapshot_report)) {
             // True or not; with a failure the snapshot may be lost or may still arrive.
             peer.node->report_snapshot(message.to, random_.chance(0.5));
@@ -153,7 +153,7 @@ void World::take_ready(Peer& peer) {
     peer.out = std::make_shared<const Ready>(std::move(taken).value());
     checker_.ready_taken(peer.node->core(), peer.shadow, *peer.out);
     peer.durable_at = now_;
-    if (peer.out->must_sync && !calm_ && random_.chance(plan_.slow_disk)) {
+    if (peer.out->must_sync && !faults_stopped_ && random_.chance(plan_.slow_disk)) {
         peer.durable_at += random_.below(plan_.slow_disk_ticks + 1);
     }
     send(peer, peer.out->messages);
@@ -182,7 +182,7 @@ void World::apply(Peer& peer, const Ready& ready) {
     Write write;
     write.machine = peer.disk.live().machine;
     if (ready.snapshot) {
-        write.machine = Machine::decode(ready.snapshot->data);
+        write.machine = StateMachine::decode(ready.snapshot->data);
         write.applied = ready.snapshot->index;
         checker_.installed(*ready.snapshot, write.machine);
     }

@@ -18,7 +18,7 @@ struct Peer {
     Disk disk;
     std::unique_ptr<RawNode> node;  // null while the process is down
     std::unique_ptr<Config> config;
-    Shadow shadow;
+    ShadowLog shadow;
     std::uint64_t up_at = 0;
     std::uint64_t paused_until = 0;
     double rate = 1;
@@ -68,11 +68,11 @@ class World final : private EventSink {
     void change_membership(Peer& peer);
     void wipe_removed();
     void compact(Peer& peer);
-    void acknowledge(const Machine& machine);
+    void acknowledge(const StateMachine& machine);
 
     // raft_liveness.cpp
     void heal();
-    void demand(const char* what, std::uint64_t limit, const std::function<bool()>& reached);
+    void require_within(const char* what, std::uint64_t limit, const std::function<bool()>& reached);
     void print_peers() const;
     bool one_leader();
     bool all_applied(Index index);
@@ -84,16 +84,16 @@ class World final : private EventSink {
     Random random_;
     Plan plan_;
     bool trace_;
-    bool calm_ = false;
+    bool faults_stopped_ = false;
     std::uint64_t now_ = 0;
     std::uint64_t steps_ = 0;
     std::uint64_t digest_ = 0;
     std::map<PeerId, Peer> peers_;
-    std::map<PeerId, const Stored*> durable_;
-    std::map<PeerId, const Shadow*> shadows_;
+    std::map<PeerId, const DiskImage*> durable_;
+    std::map<PeerId, const ShadowLog*> shadows_;
     Network network_;
     Checker checker_;
-    std::array<std::uint64_t, kClients> asked_{};  // newest command of each client
+    std::array<std::uint64_t, kClients> issued_{};  // newest command of each client
     std::array<std::uint64_t, kClients> acked_{};
     std::uint64_t next_id_ = 0;
 };

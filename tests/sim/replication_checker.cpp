@@ -9,9 +9,9 @@ namespace qdrantd::replication::sim {
 namespace {
 
 bool same(const Entry& a, const Entry& b) {
-    const bool effects = (a.effect == nullptr) == (b.effect == nullptr) &&
-                         (a.effect == nullptr || *a.effect == *b.effect);
-    return a.position == b.position && a.id == b.id && effects;
+    const bool mutations = (a.mutation == nullptr) == (b.mutation == nullptr) &&
+                         (a.mutation == nullptr || *a.mutation == *b.mutation);
+    return a.position == b.position && a.id == b.id && mutations;
 }
 
 }  // namespace
@@ -23,18 +23,18 @@ void Checker::place(const Entry& entry) {
         if (seqs_.contains(entry.id))
             throw Violation("6 an operation has two effects: " + describe(entry));
         const auto wanted =
-            asked->second.adds_one ? content_.add_one(asked->second.point) : asked->second.effect;
-        if (!entry.effect || *entry.effect != *wanted)
+            asked->second.adds_one ? content_.add_one(asked->second.point) : asked->second.mutation;
+        if (!entry.mutation || *entry.mutation != *wanted)
             throw Violation(fmt::format("6 {} was evaluated against another state, {} is right",
                                         describe(entry), *wanted));
         seqs_[entry.id] = entry.position.seq;
     }
-    content_.apply(entry.effect);
+    content_.apply(entry.mutation);
     order_.push_back({entry, content_.hash()});
     states_.push_back(content_);
 }
 
-bool Checker::on_forced_line(const Disk& disk) const {
+bool Checker::on_forced_history(const Disk& disk) const {
     return forced_ == 0 ||
            (!disk.history.starts().empty() && disk.history.starts().back().epoch >= forced_epoch_);
 }
@@ -46,8 +46,8 @@ void Checker::place_through(const Disk& disk, OpSeq seq) {
             place(disk.at(at));
             continue;
         }
-        const auto spare = given_up_.find({disk.history.epoch_at(at).value_or(Epoch(0)), at});
-        if (spare == given_up_.end())
+        const auto spare = discarded_.find({disk.history.epoch_at(at).value_or(Epoch(0)), at});
+        if (spare == discarded_.end())
             throw Violation(fmt::format("2 entry {} was never logged here", at.value));
         place(Entry(spare->second));
     }
@@ -56,9 +56,9 @@ void Checker::place_through(const Disk& disk, OpSeq seq) {
 void Checker::on_apply(const Disk& disk, OpSeq seq) {
     // A copy of a line that a forced promotion gave up goes its own way until it is rebuilt; a log
     // is of the new line once it holds an entry of that epoch.
-    if (!on_forced_line(disk)) {
+    if (!on_forced_history(disk)) {
         for (auto at = next(disk.applied); at <= seq; at = next(at))
-            given_up_.emplace(disk.at(at).position, disk.at(at));
+            discarded_.emplace(disk.at(at).position, disk.at(at));
         return;
     }
     for (auto at = next(disk.applied); at <= std::min(seq, end()); at = next(at)) {
@@ -78,7 +78,7 @@ void Checker::on_applied(const Disk& disk) {
         throw Violation(fmt::format("2 content differs at {}", disk.applied.value));
 }
 
-void Checker::on_done(const Asked& asked, OpSeq seq, Epoch epoch, const Disk& disk) {
+void Checker::on_done(const ClientOperation& asked, OpSeq seq, Epoch epoch, const Disk& disk) {
     // A reign that a forced promotion ended, and that does not know it yet, names its loss.
     if (epoch < forced_epoch_) return;
     ++acknowledgements_;
@@ -104,8 +104,8 @@ void Checker::on_read(OpSeq applied, OpSeq floor, std::uint64_t forced_before) {
     read_ = std::max(read_, std::min(applied, end()));
 }
 
-void Checker::on_reign(Epoch epoch, PeerId peer, ProcessStart start) {
-    const auto [at, fresh] = reigns_.try_emplace(epoch, peer, start);
+void Checker::on_primary_elected(Epoch epoch, PeerId peer, ProcessStart start) {
+    const auto [at, fresh] = primaries_.try_emplace(epoch, peer, start);
     if (!fresh && at->second != std::pair(peer, start))
         throw Violation(fmt::format("4 two reigns in epoch {}", epoch.value));
 }
@@ -117,10 +117,10 @@ void Checker::on_forced(const Disk& disk, Epoch epoch) {
     for (const auto& placed : order_)
         order_history.add(placed.entry.position);
     const auto kept =
-        agreement(order_history, end(), disk.history, disk.last().seq).value_or(OpSeq(0));
+        last_common_seq(order_history, end(), disk.history, disk.last().seq).value_or(OpSeq(0));
     while (end() > kept) {
         seqs_.erase(order_.back().entry.id);
-        given_up_.emplace(order_.back().entry.position, order_.back().entry);
+        discarded_.emplace(order_.back().entry.position, order_.back().entry);
         order_.pop_back();
         states_.pop_back();
     }
@@ -134,7 +134,7 @@ void Checker::check_members(const ReplicaSet& set,
                             const std::function<const Disk*(PeerId)>& disk_of) const {
     if (acknowledged_.value == 0) return;
     const auto& newest = order_[acknowledged_.value - 1].entry.position;
-    for (const auto& copy : set.copies) {
+    for (const auto& copy : set.replicas) {
         if (!copy.in_sync) continue;
         const auto* disk = disk_of(copy.peer);
         if (disk == nullptr) continue;

@@ -18,46 +18,46 @@ std::uint32_t ms_between(TimePoint from, TimePoint to) {
 }  // namespace
 
 Consensus::Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random,
-                     Surroundings around)
+                     Environment around)
     : peers_(std::move(peers)),
       states_{std::move(first)},
       random_(random),
-      around_(std::move(around)) {}
+      environment_(std::move(around)) {}
 
 bool Consensus::has_majority(PeerId peer) const {
-    if (!around_.running(peer)) return false;
+    if (!environment_.running(peer)) return false;
     std::size_t reached = 0;
     for (const auto other : peers_) {
-        const bool both = other == peer || (around_.running(other) && around_.linked(peer, other) &&
-                                            around_.linked(other, peer));
+        const bool both = other == peer || (environment_.running(other) && environment_.linked(peer, other) &&
+                                            environment_.linked(other, peer));
         reached += both ? 1U : 0U;
     }
     return reached * 2 > peers_.size();
 }
 
 /// Until every peer has reported or refuses connections, or for 3 s.
-bool Consensus::hears_first() const {
-    if (now_ >= leader_->hears_until) return false;
+bool Consensus::awaits_reports() const {
+    if (now_ >= leader_->awaits_reports_until) return false;
     return std::any_of(leader_->views.begin(), leader_->views.end(), [&](const auto& seen) {
-        return !seen.second.view.reported && !seen.second.view.refuses;
+        return !seen.second.view.reported && !seen.second.view.connection_refused;
     });
 }
 
 /// No lease before a copy that stood in reigns by consensus: others lack what it acknowledged.
 bool Consensus::grants() const {
-    if (!around_.was_cut_off) return true;
-    if (hears_first()) return mutant(Mutant::kLeaseBeforeHeard);
-    const auto next = plan(state(around_.applied(leader_->peer)), views(), {});
-    const bool adopts = next && next->kind == ChangeKind::kForcePromote && next->above != Epoch(0);
+    if (!environment_.was_partitioned) return true;
+    if (awaits_reports()) return mutant(Mutant::kLeaseBeforeAllReported);
+    const auto next = plan_failover(state(environment_.applied(leader_->peer)), views(), {});
+    const bool adopts = next && next->kind == ChangeKind::kForcePromote && next->epoch_floor != Epoch(0);
     return !adopts || mutant(Mutant::kLeaseBeforeAdopted);
 }
 
 PeerViews Consensus::views() const {
     PeerViews views;
-    const auto now = around_.clock(leader_->peer);
+    const auto now = environment_.clock(leader_->peer);
     for (const auto& [peer, seen] : leader_->views) {
         auto view = seen.view;
-        view.silent_ms = ms_between(seen.heard, now);
+        view.unresponsive_ms = ms_between(seen.heard, now);
         if (seen.absent) view.absent_ms = ms_between(*seen.absent, now);
         views[peer] = view;
     }
@@ -67,8 +67,8 @@ PeerViews Consensus::views() const {
 void Consensus::on_report(PeerId from, const std::optional<ReplicaReport>& report) {
     if (!leader_) return;
     auto& seen = leader_->views[from];
-    seen.heard = around_.clock(leader_->peer);
-    seen.view.refuses = false;
+    seen.heard = environment_.clock(leader_->peer);
+    seen.view.connection_refused = false;
     seen.view.reported = report.has_value();
     if (report) {
         seen.view.report = *report;
@@ -79,33 +79,33 @@ void Consensus::on_report(PeerId from, const std::optional<ReplicaReport>& repor
 }
 
 void Consensus::on_refused(PeerId peer, bool refused) {
-    if (leader_ && leader_->views.contains(peer)) leader_->views[peer].view.refuses = refused;
+    if (leader_ && leader_->views.contains(peer)) leader_->views[peer].view.connection_refused = refused;
 }
 
 void Consensus::on_lease_request(const LeaseRequest& request, std::uint64_t now) {
-    if (leader_) asked_.push_back({request, now + random_.below(3)});
+    if (leader_) pending_leases_.push_back({request, now + random_.below(3)});
 }
 
 std::optional<SetChange> Consensus::plan_now() const {
-    if (!majority() || hears_first()) return std::nullopt;
-    return plan(state(around_.applied(leader_->peer)), views(), {});
+    if (!majority() || awaits_reports()) return std::nullopt;
+    return plan_failover(state(environment_.applied(leader_->peer)), views(), {});
 }
 
 void Consensus::on_proposal(const SetChange& change, bool screened) {
-    if (!leader_ || !around_.running(leader_->peer)) return;
+    if (!leader_ || !environment_.running(leader_->peer)) return;
     // Neither may it lose a member that nobody has asked yet.
-    if (hears_first()) return;
-    const auto& set = state(around_.applied(leader_->peer));
-    if (screened && !screen(set, views(), {}, change)) return;
+    if (awaits_reports()) return;
+    const auto& set = state(environment_.applied(leader_->peer));
+    if (screened && !allows_proposal(set, views(), {}, change)) return;
     append(change);
 }
 
 void Consensus::append(SetChange change) {
-    if (limbo_.size() > 30) return;
-    Limbo entry;
+    if (uncommitted_.size() > 30) return;
+    UncommittedEntry entry;
     // By what the leader has applied: entries in front of this one may still change who is removed,
     // so every copy that the change could take out of the set is held.
-    for (const auto& copy : newest().copies) {
+    for (const auto& copy : newest().replicas) {
         const bool named =
             change.kind == ChangeKind::kForcePromote
                 ? copy.peer != change.peer
@@ -115,16 +115,16 @@ void Consensus::append(SetChange change) {
     change.lease_ms = 0;
     for (const auto peer : entry.removes) {
         change.lease_ms = std::max(change.lease_ms,
-                                   leader_->grantor.on_removal(peer, around_.clock(leader_->peer)));
+                                   leader_->grantor.on_removal(peer, environment_.clock(leader_->peer)));
     }
     entry.change = change;
     // A slow majority leaves time for grants between the append and the commit.
     entry.at = std::max(now_ + 1 + random_.below(random_.chance(0.2) ? 40 : 3),
-                        limbo_.empty() ? 0 : limbo_.back().at);
-    limbo_.push_back(entry);
+                        uncommitted_.empty() ? 0 : uncommitted_.back().at);
+    uncommitted_.push_back(entry);
 }
 
-void Consensus::commit_one(const Limbo& entry) {
+void Consensus::commit_one(const UncommittedEntry& entry) {
     auto set = newest();
     const bool done = apply(set, entry.change);
     if (!done && set != newest()) throw Violation("8 a void change changed something");
@@ -133,7 +133,7 @@ void Consensus::commit_one(const Limbo& entry) {
     if (done && !current) throw Violation("8 a change for an older version of the set is done");
     if (set.in_sync_count() == 0) throw Violation("1 nobody is left in the set");
     states_.push_back(set);
-    around_.committed(entry.change, done);
+    environment_.committed(entry.change, done);
 }
 
 void Consensus::elect(std::uint64_t now) {
@@ -144,18 +144,18 @@ void Consensus::elect(std::uint64_t now) {
     if (able.empty()) return;
     const auto chosen = able[random_.below(able.size())];
     // Entries that only some peers have may be in the new leader's log or not.
-    for (const auto& entry : limbo_) {
+    for (const auto& entry : uncommitted_) {
         if (random_.chance(0.5)) commit_one(entry);
     }
-    limbo_.clear();
-    asked_.clear();
+    uncommitted_.clear();
+    pending_leases_.clear();
     states_.push_back(newest());  // its own first entry
-    leader_.emplace(Leader{chosen, LeaseGrantor(around_.clock(chosen), commit()), commit(), {}, 0});
+    leader_.emplace(Leader{chosen, LeaseGrantor(environment_.clock(chosen), commit()), commit(), {}, 0});
     for (const auto peer : peers_) {
         auto& seen = leader_->views[peer];
-        seen.heard = around_.clock(chosen);
+        seen.heard = environment_.clock(chosen);
     }
-    if (around_.was_cut_off && around_.was_cut_off(chosen)) leader_->hears_until = now + kHearTurns;
+    if (environment_.was_partitioned && environment_.was_partitioned(chosen)) leader_->awaits_reports_until = now + kHearTurns;
     lost_since_ = now;
 }
 
@@ -175,26 +175,26 @@ void Consensus::turn(std::uint64_t now, const std::function<void(PeerId, LeaseGr
         return;
     }
     lost_since_ = now;
-    while (!limbo_.empty() && limbo_.front().at <= now) {
-        const auto entry = limbo_.front();
-        limbo_.pop_front();
+    while (!uncommitted_.empty() && uncommitted_.front().at <= now) {
+        const auto entry = uncommitted_.front();
+        uncommitted_.pop_front();
         const auto before = newest();
         commit_one(entry);
         for (const auto peer : entry.removes) {
             const bool removed = before.in_sync(peer) && !newest().in_sync(peer);
-            leader_->grantor.removal_settled(peer,
+            leader_->grantor.on_removal_resolved(peer,
                                              removed ? std::optional(commit()) : std::nullopt);
         }
     }
-    while (!asked_.empty() && asked_.front().at <= now) {
-        const auto request = asked_.front().request;
-        asked_.pop_front();
+    while (!pending_leases_.empty() && pending_leases_.front().at <= now) {
+        const auto request = pending_leases_.front().request;
+        pending_leases_.pop_front();
         if (!grants()) continue;
         // Before its own first entry is applied a leader may not know what was committed.
-        const auto applied = around_.applied(leader_->peer);
+        const auto applied = environment_.applied(leader_->peer);
         const auto known = applied < leader_->own_index ? applied : commit();
         const auto given =
-            leader_->grantor.on_request(request, around_.clock(leader_->peer), known, applied);
+            leader_->grantor.on_request(request, environment_.clock(leader_->peer), known, applied);
         if (given) grant(request.peer, *given);
     }
 }

@@ -17,7 +17,7 @@ namespace qdrantd::replication::sim {
 
 class Consensus {
   public:
-    struct Surroundings {
+    struct Environment {
         std::function<bool(PeerId)> running;
         std::function<bool(PeerId, PeerId)> linked;  // from, to
         std::function<TimePoint(PeerId)> clock;
@@ -25,9 +25,9 @@ class Consensus {
         std::function<void(const SetChange&, bool done)> committed;
         /// Whether the process is new, or had no lease for 3 s. A leader on such a peer hears all
         /// others first: a copy may have stood in. Not set: nobody stands in.
-        std::function<bool(PeerId)> was_cut_off = {};
+        std::function<bool(PeerId)> was_partitioned = {};
     };
-    Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random, Surroundings around);
+    Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random, Environment around);
 
     /// Elections, commits and grants of one turn. `grant` sends an answer to a peer.
     void turn(std::uint64_t now, const std::function<void(PeerId, LeaseGrant)>& grant);
@@ -58,32 +58,32 @@ class Consensus {
         LeaseGrantor grantor;
         std::uint64_t own_index = 0;  // its first entry
         std::map<PeerId, View> views;
-        std::uint64_t hears_until = 0;  // turn
+        std::uint64_t awaits_reports_until = 0;  // turn
     };
-    struct Limbo {
+    struct UncommittedEntry {
         SetChange change;
         std::uint64_t at = 0;  // turn of its commit, if the leader lasts
         std::vector<PeerId> removes;
     };
-    struct Asked {
+    struct PendingLease {
         LeaseRequest request;
         std::uint64_t at = 0;
     };
     [[nodiscard]] bool has_majority(PeerId peer) const;
     [[nodiscard]] PeerViews views() const;
-    [[nodiscard]] bool hears_first() const;
+    [[nodiscard]] bool awaits_reports() const;
     [[nodiscard]] bool grants() const;
     void append(SetChange change);
-    void commit_one(const Limbo& entry);
+    void commit_one(const UncommittedEntry& entry);
     void elect(std::uint64_t now);
 
     std::vector<PeerId> peers_;
     std::vector<ReplicaSet> states_;  // by index; an entry that changes nothing repeats the state
     Random& random_;
-    Surroundings around_;
+    Environment environment_;
     std::optional<Leader> leader_;
-    std::deque<Limbo> limbo_;
-    std::deque<Asked> asked_;
+    std::deque<UncommittedEntry> uncommitted_;
+    std::deque<PendingLease> pending_leases_;
     std::uint64_t now_ = 0;
     std::uint64_t elect_at_ = 0;
     std::uint64_t lost_since_ = 0;

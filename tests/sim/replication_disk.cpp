@@ -14,17 +14,17 @@ std::uint64_t Content::hash() const {
     return hash.low();
 }
 
-void Content::apply(const Effect& effect) {
-    if (!effect) return;
-    const char point = effect->at(1);
-    if (effect->front() == 'd') {
+void Content::apply(const Mutation& mutation) {
+    if (!mutation) return;
+    const char point = mutation->at(1);
+    if (mutation->front() == 'd') {
         points.erase(point);
     } else {
-        points[point] = effect->substr(3);
+        points[point] = mutation->substr(3);
     }
 }
 
-Effect Content::add_one(char point) const {
+Mutation Content::add_one(char point) const {
     const auto at = points.find(point);
     const auto before = at == points.end() ? 0 : std::strtoull(at->second.c_str(), nullptr, 10);
     return std::make_shared<const std::string>(std::string("s") + point + "=" +
@@ -43,13 +43,13 @@ const Entry& Disk::at(OpSeq seq) const {
 }
 
 void Disk::write(const Write& write) {
-    if (write.cut_after) {
-        if (*write.cut_after < applied) throw Violation("3 an applied entry is cut");
-        while (!log.empty() && log.back().position.seq > *write.cut_after) {
+    if (write.truncate_after) {
+        if (*write.truncate_after < applied) throw Violation("3 an applied entry is cut");
+        while (!log.empty() && log.back().position.seq > *write.truncate_after) {
             ids.erase(log.back().id);
             log.pop_back();
         }
-        history.cut_after(*write.cut_after);
+        history.truncate_after(*write.truncate_after);
     }
     for (const auto& entry : write.entries) {
         if (entry.position.seq != next(last().seq)) throw Violation("0 a gap in the log");
@@ -62,11 +62,11 @@ void Disk::write(const Write& write) {
 
 void Disk::apply_through(OpSeq seq) {
     for (auto at_seq = next(applied); at_seq <= seq; at_seq = next(at_seq))
-        content.apply(at(at_seq).effect);
+        content.apply(at(at_seq).mutation);
     applied = std::max(applied, seq);
 }
 
-void Disk::cut_before(OpSeq seq) {
+void Disk::compact_before(OpSeq seq) {
     // The record of the last applied entry is never cut.
     seq = std::min(seq, applied);
     while (first < seq && !log.empty()) {
@@ -75,7 +75,7 @@ void Disk::cut_before(OpSeq seq) {
     }
 }
 
-void Disk::install(const InstallMark& mark, const Content& state,
+void Disk::install(const SnapshotPosition& mark, const Content& state,
                    const std::map<OperationId, OpSeq>& known) {
     log.clear();
     first = next(mark.at.seq);

@@ -21,9 +21,9 @@ struct Violation : std::runtime_error {
 struct Content {
     std::map<char, std::string> points;
     [[nodiscard]] std::uint64_t hash() const;
-    void apply(const Effect& effect);
+    void apply(const Mutation& mutation);
     /// The effect of adding one to a point.
-    [[nodiscard]] Effect add_one(char point) const;
+    [[nodiscard]] Mutation add_one(char point) const;
 };
 
 struct Disk {
@@ -40,8 +40,8 @@ struct Disk {
     [[nodiscard]] bool has(OpSeq seq) const { return seq >= first && seq <= last().seq; }
     void write(const Write& write);
     void apply_through(OpSeq seq);
-    void cut_before(OpSeq seq);
-    void install(const InstallMark& mark, const Content& state,
+    void compact_before(OpSeq seq);
+    void install(const SnapshotPosition& mark, const Content& state,
                  const std::map<OperationId, OpSeq>& known);
 };
 

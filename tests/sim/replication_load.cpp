@@ -43,7 +43,7 @@ void World::clients() {
         write.asked.adds_one = random_.chance(plan_.dependent);
         if (!write.asked.adds_one) {
             const std::string point(1, write.asked.point);
-            write.asked.effect = std::make_shared<const std::string>(
+            write.asked.mutation = std::make_shared<const std::string>(
                 random_.chance(plan_.erase) ? "d" + point
                                             : "s" + point + "=" + std::to_string(id.counter));
         }
@@ -57,10 +57,10 @@ void World::clients() {
     }
 }
 
-void World::on_answer(const WriteAnswer& answer) {
+void World::on_write_reply(const WriteReply& answer) {
     const auto at = writes_.find(answer.id);
     if (at == writes_.end()) return;
-    if (answer.kind != AnswerKind::kDone) {
+    if (answer.kind != WriteStatus::kDone) {
         at->second.again_at = std::min(at->second.again_at, now_ + 1 + random_.below(5));
         return;
     }
@@ -72,22 +72,22 @@ void World::on_answer(const WriteAnswer& answer) {
     }
 }
 
-void World::on_answers(Peer& one, const Ready& ready) {
-    for (const auto& answer : ready.answers) {
+void World::handle_responses(Peer& one, const Ready& ready) {
+    for (const auto& answer : ready.responses) {
         const auto ticket = one.tickets.find(answer.ticket);
         if (ticket == one.tickets.end()) throw Violation("0 a ticket is answered twice");
         const auto id = ticket->second;
-        if (answer.kind == AnswerKind::kDone) {
+        if (answer.kind == WriteStatus::kDone) {
             const auto& core = one.replica->core();
             const auto write = writes_.find(id);
-            if (write != writes_.end() && core.reign()) {
-                say(fmt::format("{} acknowledges {} at {}", one.id.value, id.counter,
+            if (write != writes_.end() && core.primary_term()) {
+                trace_line(fmt::format("{} acknowledges {} at {}", one.id.value, id.counter,
                                 answer.seq.value));
-                checker_.on_done(write->second.asked, answer.seq, core.reign()->epoch, one.disk);
+                checker_.on_done(write->second.asked, answer.seq, core.primary_term()->epoch, one.disk);
                 check();
             }
         }
-        send(one.id, one.id, WriteAnswer{id, answer.kind});
+        send(one.id, one.id, WriteReply{id, answer.kind});
         one.tickets.erase(ticket);
     }
     for (const auto& done : ready.reads) {
@@ -103,10 +103,10 @@ void World::begin_read(Peer& one) {
     ReadInFlight read;
     read.floor = checker_.read_floor();
     read.forced = checker_.forced();
-    read.note = one.replica->note_read();
+    read.note = one.replica->begin_read_barrier();
     if (!read.note) return;
     one.reads[next_ticket_++] = read;
-    if (faults_ && random_.chance(plan_.noted_pause))
+    if (faults_ && random_.chance(plan_.read_barrier_pause))
         one.paused_until = now_ + 1 + random_.below(60);
 }
 
@@ -131,17 +131,17 @@ void World::controller() {
     if (now_ % 5 != 0) return;
     if (const auto change = consensus_->plan_now()) consensus_->on_proposal(*change, false);
     const auto& set = consensus_->newest();
-    for (const auto& copy : set.copies) {
-        if (copy.in_sync && copy.state == CopyState::kCatchingUp && random_.chance(0.1)) {
+    for (const auto& copy : set.replicas) {
+        if (copy.in_sync && copy.state == ReplicaState::kCatchingUp && random_.chance(0.1)) {
             SetChange change;
             change.kind = ChangeKind::kSetState;
             change.epoch = set.epoch;
             change.version = set.version;
             change.peer = copy.peer;
-            change.state = CopyState::kActive;
+            change.state = ReplicaState::kActive;
             consensus_->on_proposal(change, false);
         }
-        if (copy.state != CopyState::kDead) {
+        if (copy.state != ReplicaState::kDead) {
             dead_since_.erase(copy.peer);
             continue;
         }
@@ -154,7 +154,7 @@ void World::controller() {
         change.epoch = set.epoch;
         change.version = set.version;
         change.peer = copy.peer;
-        change.state = CopyState::kCatchingUp;
+        change.state = ReplicaState::kCatchingUp;
         consensus_->on_proposal(change, false);
     }
 }
@@ -168,14 +168,14 @@ void World::heal() {
         one.without_shard_until = 0;
         one.up_at = std::min(one.up_at, now_ + 1);
     }
-    say("all faults stop");
+    trace_line("all faults stop");
 }
 
-std::string World::unsettled() const {
+std::string World::convergence_problem() const {
     const auto& set = consensus_->newest();
     OpSeq end = checker_.end();
-    for (const auto& copy : set.copies) {
-        if (copy.state == CopyState::kGone) continue;
+    for (const auto& copy : set.replicas) {
+        if (copy.state == ReplicaState::kDropped) continue;
         const auto& one = peer(copy.peer);
         if (!copy.in_sync)
             return fmt::format("copy {} is not in the set: {}", copy.peer.value, describe(set));
@@ -190,11 +190,11 @@ std::string World::unsettled() const {
 void World::check_longest(PeerId chosen) const {
     const auto& before = consensus_->state(consensus_->commit() - 1);
     const bool operators = plan_.force > 0 || !before.in_sync(chosen);
-    for (const auto& copy : before.copies) {
+    for (const auto& copy : before.replicas) {
         const auto& one = peer(copy.peer);
         if (operators || (copy.in_sync && (!one.replica || !one.lost_tail))) return;
     }
-    for (const auto& copy : before.copies) {
+    for (const auto& copy : before.replicas) {
         if (copy.in_sync && peer(copy.peer).disk.last() > peer(chosen).disk.last())
             throw Violation(fmt::format("1 {} is promoted, but {} has the longer log", chosen.value,
                                         copy.peer.value));
@@ -202,10 +202,10 @@ void World::check_longest(PeerId chosen) const {
 }
 
 /// A member that cannot write, or that only the primary does not hear, must not stop the writes.
-void World::demand_removal() {
+void World::require_removal() {
     const auto primary = consensus_->newest().primary;
     PeerId victim;
-    for (const auto& copy : consensus_->newest().copies) {
+    for (const auto& copy : consensus_->newest().replicas) {
         if (copy.in_sync && copy.peer != primary) victim = copy.peer;
     }
     if (victim == kNoPeer) return;
@@ -216,7 +216,7 @@ void World::demand_removal() {
         cut_[{victim, primary}] = UINT64_MAX;
         cut_[{primary, victim}] = UINT64_MAX;
     }
-    say(fmt::format("{} is lost to {}", victim.value, primary.value));
+    trace_line(fmt::format("{} is lost to {}", victim.value, primary.value));
     // 5 s of silence by a clock that may be slow, the way to consensus and back, the lease.
     const auto limit = now_ + 600;
     std::uint64_t since = UINT64_MAX;
@@ -232,18 +232,18 @@ void World::demand_removal() {
     if (since == UINT64_MAX || done_after_heal_ < since + 2)
         throw Violation("7 liveness: a member that is lost stops the writes");
     heal();
-    demand_progress();
+    require_progress();
 }
 
 /// A primary whose shard cannot be opened any more, while its process lives, must not stop the
 /// writes: another member reigns, and removes it.
-void World::demand_takeover() {
+void World::require_failover() {
     const auto lost = consensus_->newest().primary;
     if (consensus_->newest().in_sync_count() < 2) return;
     auto& victim = peer(lost);
     crash(victim, false, 0);
     victim.without_shard_until = UINT64_MAX;
-    say(fmt::format("the shard of {} is lost in a living process", lost.value));
+    trace_line(fmt::format("the shard of {} is lost in a living process", lost.value));
     // 3 s until it is replaced and 5 s until it is removed, by clocks that may be slow.
     const auto limit = now_ + 800;
     std::uint64_t since = UINT64_MAX;
@@ -257,18 +257,18 @@ void World::demand_takeover() {
     if (since == UINT64_MAX || done_after_heal_ < since + 2)
         throw Violation("7 liveness: a primary without its shard stops the writes");
     heal();
-    demand_progress();
+    require_progress();
 }
 
-void World::demand_progress() {
+void World::require_progress() {
     const auto limit = now_ + kSettleTurns;
-    while (!unsettled().empty()) {
+    while (!convergence_problem().empty()) {
         if (now_ >= limit) {
             if (trace_) {
                 for (const auto& one : peers_)
-                    if (one.replica) say(describe(*one.replica));
+                    if (one.replica) trace_line(describe(*one.replica));
             }
-            throw Violation("7 liveness: " + unsettled());
+            throw Violation("7 liveness: " + convergence_problem());
         }
         turn();
     }

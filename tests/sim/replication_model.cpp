@@ -43,7 +43,7 @@ struct Packet {
 
 /// Everything that was ever sent stays: it may be delivered never, or again.
 struct State {
-    std::array<std::shared_ptr<const Copy>, kCopies> copies;
+    std::array<std::shared_ptr<const Copy>, kCopies> replicas;
     std::vector<std::shared_ptr<const Packet>> packets;  // sorted by key
     std::vector<SetChange> proposals;
     std::vector<ReplicaSet> sets;
@@ -74,13 +74,13 @@ struct KeyHash {
 class Model {
   public:
     explicit Model(const Budget& budget) : budget_(budget) {}
-    Explored run();
+    ExplorationResult run();
 
   private:
     State first() const;
     void settle(State& state) const;
     std::shared_ptr<const Copy> make(std::uint64_t id, const Disk& disk, std::size_t index,
-                                     std::uint64_t start, bool doubtful, const State& state) const;
+                                     std::uint64_t start, bool may_have_lost_entries, const State& state) const;
     void expand(const State& state);
     void deliveries(const State& state);
     void disks_and_sets(const State& state);
@@ -88,7 +88,7 @@ class Model {
     void clients(const State& state);
     void consensus(const State& state);
     template <typename Act>
-    void branch(const State& state, std::size_t at, const std::string& what, Act act);
+    void divergence(const State& state, std::size_t at, const std::string& what, Act act);
     void commit(const State& state, const SetChange& change, Budget left);
     static void put(State& state, Message message);
     void pump(State& state, std::size_t at, Copy& copy) const;
@@ -103,7 +103,7 @@ class Model {
 
     Budget budget_;
     bool at_once_ = budget_.slow_disks == 0;
-    Explored result_;
+    ExplorationResult result_;
     std::unordered_set<Key, KeyHash> seen_;
     std::vector<State> next_layer_;
 };
@@ -120,7 +120,7 @@ void Model::fail(const State& state, const std::string& why) {
 }
 
 std::shared_ptr<const Copy> Model::make(std::uint64_t id, const Disk& disk, std::size_t index,
-                                        std::uint64_t start, bool doubtful,
+                                        std::uint64_t start, bool may_have_lost_entries,
                                         const State& state) const {
     Config config;
     config.self = PeerId(id);
@@ -128,7 +128,7 @@ std::shared_ptr<const Copy> Model::make(std::uint64_t id, const Disk& disk, std:
     config.heartbeat_ticks = 1000;
     // No tick comes that would tell them.
     config.eager = true;
-    config.silent_ticks = config.propose_ticks = config.read_ticks = 1'000'000;
+    config.unresponsive_ticks = config.propose_ticks = config.read_ticks = 1'000'000;
     StartState from;
     from.hard_state = disk.hard;
     from.log_first = disk.first;
@@ -136,9 +136,9 @@ std::shared_ptr<const Copy> Model::make(std::uint64_t id, const Disk& disk, std:
     from.history = disk.history.starts();
     from.applied = disk.applied;
     from.set = state.sets[index];
-    from.doubtful = doubtful;
+    from.may_have_lost_entries = may_have_lost_entries;
     return std::make_shared<const Copy>(
-        Copy{Replica(config, from), disk, std::nullopt, start, index, doubtful});
+        Copy{Replica(config, from), disk, std::nullopt, start, index, may_have_lost_entries});
 }
 
 State Model::first() const {
@@ -147,14 +147,14 @@ State Model::first() const {
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
     for (std::uint64_t id = 1; id <= kCopies; ++id) {
-        CopyRecord copy;
+        ReplicaRecord copy;
         copy.peer = PeerId(id);
         copy.in_sync = id <= budget_.members;
         const bool joins = budget_.admissions > 0 && id == budget_.members + 1;
-        copy.state = copy.in_sync ? CopyState::kActive
-                     : joins      ? CopyState::kCatchingUp
-                                  : CopyState::kDead;
-        set.copies.push_back(copy);
+        copy.state = copy.in_sync ? ReplicaState::kActive
+                     : joins      ? ReplicaState::kCatchingUp
+                                  : ReplicaState::kDead;
+        set.replicas.push_back(copy);
     }
     state.sets.push_back(set);
     state.left = budget_;
@@ -165,7 +165,7 @@ State Model::first() const {
             write_now(state, *made);
             pump(state, id - 1, *made);
         }
-        state.copies[id - 1] = made;
+        state.replicas[id - 1] = made;
     }
     settle(state);
     return state;
@@ -176,14 +176,14 @@ void Model::settle(State& state) const {
     for (int round = 0; round < 8; ++round) {
         for (const auto& packet : std::exchange(state.packets, {})) {
             const auto at = packet->message.to.value - 1;
-            auto copy = std::make_shared<Copy>(*state.copies[at]);
+            auto copy = std::make_shared<Copy>(*state.replicas[at]);
             QD_ASSERT(copy->replica.step(packet->message).ok());
             pump(state, at, *copy);
             while (copy->write) {
                 write_now(state, *copy);
                 pump(state, at, *copy);
             }
-            state.copies[at] = copy;
+            state.replicas[at] = copy;
         }
     }
 }
@@ -239,8 +239,8 @@ void Model::pump(State& state, std::size_t at, Copy& copy) const {
             copy.disk.applied = ready.apply->last;
             copy.replica.applied(ready.apply->last);
         }
-        for (const auto& answer : ready.answers) {
-            if (answer.kind != AnswerKind::kDone) continue;
+        for (const auto& answer : ready.responses) {
+            if (answer.kind != WriteStatus::kDone) continue;
             place(state, copy.disk, answer.seq);
             state.acknowledged = std::max(state.acknowledged, answer.seq);
         }
@@ -260,29 +260,29 @@ void Model::write_now(State& state, Copy& copy) const {
         place(state, copy.disk, copy.disk.last().seq);
         copy.disk.applied = copy.disk.last().seq;
     }
-    if (!copy.disk.hard.doubt && !copy.replica.core().hard_state().doubt) copy.lost_tail = false;
+    if (!copy.disk.hard.fenced && !copy.replica.core().hard_state().fenced) copy.lost_tail = false;
     copy.replica.written();
 }
 
 /// Whether a message changes nothing, now and ever: what it speaks of is behind its receiver.
 /// States that differ only in such messages are one.
 bool Model::idle(const State& state, const Message& message) {
-    const auto& target = *state.copies[message.to.value - 1];
-    const auto& sender = *state.copies[message.from.value - 1];
-    const auto known = target.disk.hard.epoch;
-    if (message.kind == MessageKind::kStale) return message.epoch <= known;
+    const auto& target = *state.replicas[message.to.value - 1];
+    const auto& sender = *state.replicas[message.from.value - 1];
+    const auto existing_seq = target.disk.hard.epoch;
+    if (message.kind == MessageKind::kStale) return message.epoch <= existing_seq;
     if (message.kind == MessageKind::kReleased)
         return target.replica.core().is_released(message.from, message.incarnation);
     if (message.kind == MessageKind::kAppend)
-        return message.epoch < known && sender.disk.hard.epoch >= known;
-    if (message.epoch < known) return true;
-    const auto& reign = target.replica.core().reign();
-    if (!reign || reign->epoch != message.epoch) return false;
-    const auto at = reign->copies.find(message.from);
-    if (at == reign->copies.end()) return false;
+        return message.epoch < existing_seq && sender.disk.hard.epoch >= existing_seq;
+    if (message.epoch < existing_seq) return true;
+    const auto& primary_term = target.replica.core().primary_term();
+    if (!primary_term || primary_term->epoch != message.epoch) return false;
+    const auto at = primary_term->replicas.find(message.from);
+    if (at == primary_term->replicas.end()) return false;
     const auto& progress = at->second;
     if (message.incarnation < progress.incarnation) return true;
-    return message.kind == MessageKind::kLogged && message.incarnation == progress.incarnation &&
+    return message.kind == MessageKind::kAppended && message.incarnation == progress.incarnation &&
            progress.state == ProgressState::kStream && message.match <= progress.match &&
            progress.start == message.start;
 }
@@ -294,13 +294,13 @@ void Model::forget_idle(State& state) {
 }
 
 template <typename Act>
-void Model::branch(const State& state, std::size_t at, const std::string& what, Act act) {
+void Model::divergence(const State& state, std::size_t at, const std::string& what, Act act) {
     State next_state = state;
     next_state.steps = std::make_shared<const Step>(Step{what, state.steps});
-    auto copy = std::make_shared<Copy>(*state.copies[at]);
+    auto copy = std::make_shared<Copy>(*state.replicas[at]);
     act(next_state, *copy);
     pump(next_state, at, *copy);
-    next_state.copies[at] = copy;
+    next_state.replicas[at] = copy;
     finish(std::move(next_state), what);
 }
 
@@ -314,9 +314,9 @@ void Model::finish(State next_state, const std::string& /*what*/) {
 
 Key Model::key(const State& state) {
     StateHash hash;
-    for (const auto& copy : state.copies) {
+    for (const auto& copy : state.replicas) {
         copy->replica.core().add_to(hash);
-        hash.add(copy->disk.hard.epoch.value * 2 + (copy->disk.hard.doubt ? 1U : 0U));
+        hash.add(copy->disk.hard.epoch.value * 2 + (copy->disk.hard.fenced ? 1U : 0U));
         hash.add(copy->disk.last().seq.value);
         for (const auto& entry : copy->disk.log) {
             hash.add(entry.position.epoch.value);
@@ -335,8 +335,8 @@ Key Model::key(const State& state) {
         proposals += hash_of(describe(change));
     hash.add(proposals);
     hash.add(state.sets.size());
-    for (const auto& copy : state.sets.back().copies)
-        hash.add(copy.incarnation.value * 8 + (copy.in_sync ? 1U : 0U) + copy.cleared.value * 1000);
+    for (const auto& copy : state.sets.back().replicas)
+        hash.add(copy.incarnation.value * 8 + (copy.in_sync ? 1U : 0U) + copy.unfenced_start.value * 1000);
     hash.add(state.sets.back().primary.value);
     hash.add(state.sets.back().primary_start.value);
     hash.add(state.order.size());
@@ -347,22 +347,22 @@ Key Model::key(const State& state) {
     for (const bool leased : state.leased)
         hash.add(leased ? 1U : 0U);
     const auto& left = state.left;
-    for (const auto count : {left.writes, left.asks, left.promotions, left.removals,
+    for (const auto count : {left.writes, left.attempts, left.promotions, left.removals,
                              left.admissions, left.restarts, left.losses, left.reads})
         hash.add(count);
     return {hash.low(), hash.high()};
 }
 
 void Model::check(const State& state) const {
-    for (const auto& copy : state.copies) {
+    for (const auto& copy : state.replicas) {
         const auto& core = copy->replica.core();
-        if (core.applied() > core.confirmed() || core.confirmed() > core.log().durable())
+        if (core.applied() > core.committed() || core.committed() > core.log().durable())
             fail(state, "0 applied <= confirmed <= logged does not hold");
     }
     if (state.acknowledged.value == 0) return;
     const auto& newest = state.order[state.acknowledged.value - 1].position;
-    for (const auto& record : state.sets.back().copies) {
-        const auto& copy = *state.copies[record.peer.value - 1];
+    for (const auto& record : state.sets.back().replicas) {
+        const auto& copy = *state.replicas[record.peer.value - 1];
         if (!record.in_sync || copy.lost_tail) continue;
         if (copy.disk.last().seq < newest.seq ||
             copy.disk.history.epoch_at(newest.seq) != newest.epoch)
@@ -373,7 +373,7 @@ void Model::check(const State& state) const {
 void Model::deliveries(const State& state) {
     for (const auto& packet : state.packets) {
         const auto at = packet->message.to.value - 1;
-        branch(state, at, "deliver " + describe(packet->message), [&](State&, Copy& copy) {
+        divergence(state, at, "deliver " + describe(packet->message), [&](State&, Copy& copy) {
             ignore_result(copy.replica.step(packet->message), "a planted bug may send nonsense");
         });
     }
@@ -381,28 +381,28 @@ void Model::deliveries(const State& state) {
 
 void Model::disks_and_sets(const State& state) {
     for (std::size_t at = 0; at < kCopies; ++at) {
-        const auto& now = *state.copies[at];
+        const auto& now = *state.replicas[at];
         if (now.write) {
-            branch(state, at, fmt::format("{} {}", at + 1, describe(*now.write)),
+            divergence(state, at, fmt::format("{} {}", at + 1, describe(*now.write)),
                    [&](State& next_state, Copy& copy) { write_now(next_state, copy); });
         }
         if (now.index + 1 < state.sets.size()) {
-            branch(state, at, fmt::format("{} applies set {}", at + 1, now.index + 1),
+            divergence(state, at, fmt::format("{} applies set {}", at + 1, now.index + 1),
                    [&](State& next_state, Copy& copy) {
                        const auto& before = next_state.sets[copy.index];
                        const auto& set = next_state.sets[++copy.index];
-                       copy.replica.set_changed(set);
-                       for (auto& message : release(before, set, PeerId(at + 1)))
+                       copy.replica.on_replica_set_changed(set);
+                       for (auto& message : release_messages(before, set, PeerId(at + 1)))
                            put(next_state, std::move(message));
                    });
         }
         const bool any_leased = state.leased[0] || state.leased[1] || state.leased[2];
         const auto& core = now.replica.core();
-        const bool fenced =
-            std::any_of(core.fences().begin(), core.fences().end(),
-                        [&](const Fence& fence) { return fence.until > core.ticks(); });
-        if (fenced && !any_leased) {
-            branch(state, at, fmt::format("{} has waited for the lease", at + 1),
+        const bool waits_for_lease =
+            std::any_of(core.lease_waits().begin(), core.lease_waits().end(),
+                        [&](const LeaseWait& fence) { return fence.until > core.ticks(); });
+        if (waits_for_lease && !any_leased) {
+            divergence(state, at, fmt::format("{} has waited for the lease", at + 1),
                    [&](State&, Copy& copy) {
                        for (int i = 0; i < kFenceTicks; ++i)
                            copy.replica.tick();
@@ -414,20 +414,20 @@ void Model::disks_and_sets(const State& state) {
 void Model::restarts(const State& state) {
     for (std::size_t at = 0; at < kCopies; ++at) {
         const auto id = at + 1;
-        const auto& now = *state.copies[at];
+        const auto& now = *state.replicas[at];
         if (state.left.restarts > 0) {
-            branch(state, at, fmt::format("restart {}", id), [&](State& next_state, Copy& copy) {
+            divergence(state, at, fmt::format("restart {}", id), [&](State& next_state, Copy& copy) {
                 --next_state.left.restarts;
                 copy = *make(id, now.disk, now.index, now.start + 1, now.lost_tail, next_state);
             });
         }
         if (state.left.losses > 0) {
-            branch(state, at, fmt::format("{} loses its tail", id),
+            divergence(state, at, fmt::format("{} loses its tail", id),
                    [&](State& next_state, Copy& copy) {
                        --next_state.left.losses;
                        auto disk = now.disk;
                        Write cut;
-                       cut.cut_after = disk.applied;
+                       cut.truncate_after = disk.applied;
                        disk.write(cut);
                        copy = *make(id, disk, now.index, now.start + 1, true, next_state);
                    });
@@ -437,32 +437,32 @@ void Model::restarts(const State& state) {
 
 void Model::clients(const State& state) {
     for (std::size_t at = 0; at < kCopies; ++at) {
-        const auto& core = state.copies[at]->replica.core();
-        for (std::uint32_t id = 1; core.reign() && id <= state.asked + 1; ++id) {
+        const auto& core = state.replicas[at]->replica.core();
+        for (std::uint32_t id = 1; core.primary_term() && id <= state.asked + 1; ++id) {
             const bool fresh = id == state.asked + 1;
-            if (state.left.asks == 0 || (fresh && state.left.writes == 0)) continue;
-            branch(state, at, fmt::format("operation {} asked of {}", id, at + 1),
+            if (state.left.attempts == 0 || (fresh && state.left.writes == 0)) continue;
+            divergence(state, at, fmt::format("operation {} asked of {}", id, at + 1),
                    [&](State& next_state, Copy& copy) {
-                       --next_state.left.asks;
+                       --next_state.left.attempts;
                        if (fresh) {
                            --next_state.left.writes;
                            ++next_state.asked;
                        }
                        Operation operation;
-                       operation.ticket = next_state.left.asks;
+                       operation.ticket = next_state.left.attempts;
                        operation.id = {1, id};
-                       operation.effect = std::make_shared<const std::string>("sa=1");
-                       if (const auto known = copy.disk.ids.find(operation.id);
-                           known != copy.disk.ids.end())
-                           operation.known = known->second;
+                       operation.mutation = std::make_shared<const std::string>("sa=1");
+                       if (const auto existing_seq = copy.disk.ids.find(operation.id);
+                           existing_seq != copy.disk.ids.end())
+                           operation.existing_seq = existing_seq->second;
                        ignore_result(copy.replica.propose(operation), "it may be refused");
                    });
         }
-        const auto note = state.copies[at]->replica.note_read();
+        const auto note = state.replicas[at]->replica.begin_read_barrier();
         // The lease: it counts in consensus, or did until so lately that its lease runs.
         const bool leased = state.sets.back().in_sync(PeerId(at + 1)) || state.leased[at];
         if (note && leased && state.left.reads > 0) {
-            branch(state, at, fmt::format("read at {}", at + 1),
+            divergence(state, at, fmt::format("read at {}", at + 1),
                    [&](State& next_state, Copy& copy) {
                        --next_state.left.reads;
                        next_state.floors.push_back(std::max(state.acknowledged, state.read));
@@ -514,7 +514,7 @@ void Model::consensus(const State& state) {
     for (std::uint64_t id = 1; id <= kCopies; ++id) {
         if (!newest.in_sync(PeerId(id))) continue;
         change.peer = PeerId(id);
-        change.start = ProcessStart(state.copies[id - 1]->start);
+        change.start = ProcessStart(state.replicas[id - 1]->start);
         change.lease_ms = kLeaseMs;
         auto left = state.left;
         if (left.promotions > 0) {
@@ -546,7 +546,7 @@ void Model::expand(const State& state) {
     consensus(state);
 }
 
-Explored Model::run() {
+ExplorationResult Model::run() {
     try {
         auto layer = std::vector<State>{first()};
         seen_.insert(key(layer.front()));
@@ -572,6 +572,6 @@ Explored Model::run() {
 
 }  // namespace
 
-Explored explore(const Budget& budget) { return Model(budget).run(); }
+ExplorationResult explore(const Budget& budget) { return Model(budget).run(); }
 
 }  // namespace qdrantd::replication::sim

@@ -14,7 +14,7 @@ namespace qdrantd::replication::sim {
 struct Budget {
     std::uint32_t members = 2;     // of the three copies; the next may be admitted, a third is Dead
     std::uint32_t writes = 1;      // operations
-    std::uint32_t asks = 2;        // attempts at them, by coordinators that retry
+    std::uint32_t attempts = 2;        // attempts at them, by coordinators that retry
     std::uint32_t promotions = 1;  // by the controller, with or without removal of the old primary
     std::uint32_t removals = 0;    // by the controller
     std::uint32_t admissions = 1;  // proposed by primaries
@@ -25,7 +25,7 @@ struct Budget {
     std::uint64_t states_max = 0;  // stop there, not completed; 0: no bound
 };
 
-struct Explored {
+struct ExplorationResult {
     std::uint64_t states = 0;
     std::uint64_t transitions = 0;
     std::uint64_t depth = 0;
@@ -33,6 +33,6 @@ struct Explored {
     std::string violation;  // with the steps that lead to it
 };
 
-Explored explore(const Budget& budget);
+ExplorationResult explore(const Budget& budget);
 
 }  // namespace qdrantd::replication::sim

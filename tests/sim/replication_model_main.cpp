@@ -22,11 +22,11 @@ struct Named {
     Budget budget;
 };
 
-Budget make(std::uint32_t members, std::uint32_t asks, std::uint32_t promotions,
+Budget make(std::uint32_t members, std::uint32_t attempts, std::uint32_t promotions,
             std::uint32_t admissions, std::uint32_t reads) {
     Budget budget;
     budget.members = members;
-    budget.asks = asks;
+    budget.attempts = attempts;
     budget.promotions = promotions;
     budget.admissions = admissions;
     budget.reads = reads;
@@ -66,7 +66,7 @@ using Fields = std::map<std::string, std::uint32_t Budget::*>;
 const Fields& fields() {
     static const Fields all = {{"--members", &Budget::members},
                                {"--writes", &Budget::writes},
-                               {"--asks", &Budget::asks},
+                               {"--asks", &Budget::attempts},
                                {"--promotions", &Budget::promotions},
                                {"--removals", &Budget::removals},
                                {"--admissions", &Budget::admissions},

@@ -89,16 +89,16 @@ inline constexpr std::array kMutantNames = {
 static_assert(kMutantNames.size() == static_cast<std::size_t>(Mutant::kCount));
 
 /// Bugs of standing in, which has a simulation of its own (stand_in_sim).
-inline bool of_standing_in(Mutant which) {
-    return which >= Mutant::kMarkAfterWrite && which < Mutant::kCount;
+inline bool is_degraded_mode_mutant(Mutant which) {
+    return which >= Mutant::kMarkerAfterWrite && which < Mutant::kCount;
 }
 
 /// Rules that others also keep, so that the simulation cannot miss them; scripts and unit tests do.
-inline bool second_guard(Mutant which) {
-    return which == Mutant::kEpochIgnored || which == Mutant::kDoubtReigns ||
-           which == Mutant::kAnswerNamesLogEnd || which == Mutant::kMarkUnbounded ||
-           which == Mutant::kRemoveWithoutSurvivor || which == Mutant::kMarkedTakesState ||
-           which == Mutant::kMarkedTakesPromotion || which == Mutant::kDoubtStandsIn ||
+inline bool is_redundant_guard(Mutant which) {
+    return which == Mutant::kEpochIgnored || which == Mutant::kFencedBecomesPrimary ||
+           which == Mutant::kAckNamesLogEnd || which == Mutant::kCommitUnbounded ||
+           which == Mutant::kRemoveWithoutSurvivor || which == Mutant::kDivergedAcceptsSnapshot ||
+           which == Mutant::kDivergedAcceptsPromotion || which == Mutant::kFencedBecomesDegradedPrimary ||
            which == Mutant::kTimesForgetMerged;
 }
 

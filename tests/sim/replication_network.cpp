@@ -12,8 +12,8 @@ namespace qdrantd::replication::sim {
 void World::send(PeerId from, PeerId to, const Payload& payload) {
     // Proposals find the leader of the time of their arrival.
     if (faults_ && random_.chance(plan_.loss)) return;
-    const int copies = faults_ && random_.chance(plan_.duplication) ? 2 : 1;
-    for (int i = 0; i < copies; ++i) {
+    const int replicas = faults_ && random_.chance(plan_.duplication) ? 2 : 1;
+    for (int i = 0; i < replicas; ++i) {
         auto delay = 1 + random_.below(plan_.delay);
         if (faults_ && random_.chance(plan_.reorder)) delay += random_.below(plan_.reorder_delay);
         packets_.emplace(now_ + delay, Packet{from, to, payload});
@@ -62,12 +62,12 @@ void World::take(Peer& one, const Packet& packet) {
     steps_ += 1;
     wake(one);
     if (const auto* message = std::get_if<Message>(&packet.payload)) {
-        say(describe(*message));
+        trace_line(describe(*message));
         const auto status = one.replica->step(*message);
         if (!status.ok()) throw Violation("0 a message is refused: " + status.error().message);
     } else if (const auto* change = std::get_if<SetChange>(&packet.payload)) {
         if (one.id == consensus_->leader()) {
-            say("proposed " + describe(*change));
+            trace_line("proposed " + describe(*change));
             consensus_->on_proposal(*change, true);
         }
     } else if (const auto* report = std::get_if<Report>(&packet.payload)) {
@@ -76,8 +76,8 @@ void World::take(Peer& one, const Packet& packet) {
         if (one.id == consensus_->leader()) consensus_->on_lease_request(*asked, now_);
     } else if (const auto* grant = std::get_if<LeaseGrant>(&packet.payload)) {
         one.lease.on_grant(*grant, clock(one));
-    } else if (const auto* answer = std::get_if<WriteAnswer>(&packet.payload)) {
-        on_answer(*answer);
+    } else if (const auto* answer = std::get_if<WriteReply>(&packet.payload)) {
+        on_write_reply(*answer);
     } else if (const auto* request = std::get_if<WriteRequest>(&packet.payload)) {
         const auto at = writes_.find(request->id);
         if (at == writes_.end()) return;
@@ -85,13 +85,13 @@ void World::take(Peer& one, const Packet& packet) {
         operation.ticket = next_ticket_++;
         operation.id = request->id;
         operation.wait = at->second.wait;
-        if (!at->second.asked.adds_one) operation.effect = at->second.asked.effect;
-        if (const auto known = one.disk.ids.find(request->id); known != one.disk.ids.end())
-            operation.known = known->second;
+        if (!at->second.asked.adds_one) operation.mutation = at->second.asked.mutation;
+        if (const auto existing_seq = one.disk.ids.find(request->id); existing_seq != one.disk.ids.end())
+            operation.existing_seq = existing_seq->second;
         one.tickets[operation.ticket] = request->id;
         if (!one.replica->propose(operation).ok()) {
             one.tickets.erase(operation.ticket);
-            send(one.id, packet.from, WriteAnswer{request->id, AnswerKind::kRefused});
+            send(one.id, packet.from, WriteReply{request->id, WriteStatus::kRejected});
         }
     }
     pump(one);
@@ -127,7 +127,7 @@ void World::cut_links() {
     }
 }
 
-void World::misfortune() {
+void World::inject_faults() {
     std::erase_if(cut_, [&](const auto& link) { return link.second <= now_; });
     if (random_.chance(plan_.partition)) cut_links();
     if (random_.chance(plan_.crash)) {
@@ -142,7 +142,7 @@ void World::misfortune() {
     if (random_.chance(plan_.pause)) {
         auto& one = peers_[random_.below(peers_.size())];
         one.paused_until = now_ + 1 + random_.below(plan_.pause_turns);
-        say(fmt::format("pause {} until {}", one.id.value, one.paused_until));
+        trace_line(fmt::format("pause {} until {}", one.id.value, one.paused_until));
     }
     if (random_.chance(plan_.full_disk)) {
         auto& one = peers_[random_.below(peers_.size())];
@@ -151,19 +151,19 @@ void World::misfortune() {
     if (random_.chance(plan_.leader_change)) consensus_->depose(now_);
 }
 
-void World::operator_acts() {
+void World::run_operator_actions() {
     auto& one = peers_[random_.below(peers_.size())];
     if (random_.chance(plan_.cut_log) && one.replica && !one.write) {
-        const auto first = std::min(one.replica->keep_from(), one.disk.applied);
+        const auto first = std::min(one.replica->retain_log_from(), one.disk.applied);
         if (first > one.disk.first) {
-            one.disk.cut_before(first);
-            one.replica->log_cut(one.disk.first);
+            one.disk.compact_before(first);
+            one.replica->on_log_compacted(one.disk.first);
         }
     }
-    if (random_.chance(plan_.hand_over) && one.replica) {
+    if (random_.chance(plan_.transfer_leadership) && one.replica) {
         wake(one);
         const auto target = PeerId(1 + random_.below(plan_.peers));
-        ignore_result(one.replica->hand_over(target), "most are refused: not the primary");
+        ignore_result(one.replica->transfer_leadership(target), "most are refused: not the primary");
         pump(one);
     }
     const auto& set = consensus_->newest();
@@ -172,8 +172,8 @@ void World::operator_acts() {
     change.version = set.version;
     change.peer = PeerId(1 + random_.below(plan_.peers));
     if (random_.chance(plan_.set_state)) {
-        static constexpr std::array kStates = {CopyState::kCatchingUp, CopyState::kDead,
-                                               CopyState::kGone};
+        static constexpr std::array kStates = {ReplicaState::kCatchingUp, ReplicaState::kDead,
+                                               ReplicaState::kDropped};
         change.kind = ChangeKind::kSetState;
         change.state = kStates[random_.below(kStates.size())];
         // A copy that is dropped and added again may begin with an empty disk.
@@ -186,7 +186,7 @@ void World::operator_acts() {
     if (random_.chance(plan_.force)) {
         const auto* copy = set.find(change.peer);
         const auto& chosen = peer(change.peer);
-        if (copy != nullptr && copy->state != CopyState::kGone && chosen.replica) {
+        if (copy != nullptr && copy->state != ReplicaState::kDropped && chosen.replica) {
             change.kind = ChangeKind::kForcePromote;
             change.start = chosen.start;
             consensus_->on_proposal(change, false);
@@ -194,7 +194,7 @@ void World::operator_acts() {
     }
 }
 
-void World::make_transfer(PeerId source, const TransferNeeded& need) {
+void World::make_transfer(PeerId source, const ResyncRequest& need) {
     for (const auto& other : transfers_) {
         if (other.target == need.peer) return;
     }
@@ -216,7 +216,7 @@ void World::make_transfer(PeerId source, const TransferNeeded& need) {
     transfer.done_at = now_ + 2 + random_.below(60);
     transfer.give_up_at = transfer.done_at + 100;
     transfers_.push_back(std::move(transfer));
-    say(fmt::format("transfer {}->{} at {}", source.value, need.peer.value, describe(mark->at)));
+    trace_line(fmt::format("transfer {}->{} at {}", source.value, need.peer.value, describe(mark->at)));
 }
 
 /// True when it is over, well or not.
@@ -260,7 +260,7 @@ bool World::finish_transfer(Transfer& transfer) {
     return status.error().code != ErrorCode::kUnavailable;
 }
 
-void World::turn_transfers() {
+void World::step_transfers() {
     std::erase_if(transfers_, [&](Transfer& transfer) {
         if (!finish_transfer(transfer)) return false;
         auto& source = peer(transfer.source);

@@ -16,7 +16,7 @@ inline constexpr std::uint64_t kTurnMs = 50;
 struct Plan {
     std::uint64_t turns = 0;  // of the phase with faults
     std::uint64_t peers = 3;
-    std::uint64_t copies = 3;
+    std::uint64_t replicas = 3;
     std::uint64_t members = 3;  // of the copies, at the start
     std::uint32_t factor = 1;
     bool disk_durability = true;
@@ -40,7 +40,7 @@ struct Plan {
     double full_disk = 0;
     double consensus_lag = 0;  // of the peers and turns: applies nothing
     double leader_change = 0;
-    double hand_over = 0;
+    double transfer_leadership = 0;
     double cut_log = 0;
     double set_state = 0;
     double force = 0;
@@ -49,7 +49,7 @@ struct Plan {
     double dependent = 0.2;  // of the operations
     double erase = 0.2;      // of the operations
     double read = 0.2;
-    double noted_pause = 0;  // of the reads: stopped between note and lease
+    double read_barrier_pause = 0;  // of the reads: stopped between note and lease
 
     /// What leases and fences are for: members removed while they are read from, metadata late.
     void watch_leases(Random& random) {
@@ -57,10 +57,10 @@ struct Plan {
         remove = 0.01 + random.unit() * 0.02;
         consensus_lag = 0.5 + random.unit() * 0.48;
         leader_change = random.unit() * 0.02;
-        hand_over = random.unit() * 0.03;
+        transfer_leadership = random.unit() * 0.03;
         skew = random.chance(0.8);
         crash = random.unit() * 0.01;
-        crash_all = force = noted_pause = pause = 0;
+        crash_all = force = read_barrier_pause = pause = 0;
         loss = random.unit() * 0.05;
         partition = random.unit() * 0.01;
     }
@@ -72,18 +72,18 @@ struct Plan {
         };
         plan.turns = turns;
         plan.peers = random.chance(0.7) ? 3 : 4 + random.below(2);
-        plan.copies = random.chance(0.6) ? 3 : 1 + random.below(plan.peers);
-        plan.members = random.chance(0.5) ? plan.copies : 1 + random.below(plan.copies);
+        plan.replicas = random.chance(0.6) ? 3 : 1 + random.below(plan.peers);
+        plan.members = random.chance(0.5) ? plan.replicas : 1 + random.below(plan.replicas);
         plan.factor = static_cast<std::uint32_t>(1 + random.below(3));
         plan.disk_durability = random.chance(0.6);
         plan.sync_turns = 1 + random.below(60);
         auto& limits = plan.limits;
         limits.message_entries_max = 1 + random.below(8);
         limits.inflight_messages_max = 1 + random.below(6);
-        limits.unconfirmed_operations_max = 4 + random.below(24);
+        limits.uncommitted_operations_max = 4 + random.below(24);
         limits.apply_entries_max = 1 + random.below(8);
         limits.waiting_operations_max = 8;
-        if (random.chance(0.5)) limits.feed_new_max = random.below(40);
+        if (random.chance(0.5)) limits.bootstrap_log_entries_max = random.below(40);
         plan.loss = maybe(0.2);
         plan.duplication = maybe(0.2);
         plan.delay = 1 + random.below(4);
@@ -101,7 +101,7 @@ struct Plan {
         plan.full_disk = maybe(0.004);
         plan.consensus_lag = maybe(0.9);
         plan.leader_change = maybe(0.01);
-        plan.hand_over = maybe(0.01);
+        plan.transfer_leadership = maybe(0.01);
         plan.cut_log = maybe(0.1);
         plan.set_state = maybe(0.01);
         plan.force = random.chance(0.1) ? random.unit() * 0.004 : 0.0;
@@ -110,7 +110,7 @@ struct Plan {
         plan.dependent = maybe(0.6);
         plan.erase = random.unit() * 0.5;
         plan.read = 0.05 + random.unit() * 0.5;
-        plan.noted_pause = maybe(0.1);
+        plan.read_barrier_pause = maybe(0.1);
         if (random.chance(0.3)) plan.watch_leases(random);
         limits.eager = random.chance(0.3);
         return plan;

@@ -16,9 +16,9 @@ int main(int argc, char** argv) {
     sim.turn = "turn";
     sim.turns = 1200;
     sim.mutant_names = replication::sim::kMutantNames;
-    sim.hunted = [](std::size_t i) {
+    sim.must_detect = [](std::size_t i) {
         const auto which = static_cast<Mutant>(i);
-        return !replication::sim::second_guard(which) && !replication::sim::of_standing_in(which);
+        return !replication::sim::is_redundant_guard(which) && !replication::sim::is_degraded_mode_mutant(which);
     };
     sim.run = [](const sim::SeedRun& run) {
         replication::active_mutant = static_cast<Mutant>(run.mutant);

@@ -19,7 +19,7 @@ constexpr std::uint32_t kRestTicks = 20;
 World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
     : random_(seed),
       plan_(Plan::draw(random_, turns)),
-      rests_(seed >= kRestingSeeds),
+      quiesces_(seed >= kFirstQuiescingSeed),
       trace_(trace) {
     ReplicaSet set;
     set.primary = PeerId(1);
@@ -32,21 +32,21 @@ World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
         one.rate = plan_.skew ? 0.92 + random_.unit() * 0.18 : 1.0;
         one.clock_ms += random_.unit() * 5000;
         ids.push_back(one.id);
-        if (i > plan_.copies) continue;
-        CopyRecord copy;
+        if (i > plan_.replicas) continue;
+        ReplicaRecord copy;
         copy.peer = one.id;
         copy.in_sync = i <= plan_.members;
-        copy.state = copy.in_sync ? CopyState::kActive : CopyState::kCatchingUp;
-        set.copies.push_back(copy);
+        copy.state = copy.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(copy);
     }
     set.primary_start = ProcessStart(1);
-    Consensus::Surroundings around;
+    Consensus::Environment around;
     around.running = [this](PeerId id) { return running(id); };
     around.linked = [this](PeerId from, PeerId to) { return !cut_.contains({from, to}); };
     around.clock = [this](PeerId id) { return clock(peer(id)); };
     around.applied = [this](PeerId id) { return peer(id).index; };
     around.committed = [this](const SetChange& change, bool done) {
-        say(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
+        trace_line(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
         if (!done || change.kind != ChangeKind::kForcePromote) return;
         check_longest(change.peer);
         checker_.on_forced(peer(change.peer).disk, consensus_->newest().epoch);
@@ -56,14 +56,14 @@ World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
         start(one);
 }
 
-void World::say(const std::string& line) const {
+void World::trace_line(const std::string& line) const {
     if (trace_) std::printf("%lu %s\n", now_, line.c_str());
 }
 
 bool World::running(PeerId id) const {
     const auto& one = peer(id);
-    const bool lives = one.replica.has_value() || one.without_shard_until > now_;
-    return lives && one.paused_until <= now_;
+    const bool point_exists = one.replica.has_value() || one.without_shard_until > now_;
+    return point_exists && one.paused_until <= now_;
 }
 
 TimePoint World::clock(const Peer& one) const {
@@ -81,13 +81,13 @@ void World::start(Peer& one) {
     state.history = one.disk.history.starts();
     state.applied = one.disk.applied;
     state.set = consensus_->state(one.index);
-    state.doubtful = one.lost_tail;
+    state.may_have_lost_entries = one.lost_tail;
     one.lease = LeaseHolder();
     one.replica.emplace(config, state);
     one.tick_at = one.clock_ms + 100;
     one.ticks_due = 0;
-    one.confirmed = one.disk.applied;
-    say(fmt::format("start {}", describe(*one.replica)));
+    one.committed = one.disk.applied;
+    trace_line(fmt::format("start {}", describe(*one.replica)));
 }
 
 /// Whatever was not durable is gone; a write that was out may have become durable or not.
@@ -123,7 +123,7 @@ void World::crash(Peer& one, bool power, std::uint64_t turns) {
     one.backlog.clear();
     one.paused_until = 0;
     one.up_at = now_ + turns;
-    say(fmt::format("crash {}{}", one.id.value, power ? " power" : ""));
+    trace_line(fmt::format("crash {}{}", one.id.value, power ? " power" : ""));
 }
 
 void World::apply_consensus(Peer& one) {
@@ -135,9 +135,9 @@ void World::apply_consensus(Peer& one) {
     ++one.index;
     if (!one.replica) return;
     wake(one);
-    one.replica->set_changed(consensus_->state(one.index));
+    one.replica->on_replica_set_changed(consensus_->state(one.index));
     for (auto& message :
-         release(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
+         release_messages(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
         send(one.id, message.to, message);
     pump(one);
 }
@@ -146,8 +146,8 @@ void World::finish_write(Peer& one) {
     const bool full = one.disk_full_until > now_;
     const auto write = *std::exchange(one.write, std::nullopt);
     if (full) {
-        say(fmt::format("{} cannot write", one.id.value));
-        one.replica->write_failed();
+        trace_line(fmt::format("{} cannot write", one.id.value));
+        one.replica->on_write_failed();
         return;
     }
     one.disk.write(write);
@@ -159,12 +159,12 @@ void World::finish_write(Peer& one) {
     if (write.hard_state) {
         // The hard state is always synced, and with it all that was written before.
         one.synced = one.disk;
-        if (!write.hard_state->doubt && !one.replica->core().hard_state().doubt)
+        if (!write.hard_state->fenced && !one.replica->core().hard_state().fenced)
             one.lost_tail = false;
     }
     one.replica->written();
     // The only copy confirmed it when the write began.
-    if (write.apply_with_write) one.confirmed = one.replica->core().confirmed();
+    if (write.apply_with_write) one.committed = one.replica->core().committed();
 }
 
 void World::finish_apply(Peer& one) {
@@ -175,18 +175,18 @@ void World::finish_apply(Peer& one) {
     one.replica->applied(apply.last);
 }
 
-void World::carry_out(Peer& one, Ready& ready) {
+void World::process_ready(Peer& one, Ready& ready) {
     steps_ += 1;
     if (ready.write) {
         if (one.write) throw Violation("0 two writes are out");
-        say(fmt::format("{} {}", one.id.value, describe(*ready.write)));
+        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.write)));
         one.write = std::move(ready.write);
         const bool slow = faults_ && random_.chance(plan_.slow_disk);
         one.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
     }
     if (ready.apply) {
         if (one.apply) throw Violation("0 two applications are out");
-        say(fmt::format("{} {}", one.id.value, describe(*ready.apply)));
+        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.apply)));
         one.apply = std::move(ready.apply);
         one.apply_at = now_ + random_.below(2);
     }
@@ -209,26 +209,26 @@ void World::carry_out(Peer& one, Ready& ready) {
         send(one.id, kNoPeer, change);
     for (const auto& need : ready.transfers)
         make_transfer(one.id, need);
-    on_answers(one, ready);
+    handle_responses(one, ready);
 }
 
 /// What a primary confirms is on as many disks as the write consistency factor asks, counting the
 /// copies that are known to follow its log.
 void World::check_factor(Peer& one) {
     const auto& core = one.replica->core();
-    const auto before = std::exchange(one.confirmed, core.confirmed());
-    if (!core.reign() || core.confirmed() <= before || core.confirmed() < core.reign()->first ||
+    const auto before = std::exchange(one.committed, core.committed());
+    if (!core.primary_term() || core.committed() <= before || core.committed() < core.primary_term()->first ||
         !plan_.disk_durability)
         return;
     std::size_t able = 1;
-    for (const auto& [id, progress] : core.reign()->copies) {
+    for (const auto& [id, progress] : core.primary_term()->replicas) {
         const auto state = core.set().find(id)->state;
-        const bool fed = state == CopyState::kActive || state == CopyState::kCatchingUp;
-        if (fed && progress.agreed && progress.state != ProgressState::kTransfer) ++able;
+        const bool catching_up_replicas = state == ReplicaState::kActive || state == ReplicaState::kCatchingUp;
+        if (catching_up_replicas && progress.log_matches && progress.state != ProgressState::kTransfer) ++able;
     }
     std::size_t holders = 0;
     for (const auto& other : peers_)
-        holders += other.disk.last().seq >= core.confirmed() ? 1U : 0U;
+        holders += other.disk.last().seq >= core.committed() ? 1U : 0U;
     if (holders < std::min<std::size_t>(plan_.factor, able))
         throw Violation("9 confirmed below the write consistency factor");
 }
@@ -236,20 +236,20 @@ void World::check_factor(Peer& one) {
 void World::pump(Peer& one) {
     for (int i = 0; one.replica && one.replica->has_ready() && i < 50; ++i) {
         auto ready = one.replica->ready();
-        carry_out(one, ready);
+        process_ready(one, ready);
         const auto& core = one.replica->core();
-        if (core.reign() && core.reign()->epoch != one.reigned) {
-            one.reigned = core.reign()->epoch;
-            checker_.on_reign(one.reigned, one.id, one.start);
+        if (core.primary_term() && core.primary_term()->epoch != one.last_primary_epoch) {
+            one.last_primary_epoch = core.primary_term()->epoch;
+            checker_.on_primary_elected(one.last_primary_epoch, one.id, one.start);
         }
-        if (core.applied() > core.confirmed() || core.confirmed() > core.log().durable())
+        if (core.applied() > core.committed() || core.committed() > core.log().durable())
             throw Violation("0 applied <= confirmed <= logged does not hold");
         check_factor(one);
-        if (core.reign() &&
-            core.reign()->unconfirmed.size() > plan_.limits.unconfirmed_operations_max + 1)
+        if (core.primary_term() &&
+            core.primary_term()->uncommitted.size() > plan_.limits.uncommitted_operations_max + 1)
             throw Violation("9 more operations are unconfirmed than allowed");
-        if (core.reign()) {
-            for (const auto& [id, progress] : core.reign()->copies) {
+        if (core.primary_term()) {
+            for (const auto& [id, progress] : core.primary_term()->replicas) {
                 if (progress.inflight.size() > plan_.limits.inflight_messages_max)
                     throw Violation("9 more messages are under way than allowed");
             }
@@ -263,7 +263,7 @@ void World::wake(Peer& one) {
         one.replica->tick();
 }
 
-void World::turn_of(Peer& one) {
+void World::step_peer(Peer& one) {
     one.clock_ms += static_cast<double>(kTurnMs) * one.rate;
     if (!one.replica) {
         if (one.without_shard_until > now_) {
@@ -289,22 +289,22 @@ void World::turn_of(Peer& one) {
         // The operation may have been answered meanwhile, with the end of the reign.
         const auto id = one.tickets.find(ticket);
         const auto write = id == one.tickets.end() ? writes_.end() : writes_.find(id->second);
-        Effect effect;
-        if (write != writes_.end()) effect = one.disk.content.add_one(write->second.asked.point);
-        one.replica->resolved(ticket, effect);
+        Mutation mutation;
+        if (write != writes_.end()) mutation = one.disk.content.add_one(write->second.asked.point);
+        one.replica->resolved(ticket, mutation);
     }
     apply_consensus(one);
-    one.replica->majority_seen(consensus_->majority());
+    one.replica->set_quorum_available(consensus_->majority());
     // Ticks that a pause kept back do not come later.
     if (one.clock_ms >= one.tick_at) {
         ++one.ticks_due;
-        if (!rests_ || !one.replica->rests() || one.ticks_due >= kRestTicks) wake(one);
+        if (!quiesces_ || !one.replica->is_quiescent() || one.ticks_due >= kRestTicks) wake(one);
         one.tick_at = one.clock_ms + 100;
         send(one.id, kNoPeer, Report{one.replica->report()});
     }
     if (one.clock_ms >= one.lease_at) {
         one.lease_at = one.clock_ms + 250;
-        send(one.id, kNoPeer, one.lease.ask(one.id, clock(one), one.index));
+        send(one.id, kNoPeer, one.lease.make_request(one.id, clock(one), one.index));
     }
     pump(one);
     continue_reads(one);
@@ -322,17 +322,17 @@ void World::check() {
 void World::turn() {
     ++now_;
     if (faults_) {
-        misfortune();
-        operator_acts();
+        inject_faults();
+        run_operator_actions();
     }
     deliver_due();
     for (auto& one : peers_)
-        turn_of(one);
+        step_peer(one);
     consensus_->turn(now_, [this](PeerId to, LeaseGrant grant) {
         if (consensus_->leader() != kNoPeer) send(consensus_->leader(), to, grant);
     });
     controller();
-    turn_transfers();
+    step_transfers();
     clients();
     check();
 }
@@ -341,9 +341,9 @@ void World::run() {
     while (now_ < plan_.turns)
         turn();
     heal();
-    demand_progress();
-    demand_removal();
-    demand_takeover();
+    require_progress();
+    require_removal();
+    require_failover();
 }
 
 }  // namespace qdrantd::replication::sim

@@ -15,7 +15,7 @@
 namespace qdrantd::replication::sim {
 
 struct ClientWrite {
-    Asked asked;
+    ClientOperation asked;
     bool wait = true;
     std::uint64_t attempts = 0;
     std::uint64_t again_at = 0;
@@ -23,15 +23,15 @@ struct ClientWrite {
 struct WriteRequest {
     OperationId id;
 };
-struct WriteAnswer {
+struct WriteReply {
     OperationId id;
-    AnswerKind kind = AnswerKind::kDone;
+    WriteStatus kind = WriteStatus::kDone;
 };
 struct Report {
     std::optional<ReplicaReport> report;  // none: the process is there without the shard
 };
 using Payload =
-    std::variant<Message, WriteRequest, WriteAnswer, SetChange, Report, LeaseRequest, LeaseGrant>;
+    std::variant<Message, WriteRequest, WriteReply, SetChange, Report, LeaseRequest, LeaseGrant>;
 struct Packet {
     PeerId from;
     PeerId to;  // none: the consensus leader
@@ -41,7 +41,7 @@ struct Packet {
 struct ReadInFlight {
     OpSeq floor;
     std::uint64_t forced = 0;
-    std::optional<ReadNote> note;
+    std::optional<ReadBarrier> note;
     bool asked = false;  // handed to the replica
 };
 
@@ -73,15 +73,15 @@ struct Peer {
     std::map<std::uint64_t, OperationId> tickets;
     std::map<std::uint64_t, ReadInFlight> reads;
     std::vector<Packet> backlog;  // what came during a pause
-    Epoch reigned;
-    OpSeq confirmed;  // when it was last looked at
+    Epoch last_primary_epoch;
+    OpSeq committed;  // when it was last looked at
 };
 
 struct Transfer {
     PeerId source;
     PeerId target;
     ProcessStart target_start;
-    InstallMark mark;
+    SnapshotPosition mark;
     Content content;
     std::map<OperationId, OpSeq> ids;
     std::uint64_t done_at = 0;
@@ -91,7 +91,7 @@ struct Transfer {
 };
 
 /// From this seed on replicas rest.
-inline constexpr std::uint64_t kRestingSeeds = 1'000'000;
+inline constexpr std::uint64_t kFirstQuiescingSeed = 1'000'000;
 
 class World {
   public:
@@ -107,10 +107,10 @@ class World {
     void start(Peer& peer);
     void crash(Peer& peer, bool power, std::uint64_t turns);
     void turn();
-    void turn_of(Peer& peer);
+    void step_peer(Peer& peer);
     void wake(Peer& peer);
     void pump(Peer& peer);
-    void carry_out(Peer& peer, Ready& ready);
+    void process_ready(Peer& peer, Ready& ready);
     void finish_write(Peer& peer);
     void finish_apply(Peer& peer);
     void apply_consensus(Peer& peer);
@@ -120,7 +120,7 @@ class World {
     [[nodiscard]] const Peer& peer(PeerId id) const { return peers_.at(id.value - 1); }
     [[nodiscard]] bool running(PeerId id) const;
     [[nodiscard]] TimePoint clock(const Peer& peer) const;
-    void say(const std::string& line) const;
+    void trace_line(const std::string& line) const;
 
     // replication_network.cpp: packets, faults, transfers
     void send(PeerId from, PeerId to, const Payload& payload);
@@ -128,31 +128,31 @@ class World {
     void deliver(const Packet& packet);
     void take(Peer& peer, const Packet& packet);
     void take_without_shard(const Peer& peer, const Packet& packet);
-    void misfortune();
+    void inject_faults();
     void cut_links();
-    void operator_acts();
-    void make_transfer(PeerId source, const TransferNeeded& need);
-    void turn_transfers();
+    void run_operator_actions();
+    void make_transfer(PeerId source, const ResyncRequest& need);
+    void step_transfers();
     bool finish_transfer(Transfer& transfer);
 
     // replication_load.cpp: clients, reads, the end
     void clients();
     void ask(ClientWrite& write);
-    void on_answer(const WriteAnswer& answer);
+    void on_write_reply(const WriteReply& answer);
     void begin_read(Peer& peer);
     void continue_reads(Peer& peer);
-    void on_answers(Peer& peer, const Ready& ready);
+    void handle_responses(Peer& peer, const Ready& ready);
     void controller();
     void heal();
-    void demand_progress();
-    void demand_removal();
-    void demand_takeover();
+    void require_progress();
+    void require_removal();
+    void require_failover();
     void check_longest(PeerId chosen) const;
-    [[nodiscard]] std::string unsettled() const;
+    [[nodiscard]] std::string convergence_problem() const;
 
     Random random_;
     Plan plan_;
-    const bool rests_;  // as replicas of idle shards do
+    const bool quiesces_;  // as replicas of idle shards do
     bool trace_;
     std::uint64_t now_ = 0;
     std::uint64_t steps_ = 0;

@@ -150,7 +150,7 @@ Found hunt(const SeedSim& sim, const Options& options) {
 int run_mutants(const SeedSim& sim, const Options& options) {
     std::vector<std::size_t> todo;
     for (std::size_t i = 1; i < sim.mutant_names.size(); ++i) {
-        if (sim.hunted(i) && (options.mutant == 0 || options.mutant == i)) todo.push_back(i);
+        if (sim.must_detect(i) && (options.mutant == 0 || options.mutant == i)) todo.push_back(i);
     }
     std::vector<Found> found(todo.size());
     std::atomic<std::size_t> next{0};

@@ -33,7 +33,7 @@ struct SeedSim {
     std::uint64_t turns = 0;
     std::span<const char* const> mutant_names;  // the first is no bug
     /// Planted bugs that the simulation cannot miss are hunted; the others have tests of their own.
-    std::function<bool(std::size_t mutant)> hunted;
+    std::function<bool(std::size_t mutant)> must_detect;
     std::function<SeedOutcome(const SeedRun&)> run;
 };
 

@@ -9,14 +9,14 @@
 
 #include "tests/sim/stand_in_disk.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 class Checker {
   public:
-    void on_asked(const Deed& deed);
+    void on_issued(const ClientOperation& client_op);
     /// `time`: with which it was logged where it was acknowledged.
-    void on_done(const Deed& deed, WriteTime time);
-    void on_reign(Epoch epoch, PeerId peer, ProcessStart start);
+    void on_done(const ClientOperation& client_op, WriteTime time);
+    void on_primary_elected(Epoch epoch, PeerId peer, ProcessStart start);
     [[nodiscard]] std::size_t acknowledged() const { return done_.size(); }
     [[nodiscard]] bool knows(std::uint64_t operation) const;
     /// The first `count` acknowledged writes are in the state, or a later one to the same point is.
@@ -24,12 +24,12 @@ class Checker {
 
   private:
     struct Done {
-        Deed deed;
+        ClientOperation client_op;
         WriteTime time;
     };
     std::vector<Done> done_;
     std::set<char> removed_;  // points that a client asked to remove
-    std::map<Epoch, std::pair<PeerId, ProcessStart>> reigns_;
+    std::map<Epoch, std::pair<PeerId, ProcessStart>> primaries_;
 };
 
 }  // namespace qdrantd::replication::sim::alone

@@ -10,25 +10,25 @@
 #include "replication/mutant.hpp"
 #include "tests/sim/replication_disk.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 namespace {
 constexpr std::string_view kLetters = "scd";  // by ActionKind
 }
 
-Effect encode(const Deed& deed) {
-    auto text = std::to_string(deed.operation);
-    for (const auto& action : deed.actions)
+Mutation encode(const ClientOperation& client_op) {
+    auto text = std::to_string(client_op.operation);
+    for (const auto& action : client_op.actions)
         text += {' ', kLetters[static_cast<std::size_t>(action.kind)], action.point};
     return std::make_shared<const std::string>(std::move(text));
 }
 
-Deed decode(const Effect& effect) {
-    Deed deed;
-    std::istringstream in(*effect);
-    in >> deed.operation;
+ClientOperation decode(const Mutation& mutation) {
+    ClientOperation client_op;
+    std::istringstream in(*mutation);
+    in >> client_op.operation;
     for (std::string word; in >> word;)
-        deed.actions.push_back({static_cast<ActionKind>(kLetters.find(word[0])), word[1]});
-    return deed;
+        client_op.actions.push_back({static_cast<ActionKind>(kLetters.find(word[0])), word[1]});
+    return client_op;
 }
 
 LogPosition Disk::last() const {
@@ -42,19 +42,19 @@ const Entry& Disk::at(OpSeq seq) const {
     return log[static_cast<std::size_t>(seq.value - first.value)];
 }
 
-bool Disk::lives(char point) const {
+bool Disk::point_exists(char point) const {
     const auto row = rows.find(point);
     return row != rows.end() && !row->second.removed;
 }
 
 void Disk::write(const Write& write) {
-    if (write.cut_after) {
-        if (*write.cut_after < applied) throw Violation("0 an applied entry is cut");
-        while (!log.empty() && log.back().position.seq > *write.cut_after) {
+    if (write.truncate_after) {
+        if (*write.truncate_after < applied) throw Violation("0 an applied entry is cut");
+        while (!log.empty() && log.back().position.seq > *write.truncate_after) {
             ids.erase(log.back().id);
             log.pop_back();
         }
-        history.cut_after(*write.cut_after);
+        history.truncate_after(*write.truncate_after);
     }
     for (const auto& entry : write.entries) {
         if (entry.position.seq != next(last().seq)) throw Violation("0 a gap in the log");
@@ -70,24 +70,24 @@ void Disk::write(const Write& write) {
 void Disk::apply_through(OpSeq seq) {
     for (auto now = next(applied); now <= seq; now = next(now)) {
         const auto& entry = at(now);
-        if (!entry.effect) continue;
-        const auto deed = decode(entry.effect);
-        for (const auto& action : deed.actions) {
-            if (action.kind == ActionKind::kChange && !lives(action.point)) continue;
+        if (!entry.mutation) continue;
+        const auto client_op = decode(entry.mutation);
+        for (const auto& action : client_op.actions) {
+            if (action.kind == ActionKind::kChange && !point_exists(action.point)) continue;
             auto& row = rows[action.point];
             // What was merged twice, or with a time that is not its own, shows here.
             if (row.operation != 0 && entry.time <= row.time)
                 throw Violation(fmt::format("S2 point {}: operation {} of {} overrules {} of {}",
-                                            action.point, deed.operation, entry.time.value,
+                                            action.point, client_op.operation, entry.time.value,
                                             row.operation, row.time.value));
-            row = {deed.operation, entry.time, now, action.kind == ActionKind::kRemove};
+            row = {client_op.operation, entry.time, now, action.kind == ActionKind::kRemove};
         }
     }
     applied = std::max(applied, seq);
     if (mutant(Mutant::kRemovedForgotten)) forgotten = applied;
 }
 
-void Disk::cut_before(OpSeq seq) {
+void Disk::compact_before(OpSeq seq) {
     seq = std::min(seq, applied);
     while (first < seq && !log.empty()) {
         log.erase(log.begin());
@@ -95,7 +95,7 @@ void Disk::cut_before(OpSeq seq) {
     }
 }
 
-void Disk::install(const InstallMark& mark, const Disk& source) {
+void Disk::install(const SnapshotPosition& mark, const Disk& source) {
     auto own = hard;
     *this = source;
     log.clear();
@@ -107,15 +107,15 @@ void Disk::install(const InstallMark& mark, const Disk& source) {
     latest = mark.latest;
 }
 
-std::vector<MergedEntry> Disk::decide(const std::vector<Entry>& branch) const {
+std::vector<MergedEntry> Disk::decide(const std::vector<Entry>& divergence) const {
     std::vector<MergedEntry> merged;
     auto after = rows;
-    for (const auto& entry : branch) {
+    for (const auto& entry : divergence) {
         const bool here =
-            known(history.starts(), entry.position) && !mutant(Mutant::kCommonKnownByTime);
-        if (!entry.effect || here) continue;
-        auto deed = decode(entry.effect);
-        std::erase_if(deed.actions, [&](const Action& action) {
+            log_contains(history.starts(), entry.position) && !mutant(Mutant::kCommonKnownByTime);
+        if (!entry.mutation || here) continue;
+        auto client_op = decode(entry.mutation);
+        std::erase_if(client_op.actions, [&](const Action& action) {
             const auto row = after.find(action.point);
             const bool there = row != after.end();
             const bool old = there && row->second.seq <= forgotten;
@@ -123,15 +123,15 @@ std::vector<MergedEntry> Disk::decide(const std::vector<Entry>& branch) const {
             std::optional<WriteTime> last;
             if (there && !old) last = row->second.time;
             if (alive && old) last = WriteTime(0);
-            if (!wins(entry.time, last) || (action.kind == ActionKind::kChange && !alive))
+            if (!last_write_wins(entry.time, last) || (action.kind == ActionKind::kChange && !alive))
                 return true;
-            after[action.point] = {deed.operation, entry.time, next(applied),
+            after[action.point] = {client_op.operation, entry.time, next(applied),
                                    action.kind == ActionKind::kRemove};
             return false;
         });
-        if (deed.actions.empty()) continue;
+        if (client_op.actions.empty()) continue;
         merged.push_back(
-            {encode(deed), ids.contains(entry.id) ? OperationId() : entry.id, entry.time});
+            {encode(client_op), ids.contains(entry.id) ? OperationId() : entry.id, entry.time});
     }
     return merged;
 }

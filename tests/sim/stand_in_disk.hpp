@@ -14,7 +14,7 @@
 
 #include "replication/epoch_history.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 enum class ActionKind : std::uint8_t {
     kPut,
@@ -26,12 +26,12 @@ struct Action {
     char point = 'a';
 };
 /// What a client asks for, and what is left of it in a log. As an effect: "17 sa cb dc".
-struct Deed {
+struct ClientOperation {
     std::uint64_t operation = 0;
     std::vector<Action> actions;
 };
-Effect encode(const Deed& deed);
-Deed decode(const Effect& effect);
+Mutation encode(const ClientOperation& client_op);
+ClientOperation decode(const Mutation& mutation);
 
 /// The last write to a point.
 struct Row {
@@ -57,14 +57,14 @@ struct Disk {
     [[nodiscard]] LogPosition last() const;
     [[nodiscard]] const Entry& at(OpSeq seq) const;
     [[nodiscard]] bool has(OpSeq seq) const { return seq >= first && seq <= last().seq; }
-    [[nodiscard]] bool lives(char point) const;
+    [[nodiscard]] bool point_exists(char point) const;
     void write(const Write& write);
     void apply_through(OpSeq seq);
-    void cut_before(OpSeq seq);
+    void compact_before(OpSeq seq);
     /// `source`: the disk of the copy that gave the state, as it was then.
-    void install(const InstallMark& mark, const Disk& source);
+    void install(const SnapshotPosition& mark, const Disk& source);
     /// What is to be logged of another copy's branch, by what is applied here.
-    [[nodiscard]] std::vector<MergedEntry> decide(const std::vector<Entry>& branch) const;
+    [[nodiscard]] std::vector<MergedEntry> decide(const std::vector<Entry>& divergence) const;
 };
 
 }  // namespace qdrantd::replication::sim::alone

@@ -6,18 +6,18 @@
 
 #include "tests/sim/stand_in_world.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
-void World::pass(std::uint64_t turns) {
+void World::run_turns(std::uint64_t turns) {
     for (std::uint64_t i = 0; i < turns; ++i)
         turn();
 }
 
-void World::lose(std::uint64_t peer, std::uint64_t turns) {
+void World::kill_peer(std::uint64_t peer, std::uint64_t turns) {
     crash(this->peer(PeerId(peer)), turns);
 }
 
-void World::part(const std::set<std::uint64_t>& side, std::uint64_t turns) {
+void World::partition_peers(const std::set<std::uint64_t>& side, std::uint64_t turns) {
     for (const auto& one : peers_)
         for (const auto& other : peers_)
             if (side.contains(one.id.value) != side.contains(other.id.value))
@@ -28,16 +28,16 @@ std::uint64_t World::write(std::uint64_t peer, const std::string& actions, std::
     const OperationId id{7, again != 0 ? again : next_operation_++};
     auto& write = writes_[id];
     write = {};
-    write.deed = decode(std::make_shared<const std::string>(std::to_string(id.counter) + actions));
-    write.change = write.deed.actions.at(0).kind == ActionKind::kChange;
+    write.client_op = decode(std::make_shared<const std::string>(std::to_string(id.counter) + actions));
+    write.change = write.client_op.actions.at(0).kind == ActionKind::kChange;
     write.at = PeerId(peer);
-    checker_.on_asked(write.deed);
+    checker_.on_issued(write.client_op);
     return id.counter;
 }
 
 std::uint64_t World::holds(std::uint64_t peer, char point) const {
     const auto& disk = this->peer(PeerId(peer)).disk;
-    return disk.lives(point) ? disk.rows.at(point).operation : 0;
+    return disk.point_exists(point) ? disk.rows.at(point).operation : 0;
 }
 
 void World::ask(ClientWrite& write, OperationId id) {
@@ -46,22 +46,22 @@ void World::ask(ClientWrite& write, OperationId id) {
     const auto& coordinator =
         write.at != kNoPeer ? peer(write.at) : peers_[random_.below(peers_.size())];
     if (!coordinator.replica) return;
-    const auto alone = chosen_by(coordinator);
+    const auto degraded = chosen_by(coordinator);
     const auto primary = consensus_->state(coordinator.index).primary;
-    const bool stands_in = coordinator.replica->stands_in();
-    send(coordinator.id, stands_in ? coordinator.id : (alone != kNoPeer ? alone : primary),
+    const bool degraded_mode = coordinator.replica->degraded_mode();
+    send(coordinator.id, degraded_mode ? coordinator.id : (degraded != kNoPeer ? degraded : primary),
          WriteRequest{id});
 }
 
 void World::clients() {
-    if (faults_ && now_ < quiet_until_) return;
+    if (faults_ && now_ < no_writes_until_) return;
     for (auto& [id, write] : writes_)
         if (write.again_at <= now_) ask(write, id);
     std::erase_if(writes_, [](const auto& item) { return item.second.attempts > 15; });
     if (writes_.size() >= 12 || !random_.chance(faults_ ? plan_.operation : 0.05)) return;
     const OperationId id{7, next_operation_++};
     auto& write = writes_[id];
-    write.deed.operation = id.counter;
+    write.client_op.operation = id.counter;
     write.change = random_.chance(plan_.change);
     const auto count = 1 + random_.below(2);
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -69,12 +69,12 @@ void World::clients() {
         action.point = static_cast<char>('0' + random_.below(plan_.points));
         // Later writes would hide what is lost.
         if (!faults_) action.point = static_cast<char>('|' + i);
-        if (i > 0 && action.point == write.deed.actions[0].point) break;
+        if (i > 0 && action.point == write.client_op.actions[0].point) break;
         if (write.change) action.kind = ActionKind::kChange;
         if (!write.change && random_.chance(plan_.remove)) action.kind = ActionKind::kRemove;
-        write.deed.actions.push_back(action);
+        write.client_op.actions.push_back(action);
     }
-    checker_.on_asked(write.deed);
+    checker_.on_issued(write.client_op);
     ask(write, id);
 }
 
@@ -83,8 +83,8 @@ void World::clients() {
 void World::read(Peer& one) {
     if (!plan_.reads_miss_nothing || !faults_ || one.reads.size() > 10) return;
     const auto acknowledged = checker_.acknowledged();
-    const auto note = one.replica->note_read();
-    if (!note || !(one.replica->stands_in() || one.lease.valid(clock(), one.index))) return;
+    const auto note = one.replica->begin_read_barrier();
+    if (!note || !(one.replica->degraded_mode() || one.lease.valid(clock(), one.index))) return;
     const auto ticket = next_ticket_++;
     one.reads[ticket] = {acknowledged};
     if (!one.replica->await_read(ticket, *note).ok()) one.reads.erase(ticket);
@@ -98,8 +98,8 @@ void World::controller() {
             consensus_->on_refused(one.id, true);
     if (const auto change = consensus_->plan_now()) consensus_->on_proposal(*change, false);
     const auto& set = consensus_->newest();
-    for (const auto& copy : set.copies) {
-        if (copy.state != CopyState::kDead) {
+    for (const auto& copy : set.replicas) {
+        if (copy.state != ReplicaState::kDead) {
             dead_since_.erase(copy.peer);
             continue;
         }
@@ -111,7 +111,7 @@ void World::controller() {
         change.epoch = set.epoch;
         change.version = set.version;
         change.peer = copy.peer;
-        change.state = CopyState::kCatchingUp;
+        change.state = ReplicaState::kCatchingUp;
         consensus_->on_proposal(change, false);
     }
 }
@@ -121,23 +121,23 @@ void World::heal() {
     cut_.clear();
     for (auto& one : peers_)
         one.up_at = std::min(one.up_at, now_ + 1);
-    say("all faults stop");
+    trace_line("all faults stop");
 }
 
 /// Why the copies are not equal members yet.
-std::string World::unsettled() const {
+std::string World::convergence_problem() const {
     const auto& set = consensus_->newest();
     const Disk* first = nullptr;
-    for (const auto& copy : set.copies) {
+    for (const auto& copy : set.replicas) {
         const auto& one = peer(copy.peer);
         if (!copy.in_sync || !one.replica)
             return fmt::format("copy {} is not in the set: {}", copy.peer.value, describe(set));
-        if (one.disk.hard.branch) return fmt::format("copy {} still has a mark", copy.peer.value);
+        if (one.disk.hard.divergence) return fmt::format("copy {} still has a mark", copy.peer.value);
         if (first == nullptr) first = &one.disk;
         if (one.disk.applied != one.disk.last().seq)
             return fmt::format("copy {} has not applied all", copy.peer.value);
         if (one.disk.rows != first->rows || one.disk.applied != first->applied)
-            return fmt::format("copies {} and {} differ", set.copies[0].peer.value,
+            return fmt::format("copies {} and {} differ", set.replicas[0].peer.value,
                                copy.peer.value);
     }
     return !faults_ && done_after_heal_ < 3 ? "writes are not taken" : "";

@@ -10,18 +10,18 @@
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/replication/config.hpp>
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 inline constexpr std::uint64_t kTurnMs = 50;
 
 struct Plan {
     std::uint64_t turns = 0;  // of the phase with faults
     std::uint64_t peers = 3;
-    std::uint64_t copies = 3;
+    std::uint64_t replicas = 3;
     bool ordinary = false;
     bool reads_miss_nothing = false;
     Config limits;
-    std::uint64_t silent_turns = 200;  // without a lease, until a copy may stand in
+    std::uint64_t no_lease_turns = 200;  // without a lease, until a copy may stand in
     std::uint64_t refused_turns = 60;  // the same, where ports refuse connections
     std::size_t merge_entries = 3;     // of one call
     double loss = 0;
@@ -44,12 +44,12 @@ struct Plan {
     double change = 0.2;  // of the operations
     double read = 0.3;
     std::uint64_t points = 40;
-    double clocks_apart_s = 0;
+    double clock_skew_s = 0;
 
     /// Nothing happens by itself.
     static Plan calm(std::uint64_t peers) {
         Plan plan;
-        plan.peers = plan.copies = peers;
+        plan.peers = plan.replicas = peers;
         plan.operation = 0;
         return plan;
     }
@@ -61,7 +61,7 @@ struct Plan {
         };
         plan.turns = turns;
         plan.peers = 2 + random.below(3);
-        plan.copies = random.chance(0.7) ? plan.peers : 2 + random.below(plan.peers - 1);
+        plan.replicas = random.chance(0.7) ? plan.peers : 2 + random.below(plan.peers - 1);
         plan.ordinary = plan.reads_miss_nothing = random.chance(0.4);
         auto& limits = plan.limits;
         limits.message_entries_max = 1 + random.below(8);
@@ -81,10 +81,10 @@ struct Plan {
         plan.change = maybe(0.5);
         plan.read = 0.1 + random.unit();
         plan.points = 8 + random.below(60);
-        plan.clocks_apart_s = random.chance(0.5) ? 3600 : 0;
-        plan.silent_turns = 60 + random.below(140);
+        plan.clock_skew_s = random.chance(0.5) ? 3600 : 0;
+        plan.no_lease_turns = 60 + random.below(140);
         if (plan.ordinary) return plan;
-        plan.silent_turns = 10 + random.below(200);
+        plan.no_lease_turns = 10 + random.below(200);
         plan.refused_turns = 10 + random.below(60);
         plan.loss = maybe(0.2);
         plan.duplication = maybe(0.2);

@@ -10,7 +10,7 @@
 #include "replication/core.hpp"
 #include "tests/sim/stand_in_world.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 /// The copy that is to take writes alone, as this peer sees it; none where a majority may be there.
 PeerId World::chosen_by(const Peer& one) const {
@@ -26,29 +26,29 @@ PeerId World::chosen_by(const Peer& one) const {
         }
     }
     const bool minority = (plan_.peers - refused) * 2 <= plan_.peers;
-    if (now_ - one.led_at < (minority ? plan_.refused_turns : plan_.silent_turns) ||
-        away >= plan_.copies)
+    if (now_ - one.leader_contact_at < (minority ? plan_.refused_turns : plan_.no_lease_turns) ||
+        away >= plan_.replicas)
         return kNoPeer;
     const auto& set = consensus_->state(one.index);
     PeerId chosen;
-    for (const auto& copy : set.copies) {
+    for (const auto& copy : set.replicas) {
         if (!copy.in_sync || !reaches(one.id, copy.peer)) continue;
         if (chosen == kNoPeer || copy.peer == set.primary) chosen = copy.peer;
     }
     return chosen;
 }
 
-void World::stand_in(Peer& one) {
+void World::become_degraded_primary(Peer& one) {
     const auto known = one.replica->core().hard_state().epoch.value;
     StateHash hash;
     hash.add(one.start.value);
     const auto own = hash.low() >> 24U;
     const bool twice = mutant(Mutant::kEpochUsedTwice);
     const Epoch epoch(twice ? known + 1 : known + (std::uint64_t{1} << 32U) + own);
-    if (one.replica->stands_in() && one.replica->role() == Role::kPrimary) return;
-    if (!one.replica->stand_in(epoch).ok()) return;
-    one.stood_in = true;
-    say(fmt::format("{} stands in: {}", one.id.value, describe(*one.replica)));
+    if (one.replica->degraded_mode() && one.replica->role() == Role::kPrimary) return;
+    if (!one.replica->become_degraded_primary(epoch).ok()) return;
+    one.was_degraded_primary = true;
+    trace_line(fmt::format("{} stands in: {}", one.id.value, describe(*one.replica)));
     pump(one);
 }
 
@@ -57,7 +57,7 @@ WriteTime World::time_of(const Peer& one) const {
     return WriteTime(static_cast<std::uint64_t>(monotonic + one.ahead_us.value_or(one.wall_us)));
 }
 
-void World::hear(Peer& one, WriteTime theirs) const {
+void World::observe_time(Peer& one, WriteTime theirs) const {
     const auto monotonic = 1e13 + static_cast<double>(now_ * kTurnMs) * 1000;
     const auto ahead = static_cast<double>(theirs.value) - monotonic;
     one.ahead_us = std::max(ahead, one.ahead_us.value_or(ahead));
@@ -65,33 +65,33 @@ void World::hear(Peer& one, WriteTime theirs) const {
 
 /// Calls go one after the other; what is answered is in the log of the copies that count.
 void World::merge(Peer& one) {
-    const auto branch = one.replica->branch();
-    if (!branch || (one.merging && one.merging->branch.last != branch->last)) one.merging.reset();
-    if (!branch) return;
-    if (!one.merging) one.merging = Merging{*branch, branch->after, std::nullopt, 0};
+    const auto divergence = one.replica->divergence();
+    if (!divergence || (one.merging && one.merging->divergence.last != divergence->last)) one.merging.reset();
+    if (!divergence) return;
+    if (!one.merging) one.merging = Merging{*divergence, divergence->after, std::nullopt, 0};
     auto& merging = *one.merging;
-    if (merging.done >= branch->last) {
-        say(fmt::format("{} has its branch merged", one.id.value));
-        one.replica->branch_merged();
+    if (merging.done >= divergence->last) {
+        trace_line(fmt::format("{} has its branch merged", one.id.value));
+        one.replica->divergence_merged();
         one.merging.reset();
         pump(one);
         return;
     }
     if (merging.out && merging.again_at > now_) return;
     if (!merging.out) {
-        MergeCall call{one.start, {100 + one.id.value, next_call_++}, {}};
+        MergeRequest call{one.start, {100 + one.id.value, next_call_++}, {}};
         for (auto seq = next(merging.done);
-             seq <= branch->last && call.entries.size() < plan_.merge_entries; seq = next(seq))
+             seq <= divergence->last && call.entries.size() < plan_.merge_entries; seq = next(seq))
             call.entries.push_back(one.disk.at(seq));
         merging.out = std::move(call);
     }
     merging.again_at = now_ + 10 + random_.below(40);
-    send(one.id, branch->primary, *merging.out);
-    if (mutant(Mutant::kMarkGoesEarly) && merging.out->entries.back().position.seq == branch->last)
-        one.replica->branch_merged();
+    send(one.id, divergence->primary, *merging.out);
+    if (mutant(Mutant::kMarkerClearedEarly) && merging.out->entries.back().position.seq == divergence->last)
+        one.replica->divergence_merged();
 }
 
-void World::on_merge_answer(Peer& one, const MergeAnswer& answer) {
+void World::on_merge_reply(Peer& one, const MergeReply& answer) {
     if (answer.caller != one.start || !one.merging || !one.merging->out ||
         one.merging->out->id != answer.id)
         return;
@@ -103,15 +103,15 @@ void World::on_merge_answer(Peer& one, const MergeAnswer& answer) {
 }
 
 bool World::all_in_set(const Peer& one) const {
-    const auto& copies = consensus_->state(one.index).copies;
-    return std::all_of(copies.begin(), copies.end(),
-                       [](const CopyRecord& copy) { return copy.in_sync; });
+    const auto& replicas = consensus_->state(one.index).replicas;
+    return std::all_of(replicas.begin(), replicas.end(),
+                       [](const ReplicaRecord& copy) { return copy.in_sync; });
 }
 
 /// A lease that was asked for after a write was applied shows all copies in the set: each of them
 /// has the write, and whatever it takes alone later knows it. Not what this one took alone.
 void World::forget(Peer& one, const LeaseGrant& grant) const {
-    if (one.replica->report().branch) return;
+    if (one.replica->report().divergence) return;
     if (grant.number < one.forget_from || one.index < grant.commit || !all_in_set(one)) return;
     one.disk.forgotten = std::max(one.disk.forgotten, one.forget_next);
     one.forget_next = one.disk.applied;

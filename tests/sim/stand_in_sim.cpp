@@ -16,15 +16,15 @@ int main(int argc, char** argv) {
     sim.turn = "turn";
     sim.turns = 1200;
     sim.mutant_names = replication::sim::kMutantNames;
-    sim.hunted = [](std::size_t i) {
+    sim.must_detect = [](std::size_t i) {
         const auto which = static_cast<Mutant>(i);
         // A merge decides as other operations do that depend on the state.
         return which == Mutant::kDependentTooEarly ||
-               (replication::sim::of_standing_in(which) && !replication::sim::second_guard(which));
+               (replication::sim::is_degraded_mode_mutant(which) && !replication::sim::is_redundant_guard(which));
     };
     sim.run = [](const sim::SeedRun& run) {
         replication::active_mutant = static_cast<Mutant>(run.mutant);
-        return sim::run_world<replication::sim::alone::World>(run, "turn");
+        return sim::run_world<replication::sim::degraded::World>(run, "turn");
     };
     return sim::seed_sim_main(sim, argc, argv);
 }

@@ -11,7 +11,7 @@
 #include "replication/core.hpp"
 #include "tests/sim/replication_disk.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
     : random_(seed), plan_(Plan::draw(random_, turns)), trace_(trace) {
@@ -32,24 +32,24 @@ void World::begin() {
     for (std::uint64_t i = 1; i <= plan_.peers; ++i) {
         auto& one = peer(PeerId(i));
         one.id = PeerId(i);
-        one.wall_us = (random_.unit() * 2 - 1) * plan_.clocks_apart_s * 1e6;
+        one.wall_us = (random_.unit() * 2 - 1) * plan_.clock_skew_s * 1e6;
         ids.push_back(one.id);
-        if (i > plan_.copies) continue;
-        CopyRecord copy;
+        if (i > plan_.replicas) continue;
+        ReplicaRecord copy;
         copy.peer = one.id;
         copy.in_sync = true;
-        copy.state = CopyState::kActive;
-        set.copies.push_back(copy);
+        copy.state = ReplicaState::kActive;
+        set.replicas.push_back(copy);
     }
-    Consensus::Surroundings around;
+    Consensus::Environment around;
     around.running = [this](PeerId id) { return running(id); };
     around.linked = [this](PeerId from, PeerId to) { return linked(from, to); };
     around.clock = [this](PeerId) { return clock(); };
     around.applied = [this](PeerId id) { return peer(id).index; };
     around.committed = [this](const SetChange& change, bool done) {
-        say(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
+        trace_line(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
     };
-    around.was_cut_off = [this](PeerId id) {
+    around.was_partitioned = [this](PeerId id) {
         const auto& one = peer(id);
         return !one.leased_at || now_ - *one.leased_at >= 60;
     };
@@ -58,7 +58,7 @@ void World::begin() {
         start(one);
 }
 
-void World::say(const std::string& line) const {
+void World::trace_line(const std::string& line) const {
     if (trace_) std::printf("%lu %s\n", now_, line.c_str());
 }
 
@@ -85,12 +85,12 @@ void World::start(Peer& one) {
     one.lease = LeaseHolder();
     one.leased_at.reset();
     one.ahead_us.reset();
-    one.led_at = now_;
+    one.leader_contact_at = now_;
     one.asked = 0;
     one.forget_next = OpSeq(0);
     one.replica.emplace(config, state);
-    one.replica->time_is(time_of(one));
-    say(fmt::format("start {}", describe(*one.replica)));
+    one.replica->set_cluster_time(time_of(one));
+    trace_line(fmt::format("start {}", describe(*one.replica)));
 }
 
 /// A write that was out may have become durable or not.
@@ -102,7 +102,7 @@ void World::crash(Peer& one, std::uint64_t turns) {
         if (transfer.target != one.id || transfer.end_at == 0) continue;
         if (random_.chance(0.5)) {
             one.disk.install(transfer.mark, transfer.state);
-            one.stood_in = false;
+            one.was_degraded_primary = false;
         }
         transfer.end_at = 0;
     }
@@ -114,7 +114,7 @@ void World::crash(Peer& one, std::uint64_t turns) {
     one.tickets.clear();
     one.reads.clear();
     one.up_at = now_ + turns;
-    say(fmt::format("crash {} until {}", one.id.value, one.up_at));
+    trace_line(fmt::format("crash {} until {}", one.id.value, one.up_at));
 }
 
 void World::apply_consensus(Peer& one) {
@@ -124,9 +124,9 @@ void World::apply_consensus(Peer& one) {
         return;
     if (faults_ && random_.chance(plan_.consensus_lag)) return;
     ++one.index;
-    one.replica->set_changed(consensus_->state(one.index));
+    one.replica->on_replica_set_changed(consensus_->state(one.index));
     for (auto& message :
-         release(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
+         release_messages(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
         send(one.id, message.to, message);
     pump(one);
 }
@@ -136,11 +136,11 @@ void World::finish_write(Peer& one) {
     one.replica->written();
 }
 
-void World::carry_out(Peer& one, Ready& ready) {
+void World::process_ready(Peer& one, Ready& ready) {
     steps_ += 1;
     if (ready.write) {
         if (one.write) throw Violation("0 two writes are out");
-        say(fmt::format("{} {}", one.id.value, describe(*ready.write)));
+        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.write)));
         one.write = std::move(ready.write);
         const bool slow = faults_ && random_.chance(plan_.slow_disk);
         one.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
@@ -169,26 +169,26 @@ void World::carry_out(Peer& one, Ready& ready) {
 }
 
 void World::answer(Peer& one, const Ready& ready) {
-    for (const auto& answer : ready.answers) {
+    for (const auto& answer : ready.responses) {
         const auto at = one.tickets.find(answer.ticket);
         if (at == one.tickets.end()) throw Violation("0 a ticket is answered twice");
         const auto ticket = at->second;
         one.tickets.erase(at);
-        const bool done = answer.kind == AnswerKind::kDone;
+        const bool done = answer.kind == WriteStatus::kDone;
         if (ticket.merge) {
-            send(one.id, ticket.from, MergeAnswer{ticket.merge->caller, ticket.id, done});
+            send(one.id, ticket.from, MergeReply{ticket.merge->caller, ticket.id, done});
             continue;
         }
         const auto write = writes_.find(ticket.id);
         if (done && write != writes_.end() && one.disk.has(answer.seq)) {
-            say(fmt::format("{} acknowledges {} at {}", one.id.value, write->second.deed.operation,
+            trace_line(fmt::format("{} acknowledges {} at {}", one.id.value, write->second.client_op.operation,
                             answer.seq.value));
             // What a change found there, or a merge left of it.
             const auto& entry = one.disk.at(answer.seq);
-            if (entry.effect) checker_.on_done(decode(entry.effect), entry.time);
+            if (entry.mutation) checker_.on_done(decode(entry.mutation), entry.time);
             if (!faults_) ++done_after_heal_;
         }
-        send(one.id, ticket.from, WriteAnswer{ticket.id, answer.kind});
+        send(one.id, ticket.from, WriteReply{ticket.id, answer.kind});
     }
     for (const auto& read : ready.reads) {
         const auto at = one.reads.find(read.ticket);
@@ -206,42 +206,42 @@ void World::resolve(Peer& one) {
     if (ticket == one.tickets.end()) return;
     if (ticket->second.merge) {
         auto merged = one.disk.decide(ticket->second.merge->entries);
-        say(fmt::format("{} merges {} of {}", one.id.value, merged.size(),
+        trace_line(fmt::format("{} merges {} of {}", one.id.value, merged.size(),
                         ticket->second.merge->entries.size()));
         one.replica->merged(number, std::move(merged));
         return;
     }
     const auto write = writes_.find(ticket->second.id);
-    Effect effect;
+    Mutation mutation;
     if (write != writes_.end()) {
-        auto deed = write->second.deed;
-        std::erase_if(deed.actions,
-                      [&](const Action& action) { return !one.disk.lives(action.point); });
-        if (!deed.actions.empty()) effect = encode(deed);
+        auto client_op = write->second.client_op;
+        std::erase_if(client_op.actions,
+                      [&](const Action& action) { return !one.disk.point_exists(action.point); });
+        if (!client_op.actions.empty()) mutation = encode(client_op);
     }
-    one.replica->resolved(number, effect);
+    one.replica->resolved(number, mutation);
 }
 
 void World::pump(Peer& one) {
     for (int i = 0; one.replica && one.replica->has_ready() && i < 50; ++i) {
         auto ready = one.replica->ready();
-        carry_out(one, ready);
+        process_ready(one, ready);
         const auto& core = one.replica->core();
-        if (core.reign() && core.reign()->epoch != one.reigned) {
-            one.reigned = core.reign()->epoch;
-            checker_.on_reign(one.reigned, one.id, one.start);
+        if (core.primary_term() && core.primary_term()->epoch != one.last_primary_epoch) {
+            one.last_primary_epoch = core.primary_term()->epoch;
+            checker_.on_primary_elected(one.last_primary_epoch, one.id, one.start);
         }
-        if (core.applied() > core.confirmed() || core.confirmed() > core.log().durable())
+        if (core.applied() > core.committed() || core.committed() > core.log().durable())
             throw Violation("0 applied <= confirmed <= logged does not hold");
     }
 }
 
-void World::turn_of(Peer& one) {
+void World::step_peer(Peer& one) {
     if (!one.replica) {
         if (one.up_at > now_) return;
         start(one);
     }
-    one.replica->time_is(time_of(one));
+    one.replica->set_cluster_time(time_of(one));
     if (one.write && one.write_at <= now_) finish_write(one);
     pump(one);
     if (one.apply && one.apply_at <= now_) {
@@ -252,23 +252,23 @@ void World::turn_of(Peer& one) {
     pump(one);
     if (one.resolve && random_.chance(0.7)) resolve(one);
     apply_consensus(one);
-    one.replica->majority_seen(consensus_->majority());
+    one.replica->set_quorum_available(consensus_->majority());
     if (now_ % 2 == 0) one.replica->tick();
     const auto leader = consensus_->leader();
     if (now_ % 5 == one.id.value && leader != kNoPeer && running(leader) &&
         linked(leader, one.id)) {
         send(one.id, kNoPeer, Report{one.replica->report()});
-        const auto request = one.lease.ask(one.id, clock(), one.index);
+        const auto request = one.lease.make_request(one.id, clock(), one.index);
         one.asked = request.number;
-        send(one.id, kNoPeer, LeaseAsked{request, time_of(one)});
-        if (!mutant(Mutant::kStandsInOnceHeard)) one.led_at = now_;
+        send(one.id, kNoPeer, TimedLeaseRequest{request, time_of(one)});
+        if (!mutant(Mutant::kDegradedRightAfterReport)) one.leader_contact_at = now_;
     }
-    if (one.lease.valid(clock(), one.index)) one.led_at = *(one.leased_at = now_);
+    if (one.lease.valid(clock(), one.index)) one.leader_contact_at = *(one.leased_at = now_);
     pump(one);
     merge(one);
     if (!one.write && random_.chance(plan_.cut_log)) {
-        one.disk.cut_before(one.replica->keep_from());
-        one.replica->log_cut(one.disk.first);
+        one.disk.compact_before(one.replica->retain_log_from());
+        one.replica->on_log_compacted(one.disk.first);
     }
     if (mutant(Mutant::kForgottenByOldSet) && all_in_set(one))
         one.disk.forgotten = one.disk.applied;
@@ -278,23 +278,23 @@ void World::turn_of(Peer& one) {
 
 void World::turn() {
     ++now_;
-    if (faults_) misfortune();
+    if (faults_) inject_faults();
     deliver_due();
     for (auto& one : peers_)
-        turn_of(one);
+        step_peer(one);
     consensus_->turn(now_, [this](PeerId to, LeaseGrant grant) {
         const auto leader = consensus_->leader();
-        if (leader != kNoPeer) send(leader, to, LeaseGiven{grant, time_of(peer(leader))});
+        if (leader != kNoPeer) send(leader, to, TimedLeaseGrant{grant, time_of(peer(leader))});
     });
     controller();
-    turn_transfers();
+    step_transfers();
     clients();
     // Later writes would hide what is lost.
-    if (now_ % 10 == 0 && unsettled().empty()) check_all();
+    if (now_ % 10 == 0 && convergence_problem().empty()) check_all();
 }
 
 void World::check_all() {
-    for (const auto& copy : consensus_->newest().copies)
+    for (const auto& copy : consensus_->newest().replicas)
         checker_.check(peer(copy.peer).disk.rows, checker_.acknowledged(), "S1");
 }
 
@@ -307,8 +307,8 @@ void World::run() {
 void World::settle() {
     heal();
     const auto limit = now_ + 4000;
-    while (!unsettled().empty()) {
-        if (now_ >= limit) throw Violation("S5 " + unsettled());
+    while (!convergence_problem().empty()) {
+        if (now_ >= limit) throw Violation("S5 " + convergence_problem());
         turn();
     }
     check_all();

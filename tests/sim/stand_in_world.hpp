@@ -13,39 +13,39 @@
 #include "tests/sim/stand_in_checker.hpp"
 #include "tests/sim/stand_in_plan.hpp"
 
-namespace qdrantd::replication::sim::alone {
+namespace qdrantd::replication::sim::degraded {
 
 struct WriteRequest {
     OperationId id;
 };
-struct WriteAnswer {
+struct WriteReply {
     OperationId id;
-    AnswerKind kind = AnswerKind::kDone;
+    WriteStatus kind = WriteStatus::kDone;
 };
 struct Report {
     ReplicaReport report;
 };
-struct LeaseAsked {
+struct TimedLeaseRequest {
     LeaseRequest request;
     WriteTime time;
 };
-struct LeaseGiven {
+struct TimedLeaseGrant {
     LeaseGrant grant;
     WriteTime time;
 };
 /// Entries behind a mark, for the shard's primary.
-struct MergeCall {
+struct MergeRequest {
     ProcessStart caller;  // a call ends with the process that makes it
     OperationId id;       // the same in every try
     std::vector<Entry> entries;
 };
-struct MergeAnswer {
+struct MergeReply {
     ProcessStart caller;
     OperationId id;
     bool done = false;
 };
-using Payload = std::variant<Message, WriteRequest, WriteAnswer, SetChange, Report, LeaseAsked,
-                             LeaseGiven, MergeCall, MergeAnswer>;
+using Payload = std::variant<Message, WriteRequest, WriteReply, SetChange, Report, TimedLeaseRequest,
+                             TimedLeaseGrant, MergeRequest, MergeReply>;
 struct Packet {
     PeerId from;
     PeerId to;  // none: the consensus leader
@@ -56,13 +56,13 @@ struct Packet {
 struct Ticket {
     PeerId from;
     OperationId id;
-    std::optional<MergeCall> merge;
+    std::optional<MergeRequest> merge;
 };
 /// The branch of a copy on its way to the primary.
 struct Merging {
-    Branch branch;
+    DivergentRange divergence;
     OpSeq done;  // answered up to here
-    std::optional<MergeCall> out;
+    std::optional<MergeRequest> out;
     std::uint64_t again_at = 0;
 };
 struct Read {
@@ -77,7 +77,7 @@ struct Peer {
     ProcessStart start;
     std::uint64_t up_at = 0;
     LeaseHolder lease;
-    std::uint64_t led_at = 0;  // turn in which it last had a lease, or told a leader what it has
+    std::uint64_t leader_contact_at = 0;  // turn in which it last had a lease, or told a leader what it has
     std::optional<std::uint64_t> leased_at;  // by this process
     double wall_us = 0;                      // beyond the true time
     std::optional<double> ahead_us;          // of the latest time that was heard
@@ -89,26 +89,26 @@ struct Peer {
     std::map<std::uint64_t, Ticket> tickets;
     std::map<std::uint64_t, Read> reads;
     std::optional<Merging> merging;
-    bool stood_in = false;  // since its files came from another copy
+    bool was_degraded_primary = false;  // since its files came from another copy
     // What was applied at a time, and the first lease that was asked for afterwards.
     OpSeq forget_next;
     std::uint64_t forget_from = 0;
     std::uint64_t asked = 0;  // number of the last lease that was asked for
-    Epoch reigned;
+    Epoch last_primary_epoch;
 };
 
 struct Transfer {
     PeerId source;
     PeerId target;
     ProcessStart target_start;
-    InstallMark mark;
+    SnapshotPosition mark;
     Disk state;
     std::uint64_t done_at = 0;
     std::uint64_t end_at = 0;  // the state is being made durable
 };
 
 struct ClientWrite {
-    Deed deed;
+    ClientOperation client_op;
     bool change = false;
     PeerId at;  // who is asked; none: anybody
     std::uint64_t attempts = 0;
@@ -124,11 +124,11 @@ class World {
     void settle();
 
     // For tests that tell a story of their own, with a calm plan.
-    void pass(std::uint64_t turns);
+    void run_turns(std::uint64_t turns);
     /// The process of the peer is killed; it is back after so many turns.
-    void lose(std::uint64_t peer, std::uint64_t turns);
+    void kill_peer(std::uint64_t peer, std::uint64_t turns);
     /// Neither side hears the other.
-    void part(const std::set<std::uint64_t>& side, std::uint64_t turns);
+    void partition_peers(const std::set<std::uint64_t>& side, std::uint64_t turns);
     /// Asks that peer, again and again for some seconds. Gives the number of the operation; one
     /// that was given before is asked for again.
     std::uint64_t write(std::uint64_t peer, const std::string& actions, std::uint64_t again = 0);
@@ -138,7 +138,7 @@ class World {
     /// Which operation wrote the point last; 0: it is not there.
     [[nodiscard]] std::uint64_t holds(std::uint64_t peer, char point) const;
     [[nodiscard]] const ReplicaSet& set() const { return consensus_->newest(); }
-    [[nodiscard]] std::uint64_t filled() const { return filled_; }  // by whole states
+    [[nodiscard]] std::uint64_t resync_count() const { return resync_count_; }  // by whole states
     [[nodiscard]] std::uint64_t now() const { return now_; }
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
     [[nodiscard]] std::uint64_t fingerprint() { return random_.next() ^ steps_; }
@@ -150,9 +150,9 @@ class World {
     void crash(Peer& peer, std::uint64_t turns);
     void turn();
     void check_all();
-    void turn_of(Peer& peer);
+    void step_peer(Peer& peer);
     void pump(Peer& peer);
-    void carry_out(Peer& peer, Ready& ready);
+    void process_ready(Peer& peer, Ready& ready);
     void finish_write(Peer& peer);
     void apply_consensus(Peer& peer);
     void answer(Peer& peer, const Ready& ready);
@@ -163,15 +163,15 @@ class World {
     [[nodiscard]] bool linked(PeerId from, PeerId to) const { return !cut_.contains({from, to}); }
     [[nodiscard]] bool reaches(PeerId one, PeerId other) const;
     [[nodiscard]] TimePoint clock() const;
-    void say(const std::string& line) const;
+    void trace_line(const std::string& line) const;
 
     // stand_in_rules.cpp: who stands in, the peers' time, merges, what is forgotten
     [[nodiscard]] PeerId chosen_by(const Peer& peer) const;
-    void stand_in(Peer& peer);
+    void become_degraded_primary(Peer& peer);
     [[nodiscard]] WriteTime time_of(const Peer& peer) const;
-    void hear(Peer& peer, WriteTime theirs) const;
+    void observe_time(Peer& peer, WriteTime theirs) const;
     void merge(Peer& peer);
-    void on_merge_answer(Peer& peer, const MergeAnswer& answer);
+    void on_merge_reply(Peer& peer, const MergeReply& answer);
     [[nodiscard]] bool all_in_set(const Peer& peer) const;
     void forget(Peer& peer, const LeaseGrant& grant) const;
 
@@ -180,12 +180,12 @@ class World {
     void deliver_due();
     void take(Peer& peer, const Packet& packet);
     void take_write(Peer& peer, PeerId from, const WriteRequest& request);
-    void take_merge(Peer& peer, PeerId from, const MergeCall& call);
-    void misfortune();
+    void take_merge(Peer& peer, PeerId from, const MergeRequest& call);
+    void inject_faults();
     void cut(PeerId one, PeerId other, std::uint64_t turns);
-    void lose_all_but_one();
-    void make_transfer(PeerId source, const TransferNeeded& need);
-    void turn_transfers();
+    void crash_all_but_one();
+    void make_transfer(PeerId source, const ResyncRequest& need);
+    void step_transfers();
     bool finish_transfer(Transfer& transfer);
 
     // stand_in_load.cpp: stories, clients, the controller, the end
@@ -194,7 +194,7 @@ class World {
     void read(Peer& peer);
     void controller();
     void heal();
-    [[nodiscard]] std::string unsettled() const;
+    [[nodiscard]] std::string convergence_problem() const;
 
     Random random_;
     Plan plan_;
@@ -214,13 +214,13 @@ class World {
     std::uint64_t next_ticket_ = 1;
     std::uint64_t next_start_ = 1;
     std::uint64_t next_call_ = 1;
-    std::uint64_t calm_until_ = 0;    // ordinary seeds: no further loss of peers before
-    std::uint64_t quiet_until_ = 0;   // nobody writes
-    std::uint64_t steady_until_ = 0;  // no link fails again
+    std::uint64_t no_crash_until_ = 0;    // ordinary seeds: no further loss of peers before
+    std::uint64_t no_writes_until_ = 0;   // nobody writes
+    std::uint64_t no_partition_until_ = 0;  // no link fails again
     PeerId survivor_;
     std::uint64_t back_at_ = 0;  // the others
     std::size_t done_after_heal_ = 0;
-    std::uint64_t filled_ = 0;
+    std::uint64_t resync_count_ = 0;
 };
 
 }  // namespace qdrantd::replication::sim::alone

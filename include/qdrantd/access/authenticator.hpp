@@ -2,7 +2,7 @@
 // Finds out who calls by the key or token that came with a request (spec operations.md §2.1-2.3).
 // How to use: one for the process, whose doors ask admit() for each request. Thread safety: all
 // methods. Errors, with the texts of the specification: kUnauthenticated without a credential that
-// is known, kTokenRefused for tokens that are too old or that no key signed.
+// is known, kTokenRejected for tokens that are too old or that no key signed.
 #pragma once
 
 #include <array>
@@ -43,12 +43,12 @@ class Authenticator {
     explicit Authenticator(Keys keys);
 
     /// False: no key is set, and nobody is asked for one.
-    [[nodiscard]] bool guards() const { return !full_.empty() || !readers_.empty(); }
+    [[nodiscard]] bool is_enabled() const { return !full_access_keys_.empty() || !read_only_keys_.empty(); }
     [[nodiscard]] Result<CallerPtr> admit(const Credential& credential) const;
 
   private:
-    std::vector<SecretText> full_, readers_;
-    std::vector<std::string> signers_;  // keys of tokens; empty: none are taken
+    std::vector<SecretText> full_access_keys_, read_only_keys_;
+    std::vector<std::string> signing_keys_;  // keys of tokens; empty: none are taken
     const CallerPtr manager_, reader_;
 };
 

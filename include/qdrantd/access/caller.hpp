@@ -17,24 +17,24 @@
 namespace qdrantd::access {
 
 /// Classes of operations; in brackets as the specification names them.
-enum class Right : std::uint8_t {
+enum class Permission : std::uint8_t {
     kOpen,         // nobody is asked who he is
     kAny,          // any credential; the answer shows what the caller may see
     kReadAll,      // of the whole server (Gr)
     kManage,       // of the whole server (Gm)
     kRead,         // of one collection (Cr)
-    kReadMore,     // the same, but not for callers who have its points only (Cx)
+    kReadExtras,     // the same, but not for callers who have its points only (Cx)
     kWritePoints,  // of one collection (Cw)
     kWrite,        // its points, indexes, vectors and snapshots (Cxw)
 };
 
 /// What a caller may do everywhere.
-enum class Reach : std::uint8_t { kListed, kReadAll, kManage };
+enum class GlobalAccess : std::uint8_t { kListed, kReadAll, kManage };
 
 /// What he may do with a collection that his token lists.
-enum class Share : std::uint8_t { kRead, kPoints, kWrite };  // r, prw, rw
+enum class CollectionAccess : std::uint8_t { kRead, kPoints, kWrite };  // r, prw, rw
 
-enum class Proof : std::uint8_t { kNone, kApiKey, kJwt };
+enum class AuthMethod : std::uint8_t { kNone, kApiKey, kJwt };
 
 /// A point that must exist for a token to count (its claim `value_exists`).
 struct RequiredPoint {
@@ -43,21 +43,21 @@ struct RequiredPoint {
 };
 
 struct Caller {
-    Proof proof = Proof::kNone;
-    Reach reach = Reach::kManage;
-    std::map<std::string, Share, std::less<>> collections;  // where reach is kListed
+    AuthMethod auth_method = AuthMethod::kNone;
+    GlobalAccess global_access = GlobalAccess::kManage;
+    std::map<std::string, CollectionAccess, std::less<>> collections;  // where reach is kListed
     std::string subject;                                    // of a token, for the audit log
-    std::string model_user;  // of a token (`sub`), told to services that make vectors
+    std::string inference_user;  // of a token (`sub`), told to services that make vectors
     std::shared_ptr<const RequiredPoint> required;  // looked for with every request; null: none
 };
 using CallerPtr = std::shared_ptr<const Caller>;
 
 /// May do everything: who calls while no keys are set.
-const CallerPtr& anyone();
+const CallerPtr& unrestricted_caller();
 
 /// `collection`: as the request names it, aliases unresolved; empty where it names none.
-Status check(const Caller& caller, Right right, std::string_view collection);
+Status check(const Caller& caller, Permission right, std::string_view collection);
 /// Whether an answer for all may tell of it.
-[[nodiscard]] bool sees(const Caller& caller, std::string_view collection);
+[[nodiscard]] bool can_see(const Caller& caller, std::string_view collection);
 
 }  // namespace qdrantd::access

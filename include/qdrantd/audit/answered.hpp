@@ -11,7 +11,7 @@
 
 namespace qdrantd::audit {
 
-struct Answered {
+struct CompletedRequest {
     std::string_view operation;  // empty: recorded only where it was refused
     std::string_view api;        // the path of REST, or the method of gRPC
     const access::Caller& caller;
@@ -19,7 +19,7 @@ struct Answered {
     std::string_view remote = {};     // the address at the other end of the connection
     std::string_view forwarded = {};  // the header in which a proxy tells whom it speaks for
     std::string_view tracing_id = {};
-    std::string_view refusal = {};  // why the caller may not; empty: he may
+    std::string_view rejection = {};  // why the caller may not; empty: he may
 };
 
 /// Headers whose first one that is there is the tracing id, and those for `forwarded`.
@@ -28,6 +28,6 @@ inline constexpr std::array<const char*, 3> kTracingHeaders{"x-request-id", "x-t
 inline constexpr std::array<const char*, 2> kForwardedHeaders{"forwarded", "x-forwarded-for"};
 
 /// Nothing for what is not recorded.
-std::optional<Event> event_of(const Answered& answered, const Options& options);
+std::optional<Event> make_event(const CompletedRequest& answered, const Options& options);
 
 }  // namespace qdrantd::audit

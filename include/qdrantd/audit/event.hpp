@@ -17,10 +17,10 @@ inline constexpr std::size_t kLineBytesMax = 64U << 10;
 
 /// Texts that are empty are left out of the line.
 struct Event {
-    std::int64_t time = 0;    // set by AuditLog::note()
+    std::int64_t time = 0;    // set by AuditLog::record()
     std::string_view method;  // the operation; lives as long as the program
     std::string api;          // the path of REST, or the method of gRPC
-    access::Proof proof = access::Proof::kNone;
+    access::AuthMethod auth_method = access::AuthMethod::kNone;
     std::string subject;  // of the caller's token
     std::string remote;   // the caller's address
     std::string collection;
@@ -30,15 +30,15 @@ struct Event {
 };
 
 /// Cuts texts that callers choose, so that no line is huge: a tracing id to 256 bytes.
-void cut_texts(Event& event);
+void truncate_fields(Event& event);
 /// Without a line end. Bytes that are not UTF-8 become U+FFFD.
-std::string line_of(const Event& event);
+std::string format_line(const Event& event);
 
 /// `"name":"value"`, as lines have it: a line with this field has this text, and no other line.
-std::string field_text(std::string_view name, std::string_view value);
+std::string format_field(std::string_view name, std::string_view value);
 /// As lines begin; of equal length, and in the order of time.
-std::string time_text(std::int64_t micros);
+std::string format_time(std::int64_t micros);
 /// Empty for what is no line of the audit log.
-std::string_view time_of(std::string_view line);
+std::string_view line_timestamp(std::string_view line);
 
 }  // namespace qdrantd::audit

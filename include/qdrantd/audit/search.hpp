@@ -2,7 +2,7 @@
 // Looks for lines in the files of the audit log, newest first. How to use: search() on a thread
 // that may block; merge() joins what several peers found. Thread safety: free functions; files may
 // be written to and removed meanwhile. Errors: kIo, kTimeout at the deadline, kBadRequest where so
-// many lines are asked for that they take more than kFoundBytesMax. Limits: files are read in
+// many lines are asked for that they take more than kResultBytesMax. Limits: files are read in
 // blocks from their ends, so their size costs time and no memory. Units: microseconds since 1970.
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace qdrantd::audit {
 
-inline constexpr std::size_t kFoundBytesMax = 32U << 20;
+inline constexpr std::size_t kResultBytesMax = 32U << 20;
 
 struct Query {
     std::optional<std::int64_t> from;  // of that time, or later
@@ -30,7 +30,7 @@ struct Query {
 };
 
 /// Lines as they were written, each a JSON object.
-Result<std::vector<std::string>> search(const std::string& folder, const Query& query,
+Result<std::vector<std::string>> search(const std::string& directory, const Query& query,
                                         Deadline deadline);
 /// REQUIRES: each list is in the order of search().
 std::vector<std::string> merge(std::vector<std::vector<std::string>> found, std::size_t limit);

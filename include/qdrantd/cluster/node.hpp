@@ -53,7 +53,7 @@ struct CollectionDefaults {
 
 /// How this process takes part in a cluster.
 struct ClusterOptions {
-    PeerId wanted_peer;          // honoured at the very first start only; 0 draws one
+    PeerId requested_peer_id;          // honoured at the very first start only; 0 draws one
     std::string version;         // told to other peers
     PeerCalls* calls = nullptr;  // to other peers; must live until the node is destroyed
     struct Opened {
@@ -73,7 +73,7 @@ struct InferenceOptions {
     std::string address;  // a URL; empty: there is none
     Duration timeout = std::chrono::seconds(600);
     std::string token;  // told to the service; may be empty
-    net::Trust trust;
+    net::TlsClientConfig trust;
     std::size_t concurrent_requests_max = 64;  // at least 1
 };
 
@@ -93,15 +93,15 @@ struct NodeOptions {
     std::uint32_t incoming_transfers_max = 1;  // begun unasked, of one collection; 0: never
     std::uint32_t outgoing_transfers_max = 1;
     /// Where a majority of peers is lost, the copy that is left of a shard takes writes alone.
-    bool stand_ins = true;
+    bool degraded_primaries = true;
     bool resharding = true;  // false: requests to change the number of shards are refused
     std::size_t update_queue_max = 200;        // waiting updates per shard
     std::size_t update_bytes_max = 1UL << 30;  // of the waiting updates of all shards
-    collection::OpenShards::Limits open_shards;
+    collection::OpenShardCache::Limits open_shards;
     std::size_t block_cache_bytes = 64UL << 20;
     std::size_t write_buffer_bytes = 128UL << 20;
     Duration read_timeout = std::chrono::seconds(60);  // where the request says none
-    /// From this time on a filtered read tells which index it misses (CostService).
+    /// From this time on a filtered read tells which index it misses (UsageService).
     Duration slow_query = std::chrono::milliseconds(1200);
     /// The copies here take every update, and serve only what no other copy does.
     bool listener = false;
@@ -114,7 +114,7 @@ struct NodeOptions {
     model::OptimizersConfigDiff optimizers;  // beats what the collections say
     model::QuotaConfig quotas;               // set where the metadata have none yet
     std::size_t updates_max = 0;             // of clients at one time; 0: no limit
-    std::size_t shards_opened_at_once = 4;   // of one collection
+    std::size_t shard_open_concurrency = 4;   // of one collection
     InferenceOptions inference;
     BackupOptions backups;
     std::shared_ptr<audit::AuditLog> audit;  // null: there is none
@@ -134,7 +134,7 @@ class Node {
     virtual SnapshotService& snapshots() = 0;
     virtual HealthService& health() = 0;
     virtual BackupService& backups() = 0;
-    virtual CostService& costs() = 0;
+    virtual UsageService& costs() = 0;
     virtual AuditService& audit() = 0;
     /// This peer's id; a process that stands alone has one, too.
     [[nodiscard]] virtual PeerId peer() const = 0;
@@ -146,13 +146,13 @@ class Node {
     /// ClusterService::ready() turns true when done.
     virtual void start() = 0;
     /// Restores what was asked for; after start() and before requests come. Blocks.
-    virtual Status restore(const StartSnapshots& snapshots) = 0;
+    virtual Status restore(const StartupSnapshots& snapshots) = 0;
     /// Before stop(), while all doors are open: ends snapshots that are made or recovered, and
     /// begins none. From any thread.
-    virtual void end_snapshots() = 0;
+    virtual void cancel_snapshots() = 0;
     /// Before stop(), while all doors are open: other peers that have copies in sync take over, and
     /// wait for those here no more. Blocks for some seconds at most.
-    virtual void hand_over() = 0;
+    virtual void transfer_leadership() = 0;
     /// Refuses new work, finishes what runs, flushes and closes. May be called more than once.
     virtual void stop() = 0;
 };

@@ -37,9 +37,9 @@
 namespace qdrantd::collection {
 
 using FieldSchemas = model::FieldSchemas;
-using ShardFolders = std::map<ShardId, std::string>;
+using ShardDirectories = std::map<ShardId, std::string>;
 /// The shards of the collection, and who answers for each.
-struct Placing {
+struct ShardLayout {
     std::set<ShardId> here;  // on this disk
     /// Requests for these shards go to the client, which may wrap the one here; for others to the
     /// one here.
@@ -52,29 +52,29 @@ struct Placing {
     /// Without a copy in sync anywhere, nor any here: what is here of them may be on its way back,
     /// and is kept.
     std::set<ShardId> lost;
-    ShardUses uses;                  // of a collection with custom sharding
+    ShardAvailabilityMap uses;                  // of a collection with custom sharding
     std::optional<RingChange> ring;  // while the number of shards changes
     std::uint64_t keys_version = 0;  // grows with every change of the above; writes tell it
     /// Copies here refuse writes that were routed by older versions.
-    std::map<ShardId, std::uint64_t> writes_from;
+    std::map<ShardId, std::uint64_t> min_keys_version;
 };
 
 struct CollectionOptions {
     std::string name;    // for messages
-    std::string folder;  // of this collection alone
+    std::string directory;  // of this collection alone
     model::CollectionConfig config;
     FieldSchemas schema;
-    Placing placing;
+    ShardLayout layout;
     Executor* searchers = nullptr;  // runs reads
     /// Making a shard is a dozen syncs, one after another; the disk does those of several at once.
-    std::size_t opened_at_once = 4;
+    std::size_t open_concurrency = 4;
     /// Closes idle shards here for others; null: they stay open.
-    std::shared_ptr<OpenShards> open_shards = nullptr;
+    std::shared_ptr<OpenShardCache> open_shards = nullptr;
     shard::ShardOptions
         shard;  // pools, durability and limits; folder, config and schema are filled in here
     /// Asked where a shard is opened, for what it knows of its other copies; null: it has none.
     std::function<std::optional<shard::ReplicationOptions>(ShardId)> replication;
-    std::shared_ptr<WorkWatch> watch = nullptr;  // told of the work of the shards here; may be null
+    std::shared_ptr<UsageObserver> watch = nullptr;  // told of the work of the shards here; may be null
 };
 
 /// Restricts a query to certain points. A `has_id` condition cannot do that, because it matches its
@@ -130,7 +130,7 @@ class Collection {
     /// Sums over the shards, as estimates.
     virtual void sizes(Deadline deadline, Reply<model::StoredSizes> reply) = 0;
     /// What the shards here take; the first failure if any failed. Opens them.
-    virtual void memory_here(Deadline deadline, Reply<model::MemoryReport> reply) = 0;
+    virtual void local_memory_usage(Deadline deadline, Reply<model::MemoryReport> reply) = 0;
     virtual void set_config(const model::CollectionConfig& config) = 0;
     /// The payload indexes from now on. Building goes on in the background.
     virtual void set_field_indexes(const FieldSchemas& fields) = 0;
@@ -140,62 +140,62 @@ class Collection {
                               Deadline deadline, Reply<model::UpdateResult> reply) = 0;
     /// Changes which shards there are and where. One that was here and is not any more is closed;
     /// its files stay, and may be removed from now on. Blocks on the disk.
-    virtual void place(Placing placing) = 0;
+    virtual void place(ShardLayout layout) = 0;
     /// The shard on this disk, or who answers for it while it stays closed, for requests of other
     /// peers; null when it is not here. Never routes on to other peers.
     [[nodiscard]] virtual std::shared_ptr<ShardClient> here(ShardId shard) const = 0;
     /// All copies of the shard, whatever its key may be used for; null when there is none of them.
     [[nodiscard]] virtual std::shared_ptr<ShardClient> shard(ShardId shard) const = 0;
     /// No write that was routed before `keys_version` is under way at the copy here, nor will be.
-    [[nodiscard]] virtual bool is_clear(ShardId shard, std::uint64_t keys_version) const = 0;
+    [[nodiscard]] virtual bool stale_writes_drained(ShardId shard, std::uint64_t keys_version) const = 0;
     /// By which keys requests are routed here.
-    struct KeysInUse {
+    struct RoutingVersions {
         std::uint64_t newest = 0;  // those that come from now on
         std::uint64_t oldest = 0;  // of all that are under way
     };
-    [[nodiscard]] virtual KeysInUse keys_in_use() const = 0;
+    [[nodiscard]] virtual RoutingVersions routing_versions() const = 0;
     /// The same as one of the shard's copies.
     [[nodiscard]] virtual std::shared_ptr<ShardReplica> replica(ShardId shard) const = 0;
 
-    [[nodiscard]] virtual std::set<ShardId> shards_here() const = 0;
+    [[nodiscard]] virtual std::set<ShardId> local_shards() const = 0;
     /// A copy of the shard here, as of one operation, in a new folder beside the collection's.
     /// Opens it; blocks on the disk.
-    virtual Result<shard::SnapshotList> snapshot(
-        ShardId shard, const std::string& folder,
-        const std::function<Status()>& keep_going = {}) = 0;
+    virtual Result<shard::SnapshotFileList> snapshot(
+        ShardId shard, const std::string& directory,
+        const std::function<Status()>& check_cancelled = {}) = 0;
     /// The steps of Shard of that name, on the shard here.
-    virtual Status ready_snapshot(ShardId shard) = 0;
-    virtual Status link_snapshot(ShardId shard, const std::string& folder, Deadline deadline) = 0;
+    virtual Status checkpoint_for_snapshot(ShardId shard) = 0;
+    virtual Status link_snapshot(ShardId shard, const std::string& directory, Deadline deadline) = 0;
     /// Verifies the snapshots in these folders, beside the collection's, and opens each once as
-    /// what it is to be here, while the old ones serve. Asks `keep_going` often, and ends with its
+    /// what it is to be here, while the old ones serve. Asks `check_cancelled` often, and ends with its
     /// error. Blocks on the disk.
     /// `epochs`: in which they begin anew, where it is not the first.
-    virtual Status prepare(const ShardFolders& snapshots, const std::map<ShardId, Epoch>& epochs,
-                           const std::function<Status()>& keep_going) = 0;
+    virtual Status prepare(const ShardDirectories& snapshots, const std::map<ShardId, Epoch>& epochs,
+                           const std::function<Status()>& check_cancelled) = 0;
     /// Lets prepared snapshots take the places of shards here, all or none; those answer
     /// kUnavailable while folders are exchanged. `agree` is asked while they are and could still be
     /// put back; its error does that. Folders that are left are the caller's to remove. Blocks on
     /// the disk.
-    virtual Status restore(const ShardFolders& snapshots,
+    virtual Status restore(const ShardDirectories& snapshots,
                            const std::function<Status()>& agree = {}) = 0;
     /// The same for shards that are not here yet, before they are placed here.
-    virtual Status bring(const ShardFolders& snapshots) = 0;
+    virtual Status add_restored_shards(const ShardDirectories& snapshots) = 0;
     /// Lets `snapshot`, a state of another copy at `mark`, take the place of the copy here, which
     /// goes on from it. Refused as Shard::begin_install() says; then the copy is as it was. The
-    /// folder is the caller's to remove. Asks `keep_going` until that begins. Blocks on the disk,
+    /// folder is the caller's to remove. Asks `check_cancelled` until that begins. Blocks on the disk,
     /// and on reads that are under way.
     virtual Status install(ShardId shard, const std::string& snapshot,
-                           const replication::InstallMark& mark,
-                           const std::function<Status()>& keep_going = {}) = 0;
+                           const replication::SnapshotPosition& mark,
+                           const std::function<Status()>& check_cancelled = {}) = 0;
 
-    /// Opens every shard here, some at a time on the writers' pool; asks `keep_going` before each,
+    /// Opens every shard here, some at a time on the writers' pool; asks `check_cancelled` before each,
     /// on the caller's thread, and ends with its error. Blocks on the disk. Not from that pool.
-    virtual Status open(const std::function<Status()>& keep_going) = 0;
+    virtual Status open(const std::function<Status()>& check_cancelled) = 0;
     /// Refuses new work, waits for what runs, closes the shards.
     virtual void stop() = 0;
     /// stop() where the folder is removed next: keeps nothing that is not on the disk, and not the
     /// record of what was made. Who removes a folder without this removes
-    /// MadeShards::path_of(folder), too.
+    /// ShardRegistry::path_of(folder), too.
     virtual void abandon() = 0;
 };
 

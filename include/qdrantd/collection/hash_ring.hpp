@@ -21,11 +21,11 @@ class HashRing {
 
     [[nodiscard]] ShardId owner(const model::PointId& id) const;
     /// True of the points that `shard` owns; of none where it is not on the ring.
-    [[nodiscard]] model::HashArcsCondition arcs_of(ShardId shard) const;
+    [[nodiscard]] model::HashRangesCondition hash_ranges_of(ShardId shard) const;
 
   private:
     // Sorted by place. Empty when there is one shard.
-    std::vector<std::pair<std::uint64_t, ShardId>> places_;
+    std::vector<std::pair<std::uint64_t, ShardId>> tokens_;
     ShardId only_;
 };
 

@@ -20,31 +20,31 @@
 namespace qdrantd::collection {
 
 /// What requests may use a shard for. From the best to the worst: a key is what its worst shard is.
-enum class ShardUse : std::uint8_t {
+enum class ShardAvailability : std::uint8_t {
     kAll,
-    kAllButFallback,  // all; what is written by it is written to its fallback as well
+    kMirroredToFallback,  // all; what is written by it is written to its fallback as well
     kClosing,         // nothing, and writes that its fallback takes wait until this is over
-    kNothing,         // points are still copied to it
+    kFilling,         // points are still copied to it
     kLost,            // no copy can be read: who names its key is told so
 };
-using ShardUses = std::map<ShardId, ShardUse>;  // of others than kAll
+using ShardAvailabilityMap = std::map<ShardId, ShardAvailability>;  // of others than kAll
 
 /// The number of shards of one key, or of a collection without keys, is being changed.
 struct RingChange {
     std::optional<model::ShardKey> key;
-    std::optional<ShardId> left_out = {};  // takes no requests yet, or none any more
+    std::optional<ShardId> excluded_shard = {};  // takes no requests yet, or none any more
     bool held = false;                     // writes wait
     /// Its shards have points of each other, which reads leave out.
     bool mixed = false;
     bool filling = false;  // ... and which must stay
 };
 
-class KeyedShards {
+class ShardMap {
   public:
-    KeyedShards() = default;
+    ShardMap() = default;
     /// `keys`: of every shard where `custom`; else empty.
-    KeyedShards(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys, bool custom,
-                const ShardUses& uses = {}, const std::optional<RingChange>& change = {});
+    ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys, bool custom,
+                const ShardAvailabilityMap& uses = {}, const std::optional<RingChange>& change = {});
 
     [[nodiscard]] bool custom() const { return custom_; }
     /// Points are copied from one shard to another: writes may have to be routed again.
@@ -65,13 +65,13 @@ class KeyedShards {
     /// Whether the ring of the shard's key gives it the point.
     [[nodiscard]] bool owns(ShardId shard, const model::PointId& id) const;
     /// What reads ask the shard for besides, while it has points that others answer for; else null.
-    [[nodiscard]] std::shared_ptr<const model::Filter> own_points(ShardId shard) const;
+    [[nodiscard]] std::shared_ptr<const model::Filter> ownership_filter(ShardId shard) const;
     /// Whether it takes requests: not while its points are copied to it, or from it to the others.
     [[nodiscard]] bool serves(ShardId shard) const {
-        return !change_ || change_->left_out != shard;
+        return !change_ || change_->excluded_shard != shard;
     }
     /// Whether points that the shard does not own may be removed from it.
-    [[nodiscard]] bool may_clean(ShardId shard) const;
+    [[nodiscard]] bool may_clean_up(ShardId shard) const;
     /// The parts of a write, in ascending order of shard; each key gets the whole operation.
     [[nodiscard]] Result<RoutedUpdate> route(const model::ShardKeySelector& selector,
                                              model::UpdateOperation operation) const;
@@ -80,22 +80,22 @@ class KeyedShards {
     struct Group {
         std::vector<ShardId> shards;  // in ascending order
         std::optional<HashRing> ring;
-        ShardUse use = ShardUse::kAll;
-        [[nodiscard]] bool usable() const { return use <= ShardUse::kAllButFallback; }
+        ShardAvailability use = ShardAvailability::kAll;
+        [[nodiscard]] bool usable() const { return use <= ShardAvailability::kMirroredToFallback; }
         [[nodiscard]] bool unready() const {
-            return use == ShardUse::kClosing || use == ShardUse::kNothing;
+            return use == ShardAvailability::kClosing || use == ShardAvailability::kFilling;
         }
     };
     using Groups = std::vector<const Group*>;
-    enum class For : std::uint8_t { kRead, kWrite };
+    enum class Purpose : std::uint8_t { kRead, kWrite };
 
-    [[nodiscard]] bool leaves_out(const model::ShardKeySelector& selector, ShardId shard) const;
-    [[nodiscard]] bool is_held_by_change(const model::ShardKeySelector& selector) const;
+    [[nodiscard]] bool excludes(const model::ShardKeySelector& selector, ShardId shard) const;
+    [[nodiscard]] bool is_held_by_resharding(const model::ShardKeySelector& selector) const;
     [[nodiscard]] const Group* find(const model::ShardKey& key) const;
-    [[nodiscard]] Result<Groups> groups_of(const model::ShardKeySelector& selector, For what) const;
+    [[nodiscard]] Result<Groups> groups_of(const model::ShardKeySelector& selector, Purpose what) const;
     [[nodiscard]] Result<Groups> target_or_fallback(const model::ShardKey& target,
                                                     const model::ShardKey& fallback,
-                                                    For what) const;
+                                                    Purpose what) const;
 
     bool custom_ = false;
     bool moving_ = false;
@@ -103,7 +103,7 @@ class KeyedShards {
     std::map<ShardId, model::ShardKey> keys_;
     std::set<ShardId> lost_;  // of those with a key
     std::optional<RingChange> change_;
-    std::map<ShardId, std::shared_ptr<const model::Filter>> own_points_;  // where they are mixed
+    std::map<ShardId, std::shared_ptr<const model::Filter>> ownership_filters_;  // where they are mixed
 };
 
 }  // namespace qdrantd::collection

@@ -34,11 +34,11 @@ struct ReadOptions {
     /// (replication.md §4.3), or refuse with kUnavailable.
     bool stale_allowed = true;
     /// Points that wait for their index, as well; not for queries and facets.
-    bool hidden_too = false;
+    bool include_deferred = false;
     /// Which shards a Collection asks; means nothing to a shard.
     model::ShardKeySelector shard_key = {};
     /// A Collection asks its copy of this shard here alone, in whatever state it is.
-    std::optional<ShardId> copy_here = std::nullopt;
+    std::optional<ShardId> local_replica = std::nullopt;
     /// How a replicated shard chooses among its copies; means nothing to one of them. So many more
     /// are asked at once, and one more where none answers in time; none: as the router does.
     std::uint32_t fan_out = 0;
@@ -46,10 +46,10 @@ struct ReadOptions {
     /// Equal words ask the copies in an equal order on every peer; 0: the nearest first.
     std::uint64_t affinity = 0;
     /// Where the answer takes its room, until it was sent; null: it is not counted.
-    std::shared_ptr<AnswerRoom> room = {};
+    std::shared_ptr<ResponseReservation> room = {};
     /// Nothing else is done for the request meanwhile: the thread that asks may search itself,
     /// where that is short (common/event_thread.hpp).
-    bool alone = false;
+    bool may_run_inline = false;
     /// Whoever answers for a shard says here what it did; null: nobody asks.
     std::shared_ptr<model::StageReport> report = {};
 };
@@ -68,14 +68,14 @@ class ShardClient {
     [[nodiscard]] virtual Status usable() const { return {}; }
     /// Whether a read would now wait until what is logged is confirmed and applied, and may as well
     /// go to the primary.
-    [[nodiscard]] virtual bool unsettled() { return false; }
+    [[nodiscard]] virtual bool has_unapplied_entries() { return false; }
 
     virtual void update(model::UpdateOperation operation, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;
     /// Room for this update, see shard/update_room.hpp. By default room is found when it is used.
     /// This client outlives the room.
     virtual void reserve(const model::UpdateOperation& operation, Deadline deadline,
-                         Reply<std::unique_ptr<shard::UpdateRoom>> reply);
+                         Reply<std::unique_ptr<shard::UpdatePermit>> reply);
     virtual void query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
     /// As engine::Segment::term_statistics(). kUnsupported by default, and from peers of older

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The shard on this disk as one of the shard's copies, for those who keep copies equal.
 // How to use: Collection::replica(). Thread safety: all methods; none but changed_since() and
-// read_branch() blocks. Errors: a shard that is not open, or is being closed, drops what it is told
+// read_divergent_log() blocks. Errors: a shard that is not open, or is being closed, drops what it is told
 // and answers kUnavailable.
 #pragma once
 
@@ -31,29 +31,29 @@ class ShardReplica {
 
     virtual void receive(replication::Message message) = 0;
     virtual void set_replicas(const replication::ReplicaSet& set) = 0;
-    virtual void majority_seen(bool seen) = 0;
+    virtual void set_quorum_available(bool seen) = 0;
     /// Nothing while the shard is not open.
     [[nodiscard]] virtual std::optional<replication::ReplicaReport> report() = 0;
     /// Vectors that no graph links yet; nothing while the shard is not open.
-    [[nodiscard]] virtual std::optional<std::uint64_t> unlinked() = 0;
-    virtual void hand_over(PeerId target, Reply<void> reply) = 0;
-    virtual void pin(PeerId target, Reply<replication::InstallMark> reply) = 0;
+    [[nodiscard]] virtual std::optional<std::uint64_t> unindexed_vectors() = 0;
+    virtual void transfer_leadership(PeerId target, Reply<void> reply) = 0;
+    virtual void pin(PeerId target, Reply<replication::SnapshotPosition> reply) = 0;
     virtual void unpin(PeerId target) = 0;
-    virtual void stand_in(Epoch epoch, Reply<void> reply) = 0;
-    [[nodiscard]] virtual std::optional<shard::StandIn> stands_in() = 0;
-    [[nodiscard]] virtual std::optional<replication::Branch> branch() = 0;
-    [[nodiscard]] virtual Result<shard::BranchPage> read_branch(shard::BranchCursor from,
+    virtual void become_degraded_primary(Epoch epoch, Reply<void> reply) = 0;
+    [[nodiscard]] virtual std::optional<shard::DegradedStatus> degraded_mode() = 0;
+    [[nodiscard]] virtual std::optional<replication::DivergentRange> divergence() = 0;
+    [[nodiscard]] virtual Result<shard::DivergentLogPage> read_divergent_log(shard::DivergentLogCursor from,
                                                                 std::size_t bytes) = 0;
-    virtual void branch_merged() = 0;
+    virtual void divergence_merged() = 0;
     virtual void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
                        Reply<shard::MergeOutcome> reply) = 0;
     [[nodiscard]] virtual Result<shard::ChangedPoints> changed_since(OpSeq seq) = 0;
     virtual void digest(Reply<shard::StateDigest> reply) = 0;
     virtual void digest_at(OpSeq seq, Reply<shard::StateDigest> reply) = 0;
-    [[nodiscard]] virtual std::optional<shard::CopyDamage> damage() = 0;
-    virtual void note_damage(const Error& reason) = 0;
+    [[nodiscard]] virtual std::optional<shard::ReplicaCorruption> corruption() = 0;
+    virtual void report_corruption(const Error& reason) = 0;
     /// Also why it could not be opened, when that was tried last.
-    [[nodiscard]] virtual std::optional<shard::CopyFault> fault() = 0;
+    [[nodiscard]] virtual std::optional<shard::ReplicaFault> fault() = 0;
 };
 
 }  // namespace qdrantd::collection

@@ -14,7 +14,7 @@
 namespace qdrantd::collection {
 
 /// A request that kept a shard busy for long.
-struct SlowWork {
+struct SlowOperation {
     std::string_view name;  // points-update, query, scroll, facet, count, retrieve
     std::string body;       // JSON, long arrays cut
     Duration took{};        // without waiting in queues
@@ -22,14 +22,14 @@ struct SlowWork {
     std::vector<model::MissingIndex> missing;
 };
 
-class WorkWatch {
+class UsageObserver {
   public:
-    virtual ~WorkWatch() = default;
+    virtual ~UsageObserver() = default;
     /// After every read and write.
     virtual void add(const model::HardwareUsage& usage) = 0;
     /// From which time on slow() wants to know of a request.
-    [[nodiscard]] virtual Duration slow_from() const = 0;
-    virtual void slow(SlowWork work) = 0;
+    [[nodiscard]] virtual Duration slow_threshold() const = 0;
+    virtual void slow(SlowOperation work) = 0;
     /// The payload indexes that there are from now on.
     virtual void set_indexes(const model::FieldSchemas& fields) = 0;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A bound in bytes that many share: what a process may hold of something at once. How to use:
 // take() before the memory is used, keep the Hold as long as it is, refuse the work where there is
-// none; or wait for room with take_by(), holding nothing of the same budget meanwhile. Thread
+// none; or wait for room with take_until(), holding nothing of the same budget meanwhile. Thread
 // safety: all methods; a Hold belongs to one thread at a time. Ownership: a Hold
 // shares the budget, so it may outlive whoever made it. Errors: none; an empty optional is a
 // refusal. Units: bytes, as estimated by the caller. Invariants: used() is the sum of the Holds,
@@ -22,27 +22,27 @@ namespace qdrantd {
 
 class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
   public:
-    class Hold {
+    class Reservation {
       public:
-        Hold() = default;
-        Hold(Hold&& other) noexcept
+        Reservation() = default;
+        Reservation(Reservation&& other) noexcept
             : budget_(std::move(other.budget_)), bytes_(std::exchange(other.bytes_, 0)) {}
-        Hold& operator=(Hold&& other) noexcept {
+        Reservation& operator=(Reservation&& other) noexcept {
             if (this == &other) return *this;
             shrink(0);
             budget_ = std::move(other.budget_);
             bytes_ = std::exchange(other.bytes_, 0);
             return *this;
         }
-        ~Hold() { shrink(0); }
+        ~Reservation() { shrink(0); }
         /// Gives back what is above `bytes`.
         void shrink(std::size_t bytes) {
             if (bytes >= bytes_) return;
-            budget_->give_back(bytes_ - bytes);
+            budget_->release(bytes_ - bytes);
             bytes_ = bytes;
         }
         /// Takes over what `other` holds. REQUIRES: both are of one budget, or this one is empty.
-        void join(Hold other) {
+        void join(Reservation other) {
             if (!budget_) budget_ = other.budget_;
             bytes_ += std::exchange(other.bytes_, 0);
         }
@@ -50,7 +50,7 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
 
       private:
         friend class ByteBudget;
-        Hold(std::shared_ptr<ByteBudget> budget, std::size_t bytes)
+        Reservation(std::shared_ptr<ByteBudget> budget, std::size_t bytes)
             : budget_(std::move(budget)), bytes_(bytes) {}
         std::shared_ptr<ByteBudget> budget_;
         std::size_t bytes_ = 0;
@@ -62,18 +62,18 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
 
     /// One that is larger than the whole budget is taken when nothing else is held: it could never
     /// be served otherwise.
-    std::optional<Hold> take(std::size_t bytes) {
+    std::optional<Reservation> take(std::size_t bytes) {
         auto used = used_.load();
         do {
             const bool fits = bytes <= limit_ && used <= limit_ - bytes;
             if (!fits && used != 0) return std::nullopt;
         } while (!used_.compare_exchange_weak(used, used + bytes));
-        return Hold(shared_from_this(), bytes);
+        return Reservation(shared_from_this(), bytes);
     }
     /// take(), waiting for room; nothing when none came free before the deadline.
-    std::optional<Hold> take_by(std::size_t bytes, Deadline deadline) {
+    std::optional<Reservation> take_until(std::size_t bytes, Deadline deadline) {
         if (auto hold = take(bytes)) return hold;
-        std::optional<Hold> hold;
+        std::optional<Reservation> hold;
         std::unique_lock lock(mutex_);
         // Before it looks again: who gives back after that look sees it waiting.
         waiting_.fetch_add(1);
@@ -91,7 +91,7 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
 
   private:
     explicit ByteBudget(std::size_t limit) : limit_(limit) {}
-    void give_back(std::size_t bytes) {
+    void release(std::size_t bytes) {
         used_.fetch_sub(bytes);
         if (waiting_.load() == 0) return;
         { const std::lock_guard lock(mutex_); }
@@ -101,7 +101,7 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
     const std::size_t limit_;
     std::atomic<std::size_t> used_{0};
     std::atomic<std::size_t> waiting_{0};
-    std::mutex mutex_;  // of take_by() between its look and its wait
+    std::mutex mutex_;  // of take_until() between its look and its wait
     std::condition_variable freed_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Threads that wait for requests, and what they may do themselves: to hand a small search to a pool
 // and the answer back costs more than the search. How to use: such a thread keeps an EventThread;
-// who has work that surely ends soon asks here(), and gives it to AtOnce rather than to a pool.
+// who has work that surely ends soon asks is_current(), and gives it to InlineExecutor rather than to a pool.
 // Thread safety: everything here is of the thread that calls. Errors: none.
 #pragma once
 
@@ -12,19 +12,19 @@ namespace qdrantd {
 /// While it lives its thread is one of them.
 class EventThread {
   public:
-    EventThread() : before_(is_one) { is_one = true; }
-    ~EventThread() { is_one = before_; }
+    EventThread() : previous_(is_event_thread) { is_event_thread = true; }
+    ~EventThread() { is_event_thread = previous_; }
     EventThread(const EventThread&) = delete;
     EventThread& operator=(const EventThread&) = delete;
-    static bool here() { return is_one; }
+    static bool is_current() { return is_event_thread; }
 
   private:
-    inline static thread_local bool is_one = false;
-    const bool before_;
+    inline static thread_local bool is_event_thread = false;
+    const bool previous_;
 };
 
 /// Runs each task before post() returns.
-class AtOnce final : public Executor {
+class InlineExecutor final : public Executor {
   public:
     Status post(Task task) override {
         task();

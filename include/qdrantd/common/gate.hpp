@@ -44,7 +44,7 @@ class Gate {
     template <typename Act>
     bool run_if_empty(Act act) {
         const std::lock_guard lock(mutex_);
-        if (inside_ > 0) return false;
+        if (in_flight_ > 0) return false;
         act();
         return true;
     }
@@ -54,7 +54,7 @@ class Gate {
 
     mutable std::mutex mutex_;
     std::condition_variable empty_;
-    std::size_t inside_ = 0;
+    std::size_t in_flight_ = 0;
     bool closed_ = false;
 };
 

@@ -20,7 +20,7 @@ inline constexpr std::size_t kInlineReplyBytesMax = std::size_t{128} << 10;
 /// Returns a reply that calls `reply` on `workers` if the result reserved more than
 /// kInlineReplyBytesMax of `room`, and directly otherwise. `room` may be null.
 template <typename T>
-Reply<T> offload_if_large(std::shared_ptr<const AnswerRoom> room, Executor& workers,
+Reply<T> offload_if_large(std::shared_ptr<const ResponseReservation> room, Executor& workers,
                           Reply<T> reply) {
     if (!room) return reply;
     return [room = std::move(room), &workers, reply = std::move(reply)](Result<T> result) mutable {

@@ -65,7 +65,7 @@ void log_warn(std::string_view target, std::string_view event, fmt::format_strin
 }
 /// For many lines a second; the caller sees to it that flush_log() is called a few times a second.
 template <typename... Args>
-void log_info_later(std::string_view target, std::string_view event,
+void log_info_buffered(std::string_view target, std::string_view event,
                     fmt::format_string<Args...> format, Args&&... args) {
     if (!log_enabled(LogLevel::kInfo)) return;
     vlog(LogLevel::kInfo, target, event, format, fmt::make_format_args(args...), false);

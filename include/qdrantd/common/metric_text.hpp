@@ -39,15 +39,15 @@ class MetricText {
     void add(MetricLabels labels, Number value, std::string_view part = {}) {
         std::string text;
         append_labels(text, labels);
-        add_written(text, value, part);
+        add_formatted(text, value, part);
     }
     template <typename Number>
     void add(Number value) {
-        add_written({}, value, {});
+        add_formatted({}, value, {});
     }
     /// `labels` as append_labels() wrote them.
     template <typename Number>
-    void add_written(std::string_view labels, Number value, std::string_view part = {}) {
+    void add_formatted(std::string_view labels, Number value, std::string_view part = {}) {
         begin_family();
         fmt::format_to(std::back_inserter(text_), "{}{}{} {}\n", name_, part, labels, value);
     }

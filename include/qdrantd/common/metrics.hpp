@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Process-wide counters and gauges by name, written out in the Prometheus text format. Names:
 // qdrantd_<module>_<noun>_<unit>. Thread safety: all methods. Ownership: the registry keeps every
-// counter and gauge until the process ends; references stay valid. A WatchedGauge is its owner's.
+// counter and gauge until the process ends; references stay valid. A CallbackGauge is its owner's.
 #pragma once
 
 #include <atomic>
@@ -41,13 +41,13 @@ Gauge& gauge(std::string_view name, std::string_view help, MetricLabels labels =
 /// Something that is measured only when metrics are written: the length of a queue, the size of a
 /// cache. Several of the same name and labels are shown as their sum. `read` is called from any
 /// thread until the destructor returns, under a lock: it must be quick, and use no other metric.
-class WatchedGauge {
+class CallbackGauge {
   public:
     using Read = std::function<std::uint64_t()>;
-    WatchedGauge(std::string_view name, std::string_view help, MetricLabels labels, Read read);
-    ~WatchedGauge();
-    WatchedGauge(const WatchedGauge&) = delete;
-    WatchedGauge& operator=(const WatchedGauge&) = delete;
+    CallbackGauge(std::string_view name, std::string_view help, MetricLabels labels, Read read);
+    ~CallbackGauge();
+    CallbackGauge(const CallbackGauge&) = delete;
+    CallbackGauge& operator=(const CallbackGauge&) = delete;
 
   private:
     std::string name_, labels_;

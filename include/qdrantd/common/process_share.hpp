@@ -17,18 +17,18 @@
 namespace qdrantd {
 
 /// At least 1.
-[[nodiscard]] std::size_t usable_processors();
+[[nodiscard]] std::size_t available_cpus();
 
 /// What control groups say; nothing where none sets a limit.
-struct GroupLimits {
-    std::optional<std::size_t> processors;       // rounded up
+struct CgroupLimits {
+    std::optional<std::size_t> cpus;       // rounded up
     std::optional<std::uint64_t> memory;         // allowed
-    std::optional<std::uint64_t> memory_unused;  // of that, with what the cache could give back
+    std::optional<std::uint64_t> memory_available;  // of that, with what the cache could give back
 };
 /// `groups`: the content of /proc/self/cgroup. `mounted`: where the groups are mounted.
-[[nodiscard]] GroupLimits read_group_limits(std::string_view groups,
+[[nodiscard]] CgroupLimits read_cgroup_limits(std::string_view groups,
                                             const std::string& mounted = "/sys/fs/cgroup");
 /// Of this process, as of now.
-[[nodiscard]] GroupLimits group_limits();
+[[nodiscard]] CgroupLimits cgroup_limits();
 
 }  // namespace qdrantd

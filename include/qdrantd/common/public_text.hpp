@@ -11,13 +11,13 @@
 namespace qdrantd {
 
 /// The text with each path cut down to its last part; URLs stay.
-std::string without_folders(std::string_view text);
+std::string redact_paths(std::string_view text);
 
 /// The text without the names and passwords that stand before hosts in its URLs.
-std::string without_passwords(std::string_view text);
+std::string redact_credentials(std::string_view text);
 
 /// `Wrong input: …` and the like (spec data.md §1.2); the log keeps what is left out. kFormat and
 /// kValidation have the texts of the door where the request came in: they stay as they are.
-std::string public_text(const Error& error);
+std::string client_error_message(const Error& error);
 
 }  // namespace qdrantd

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names that several modules share in GET /metrics: what waits for threads, and what memory is for.
 // How to use: a member beside what is measured, declared after it. Ownership: borrows the pool,
-// which must outlive it. Thread safety: see WatchedGauge.
+// which must outlive it. Thread safety: see CallbackGauge.
 #pragma once
 
 #include <string_view>
@@ -19,18 +19,18 @@ class QueueGauge {
                  [&pool] { return pool.queued(); }) {}
 
   private:
-    const WatchedGauge gauge_;
+    const CallbackGauge gauge_;
 };
 
 /// `read` gives bytes.
 class MemoryGauge {
   public:
-    MemoryGauge(std::string_view kind, WatchedGauge::Read read)
+    MemoryGauge(std::string_view kind, CallbackGauge::Read read)
         : gauge_("qdrantd_memory_bytes", "Memory by what it is for", {{"kind", kind}},
                  std::move(read)) {}
 
   private:
-    const WatchedGauge gauge_;
+    const CallbackGauge gauge_;
 };
 
 }  // namespace qdrantd

@@ -37,7 +37,7 @@ enum class ErrorCode : std::uint8_t {
     kIo,                   // the disk or the operating system refused
     kCancelled,            // the caller gave up
     kPreconditionFailed,   // "Pre-condition failure: "
-    kTokenRefused,         // an access token that is too old, or that no known key signed
+    kTokenRejected,         // an access token that is too old, or that no known key signed
 };
 
 std::string_view error_code_name(ErrorCode code);

@@ -8,7 +8,7 @@
 namespace qdrantd {
 
 /// In lower case; empty where the text has none.
-inline std::string scheme_of(std::string_view url) {
+inline std::string url_scheme(std::string_view url) {
     const auto end = url.find("://");
     std::string scheme(url.substr(0, end == std::string_view::npos ? 0 : end));
     for (auto& c : scheme) {

@@ -34,20 +34,20 @@ struct JoinRequest {
     bool has_log = false;
     std::uint32_t metadata_level = 0;  // that it reads; not asked of one that has its log
 };
-struct JoinAnswer {
+struct JoinResult {
     std::uint64_t cluster_id = 0;
     PeerId founder;                      // a voter; the leader where one is known
     std::map<PeerId, std::string> uris;  // the address book
 };
 
 /// The first peer of a new cluster. Metadata that this process had alone becomes the cluster's.
-struct Found {
+struct Bootstrap {
     std::string uri;
 };
 /// A new member, already admitted by another. Raft state that is there is discarded, the peer id
 /// stays. published() is empty, at index 0, until the leader's snapshot has come.
 struct Join {
-    JoinAnswer answer;
+    JoinResult answer;
     std::string uri;
 };
 /// Raft state is there: go on as the member that it tells of.
@@ -57,7 +57,7 @@ struct Restart {};
 struct Reinit {
     std::string uri;
 };
-using Start = std::variant<Found, Join, Restart, Reinit>;
+using Start = std::variant<Bootstrap, Join, Restart, Reinit>;
 
 struct ConsensusOptions {
     Duration tick = std::chrono::milliseconds(100);
@@ -68,7 +68,7 @@ struct ConsensusOptions {
 };
 
 struct ConsensusStatus {
-    enum class Lane : std::uint8_t { kWorking, kStopped, kStoppedWithError };
+    enum class ThreadState : std::uint8_t { kWorking, kStopped, kStoppedWithError };
     Identity identity;
     raft::Term term = 0;
     raft::Index commit = 0;
@@ -76,7 +76,7 @@ struct ConsensusStatus {
     PeerId leader;              // 0: none known
     std::optional<raft::Role> role;
     bool is_voter = false;
-    Lane lane = Lane::kStopped;
+    ThreadState lane = ThreadState::kStopped;
     std::string lane_error;  // number of the attempt, seconds until the next
     std::int64_t last_update_unix_ms = 0;
     std::uint64_t state_hash = 0;  // of meta::State at `applied`; 0: not asked for
@@ -103,20 +103,20 @@ class Consensus : public MetaLog {
     /// A message of another peer. False when the inbox is full: the message is dropped.
     virtual bool receive(raft::Message message) = 0;
     virtual void report_unreachable(PeerId peer) = 0;
-    virtual void report_reached(PeerId peer) = 0;
+    virtual void report_reachable(PeerId peer) = 0;
     /// Its port refuses connections: nobody need wait for it.
-    virtual void report_gone(PeerId peer) = 0;
+    virtual void report_peer_down(PeerId peer) = 0;
 
     /// Takes a peer in (spec §1.4 with its refusals): learner first, voter when it has caught up.
     /// Works on any member. kPreconditionFailed when the address belongs to another peer with
     /// shards.
-    virtual void admit(JoinRequest request, Deadline deadline, Reply<JoinAnswer> reply) = 0;
+    virtual void admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) = 0;
     /// Removes a member. Refused while it has shards, unless `force`, which drops its replicas.
     virtual void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) = 0;
     /// This peer's address changed.
     virtual void announce(std::string uri, Deadline deadline, Reply<bool> reply) = 0;
     /// Asks the leader for a whole snapshot (POST /cluster/recover). Lost when no leader is known.
-    virtual void ask_snapshot() = 0;
+    virtual void request_snapshot() = 0;
     /// Replies with the applied index once it is at least `index`.
     virtual void wait_applied(std::uint64_t index, Deadline deadline,
                               Reply<std::uint64_t> reply) = 0;

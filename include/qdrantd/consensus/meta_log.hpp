@@ -21,7 +21,7 @@
 namespace qdrantd::consensus {
 
 /// The metadata as of one applied entry. Immutable; shared by all who read it.
-struct Published {
+struct MetaSnapshot {
     std::uint64_t index = 0;  // of the last applied entry
     meta::State state;
 };
@@ -32,10 +32,10 @@ class MetaObserver {
   public:
     virtual ~MetaObserver() = default;
     /// `deltas` say what changed between the previous call's state and this one: maybe nothing.
-    virtual void on_applied(std::shared_ptr<const Published> now,
+    virtual void on_applied(std::shared_ptr<const MetaSnapshot> now,
                             std::vector<meta::Delta> deltas) = 0;
     /// The whole state was replaced (a snapshot was installed): compare everything.
-    virtual void on_replaced(std::shared_ptr<const Published> now) = 0;
+    virtual void on_replaced(std::shared_ptr<const MetaSnapshot> now) = 0;
 };
 
 class MetaLog {
@@ -43,7 +43,7 @@ class MetaLog {
     virtual ~MetaLog() = default;
 
     /// Never null.
-    [[nodiscard]] virtual std::shared_ptr<const Published> published() const = 0;
+    [[nodiscard]] virtual std::shared_ptr<const MetaSnapshot> published() const = 0;
 
     /// Replies with the state machine's answer once the change is applied on this peer.
     virtual void propose(meta::Change change, Deadline deadline, Reply<bool> reply) = 0;

@@ -29,10 +29,10 @@ struct Identity {
 
 class MetaStore {
   public:
-    /// `folder` is the database's own, made when it is not there; beside it stands <folder>.mark.
+    /// `directory` is the database's own, made when it is not there; beside it stands <folder>.mark.
     /// `wanted` is honoured only when there is no identity yet; 0 draws one. `before_write` is
     /// called by the owner's thread: it may make room on the disk.
-    static Result<std::unique_ptr<MetaStore>> open(const std::string& folder,
+    static Result<std::unique_ptr<MetaStore>> open(const std::string& directory,
                                                    store::SharedResources& shared, PeerId wanted,
                                                    std::function<void()> before_write = {});
     virtual ~MetaStore() = default;

@@ -11,7 +11,7 @@
 namespace qdrantd::consensus {
 
 std::string_view role_name(raft::Role role);
-std::string_view lane_name(ConsensusStatus::Lane lane);
+std::string_view thread_state_name(ConsensusStatus::ThreadState lane);
 
 PeerReport make_report(const ConsensusStatus& status, std::string version);
 

@@ -47,7 +47,7 @@ class Transport {
     virtual void send(raft::Message message) = 0;
 
     /// Asks another peer about itself.
-    virtual void report_of(PeerId peer, Deadline deadline, Reply<PeerReport> reply) = 0;
+    virtual void request_report(PeerId peer, Deadline deadline, Reply<PeerReport> reply) = 0;
     /// Replies once `peer` has applied `index`, with its applied index.
     virtual void wait_applied(PeerId peer, std::uint64_t index, Deadline deadline,
                               Reply<std::uint64_t> reply) = 0;
@@ -56,7 +56,7 @@ class Transport {
     [[nodiscard]] virtual std::map<std::string, SendFailure> send_failures() const = 0;
 
     /// Whether members refuse this peer as one that was removed, and none takes its calls.
-    [[nodiscard]] virtual bool says_removed() const { return false; }
+    [[nodiscard]] virtual bool rejected_as_removed() const { return false; }
 };
 
 }  // namespace qdrantd::consensus

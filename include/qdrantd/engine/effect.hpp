@@ -3,7 +3,7 @@
 // replicated and applied; replay gives the same state. Format on disk and wire:
 // docs/formats/effect.md, versioned by its first byte. Thread safety: values. Errors: decode gives
 // kFormat for an unknown version or kind, kChecksum never (the log has the checksum). Invariants:
-// ids in one effect are unique; vectors have their stored names (model/vector_lives.hpp), are
+// ids in one effect are unique; vectors have their stored names (model/vector_generations.hpp), are
 // normalised as they are to be stored and complete (all vectors the point has after the effect), so
 // that the number of slots an effect takes is its number of points with vectors to be written.
 #pragma once
@@ -45,13 +45,13 @@ struct PatchPayload {
 };
 /// Changes nothing; keeps the numbering (an operation that matched no point, a new primary's first
 /// entry).
-struct NoEffect {};
+struct NoOp {};
 
-using Effect = std::variant<NoEffect, PutPoints, PutVectors, RemovePoints, PatchPayload>;
+using Mutation = std::variant<NoOp, PutPoints, PutVectors, RemovePoints, PatchPayload>;
 
-void encode_effect(const Effect& effect, std::string& out);
-Result<Effect> decode_effect(std::string_view bytes);
+void encode_mutation(const Mutation& mutation, std::string& out);
+Result<Mutation> decode_mutation(std::string_view bytes);
 /// Slots that applying it takes.
-std::size_t slots_taken(const Effect& effect);
+std::size_t slots_needed(const Mutation& mutation);
 
 }  // namespace qdrantd::engine

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the payloads that a segment had when it was opened into its payload indexes, by as many
 // threads as come, while others write (docs/decisions/0035). How to use: begin() before the first
-// write, then load_some() until is_done(). A read that is_asked() of waits until then; a writer
+// write, then load_some() until is_done(). A read that is_needed_for() of waits until then; a writer
 // calls finish_for(). Thread safety: all methods but begin(). Ownership: borrows what it is made
 // with. Errors: those of the store; the segment is to be opened anew then.
 #pragma once
@@ -24,18 +24,18 @@ namespace qdrantd::engine {
 class PayloadCursor;
 class PayloadStorage;
 
-class PayloadLoading {
+class PayloadIndexLoad {
   public:
     /// `on_done` runs once the indexes answer, before anybody is told.
-    PayloadLoading(const PayloadStorage& payloads, index::PayloadIndex& index,
+    PayloadIndexLoad(const PayloadStorage& payloads, index::PayloadIndex& index,
                    std::function<void()> on_done);
-    ~PayloadLoading();
+    ~PayloadIndexLoad();
 
     /// `slots` ascend. `by_fields`: there are any; else nothing has to be read.
     void begin(std::vector<Slot> slots, bool by_fields);
     [[nodiscard]] bool is_done() const { return done_.load(std::memory_order_acquire); }
     /// Whether a field that is loading matters to the answer.
-    [[nodiscard]] bool is_asked(const model::AskedFields& asked) const;
+    [[nodiscard]] bool is_needed_for(const model::ReferencedFields& asked) const;
     /// Some ten milliseconds of it. False: nothing is left for this thread.
     Result<bool> load_some();
     /// Loads what is left, and waits for the threads that are at the rest.
@@ -59,7 +59,7 @@ class PayloadLoading {
     std::vector<Slot> slots_;                              // constant while somebody loads
     std::vector<std::unique_ptr<PayloadCursor>> cursors_;  // see no later write; one a thread
     std::size_t next_ = 0;
-    std::size_t at_work_ = 0;
+    std::size_t active_workers_ = 0;
     std::optional<Error> failure_;
 };
 

@@ -12,7 +12,7 @@
 // A failed stage() leaves what was staged before as it was.
 // Slots only grow; a change of vectors takes a new slot and ends the old one. Rows up to the
 // checkpoint are in checksummed chunk files; later ones are written again from the log after a
-// crash (replay()). Thread safety: as above. Ownership: owns its files under `folder`, borrows the
+// crash (replay()). Thread safety: as above. Ownership: owns its files under `directory`, borrows the
 // store. Errors: kChecksum and kFormat when files are damaged (the shard then fails, it is never
 // served), kIo, kInsufficientStorage.
 #pragma once
@@ -41,14 +41,14 @@
 namespace qdrantd::engine {
 
 /// Families of a shard's store, in the order they are opened with (docs/formats/shard-store.md).
-inline constexpr store::Family kLogFamily = 0;
-inline constexpr store::Family kPointsFamily = 1;   // segment, point id -> slot, version, vectors
-inline constexpr store::Family kSlotsFamily = 2;    // segment, slot that ended -> nothing
-inline constexpr store::Family kPayloadFamily = 3;  // segment, slot -> payload JSON
-inline constexpr store::Family kMetaFamily = 4;
+inline constexpr store::ColumnFamily kLogFamily = 0;
+inline constexpr store::ColumnFamily kPointsFamily = 1;   // segment, point id -> slot, version, vectors
+inline constexpr store::ColumnFamily kSlotsFamily = 2;    // segment, slot that ended -> nothing
+inline constexpr store::ColumnFamily kPayloadFamily = 3;  // segment, slot -> payload JSON
+inline constexpr store::ColumnFamily kMetaFamily = 4;
 
 struct SegmentOptions {
-    std::string folder;        // of this segment's vector and graph files
+    std::string directory;        // of this segment's vector and graph files
     std::uint32_t number = 1;  // first part of its keys in the store
     store::KvStore* store = nullptr;
     model::CollectionConfig config;
@@ -56,12 +56,12 @@ struct SegmentOptions {
     /// For open(): the first operation that the log has. OpSeq(UINT64_MAX): the rows of the store
     /// are read, whatever file of points there is.
     OpSeq log_first{1};
-    bool payloads_later = false;  // open() leaves many payloads to payload_loading()
+    bool defer_payload_load = false;  // open() leaves many payloads to payload_index_load()
 };
 
 struct SegmentInfo {
     std::uint64_t points = 0;           // live, as readers see them
-    std::uint64_t hidden_points = 0;    // that wait for their index
+    std::uint64_t deferred_points = 0;    // that wait for their index
     std::uint64_t slots = 0;            // taken, dead ones included
     std::uint64_t indexed_vectors = 0;  // linked in graphs
     std::uint64_t pending_vectors = 0;  // to be linked under the current thresholds
@@ -72,13 +72,13 @@ struct SegmentInfo {
 };
 
 /// How far the graphs are.
-struct LinkingState {
+struct IndexingProgress {
     std::uint64_t points = 0;  // live
     std::uint64_t indexed_vectors = 0;
 };
 
 class LivePoints;
-class PayloadLoading;
+class PayloadIndexLoad;
 
 /// The points a filter selected, a few bits to four bytes each, however many there are. Handed out
 /// in slot order. Thread safety: one thread. Ownership: borrows the segment.
@@ -109,8 +109,8 @@ class Segment {
     ~Segment();
     /// Reads the vectors' files that `manifest` covers again; kChecksum where one is damaged.
     /// Graphs are left out: a damaged one is made anew.
-    static Status verify(const std::string& folder, const SegmentManifest& manifest,
-                         const std::function<Status()>& keep_going);
+    static Status verify(const std::string& directory, const SegmentManifest& manifest,
+                         const std::function<Status()>& check_cancelled);
     /// Gives vectors of a segment that is not open other stored names, in the store and in
     /// `manifest`, which is the caller's to keep. REQUIRES: all that was applied is in its files.
     static Status rename_vectors(store::KvStore& store, SegmentManifest& manifest,
@@ -121,12 +121,12 @@ class Segment {
     static Status reclaim_keys(std::uint32_t number, store::KvStore& store);
 
     // --- writer ---
-    /// An operation behind points_saved(), or else behind the checkpoint, in order of their
+    /// An operation behind points_file_seq(), or else behind the checkpoint, in order of their
     /// sequence numbers. Only after open(), before anything else.
-    Status replay(OpSeq seq, const Effect& effect);
+    Status replay(OpSeq seq, const Mutation& mutation);
     /// Ends the replay; checks that rows, points and slots agree (kChecksum when they do not).
     Status finish_replay(OpSeq applied);
-    Status stage(OpSeq seq, const Effect& effect, store::WriteBatch& batch);
+    Status stage(OpSeq seq, const Mutation& mutation, store::WriteBatch& batch);
     /// Shows all staged operations to readers; `applied` is the last of them.
     void publish(OpSeq applied);
     void discard();
@@ -134,8 +134,8 @@ class Segment {
     [[nodiscard]] Result<model::Payload> payload_of(const model::PointId& id) const;
     /// The operation that wrote the point last; nothing where there is no such point. REQUIRES:
     /// nothing is staged.
-    [[nodiscard]] std::optional<OpSeq> written_by(const model::PointId& id) const;
-    /// All, by their stored names (model/vector_lives.hpp), as effects have them.
+    [[nodiscard]] std::optional<OpSeq> last_write_seq(const model::PointId& id) const;
+    /// All, by their stored names (model/vector_generations.hpp), as effects have them.
     [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const;
     /// Published points that match; REQUIRES: nothing is staged.
     [[nodiscard]] Result<MatchingPoints> matching(const model::Filter& filter) const;
@@ -146,53 +146,53 @@ class Segment {
     /// Writes rows and, where worth it (they grew by a tenth) or when `stopping`, graphs out and
     /// makes them durable. Takes what was published; runs beside readers, beside the writer and
     /// beside index_some(), which it may hold up; one at a time. `logged`: bytes of the log behind
-    /// points_saved(); the file of points is written anew once they are more than it has.
+    /// points_file_seq(); the file of points is written anew once they are more than it has.
     Result<SegmentManifest> checkpoint(bool stopping = false, std::uint64_t logged = UINT64_MAX);
     /// The last operation in the file of points, where there is one: replay() wants those behind
     /// it, so the log must keep them. For the one who opens it and then makes checkpoints.
-    [[nodiscard]] std::optional<OpSeq> points_saved() const;
+    [[nodiscard]] std::optional<OpSeq> points_file_seq() const;
     /// Removes files of the folder that `durable` does not name. Call it once that manifest is in
     /// the store for good; open() does, too.
     void release_files(const SegmentManifest& durable);
 
     // --- readers ---
-    // With `prevent_unoptimized`, reads see deferred points only with `hidden_too`. They reserve
+    // With `prevent_unoptimized`, reads see deferred points only with `include_deferred`. They reserve
     // memory for their results in `room` and add their work to `report`, if those are given.
 
     /// Runs one stage of a query. `request.offset` is ignored; the caller asks for limit + offset.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
-        const model::QueryRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
+        const model::QueryRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
         model::ReadReport* report = nullptr) const;
-    [[nodiscard]] bool is_short(const model::QueryRequest& request) const;  // 0.3 ms, but for disks
+    [[nodiscard]] bool is_cheap(const model::QueryRequest& request) const;  // 0.3 ms, but for disks
     /// For the words of a text query, or the dimensions of a nearest query with a sparse vector.
     [[nodiscard]] Result<model::TermStatistics> term_statistics(const model::QueryRequest& request,
                                                                 Deadline deadline) const;
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
-        const model::RetrieveRequest& request, AnswerRoom* room = nullptr, bool hidden_too = false,
+        const model::RetrieveRequest& request, ResponseReservation* room = nullptr, bool include_deferred = false,
         model::ReadReport* report = nullptr, Deadline deadline = Deadline::never()) const;
     [[nodiscard]] Result<model::ScrollPage> scroll(const model::ScrollRequest& request,
-                                                   Deadline deadline, AnswerRoom* room = nullptr,
-                                                   bool hidden_too = false,
+                                                   Deadline deadline, ResponseReservation* room = nullptr,
+                                                   bool include_deferred = false,
                                                    model::ReadReport* report = nullptr) const;
     [[nodiscard]] Result<std::uint64_t> count(const model::CountRequest& request, Deadline deadline,
-                                              bool hidden_too = false,
+                                              bool include_deferred = false,
                                               model::ReadReport* report = nullptr) const;
     /// The most frequent values of a field, by count, then value. kBadInput without an index.
     [[nodiscard]] Result<std::vector<model::FacetHit>> facet(
-        const model::FacetRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
+        const model::FacetRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
         model::ReadReport* report = nullptr) const;
     /// kIo once the disk did not give a page of its mapped files: what was read may be wrong.
-    [[nodiscard]] Status intact() const;
+    [[nodiscard]] Status mapping_status() const;
     /// The last operation that readers see.
-    [[nodiscard]] OpSeq shown_until() const;
+    [[nodiscard]] OpSeq visible_until() const;
     /// Hides nothing of what there is: for one that takes the place of another.
-    void show_all();
+    void make_all_visible();
     [[nodiscard]] SegmentInfo info() const;
     /// Looks at every file. What payloads are expected to have in the cache is the caller's to add.
     [[nodiscard]] model::MemoryReport memory() const;
-    [[nodiscard]] LinkingState linking() const;  // a part of info() that costs little
+    [[nodiscard]] IndexingProgress indexing_progress() const;  // a part of info() that costs little
     /// Share of dead slots, 0..1.
-    [[nodiscard]] double dead_share() const;
+    [[nodiscard]] double deleted_ratio() const;
 
     // --- background work, beside everything else ---
     /// After open(): copies some MiB of vectors from files to memory, or verifies them; false when
@@ -200,7 +200,7 @@ class Segment {
     Result<bool> load_some();
     /// Whether every file was read. Until then damage may be copied, and counts as right there.
     [[nodiscard]] bool is_verified() const;
-    [[nodiscard]] PayloadLoading& payload_loading() const;  // of payload indexes, after open()
+    [[nodiscard]] PayloadIndexLoad& payload_index_load() const;  // of payload indexes, after open()
     /// Links up to `limit` slots into the graphs; returns how many vectors remain. Several threads
     /// may call it at once.
     std::size_t index_some(std::size_t limit);
@@ -236,14 +236,14 @@ class LivePoints {
     /// In slot order: calls `sink` with (version, point); stops on its error. The version of a
     /// point that was changed since is at most seq(), and not exact. To be called once.
     Status for_each(const Sink& sink);
-    /// The same in the order in which they are best stored (PayloadIndex::layout()).
-    Status for_each_laid_out(const Sink& sink);
+    /// The same in the order in which they are best stored (PayloadIndex::storage_order()).
+    Status for_each_in_storage_order(const Sink& sink);
 
   private:
     friend class Segment;
     struct State;
     explicit LivePoints(std::unique_ptr<State> state);
-    Status show(Slot slot, const Sink& sink);
+    Status emit_point(Slot slot, const Sink& sink);
     std::unique_ptr<State> state_;
 };
 

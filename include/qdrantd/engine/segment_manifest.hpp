@@ -25,9 +25,9 @@ struct SegmentManifest {
         kDense = 0,
         kMulti = 1,
         kSparse = 2,
-        kKept = 3  // values whose configuration was not known yet
+        kUnconfigured = 3  // values whose configuration was not known yet
     };             // on disk: do not renumber
-    /// The vectors of one name, as stored (model/vector_lives.hpp).
+    /// The vectors of one name, as stored (model/vector_generations.hpp).
     struct Vector {
         std::string name;
         std::uint32_t dimension = 0;  // 0: sparse or kept

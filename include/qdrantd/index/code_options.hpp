@@ -11,15 +11,15 @@
 
 namespace qdrantd::index {
 
-struct CodeOptions {
+struct QuantizationOptions {
     enum class Use : std::uint8_t {
         kNever,
         /// Unless a sample shows that they would lose neighbours, or rows are as short.
-        kWhereGood,
+        kAuto,
         kAlways
     };
 
-    Use use = Use::kWhereGood;
+    Use use = Use::kAuto;
     std::uint32_t bits = 8;  // 1, 2, 4 or 8 for a number
     /// Coded numbers for each number of a row: more than one spreads it over further ones, less
     /// leaves some out. Anything but one needs the rotation.
@@ -33,11 +33,11 @@ struct CodeOptions {
     /// Whether the best candidates are scored again by their rows, unless a search says so.
     bool rescored = true;
     /// Where codes are kept in files, mapped; empty: in memory.
-    std::string folder;
+    std::string directory;
 
-    bool operator==(const CodeOptions&) const = default;
+    bool operator==(const QuantizationOptions&) const = default;
 
-    static CodeOptions of(const model::QuantizationConfig& config);
+    static QuantizationOptions of(const model::QuantizationConfig& config);
 };
 
 }  // namespace qdrantd::index

@@ -51,9 +51,9 @@ struct FilterFields {
 };
 
 /// Which slots are counted, or wanted.
-struct CountedSlots {
+struct SlotSelection {
     Slot end = 0;                  // those below
-    Roaring hidden;                // apart from these, which are below, too
+    Roaring deferred;                // apart from these, which are below, too
     std::optional<Roaring> among;  // these alone; the others mean nothing then
 };
 
@@ -68,15 +68,15 @@ struct ValueOrder {
 };
 
 /// Asks for the best texts of a field by BM25 (spec new-in-1.20.md §3).
-struct TextQuestion {
+struct TextSearchRequest {
     std::string_view text;
     float k = 1.2F, b = 0.75F;
     std::optional<float> above;  // scores above it alone
     std::size_t limit = 10;
-    CountedSlots corpus;  // the statistics are of these
-    CountedSlots wanted;
+    SlotSelection corpus;  // the statistics are of these
+    SlotSelection wanted;
     const model::TermStatistics* statistics = nullptr;  // replace those of `corpus` if given
-    std::function<bool()> go_on;  // asked now and then; false ends the search. Never null
+    std::function<bool()> should_continue;  // asked now and then; false ends the search. Never null
 };
 struct TextHit {
     Slot slot = 0;
@@ -129,7 +129,7 @@ class PayloadIndex {
     [[nodiscard]] CardinalityEstimate estimate(const model::Filter& filter, std::uint64_t total,
                                                const Deadline& deadline = Deadline::never()) const;
     /// The same; nothing where it would have to wait for a writer, or to look at many values.
-    [[nodiscard]] std::optional<CardinalityEstimate> estimate_at_once(const model::Filter& filter,
+    [[nodiscard]] std::optional<CardinalityEstimate> try_estimate(const model::Filter& filter,
                                                                       std::uint64_t total) const;
 
     /// For who wants to know why a filter costs what it costs; takes as long as candidates().
@@ -141,7 +141,7 @@ class PayloadIndex {
     /// Shows each value of the field, in any order, with how many of the counted slots have it,
     /// while `visit` answers true. False where no ready index of the field can (spec data.md §3.6).
     [[nodiscard]] bool count_values(
-        const model::JsonPath& path, const CountedSlots& counted,
+        const model::JsonPath& path, const SlotSelection& counted,
         const std::function<bool(const FieldValue&, std::uint64_t)>& visit) const;
     /// Shows the values of the field in order, each once with all slots that have it, while `visit`
     /// answers true. False where no ready index of the field can (spec data.md §3.5).
@@ -151,24 +151,24 @@ class PayloadIndex {
     /// Slots below `end` in the order in which they are best stored: those of one tenant together
     /// (FieldSchema::is_tenant), in the order of the principal field. Empty where no ready index is
     /// either.
-    [[nodiscard]] std::vector<Slot> layout(Slot end) const;
+    [[nodiscard]] std::vector<Slot> storage_order(Slot end) const;
     /// Best first. Errors: kBadInput where the field has no index that scores.
     [[nodiscard]] Result<std::vector<TextHit>> rank_texts(const model::JsonPath& path,
-                                                          const TextQuestion& question) const;
+                                                          const TextSearchRequest& question) const;
     /// The statistics of `question.corpus` for the words of `question.text`. Errors: as above.
     [[nodiscard]] Result<model::TermStatistics> text_statistics(const model::JsonPath& path,
-                                                                const TextQuestion& question) const;
+                                                                const TextSearchRequest& question) const;
     /// Fields whose index says what conditions on them mean, for a FilterEvaluator; null: none.
     [[nodiscard]] std::shared_ptr<const model::IndexedFields> indexed_fields() const;
 
-    /// Slots outside `ended` with at least one indexed value, by path.
+    /// Slots outside `tombstoned` with at least one indexed value, by path.
     [[nodiscard]] std::map<model::JsonPath, std::uint64_t> points_indexed(
-        const Roaring& ended = {}) const;
+        const Roaring& tombstoned = {}) const;
     [[nodiscard]] std::size_t bytes() const;
     /// Those of a field; what several share counts for the first of them.
     struct FieldBytes {
         std::uint64_t all = 0;
-        bool in_files = false;  // in memory that the system may write out (FileMemory)
+        bool in_files = false;  // in memory that the system may write out (FileBackedHeap)
     };
     [[nodiscard]] std::map<model::JsonPath, FieldBytes> bytes_by_field() const;
 

@@ -3,7 +3,7 @@
 // entries that a query walks belong to a few frequent dimensions. These have columns beside their
 // lists, with a code of 4 bits for every slot, which are added up 32 slots at a time (the look-up
 // of André, Kermarrec and Le Scouarnec, 2015). Few slots have bounds that reach the best products,
-// and these alone need exact ones. How to use: SparseLists::bound(), then take() until it has no
+// and these alone need exact ones. How to use: SparsePostings::bound(), then take() until it has no
 // more. Thread safety: const methods.
 #pragma once
 
@@ -42,7 +42,7 @@ class SparseColumn {
 class SparseBounds {
   public:
     /// Whether this processor gains by them.
-    static bool are_fast();
+    static bool is_accelerated();
 
     /// Begins anew with `slots` from `begin` on, a multiple of 128. Bounds tell products apart up
     /// to `reach`. False where that is too large or too small for floats.
@@ -55,14 +55,14 @@ class SparseBounds {
     /// slot is left whose product may be `bar` or more. REQUIRES: bar > 0; all was added.
     bool take(float bar, std::vector<Slot>& slots);
     /// Undoes the last take().
-    void put_back() { taken_ = before_; }
+    void undo_take() { taken_ = before_; }
     [[nodiscard]] bool was_taken(Slot slot) const { return sums_[slot - begin_] >= taken_; }
 
   private:
-    static constexpr unsigned kMostSum = UINT8_MAX;  // and all above it
-    static constexpr std::size_t kAtOnce = 4;        // columns
+    static constexpr unsigned kSumMax = UINT8_MAX;  // and all above it
+    static constexpr std::size_t kColumnBatch = 4;        // columns
 
-    void add_waiting();
+    void flush_columns();
 
     Slot begin_ = 0;
     float steps_ = 0;  // of a sum, for a product of 1
@@ -70,8 +70,8 @@ class SparseBounds {
     unsigned taken_ = 0;  // slots with such sums and larger ones
     unsigned before_ = 0;
     std::size_t waiting_ = 0;
-    std::array<const std::uint8_t*, kAtOnce> columns_{};
-    std::array<std::uint8_t, kAtOnce * SparseColumn::kLevels> tables_{};
+    std::array<const std::uint8_t*, kColumnBatch> columns_{};
+    std::array<std::uint8_t, kColumnBatch * SparseColumn::kLevels> tables_{};
 };
 
 }  // namespace qdrantd::index

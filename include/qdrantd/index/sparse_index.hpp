@@ -22,17 +22,17 @@
 namespace qdrantd::index {
 
 /// Dimensions ascend, each once.
-struct SparseRow {
+struct SparseVectorView {
     std::span<const std::uint32_t> dimensions;
     std::span<const float> weights;
 };
 
 class SparseQuery {
   public:
-    explicit SparseQuery(SparseRow row);
-    [[nodiscard]] const SparseRow& row() const { return row_; }
+    explicit SparseQuery(SparseVectorView row);
+    [[nodiscard]] const SparseVectorView& row() const { return row_; }
     /// False, and `product` stays, when the two share no dimension.
-    bool dot(const SparseRow& other, float& product) const noexcept;
+    bool dot(const SparseVectorView& other, float& product) const noexcept;
 
   private:
     struct Cell {
@@ -40,7 +40,7 @@ class SparseQuery {
         float weight = 0;
         bool used = false;
     };
-    [[nodiscard]] std::size_t home(std::uint32_t dimension) const noexcept {
+    [[nodiscard]] std::size_t home_bucket(std::uint32_t dimension) const noexcept {
         return (dimension * 0x9E3779B1U) >> shift_;
     }
 
@@ -53,24 +53,24 @@ class SparseQuery {
         return (dimension * 0x9E3779B1U) >> mark_shift_;
     }
 
-    const SparseRow row_;
+    const SparseVectorView row_;
     std::uint32_t shift_ = 0, mark_shift_ = 0;
     std::vector<Cell> cells_;           // open addressing; half of them at most are used
     std::vector<std::uint64_t> marks_;  // a bit for the hash of each dimension
 };
 
-class SparseLists {
+class SparsePostings {
   public:
     static constexpr Slot kSlotsMax = 32768;
 
     /// Empty for a slot that is to be left out.
-    using RowOf = std::function<SparseRow(Slot)>;
-    enum class Bounds : bool { kNever, kWhereGood };
+    using RowOf = std::function<SparseVectorView(Slot)>;
+    enum class Bounds : bool { kNever, kAuto };
     /// Of the slots from `begin` up to, but not including, `end`. REQUIRES: kSlotsMax at most;
     /// weights as float32, float16 or uint8. Bounds need floats, and many slots.
-    SparseLists(Slot begin, Slot end, const RowOf& row_of,
+    SparsePostings(Slot begin, Slot end, const RowOf& row_of,
                 model::Datatype weights = model::Datatype::kFloat32,
-                Bounds bounds = Bounds::kWhereGood);
+                Bounds bounds = Bounds::kAuto);
 
     [[nodiscard]] Slot begin() const { return begin_; }
     [[nodiscard]] Slot end() const { return end_; }
@@ -87,16 +87,16 @@ class SparseLists {
         const SparseColumn* column = nullptr;  // where it serves that weight
     };
     /// The lists of a query, in the order of its dimensions.
-    struct Walk {
+    struct QueryLists {
         std::vector<List> lists;
         std::size_t entries = 0;
         std::size_t in_columns = 0;  // of these
     };
-    [[nodiscard]] Walk walk(const SparseRow& query) const;
+    [[nodiscard]] QueryLists query_lists(const SparseVectorView& query) const;
 
     /// Bounds the products of all slots, most closely around `bar`, or 0 where none is known. False
     /// where it cannot. REQUIRES: walk.in_columns > 0.
-    bool bound(const Walk& walk, float bar, SparseBounds& out) const;
+    bool bound(const QueryLists& query_lists, float bar, SparseBounds& out) const;
 
     /// Products of the slots of one list: zero before and after use.
     struct Scores {
@@ -111,8 +111,8 @@ class SparseLists {
     /// Calls `visit(slot, product)` for every slot that shares a dimension with the query,
     /// ascending.
     template <typename Visit>
-    void each_hit(const Walk& walk, Scores& scores, const Visit& visit) const {
-        add(walk, scores, Touched::kMark);
+    void each_hit(const QueryLists& query_lists, Scores& scores, const Visit& visit) const {
+        add(query_lists, scores, Touched::kMark);
         for (std::size_t word = 0; word * 64 < end_ - begin_; ++word) {
             auto bits = scores.touched[word];
             scores.touched[word] = 0;
@@ -126,8 +126,8 @@ class SparseLists {
     /// slots share a dimension. `visit` returns the next bar. REQUIRES: bars above 0. Returns how
     /// many products are not 0.
     template <typename Visit>
-    std::size_t each_from(float bar, const Walk& walk, Scores& scores, const Visit& visit) const {
-        add(walk, scores, Touched::kLeave);
+    std::size_t each_hit_above(float bar, const QueryLists& query_lists, Scores& scores, const Visit& visit) const {
+        add(query_lists, scores, Touched::kLeave);
         std::size_t hits = 0;
         const std::size_t end = end_ - begin_;
         for (std::size_t at = 0; (at = scores.clear_below(bar, at, end, hits)) < end;) {
@@ -149,17 +149,17 @@ class SparseLists {
     static constexpr std::size_t kStride = 16;  // sums looked at together; divides kSlotsMax
 
     /// Where a dimension would be if they lay evenly, as words of a vocabulary and hashes do.
-    [[nodiscard]] std::size_t guess(std::uint32_t dimension) const noexcept;
+    [[nodiscard]] std::size_t interpolate_position(std::uint32_t dimension) const noexcept;
     [[nodiscard]] List list_of(std::uint32_t dimension) const noexcept;
-    void add(const Walk& walk, Scores& scores, Touched touched) const;
+    void add(const QueryLists& query_lists, Scores& scores, Touched touched) const;
     /// Adds `weight_at(place) * list.weight` for every place of a list.
     template <typename WeightAt>
     void add_list(const List& list, const WeightAt& weight_at, Scores& scores,
                   Touched touched) const;
     /// Asks for the beginning of a list before it is walked.
-    void fetch(const List& list) const noexcept;
+    void prefetch_data(const List& list) const noexcept;
     /// Takes weights_ over into the smaller datatype.
-    void shorten_weights();
+    void compress_weights();
     void make_columns();
     /// The slots, and those that fill the last lines of a column.
     [[nodiscard]] std::size_t padded_size() const {
@@ -170,7 +170,7 @@ class SparseLists {
     const model::Datatype datatype_;
     std::vector<std::uint32_t> dimensions_;  // ascending
     std::vector<std::size_t> starts_;        // of their lists, and the end of the last
-    std::vector<std::uint16_t> places_;      // slots behind begin_
+    std::vector<std::uint16_t> slot_offsets_;      // slots behind begin_
     // One of them, as the datatype says:
     std::vector<float> weights_;
     std::vector<std::uint16_t> halves_;
@@ -182,8 +182,8 @@ class SparseLists {
 /// In how many rows each dimension occurs.
 class DimensionCounts {
   public:
-    void add(const SparseRow& row) { change(row, 1); }
-    void remove(const SparseRow& row) { change(row, -1); }
+    void add(const SparseVectorView& row) { change(row, 1); }
+    void remove(const SparseVectorView& row) { change(row, -1); }
     [[nodiscard]] std::uint32_t of(std::uint32_t dimension) const noexcept;
     /// Below places(), another for each dimension that was counted; holds until the next change.
     [[nodiscard]] std::size_t place_of(std::uint32_t dimension) const noexcept;
@@ -196,7 +196,7 @@ class DimensionCounts {
         std::uint32_t count = 0;
         bool used = false;
     };
-    void change(const SparseRow& row, int by);
+    void change(const SparseVectorView& row, int by);
     Cell& cell_of(std::uint32_t dimension);
     void grow();
 

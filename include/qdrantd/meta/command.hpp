@@ -180,43 +180,43 @@ struct DropReplica {
 };
 
 /// Moves the target of a listed copying of points on; kActive ends the copying. Changes nothing
-/// where the target's stage is not `before`, or the source was closed again since `writes_from`.
+/// where the target's stage is not `before`, or the source was closed again since `min_keys_version`.
 struct SetShardStage {
     std::string collection;
     std::uint64_t incarnation = 0;
     TransferKey key;
     ShardStage before = ShardStage::kPartial;
     ShardStage stage = ShardStage::kPartial;
-    std::uint64_t writes_from = 0;  // of the source; 0: any
+    std::uint64_t min_keys_version = 0;  // of the source; 0: any
     bool operator==(const SetShardStage&) const = default;
 };
 /// The target of a listed transfer has its data: what is left comes from the log.
-struct FillTransfer {
+struct MarkTransferFilled {
     std::string collection;
     std::uint64_t incarnation = 0;
     TransferKey key;
-    bool operator==(const FillTransfer&) const = default;
+    bool operator==(const MarkTransferFilled&) const = default;
 };
 
-/// From now on entries may say what builds of `level` read (metadata_level.hpp). `peers` have said
+/// From now on entries may say what builds of `feature_version` read (metadata_level.hpp). `peers` have said
 /// that they do; changes nothing where others are members by now.
-struct RaiseLevel {
-    std::uint32_t level = 0;
+struct RaiseFeatureVersion {
+    std::uint32_t feature_version = 0;
     std::vector<PeerId> peers;
-    bool operator==(const RaiseLevel&) const = default;
+    bool operator==(const RaiseFeatureVersion&) const = default;
 };
 
 /// Changes nothing: a new leader's first entry.
-struct Nothing {
-    bool operator==(const Nothing&) const = default;
+struct NoOp {
+    bool operator==(const NoOp&) const = default;
 };
 
 using Change =
-    std::variant<Nothing, PutPeer, RemovePeer, CreateCollection, SetCollectionConfig,
+    std::variant<NoOp, PutPeer, RemovePeer, CreateCollection, SetCollectionConfig,
                  RemoveCollection, SetFieldIndex, ChangeAliases, SetClusterKey, AdmitPeer,
                  PeerStarted, ChangeReplicas, CreateShardKey, RemoveShardKey, StartTransfer,
-                 AbortTransfer, RestartTransfer, DropReplica, SetShardStage, FillTransfer,
-                 RaiseLevel, StartResharding, StepResharding, AbortResharding, FinishRestore>;
+                 AbortTransfer, RestartTransfer, DropReplica, SetShardStage, MarkTransferFilled,
+                 RaiseFeatureVersion, StartResharding, StepResharding, AbortResharding, FinishRestore>;
 
 struct Command {
     ProposalId id;

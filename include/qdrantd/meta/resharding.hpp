@@ -38,14 +38,14 @@ struct Resharding {
     ReshardingStage stage = ReshardingStage::kMigrating;
     /// keys_version of the last step, and a number that was drawn by who made it.
     std::uint64_t version = 0;
-    std::uint64_t by = 0;
+    std::uint64_t owner_token = 0;
 
     [[nodiscard]] bool over() const { return stage == ReshardingStage::kFinished; }
     /// `shard` takes no requests: not yet, or not any more.
-    [[nodiscard]] bool leaves_out_shard() const;
-    [[nodiscard]] bool holds_writes() const;
+    [[nodiscard]] bool excludes_shard() const;
+    [[nodiscard]] bool blocks_writes() const;
     /// Shards that take requests have points that others answer for.
-    [[nodiscard]] bool mixes_points() const;
+    [[nodiscard]] bool has_foreign_points() const;
     /// It can still be given up.
     [[nodiscard]] bool may_abort() const;
     bool operator==(const Resharding&) const = default;
@@ -64,15 +64,15 @@ struct StartResharding {
     std::optional<ShardPlacement> placed;
     bool operator==(const StartResharding&) const = default;
 };
-/// The next step, where `seen` is the version of the last one; else it changes nothing. From
+/// The next step, where `expected_version` is the version of the last one; else it changes nothing. From
 /// kMigrating to itself somebody else copies from now on. kFinished ends what is being given up,
 /// and makes forget what is finished.
 struct StepResharding {
     std::string collection;
     std::uint64_t incarnation = 0;
-    std::uint64_t seen = 0;
+    std::uint64_t expected_version = 0;
     ReshardingStage stage = ReshardingStage::kMigrating;
-    std::uint64_t by = 0;
+    std::uint64_t owner_token = 0;
     bool operator==(const StepResharding&) const = default;
 };
 /// Brings everything back; refused once reads use the new shards.

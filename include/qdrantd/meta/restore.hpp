@@ -14,7 +14,7 @@
 namespace qdrantd::meta {
 
 /// Ends a restore and removes its key. The response is false if the restore has already ended. A
-/// commit that is rejected changes nothing. Needs kLevelOfSafeOperations.
+/// commit that is rejected changes nothing. Needs kFeatureVersionStagedRestore.
 struct FinishRestore {
     std::uint64_t restore = 0;
     bool commit = false;            // otherwise the staged collections are removed

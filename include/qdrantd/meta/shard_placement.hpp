@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where the copies of a shard are and which of them count, and the transfers that are listed.
 // Part of meta::CollectionRecord. How to use: values; the set changes by committed entries only.
-// Thread safety: values. Invariants: copies that are kGone are kept for their incarnation, but are
+// Thread safety: values. Invariants: copies that are kDropped are kept for their incarnation, but are
 // on no peer any more: peers() and has() do not name them.
 #pragma once
 
@@ -32,7 +32,7 @@ struct ShardPlacement {
     replication::ReplicaSet set;
     ShardStage stage = ShardStage::kActive;
     /// Its copies refuse writes that were routed by an older CollectionRecord::keys_version.
-    std::uint64_t writes_from = 0;
+    std::uint64_t min_keys_version = 0;
 
     ShardPlacement() = default;
     /// An empty shard on `members`: all of them are in sync, the first one reigns first.

@@ -16,12 +16,12 @@ class SharedTable {
   public:
     SharedTable() : table_(std::make_shared<Table>()) {}
     explicit SharedTable(Table table) : table_(std::make_shared<Table>(std::move(table))) {}
-    SharedTable(const SharedTable& other) : table_(other.table_) { other.alone_ = alone_ = false; }
+    SharedTable(const SharedTable& other) : table_(other.table_) { other.exclusive_ = exclusive_ = false; }
     SharedTable& operator=(const SharedTable& other) {
         if (this == &other) return *this;
         table_ = other.table_;
-        other.alone_ = false;
-        alone_ = false;
+        other.exclusive_ = false;
+        exclusive_ = false;
         return *this;
     }
     ~SharedTable() = default;
@@ -32,8 +32,8 @@ class SharedTable {
     /// The rows, for a change; copied before if another copy may share them. (The use count would
     /// not tell safely: a reader on another thread may have let go of them just now.)
     Table& edit() {
-        if (!alone_) table_ = std::make_shared<Table>(*table_);
-        alone_ = true;
+        if (!exclusive_) table_ = std::make_shared<Table>(*table_);
+        exclusive_ = true;
         return *table_;
     }
 
@@ -45,7 +45,7 @@ class SharedTable {
 
   private:
     std::shared_ptr<Table> table_;
-    mutable std::atomic<bool> alone_ = true;
+    mutable std::atomic<bool> exclusive_ = true;
 };
 
 }  // namespace qdrantd::meta

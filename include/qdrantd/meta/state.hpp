@@ -53,7 +53,7 @@ struct Row {
 class State {
   public:
     /// Remembered proposals; a retry of a younger one is answered as the first time.
-    static constexpr std::size_t kRememberedProposals = AnswerMemory::kCapacity;
+    static constexpr std::size_t kCachedProposalResults = ProposalResultCache::kCapacity;
 
     /// `term`: of the Raft entry; a process that stands alone has none.
     Outcome apply(const Command& command, std::uint64_t term = 0);
@@ -83,15 +83,15 @@ class State {
 
     /// What a process had alone, as the beginning of a cluster: every shard is on `self`.
     /// Nobody reigns over a shard until a promotion, here and below.
-    void become_founded(PeerId self, const std::string& uri);
+    void found_cluster(PeerId self, const std::string& uri);
     /// The other way: what `self` has alone, outside of any cluster. REQUIRES: a copy in sync of
     /// every shard is on `self`.
-    void become_alone(PeerId self);
+    void become_standalone(PeerId self);
     /// Forgets all other peers; placements stay. Epochs go on above all that those who are left
     /// behind may have given since, or may still give.
     void become_only_peer(PeerId self, const std::string& uri);
     /// What every member reads (metadata_level.hpp).
-    [[nodiscard]] std::uint32_t level() const { return level_; }
+    [[nodiscard]] std::uint32_t feature_version() const { return feature_version_; }
     /// In which new sets begin.
     [[nodiscard]] Epoch first_epoch() const { return first_epoch_; }
 
@@ -111,7 +111,7 @@ class State {
 
   private:
     struct Applier;
-    void forget_others(PeerId self, const std::string& uri);
+    void remove_other_peers(PeerId self, const std::string& uri);
 
     SharedTable<std::map<PeerId, std::string>> peers_;
     SharedTable<std::set<PeerId>> removed_peers_;
@@ -122,8 +122,8 @@ class State {
     SharedTable<std::map<std::string, std::string>> cluster_keys_;
     std::uint64_t next_uid_ = 1;
     Epoch first_epoch_{1};
-    std::uint32_t level_ = 0;
-    AnswerMemory answers_;
+    std::uint32_t feature_version_ = 0;
+    ProposalResultCache proposal_results_;
 };
 
 }  // namespace qdrantd::meta

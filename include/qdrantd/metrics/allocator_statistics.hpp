@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the program's allocator says of itself, for GET /metrics and GET /telemetry. How to use: the
 // program, which alone knows its allocator, calls set_allocator_reader() once before other threads
-// start; others call read_allocator(). Thread safety: read_allocator() from any thread. Errors:
+// start; others call read_allocator_statistics(). Thread safety: read_allocator_statistics() from any thread. Errors:
 // nothing where the allocator tells nothing, as that of a sanitizer. Units: bytes.
 #pragma once
 
@@ -20,6 +20,6 @@ struct AllocatorStatistics {
 
 using AllocatorReader = std::optional<AllocatorStatistics> (*)();
 void set_allocator_reader(AllocatorReader reader);
-[[nodiscard]] std::optional<AllocatorStatistics> read_allocator();
+[[nodiscard]] std::optional<AllocatorStatistics> read_allocator_statistics();
 
 }  // namespace qdrantd::metrics

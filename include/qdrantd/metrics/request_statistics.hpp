@@ -21,39 +21,39 @@
 namespace qdrantd::metrics {
 
 /// Upper bounds of the parts of the histogram; the last part has none.
-inline constexpr std::array<double, 11> kDurationBounds{0.001, 0.005, 0.01, 0.02, 0.05, 0.1,
+inline constexpr std::array<double, 11> kLatencyBucketBounds{0.001, 0.005, 0.01, 0.02, 0.05, 0.1,
                                                         0.5,   1,     5,    10,   50};
 
 /// In microseconds where it is not said otherwise.
-struct Durations {
+struct LatencyStatistics {
     std::uint64_t count = 0;
     std::uint64_t total = 0;
     std::uint64_t shortest = 0, longest = 0;
     std::uint64_t average = 0;                                   // of the last 128
     std::int64_t last = 0;                                       // since the Unix epoch
-    std::array<std::uint64_t, kDurationBounds.size() + 1> in{};  // answers in each part
+    std::array<std::uint64_t, kLatencyBucketBounds.size() + 1> buckets{};  // answers in each part
 };
 
 /// The answers of one kind.
-struct Answers {
+struct EndpointStatistics {
     std::string method;      // `PUT`; empty for gRPC
     std::string endpoint;    // `/collections/{collection_name}/points`, `/qdrant.Points/Upsert`
     int status = 0;          // of HTTP, or a code of gRPC
     std::string collection;  // as requests name it; empty in sums of all
-    Durations took;
+    LatencyStatistics latency;
 };
 
 /// Instead of a collection's name, which cannot have this letter: what is counted together.
 inline constexpr std::string_view kOtherCollections = "*";
 
 /// `method` and `endpoint` are of the tables of the door: their text must stay for ever.
-struct Answered {
+struct RequestSample {
     std::string_view method;
     std::string_view endpoint;
     int status = 0;
-    bool good = false;            // the request did what it asked for
+    bool succeeded = false;            // the request did what it asked for
     std::string_view collection;  // empty: of none
-    Duration took{};
+    Duration latency{};
 };
 
 class RequestStatistics {
@@ -68,11 +68,11 @@ class RequestStatistics {
     RequestStatistics(const RequestStatistics&) = delete;
     RequestStatistics& operator=(const RequestStatistics&) = delete;
 
-    void record(const Answered& answered);
+    void record(const RequestSample& answered);
 
     /// Sorted by collection, endpoint, method and status.
-    [[nodiscard]] std::vector<Answers> read() const;
-    [[nodiscard]] std::vector<Answers> read_by_collection() const;
+    [[nodiscard]] std::vector<EndpointStatistics> read() const;
+    [[nodiscard]] std::vector<EndpointStatistics> read_by_collection() const;
 
   private:
     struct Impl;
@@ -80,7 +80,7 @@ class RequestStatistics {
 };
 
 /// Of both doors, which each gets with its options.
-struct ServedRequests {
+struct ApiStatistics {
     RequestStatistics rest, grpc;
 };
 

@@ -9,15 +9,15 @@
 
 namespace qdrantd::model {
 
-struct AskedFields {
+struct ReferencedFields {
     std::vector<const Filter*> filters;
     std::vector<JsonPath> fields;  // that points are ordered, counted or scored by
 };
 
-AskedFields asked_fields(const QueryRequest& request);
-AskedFields asked_fields(const ScrollRequest& request);
-AskedFields asked_fields(const CountRequest& request);
-AskedFields asked_fields(const FacetRequest& request);
-AskedFields asked_fields(const RetrieveRequest& request);
+ReferencedFields referenced_fields(const QueryRequest& request);
+ReferencedFields referenced_fields(const ScrollRequest& request);
+ReferencedFields referenced_fields(const CountRequest& request);
+ReferencedFields referenced_fields(const FacetRequest& request);
+ReferencedFields referenced_fields(const RetrieveRequest& request);
 
 }  // namespace qdrantd::model

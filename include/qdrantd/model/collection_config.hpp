@@ -30,7 +30,7 @@ struct OptimizersConfig {
     std::optional<std::uint64_t> max_optimization_threads;  // 0 = no optimization
     std::optional<bool> prevent_unoptimized;
     /// Neither graphs grow nor are segments rebuilt; what is built already serves on.
-    [[nodiscard]] bool switched_off() const { return max_optimization_threads == 0U; }
+    [[nodiscard]] bool is_disabled() const { return max_optimization_threads == 0U; }
     bool operator==(const OptimizersConfig&) const = default;
 };
 
@@ -51,11 +51,11 @@ struct WalConfig {
     bool operator==(const WalConfig&) const = default;
 };
 
-/// Names of vectors are added and removed by vector_lives.hpp once the collection is there.
+/// Names of vectors are added and removed by vector_generations.hpp once the collection is there.
 struct CollectionParams {
     VectorsConfig vectors;
     std::map<std::string, SparseVectorParams> sparse_vectors;  // no name is also in `vectors`
-    VectorLives vector_lives;
+    VectorGenerations vector_generations;
     /// Users name the shards by keys; `shard_number` counts the shards of each key.
     bool custom_sharding = false;
     std::uint32_t shard_number = 1;

@@ -16,11 +16,11 @@ namespace qdrantd::model {
 
 /// The `config` object of GET /collections/{c}: params, hnsw_config, optimizer_config, wal_config,
 /// quantization_config, ….
-std::string show_collection_config(const CollectionConfig& config);
-/// The `config` of a segment in GET /telemetry. `linked`: vectors that have a graph.
-std::string show_segment_config(const CollectionConfig& config,
-                                const std::set<std::string>& linked);
-/// The same as show_collection_config() with what is not shown there: when the collection was
+std::string collection_config_api_json(const CollectionConfig& config);
+/// The `config` of a segment in GET /telemetry. `indexed`: vectors that have a graph.
+std::string segment_config_api_json(const CollectionConfig& config,
+                                const std::set<std::string>& indexed);
+/// The same as collection_config_api_json() with what is not shown there: when the collection was
 /// created, which names of vectors came and went.
 std::string encode_collection_config(const CollectionConfig& config);
 Result<CollectionConfig> decode_collection_config(std::string_view json);

@@ -16,20 +16,20 @@ namespace qdrantd::model {
 
 /// Takes the path of a field below the checked value, empty for the value itself, and what is wrong
 /// with it.
-using NoteIssue = std::function<void(std::string_view path, std::string_view detail)>;
+using IssueSink = std::function<void(std::string_view path, std::string_view detail)>;
 
-void check(const CreateCollection& request, const NoteIssue& note);
-void check(const CollectionPatch& patch, const NoteIssue& note);
-void check(const NewVector& vector, const NoteIssue& note);
-void check(const FieldSchema& schema, const NoteIssue& note);
+void check(const CreateCollection& request, const IssueSink& note);
+void check(const CollectionPatch& patch, const IssueSink& note);
+void check(const NewVector& vector, const IssueSink& note);
+void check(const FieldSchema& schema, const IssueSink& note);
 
 /// The full name of a stemmer's language, which may be given by its code. kFormat: it is not known.
-Result<std::string> known_stemmer(std::string_view language);
+Result<std::string> resolve_stemmer_language(std::string_view language);
 /// Stop words are sets: what is there is not added again. kFormat: the language is not known.
-Status add_language(text::Stopwords& words, std::string_view language);
-void add_word(text::Stopwords& words, std::string_view word);
+Status add_stopword_language(text::Stopwords& words, std::string_view language);
+void add_stopword(text::Stopwords& words, std::string_view word);
 /// Told where a payload index is asked for without a type.
-Error no_field_type();
+Error missing_field_type_error();
 
 /// kValidation for a name that no collection can have; for a new one see validate.hpp.
 Status check_collection_name(std::string_view name);
@@ -40,6 +40,6 @@ Status check_vector_name_length(std::string_view name);
 [[nodiscard]] std::uint32_t vector_size(std::uint64_t given);
 
 /// What is configured and has no effect.
-std::vector<std::string> warnings_of(const CollectionConfig& config);
+std::vector<std::string> config_warnings(const CollectionConfig& config);
 
 }  // namespace qdrantd::model

@@ -13,7 +13,7 @@ namespace qdrantd::model {
 
 /// Returns the JSON object of a `strict_mode_config` without the keys that are not enforced. Values
 /// are not validated, and a text that is no JSON object comes back unchanged.
-[[nodiscard]] std::string without_unknown_limits(std::string_view strict_mode_json);
+[[nodiscard]] std::string strip_unknown_limits(std::string_view strict_mode_json);
 
 /// Returns the paths, as in `config` of a collection's info, of Qdrant's settings that differ from
 /// their defaults but have no effect here. They stay in `config`, because clients expect them.

@@ -13,7 +13,7 @@
 namespace qdrantd::model {
 
 /// Plain sentences about what is missing or costly; none where all is well.
-std::vector<std::string> advice_of(const RequestReport& report);
+std::vector<std::string> explain_advice(const RequestReport& report);
 
 /// An object of at most `bytes_max` bytes. Sentences, stages and shards that find no room are left
 /// out, and `left_out` says how many. REQUIRES: `bytes_max` is at least 100.

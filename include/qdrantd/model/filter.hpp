@@ -109,7 +109,7 @@ struct SliceCondition {
 };
 /// True iff an odd number of `bounds` is not above the id's stable_hash: the part of the hash ring
 /// that one shard has (collection/hash_ring.hpp). Put there by the server, while points move.
-struct HashArcsCondition {
+struct HashRangesCondition {
     std::vector<std::uint64_t> bounds;  // sorted, unique
 };
 struct NestedCondition {
@@ -123,7 +123,7 @@ struct SubFilter {
 // On the wire by their place: new ones go to the end.
 using Condition =
     std::variant<FieldCondition, IsEmptyCondition, IsNullCondition, HasIdCondition,
-                 HasVectorCondition, SliceCondition, NestedCondition, SubFilter, HashArcsCondition>;
+                 HasVectorCondition, SliceCondition, NestedCondition, SubFilter, HashRangesCondition>;
 
 struct MinShould {
     std::vector<Condition> conditions;

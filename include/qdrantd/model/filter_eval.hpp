@@ -19,7 +19,7 @@
 namespace qdrantd::model {
 
 /// What conditions may ask of a point besides its payload.
-struct PointFacts {
+struct PointView {
     PointId id;
     std::string_view payload_json;  // a Payload's bytes
     /// Has the point the vector of that name? Never null.
@@ -35,9 +35,9 @@ class FilterEvaluator {
     ~FilterEvaluator();
     FilterEvaluator(FilterEvaluator&&) noexcept;
 
-    [[nodiscard]] bool matches(const PointFacts& point);
+    [[nodiscard]] bool matches(const PointView& point);
     /// The deadline passed during the last call, whose result therefore means nothing.
-    [[nodiscard]] bool gave_up() const;
+    [[nodiscard]] bool timed_out() const;
     /// False when no condition reads the payload; then payload_json may be empty.
     [[nodiscard]] bool needs_payload() const;
 

@@ -17,19 +17,19 @@
 namespace qdrantd::model {
 
 /// Of points that are written, or of a query: some models tell them apart.
-enum class InferenceUse : std::uint8_t { kUpdate, kSearch };
+enum class InferencePurpose : std::uint8_t { kUpdate, kSearch };
 
 /// `token`: left out when empty.
-std::string inference_request_json(const std::vector<PendingVector>& objects, InferenceUse use,
+std::string inference_request_json(const std::vector<PendingVector>& objects, InferencePurpose use,
                                    std::string_view token);
 
-struct InferenceAnswer {
+struct InferenceResponse {
     std::vector<VectorValue> vectors;             // in the order of the objects
     std::map<std::string, std::uint64_t> tokens;  // by model
 };
-Result<InferenceAnswer> read_inference_answer(std::string_view json);
+Result<InferenceResponse> parse_inference_response(std::string_view json);
 
 /// `json`: an object, or empty for the defaults.
-Result<text::Bm25Options> read_bm25_options(std::string_view json);
+Result<text::Bm25Options> parse_bm25_options(std::string_view json);
 
 }  // namespace qdrantd::model

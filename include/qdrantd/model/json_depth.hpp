@@ -10,10 +10,10 @@
 namespace qdrantd::model {
 
 /// Of what is stored: twice what requests may have, for they are put into other objects.
-inline constexpr std::size_t kStoredJsonDepth = 256;
+inline constexpr std::size_t kStoredJsonDepthMax = 256;
 
 /// Whether no list or object of `json` is below more than `most` - 1 others. Text that is no JSON
 /// gets some answer.
-[[nodiscard]] bool nests_within(std::string_view json, std::size_t most = kStoredJsonDepth);
+[[nodiscard]] bool is_depth_within(std::string_view json, std::size_t most = kStoredJsonDepthMax);
 
 }  // namespace qdrantd::model

@@ -79,7 +79,7 @@ class TextMatcher {
     std::string text_;                                // of prefixes and substrings
     std::shared_ptr<const text::Analyzer> analyzer_;  // of the others
     std::vector<std::string> words_;                  // sorted and unique, but for phrases
-    std::vector<std::size_t> borders_;                // of a phrase: see has_phrase()
+    std::vector<std::size_t> failure_table_;                // of a phrase: see has_phrase()
     std::vector<bool> found_;                         // of `words_`, since begin()
     std::size_t missing_ = 0;
 };

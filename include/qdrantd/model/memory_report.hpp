@@ -12,27 +12,27 @@
 
 namespace qdrantd::model {
 
-struct MemoryUse {
+struct MemoryUsage {
     std::uint64_t disk_bytes = 0;
     std::uint64_t ram_bytes = 0;     // that the system cannot take back
     std::uint64_t cached_bytes = 0;  // of the files, in the system's cache as of now
     /// Of the files, that requests read throughout: slower as long as the cache lacks them.
     std::uint64_t expected_cache_bytes = 0;
 
-    MemoryUse& operator+=(const MemoryUse& other) {
+    MemoryUsage& operator+=(const MemoryUsage& other) {
         disk_bytes += other.disk_bytes;
         ram_bytes += other.ram_bytes;
         cached_bytes += other.cached_bytes;
         expected_cache_bytes += other.expected_cache_bytes;
         return *this;
     }
-    bool operator==(const MemoryUse&) const = default;
+    bool operator==(const MemoryUsage&) const = default;
 };
 
 struct VectorMemory {
-    MemoryUse storage;    // the vectors themselves
-    MemoryUse index;      // a graph, or inverted lists
-    MemoryUse quantized;  // codes that the configuration asks for
+    MemoryUsage storage;    // the vectors themselves
+    MemoryUsage index;      // a graph, or inverted lists
+    MemoryUsage quantized;  // codes that the configuration asks for
 
     VectorMemory& operator+=(const VectorMemory& other) {
         storage += other.storage;
@@ -44,9 +44,9 @@ struct VectorMemory {
 
 struct MemoryReport {
     std::map<std::string, VectorMemory> vectors, sparse_vectors;  // by name
-    MemoryUse payload;
-    std::map<JsonPath, MemoryUse> payload_index;
-    MemoryUse id_tracker;  // which points there are, and where
+    MemoryUsage payload;
+    std::map<JsonPath, MemoryUsage> payload_index;
+    MemoryUsage id_tracker;  // which points there are, and where
 
     void add(const MemoryReport& other) {
         for (const auto& [name, use] : other.vectors)
@@ -58,7 +58,7 @@ struct MemoryReport {
             payload_index[path] += use;
         id_tracker += other.id_tracker;
     }
-    [[nodiscard]] MemoryUse total() const {
+    [[nodiscard]] MemoryUsage total() const {
         auto sum = payload;
         sum += id_tracker;
         for (const auto* list : {&vectors, &sparse_vectors}) {

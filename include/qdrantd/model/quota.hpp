@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Quotas of a whole cluster (spec operations.md §5.3): how much of its memory and its disk each
 // peer may take before writes that take more are refused. A resource trips at its limit and is
-// released below it by a margin, so that writes do not come and go. How to use: judge() with each
+// released below it by a margin, so that writes do not come and go. How to use: evaluate_quotas() with each
 // new reading. Thread safety: values and pure functions. Errors: kFormat for text that does not
 // read; kInsufficientStorage is what refused writes are told. Units: whole percents.
 #pragma once
@@ -36,18 +36,18 @@ struct QuotaUsage {
 };
 
 /// Which limits were reached and are not released yet.
-struct QuotaVerdict {
+struct QuotaState {
     bool memory = false;
     bool disk = false;
     [[nodiscard]] bool any() const { return memory || disk; }
-    bool operator==(const QuotaVerdict&) const = default;
+    bool operator==(const QuotaState&) const = default;
 };
 
 /// `before`: of the last reading under the same configuration.
-QuotaVerdict judge(const QuotaConfig& config, const QuotaUsage& usage, QuotaVerdict before);
+QuotaState evaluate_quotas(const QuotaConfig& config, const QuotaUsage& usage, QuotaState before);
 /// Whether a limit is passed by half of what lies between it and the whole.
-[[nodiscard]] bool far_over(const QuotaConfig& config, const QuotaUsage& usage);
+[[nodiscard]] bool is_far_over_quota(const QuotaConfig& config, const QuotaUsage& usage);
 /// REQUIRES: verdict.any()
-Error over_quota(const QuotaConfig& config, const QuotaUsage& usage, QuotaVerdict verdict);
+Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState verdict);
 
 }  // namespace qdrantd::model

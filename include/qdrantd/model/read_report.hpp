@@ -37,11 +37,11 @@ enum class ReadStrategy : std::uint8_t {
     kFilteredScan,   // those that payload indexes leave were compared
     kGraph,          // a walk through the graph
     kFilteredGraph,  // the same, with results only from what payload indexes leave
-    kInvertedLists,  // of sparse vectors, or of texts
+    kInvertedIndex,  // of sparse vectors, or of texts
     kIdOrder,        // points in the order of their ids
     kValueOrder,     // in the order of an indexed field
     kPayloadIndex,   // payload indexes tell the answer
-    kPayloads,       // payloads were read, one after the other
+    kPayloadScan,       // payloads were read, one after the other
     kEstimate,       // guessed from payload indexes
 };
 /// As answers have it.

@@ -10,7 +10,7 @@
 namespace qdrantd::model {
 
 /// So many elements of a list are shown.
-inline constexpr std::size_t kShownElements = 64;
+inline constexpr std::size_t kListElementsMax = 64;
 
 std::string request_json(const QueryRequest& request);
 std::string request_json(const ScrollRequest& request);

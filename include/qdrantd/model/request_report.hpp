@@ -40,7 +40,7 @@ class StageReport {
     void end();
     [[nodiscard]] std::vector<ShardReport> shards() const;
     /// Until it ended; waiting is a part of it.
-    [[nodiscard]] Duration took() const;
+    [[nodiscard]] Duration elapsed() const;
 
   private:
     const std::string name_;

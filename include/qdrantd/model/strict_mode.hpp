@@ -49,12 +49,12 @@ struct StrictMode {
 /// From the JSON object kept in the configuration; an empty text gives no limits.
 Result<StrictMode> parse_strict_mode(std::string_view json);
 /// Whether it has limits that older builds refuse to read: of single vectors, and of memory.
-[[nodiscard]] bool has_newer_limits(const StrictMode& limits);
+[[nodiscard]] bool has_vector_or_memory_limits(const StrictMode& limits);
 
 using FieldSchemas = std::map<JsonPath, FieldSchema>;
 
 /// What the checks look requests up in.
-struct StrictContext {
+struct StrictModeContext {
     const StrictMode& limits;
     const CollectionConfig& config;
     const FieldSchemas& schema;
@@ -62,16 +62,16 @@ struct StrictContext {
 
 /// `timeout_sec` as the request gave it.
 Status check_timeout(const StrictMode& limits, std::optional<std::uint64_t> timeout_sec);
-Status check_queries(const StrictContext& context, const std::vector<QueryRequest>& requests);
+Status check_queries(const StrictModeContext& context, const std::vector<QueryRequest>& requests);
 Status check_batch_size(const StrictMode& limits, std::size_t queries);
 /// Of one stage of a query, or of one query of a batch.
-Status check_query_stage(const StrictContext& context, const QueryRequest& request);
+Status check_query_stage(const StrictModeContext& context, const QueryRequest& request);
 /// What a query reads of payloads beside its filters.
-enum class FieldUse : std::uint8_t { kNumber, kGeoPoint, kDatetime, kGroups };
-Status check_field_use(const StrictContext& context, const JsonPath& key, FieldUse use);
-Status check_scroll(const StrictContext& context, const ScrollRequest& request);
-Status check_count(const StrictContext& context, const CountRequest& request);
-Status check_update(const StrictContext& context, const UpdateOperation& operation);
+enum class FieldUsage : std::uint8_t { kNumber, kGeoPoint, kDatetime, kGroups };
+Status check_field_use(const StrictModeContext& context, const JsonPath& key, FieldUsage use);
+Status check_scroll(const StrictModeContext& context, const ScrollRequest& request);
+Status check_count(const StrictModeContext& context, const CountRequest& request);
+Status check_update(const StrictModeContext& context, const UpdateOperation& operation);
 
 /// A field that a filter asks about and no index answers for, and the indexes that would.
 struct MissingIndex {
@@ -94,10 +94,10 @@ struct StoredSizes {
     std::uint64_t resident_percent = 0;  // of all memory, by the process that checks
 };
 
-/// Does the operation add to what check_growth() bounds, under these limits?
-[[nodiscard]] bool grows(const StrictMode& limits, const UpdateOperation& operation);
+/// Does the operation add to what check_size_limits() bounds, under these limits?
+[[nodiscard]] bool is_subject_to_size_limits(const StrictMode& limits, const UpdateOperation& operation);
 /// REQUIRES: grows(limits, operation). The operation that crosses a limit is the last one accepted.
-Status check_growth(const StrictMode& limits, const UpdateOperation& operation,
+Status check_size_limits(const StrictMode& limits, const UpdateOperation& operation,
                     const StoredSizes& stored);
 
 /// Leaf conditions of all clauses, those of nested filters included.

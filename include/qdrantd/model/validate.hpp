@@ -31,6 +31,6 @@ Status validate_query(const CollectionParams& params, const QueryRequest& reques
 Status validate_vector_selector(const CollectionParams& params, const VectorSelector& selector);
 
 /// Scales a finite vector of any length to unit length. Zero and unit vectors stay unchanged.
-void normalise(std::span<float> vector);
+void normalize(std::span<float> vector);
 
 }  // namespace qdrantd::model

@@ -36,7 +36,7 @@ struct HnswConfigDiff {
     std::optional<bool> inline_storage;
     bool operator==(const HnswConfigDiff&) const = default;
     /// `base` with the given fields replaced.
-    [[nodiscard]] HnswConfig over(HnswConfig base) const;
+    [[nodiscard]] HnswConfig applied_to(HnswConfig base) const;
     /// Fields given in `later` replace these.
     void merge(const HnswConfigDiff& later);
 };

@@ -7,15 +7,15 @@
 namespace qdrantd::model {
 
 struct VectorCounts {
-    std::uint64_t there = 0;
+    std::uint64_t present = 0;
     /// Of them, those that wait for an index, which searches of indexed vectors alone leave out.
     std::uint64_t pending = 0;
-    std::uint64_t linked = 0;  // that an index has, dead ones with them until it is made anew
+    std::uint64_t indexed = 0;  // that an index has, dead ones with them until it is made anew
 
     VectorCounts& operator+=(const VectorCounts& other) {
-        there += other.there;
+        present += other.present;
         pending += other.pending;
-        linked += other.linked;
+        indexed += other.indexed;
         return *this;
     }
     bool operator==(const VectorCounts&) const = default;

@@ -4,7 +4,7 @@
 // points, log records and files name a vector by its stored name, which has the number of the
 // change that added it. Names that the collection was made with are stored as they are. How to use:
 // change the configuration by add_vector() and remove_vector() only; shards ask stored_name() and
-// state_of(). Thread safety: free functions. Errors: none.
+// vector_state(). Thread safety: free functions. Errors: none.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@ struct SparseVectorParams;
 struct VectorParams;
 
 /// Stored with the configuration, and not shown.
-struct VectorLives {
+struct VectorGenerations {
     std::uint32_t changes = 0;  // names added and removed since the collection was made
-    std::map<std::string, std::uint32_t> born;  // the change that added a name; absent: none did
-    bool operator==(const VectorLives&) const = default;
+    std::map<std::string, std::uint32_t> added_at;  // the change that added a name; absent: none did
+    bool operator==(const VectorGenerations&) const = default;
 };
 
 /// REQUIRES: no vector, dense or sparse, has the name. A single unnamed vector becomes one of
@@ -37,16 +37,16 @@ bool remove_vector(CollectionParams& params, const std::string& name);
 /// REQUIRES: a vector has the name.
 std::string stored_name(const CollectionParams& params, std::string_view name);
 /// Lives under which these stored names are the configured ones; of two of a name the later.
-VectorLives lives_of(const std::vector<std::string>& stored);
+VectorGenerations generations_of(const std::vector<std::string>& stored);
 /// The name behind a stored one.
-std::string_view plain_name(std::string_view stored);
+std::string_view configured_name(std::string_view stored);
 
 enum class VectorState : std::uint8_t {
     kConfigured,
     kRemoved,
-    kAhead,    // this configuration is older than who stored it
+    kNewerThanConfig,    // this configuration is older than who stored it
     kUnknown,  // of another collection
 };
-VectorState state_of(const CollectionParams& params, std::string_view stored);
+VectorState vector_state(const CollectionParams& params, std::string_view stored);
 
 }  // namespace qdrantd::model

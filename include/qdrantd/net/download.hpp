@@ -2,7 +2,7 @@
 // Fetches a URL into a file; libcurl behind it (download.cpp). How to use: on a thread that may
 // block. Thread safety: free functions. Errors: kBadInput for other schemes than http and https,
 // for hosts that cannot be reached and for answers other than 2xx; kInternal where the answer
-// stands still; kIo, kInsufficientStorage of the file; those of `keep_going`. Nothing is left at
+// stands still; kIo, kInsufficientStorage of the file; those of `check_cancelled`. Nothing is left at
 // the path then.
 #pragma once
 
@@ -24,9 +24,9 @@ struct DownloadOptions {
     std::chrono::seconds connect_timeout{10};
     std::chrono::seconds stall_timeout{60};
     /// Until the first byte of the answer, where that may take longer.
-    std::optional<std::chrono::seconds> answer_timeout;
-    Trust trust;
-    std::function<Status()> keep_going;  // asked once a second at least
+    std::optional<std::chrono::seconds> response_timeout;
+    TlsClientConfig trust;
+    std::function<Status()> check_cancelled;  // asked once a second at least
     std::optional<std::string> json;     // body of a POST, which this is then
 };
 

@@ -19,7 +19,7 @@ struct CertificateProblem {
 };
 
 /// `host` is the name or IP address that other peers dial; if it is empty, names are not checked.
-std::vector<CertificateProblem> check_peer_certificate(const CertificateTexts& texts,
+std::vector<CertificateProblem> check_peer_certificate(const PemBundle& texts,
                                                        std::string_view host);
 
 }  // namespace qdrantd::net

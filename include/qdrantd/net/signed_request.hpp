@@ -2,7 +2,7 @@
 // One request to an object store that speaks the protocol of Amazon S3, signed by libcurl (AWS
 // Signature Version 4). How to use: on a thread that may block. Connections are kept open between
 // requests. Thread safety: send() may be called concurrently. Errors: kBadInput for other schemes
-// than http and https; kTimeout, kUnavailable where no whole answer came; that of `keep_going`.
+// than http and https; kTimeout, kUnavailable where no whole answer came; that of `check_cancelled`.
 // Messages name the host only: never keys, nor signatures. Redirections are not followed.
 #pragma once
 
@@ -32,12 +32,12 @@ struct SignedRequest {
     std::string session_token;         // of temporary credentials; otherwise empty
     std::vector<std::string> headers;  // additional `name: value` lines
 };
-struct SignedOptions {
-    Trust trust;
+struct SignedRequestOptions {
+    TlsClientConfig trust;
     std::chrono::milliseconds connect_timeout{10'000};
     std::chrono::seconds stall_timeout{30};  // without a byte in either direction
-    std::size_t answer_bytes_max = std::size_t{256} << 20;
-    std::function<Status()> keep_going;  // asked several times a second
+    std::size_t response_bytes_max = std::size_t{256} << 20;
+    std::function<Status()> check_cancelled;  // asked several times a second
 };
 
 class SignedSession {
@@ -48,7 +48,7 @@ class SignedSession {
     SignedSession& operator=(const SignedSession&) = delete;
 
     /// Returns the response, whatever its status.
-    Result<HttpAnswer> send(const SignedRequest& request, const SignedOptions& options) const;
+    Result<HttpResponse> send(const SignedRequest& request, const SignedRequestOptions& options) const;
 
   private:
     const std::unique_ptr<HandlePool> handles_;

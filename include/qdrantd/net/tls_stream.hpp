@@ -23,7 +23,7 @@ namespace qdrantd::net {
 
 class TlsStream {
   public:
-    /// `context`: of Certificates::for_http().
+    /// `context`: of Certificates::http_context().
     TlsStream(boost::asio::ip::tcp::socket& socket, ssl_ctx_st& context);
 
     /// Until the client has sent something, or is gone.
@@ -35,9 +35,9 @@ class TlsStream {
     boost::asio::awaitable<std::size_t> write_some(std::string_view first, std::string_view second);
 
     /// Whether a part of something was received that read_some() waits for the rest of.
-    [[nodiscard]] bool has_part() const;
+    [[nodiscard]] bool has_partial_record() const;
     /// Tells the client that nothing more is sent, if that can be done at once.
-    void say_end();
+    void send_close_notify();
 
   private:
     struct Free {
@@ -48,7 +48,7 @@ class TlsStream {
     /// it.
     boost::asio::awaitable<bool> again(int result);
     /// Lets other connections of the thread have their turn.
-    boost::asio::awaitable<void> give_way();
+    boost::asio::awaitable<void> yield_to_others();
 
     boost::asio::ip::tcp::socket& socket_;
     std::unique_ptr<ssl_st, Free> ssl_;

@@ -8,11 +8,11 @@
 namespace qdrantd::net {
 
 /// Files, PEM; read with each call.
-struct Trust {
-    std::string authorities;  // beside those of the system; empty: those alone
+struct TlsClientConfig {
+    std::string ca_certificates;  // beside those of the system; empty: those alone
     std::string certificate;  // shown to servers that ask for one; empty: none
     std::string key;
-    bool operator==(const Trust&) const = default;
+    bool operator==(const TlsClientConfig&) const = default;
 };
 
 }  // namespace qdrantd::net

@@ -35,7 +35,7 @@ struct DialOptions {
     Duration keepalive_timeout = std::chrono::seconds(2);
     std::size_t message_bytes = 64U << 20;  // largest answer
     /// The address of this peer was never given, but composed by the member that took it in.
-    bool composed_uri = false;
+    bool uri_is_inferred = false;
 };
 
 struct ChannelsOptions {
@@ -46,8 +46,8 @@ struct ChannelsOptions {
     /// Largest message other than a snapshot, and largest snapshot. Larger ones are dropped.
     std::size_t message_bytes = 32U << 20;
     std::size_t snapshot_bytes = 1U << 30;
-    Duration pause_min = std::chrono::milliseconds(100);
-    Duration pause_max = std::chrono::seconds(2);
+    Duration backoff_min = std::chrono::milliseconds(100);
+    Duration backoff_max = std::chrono::seconds(2);
     /// Longest time of a call, and calls under way.
     Duration call_timeout = std::chrono::seconds(60);
     std::size_t calls_max = 1024;
@@ -55,9 +55,9 @@ struct ChannelsOptions {
     /// Messages to this peer were lost.
     std::function<void(PeerId)> unreachable = [](PeerId) {};
     /// The port of this peer refuses connections.
-    std::function<void(PeerId)> gone = [](PeerId) {};
+    std::function<void(PeerId)> on_connection_refused = [](PeerId) {};
     /// A connection to this peer is open.
-    std::function<void(PeerId)> reached = [](PeerId) {};
+    std::function<void(PeerId)> on_connected = [](PeerId) {};
 };
 
 class Channels : public consensus::Transport {

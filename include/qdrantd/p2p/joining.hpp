@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a starting peer asks of others before its own consensus runs (spec of the cluster, §1.4).
-// How to use: join() for a new member; runs_elsewhere() for one that was restarted, and announce()
+// How to use: join() for a new member; is_duplicate_running() for one that was restarted, and announce()
 // where its address is a new one. All block the caller, for a start has nothing else to do, until
 // they are told to stop.
 // Thread safety: free functions. Errors: that of the last attempt; kCancelled when told to stop.
@@ -19,7 +19,7 @@
 
 namespace qdrantd::p2p {
 
-struct Joiner {
+struct JoiningPeer {
     PeerId peer;
     std::string uri;         // empty: the member composes one from this peer's address and `port`
     std::uint16_t port = 0;  // of this peer's p2p server
@@ -36,7 +36,7 @@ struct JoinOptions {
 /// in. The answer's address book has this peer's own address. Ends at once with
 /// kPreconditionFailed, kBadInput, kForbidden, kUnauthenticated or kUnsupported, which another try
 /// would not change.
-Result<consensus::JoinAnswer> join(const std::vector<std::string>& bootstrap, const Joiner& joiner,
+Result<consensus::JoinResult> join(const std::vector<std::string>& bootstrap, const JoiningPeer& joiner,
                                    const JoinOptions& options);
 
 struct AnnounceOptions {
@@ -64,7 +64,7 @@ std::map<PeerId, std::string> locate(const std::map<PeerId, std::string>& known,
 
 /// Whether another process answers as this very peer where `self.uri` says: then this one has a
 /// copy of its folder. Asks for `patience` at most; false where nobody tells.
-bool runs_elsewhere(const consensus::Identity& self, DialOptions dial, Duration patience,
+bool is_duplicate_running(const consensus::Identity& self, DialOptions dial, Duration patience,
                     const std::stop_token& stop);
 
 }  // namespace qdrantd::p2p

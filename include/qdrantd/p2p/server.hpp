@@ -25,7 +25,7 @@
 namespace qdrantd::p2p {
 
 /// What this peer knows about the sender of a message.
-enum class Standing : std::uint8_t {
+enum class MembershipStatus : std::uint8_t {
     kMember,   // in the address book
     kRemoved,  // was once; everything it says is refused
     /// Never heard of. Its Raft messages are taken, since a peer that was away for long does not
@@ -37,19 +37,19 @@ class PeerHandler {
   public:
     virtual ~PeerHandler() = default;
 
-    [[nodiscard]] virtual Standing standing(PeerId peer) const = 0;
+    [[nodiscard]] virtual MembershipStatus membership_status(PeerId peer) const = 0;
     /// An unknown peer opened a stream and says where it can be dialled.
-    virtual void met(PeerId peer, std::string uri) = 0;
+    virtual void on_unknown_peer(PeerId peer, std::string uri) = 0;
     /// A peer has opened a stream of calls, so it can be reached, too.
-    virtual void heard(PeerId peer) = 0;
+    virtual void on_peer_heard(PeerId peer) = 0;
     /// False: the inbox is full and the message is lost.
     virtual bool receive(raft::Message message) = 0;
     virtual void admit(consensus::JoinRequest request, Deadline deadline,
-                       Reply<consensus::JoinAnswer> reply) = 0;
+                       Reply<consensus::JoinResult> reply) = 0;
     /// A member has a new address.
     virtual void announce(PeerId peer, std::string uri, Deadline deadline, Reply<bool> reply) = 0;
     /// A member whose address was composed from a call calls from `uri` now.
-    virtual void called_from(PeerId peer, std::string uri) = 0;
+    virtual void on_inferred_uri_changed(PeerId peer, std::string uri) = 0;
     virtual void report(Deadline deadline, Reply<consensus::PeerReport> reply) = 0;
     virtual void wait_applied(std::uint64_t index, Deadline deadline,
                               Reply<std::uint64_t> reply) = 0;

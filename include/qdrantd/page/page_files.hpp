@@ -9,15 +9,15 @@
 
 namespace qdrantd::page {
 
-struct PageFile {
+struct WebAsset {
     std::string_view path;     // such as `assets/main.js`
     std::string_view content;  // as it is
     std::string_view tag;      // differs where the content does
 };
 
 /// In the order of their paths.
-std::span<const PageFile> page_files();
+std::span<const WebAsset> web_assets();
 /// Null where there is none.
-const PageFile* find_page_file(std::string_view path);
+const WebAsset* find_web_asset(std::string_view path);
 
 }  // namespace qdrantd::page

@@ -14,21 +14,21 @@
 
 namespace qdrantd::query {
 
-class ComparedVectors {
+class PairwiseScorer {
   public:
-    explicit ComparedVectors(model::Distance distance) : distance_(distance) {}
+    explicit PairwiseScorer(model::Distance distance) : distance_(distance) {}
 
     /// At the next place, from 0 on. Errors: kInternal for a vector of another kind or dimension
     /// than those before, which the collection has refused.
     Status add(const model::VectorValue& vector);
-    [[nodiscard]] std::size_t size() const { return places_.size(); }
+    [[nodiscard]] std::size_t size() const { return extents_.size(); }
     /// Of `from` to `to`: of multivectors each row of `from` finds its best match.
     [[nodiscard]] float similarity(std::size_t from, std::size_t to) const;
     /// About how many multiplications that similarity takes.
     [[nodiscard]] std::size_t cost(std::size_t from, std::size_t to) const;
 
   private:
-    struct Place {
+    struct Extent {
         std::size_t first = 0;  // row, or element of sparse_
         std::size_t count = 0;
     };
@@ -39,7 +39,7 @@ class ComparedVectors {
     std::size_t width_ = 0;      // of a row with its padding
     std::vector<float> values_;  // of all rows
     std::vector<model::SparseVector> sparse_;
-    std::vector<Place> places_;
+    std::vector<Extent> extents_;
 };
 
 }  // namespace qdrantd::query

@@ -15,10 +15,10 @@ namespace qdrantd::query {
 
 /// Candidates by their place, 0 being the first, in the order they are picked; at most `limit`. The
 /// query is at place 0 of `vectors`, the candidates follow. `diversity`: 0 picks by closeness
-/// alone, 1 by distance from what was picked. Calls `keep_going` before each pick and
+/// alone, 1 by distance from what was picked. Calls `check_cancelled` before each pick and
 /// between expensive comparisons, and ends with its error.
-Result<std::vector<std::size_t>> pick_diverse(const ComparedVectors& vectors, float diversity,
+Result<std::vector<std::size_t>> select_mmr(const PairwiseScorer& vectors, float diversity,
                                               std::uint64_t limit,
-                                              const std::function<Status()>& keep_going);
+                                              const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::query

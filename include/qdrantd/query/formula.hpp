@@ -26,7 +26,7 @@ Status check_formula(const model::Formula& formula);
 struct FormulaInputs {
     struct Field {
         const model::JsonPath* key = nullptr;
-        model::FieldUse use = model::FieldUse::kNumber;
+        model::FieldUsage use = model::FieldUsage::kNumber;
     };
     std::vector<Field> fields;
     std::vector<const model::Filter*> conditions;
@@ -49,7 +49,7 @@ class FormulaEvaluator {
 
     /// `scores`: of the point in each source; none where that source lacks it. The result
     /// is within the range of a float, but not yet rounded to one.
-    Result<double> score(const model::PointFacts& point,
+    Result<double> score(const model::PointView& point,
                          const std::vector<std::optional<float>>& scores);
 
   private:

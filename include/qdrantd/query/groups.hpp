@@ -24,7 +24,7 @@ class GroupSearch {
   public:
     /// How hits of several queries compare.
     enum class Order : std::uint8_t {
-        kAsFound,  // those of later queries come behind
+        kDiscoveryOrder,  // those of later queries come behind
         kScoreAscending,
         kScoreDescending,
     };
@@ -44,18 +44,18 @@ class GroupSearch {
     enum class Strategy : std::uint8_t {
         kRounds,       // each query excludes the points and full groups that are known
         kFusedList,    // one query for the whole fused list, exactly as it is without groups
-        kDiverseList,  // longer and longer MMR lists, of which only the last one counts
+        kMmrList,  // longer and longer MMR lists, of which only the last one counts
     };
     enum class Phase : std::uint8_t { kCollect, kFill, kDone };
 
     static Strategy strategy_of(const model::QueryStage& root);
-    void take_diverse_list(std::vector<model::ScoredPoint> hits);
+    void take_mmr_list(std::vector<model::ScoredPoint> hits);
     bool add(std::vector<model::ScoredPoint> hits);
     [[nodiscard]] std::vector<model::GroupId> groups_of(const model::ScoredPoint& hit);
     [[nodiscard]] bool is_full(const model::PointGroup& group) const;
     /// Of the groups that the answer will have.
-    [[nodiscard]] bool best_are_full() const;
-    [[nodiscard]] std::size_t best_count() const;
+    [[nodiscard]] bool top_groups_are_full() const;
+    [[nodiscard]] std::size_t top_group_count() const;
     void add_conditions(model::Filter& filter) const;
     void sort(Order order);
 
@@ -66,11 +66,11 @@ class GroupSearch {
 
     Phase phase_ = Phase::kCollect;
     std::size_t rounds_ = 0;   // of the phase
-    std::uint64_t times_ = 1;  // as many points are asked for as at first
-    std::uint64_t asked_ = 0;  // points, by the last query
+    std::uint64_t limit_multiplier_ = 1;  // as many points are asked for as at first
+    std::uint64_t requested_ = 0;  // points, by the last query
     std::unordered_set<model::PointKey> seen_;
     std::vector<model::PointGroup> groups_;  // in the order they were found
-    std::map<model::GroupId, std::size_t> places_;
+    std::map<model::GroupId, std::size_t> group_indexes_;
 };
 
 }  // namespace qdrantd::query

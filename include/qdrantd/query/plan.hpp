@@ -19,29 +19,29 @@
 namespace qdrantd::query {
 
 /// The shards rank the points that pass the filter; with sources, the points of those.
-struct AskShards {
+struct ShardQueryStep {
     model::QueryRequest request;
 };
 /// The same for candidates, from which diverse ones are picked.
-struct PickDiverse {
+struct MmrStep {
     model::QueryRequest candidates;  // with their vectors
     float diversity = 0.5F;
 };
-struct Fuse {
+struct FusionStep {
     model::FusionInput fusion;
 };
-struct Evaluate {
+struct FormulaStep {
     std::shared_ptr<const model::Formula> formula;
 };
 /// Some of the sources' points: those with the lowest model::sample_hash().
-struct Draw {
+struct SampleStep {
     std::uint64_t seed = 0;
 };
 
 struct Step {
     std::vector<std::size_t> sources;  // places of earlier steps, in the order of the prefetches
-    std::variant<AskShards, PickDiverse, Fuse, Evaluate, Draw> work;
-    /// What is kept of the result; of AskShards they are in the request.
+    std::variant<ShardQueryStep, MmrStep, FusionStep, FormulaStep, SampleStep> work;
+    /// What is kept of the result; of ShardQueryStep they are in the request.
     std::optional<float> score_threshold;  // that score is kept, too
     std::uint64_t offset = 0;
     std::uint64_t limit = 10;
@@ -55,8 +55,8 @@ struct Plan {
     /// Points that no step may find.
     model::IdsByShardKey excluded;
 
-    [[nodiscard]] bool shown_by_shards() const {
-        return std::holds_alternative<AskShards>(steps.back().work);
+    [[nodiscard]] bool shards_fetch_fields() const {
+        return std::holds_alternative<ShardQueryStep>(steps.back().work);
     }
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A trace of the core's transitions, for logs, metrics and scripts. The core itself never logs.
-// Use: implement on_event, or hand in silent_events(). describe(event) gives a line.
+// Use: implement on_event, or hand in null_event_sink(). describe(event) gives a line.
 // Thread safety: called on the caller's thread of RawNode. Ownership: borrowed by RawNode for its
 // whole life. Errors: none; on_event must not throw and must not call back into the RawNode.
 #pragma once
@@ -15,7 +15,7 @@ enum class EventKind : std::uint8_t {
     kBecameCandidate,
     kBecameLeader,  // index: last index before its own first entry
     kVoteGranted,   // peer: candidate; index, log_term: its last entry
-    kVoteRefused,
+    kVoteRejected,
     kIgnoredInLease,     // a vote request while a leader is heard
     kIgnoredNonMember,   // a message of a peer that is not, or no longer, a member
     kIgnoredJoining,     // a vote request while this peer is still joining
@@ -50,6 +50,6 @@ class EventSink {
 };
 
 /// A sink that keeps nothing.
-EventSink& silent_events();
+EventSink& null_event_sink();
 
 }  // namespace qdrantd::raft

@@ -93,10 +93,10 @@ class RawNode {
     void report_unreachable(PeerId peer);
     /// The process of `peer` is gone. Who followed it asks for votes soon, not after
     /// election_ticks, and no longer keeps others from it. Being wrong costs an election at most.
-    void report_gone(PeerId peer);
+    void report_peer_down(PeerId peer);
     /// A connection to `peer` is open again: as the leader it says so at once, not with its next
     /// heartbeat.
-    void report_reached(PeerId peer);
+    void report_reachable(PeerId peer);
     /// A snapshot for `peer` was delivered, or not. Optional: without it the core waits
     /// snapshot_ticks.
     void report_snapshot(PeerId peer, bool delivered);
@@ -107,7 +107,7 @@ class RawNode {
     Result<Ready> ready();
     /// The Ready that is out has been carried out, steps 1 to 4. REQUIRES: one is out.
     void advance();
-    bool ready_is_out() const;
+    bool has_outstanding_ready() const;
 
     NodeStatus status() const;
     /// For tests of the core itself.

@@ -26,7 +26,7 @@ inline constexpr PeerId kNoPeer{};
 /// log they only grow, but for entries that were merged into it, which keep theirs.
 using WriteTime = StrongId<struct WriteTimeTag, std::uint64_t>;
 
-using Effect = std::shared_ptr<const std::string>;
+using Mutation = std::shared_ptr<const std::string>;
 
 struct LogPosition {
     Epoch epoch;
@@ -44,14 +44,14 @@ struct EpochStart {
 struct Entry {
     LogPosition position;
     OperationId id;  // origin 0: the first entry of an epoch, or a part of an operation
-    Effect effect;   // null: changes nothing
+    Mutation mutation;   // null: changes nothing
     WriteTime time = {};
 };
 
 /// What an entry weighs in every limit of Config.
 inline constexpr std::size_t kEntryOverheadBytes = 48;
 inline std::size_t entry_bytes(const Entry& entry) {
-    return (entry.effect ? entry.effect->size() : 0) + kEntryOverheadBytes;
+    return (entry.mutation ? entry.mutation->size() : 0) + kEntryOverheadBytes;
 }
 
 constexpr OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }

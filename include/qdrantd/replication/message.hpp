@@ -15,7 +15,7 @@ namespace qdrantd::replication {
 /// Written to the wire: do not renumber.
 enum class MessageKind : std::uint8_t {
     kAppend = 0,    // primary: entries, mark, sign of life
-    kLogged = 1,    // replica: everything up to `match` is durable
+    kAppended = 1,    // replica: everything up to `match` is durable
     kMismatch = 2,  // replica: the previous entry is not in the log; `history`, `last`, `applied`
     kFailed = 3,    // replica: it cannot write (disk full)
     kStale = 4,     // anyone: the sender of an append is of an older epoch than `epoch`
@@ -27,7 +27,7 @@ enum class MessageKind : std::uint8_t {
     kReleased = 6,
     /// The driver of a copy that begins, to the peer of a removed one: it was not there to hear
     /// kReleased, and asks for it. The other driver answers.
-    kReleaseWanted = 7,
+    kReleaseRequest = 7,
 };
 
 /// One flat record for all kinds; the fields a kind does not name are zero.
@@ -43,13 +43,13 @@ struct Message {
     /// Not 0: `entries` is empty, and the driver puts in the records behind `previous` up to this
     /// one, or a beginning of them, or drops the message if it cannot.
     OpSeq fill_through;
-    OpSeq confirmed;
+    OpSeq committed;
 
-    // kLogged, kMismatch, kFailed
+    // kAppended, kMismatch, kFailed
     Incarnation incarnation;  // of the sender, as it has applied it
     ProcessStart start;       // of the sender
-    OpSeq match;              // kLogged: last sequence of the message that is answered
-    /// kMismatch: end of the log. kLogged: 0, or that too, from a copy that is read: it wants to
+    OpSeq match;              // kAppended: last sequence of the message that is answered
+    /// kMismatch: end of the log. kAppended: 0, or that too, from a copy that is read: it wants to
     /// be told each confirmed mark at once.
     OpSeq last;
     OpSeq applied;  // kMismatch

@@ -2,9 +2,9 @@
 // What the driver must do next. How to use, for each Ready taken from Replica::ready():
 //   - send `messages`, at once, in any order, with any loss;
 //   - carry `write` out as ONE atomic, durable batch, then call Replica::written(), or
-//     write_failed() if nothing of it was done. No second write comes before that;
+//     on_write_failed() if nothing of it was done. No second write comes before that;
 //   - carry `apply` out in order, then call Replica::applied(). No second one comes before that;
-//   - hand `proposals` to consensus (the leader screens them, see takeover.hpp), tell `answers`,
+//   - hand `proposals` to consensus (the leader screens them, see takeover.hpp), tell `responses`,
 //     `reads` and `transfers` to whom they concern, and evaluate `resolve`.
 // Everything may happen at the same time, and other inputs may be given meanwhile.
 // Thread safety: value.
@@ -22,23 +22,23 @@ namespace qdrantd::replication {
 
 /// There from the first write that a copy took alone until consensus has that copy's log for the
 /// shard's line, or another copy has merged what is behind the mark.
-struct BranchMark {
+struct DivergenceMarker {
     OpSeq applied;                        // then: what lies behind may be nowhere else
     std::uint64_t forced_promotions = 0;  // of the set then; more of them give the branch up
-    bool operator==(const BranchMark&) const = default;
+    bool operator==(const DivergenceMarker&) const = default;
 };
 
 /// Must be durable before anything that rests on it is done or said.
 struct HardState {
     Epoch epoch;         // highest epoch known
-    bool doubt = false;  // this copy may have lost what it had acknowledged
-    std::optional<BranchMark> branch = std::nullopt;
+    bool fenced = false;  // this copy may have lost what it had acknowledged
+    std::optional<DivergenceMarker> divergence = std::nullopt;
     bool operator==(const HardState&) const = default;
 };
 
 /// Steps in this order, in one batch.
 struct Write {
-    std::optional<OpSeq> cut_after;  // cuts what was logged behind it, and forgets those ids
+    std::optional<OpSeq> truncate_after;  // cuts what was logged behind it, and forgets those ids
     std::vector<Entry> entries;      // follow without a gap
     std::optional<HardState> hard_state;
     /// The only copy: the same batch also applies everything up to the last entry. written() tells
@@ -53,39 +53,39 @@ struct Apply {
     std::vector<Entry> entries;
 };
 
-enum class AnswerKind : std::uint8_t {
+enum class WriteStatus : std::uint8_t {
     kDone,          // applied here (wait) or confirmed (no wait)
-    kRefused,       // not logged here now: not the primary, or a full queue
+    kRejected,       // not logged here now: not the primary, or a full queue
     kUnknown,       // reign lost with the operation unconfirmed: ask the new primary, same id
     kNoMajority,    // as kUnknown; the set cannot change since a majority of peers is away
     kCannotLog,     // not logged here: the disk does not take it
-    kNotEvaluated,  // Replica::resolved() said that there is nothing to log
+    kNothingToLog,  // Replica::resolved() said that there is nothing to log
 };
 
 /// Each accepted Replica::propose() gets exactly one, under its ticket.
-struct Answer {
+struct WriteResponse {
     std::uint64_t ticket = 0;
-    AnswerKind kind = AnswerKind::kDone;
+    WriteStatus kind = WriteStatus::kDone;
     OpSeq seq;                 // kDone
     PeerId primary = kNoPeer;  // otherwise: who reigns, as far as is known
-    bool operator==(const Answer&) const = default;
+    bool operator==(const WriteResponse&) const = default;
 };
 
 /// `settled`: the applied state, now or later, is a linearizable answer. Otherwise the log did not
 /// settle in time, or the replica left the set: go elsewhere, or answer from what is there.
-struct ReadDone {
+struct ReadResult {
     std::uint64_t ticket = 0;
     bool settled = true;
-    bool operator==(const ReadDone&) const = default;
+    bool operator==(const ReadResult&) const = default;
 };
 
 /// A copy whose log ends where the primary's does not reach back to, or that applied entries of
 /// another line (`rebuild`).
-struct TransferNeeded {
+struct ResyncRequest {
     PeerId peer;
     Incarnation incarnation;
     bool rebuild = false;
-    bool operator==(const TransferNeeded&) const = default;
+    bool operator==(const ResyncRequest&) const = default;
 };
 
 struct Ready {
@@ -93,9 +93,9 @@ struct Ready {
     std::optional<Write> write;
     std::optional<Apply> apply;
     std::vector<SetChange> proposals;
-    std::vector<Answer> answers;
-    std::vector<ReadDone> reads;
-    std::vector<TransferNeeded> transfers;
+    std::vector<WriteResponse> responses;
+    std::vector<ReadResult> reads;
+    std::vector<ResyncRequest> transfers;
     /// Evaluate this state-dependent operation against the applied state: Replica::resolved().
     std::optional<std::uint64_t> resolve;
 };

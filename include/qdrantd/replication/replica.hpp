@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One shard's copy on this peer as a state machine: primary, follower or catching up. Inputs go in,
 // Ready values come out, nothing else happens. How to use: construct with what the disk and the
-// metadata hold; then for ever: tick() by the clock, step() for each message, set_changed() for
+// metadata hold; then for ever: tick() by the clock, step() for each message, on_replica_set_changed() for
 // each metadata entry, propose() and reads; whenever has_ready(), take ready() and do what
 // ready.hpp says. Thread safety: none; one caller at a time. Ownership: a value; copies are
 // independent. Errors: kUnavailable (full queue, not in the set), kBadInput (a malformed message),
@@ -33,7 +33,7 @@ struct StartState {
     ReplicaSet set;
     /// The log may have lost what was acknowledged: an unclean stop of the machine under durability
     /// `interval` or `os` (another boot id), or damage.
-    bool doubtful = false;
+    bool may_have_lost_entries = false;
     WriteTime latest = {};  // of all entries that this copy ever had
 };
 
@@ -41,31 +41,31 @@ struct StartState {
 struct Operation {
     std::uint64_t ticket = 0;  // unique in this process start
     OperationId id;            // the same in every retry; origin 0: none
-    Effect effect;             // null: depends on the state, Ready::resolve asks for it
+    Mutation mutation;             // null: depends on the state, Ready::resolve asks for it
     bool wait = true;          // answer when applied, not when confirmed
     /// Where the driver's table of ids, rebuilt from the log, has the id.
-    std::optional<OpSeq> known;
-    std::vector<Effect> before = {};  // logged in front of `effect`, as entries without an id
+    std::optional<OpSeq> existing_seq;
+    std::vector<Mutation> before = {};  // logged in front of `mutation`, as entries without an id
 };
 
 /// What of another copy's branch is new here. It is logged with its own time, and its own id.
 struct MergedEntry {
-    Effect effect;
+    Mutation mutation;
     OperationId id;
     WriteTime time;
 };
 
 /// Entries that were logged by this copy alone, while another line of the shard went on.
-struct Branch {
+struct DivergentRange {
     OpSeq after;  // they are behind it
     OpSeq last;
     PeerId primary;  // who decides on them
-    bool operator==(const Branch&) const = default;
+    bool operator==(const DivergentRange&) const = default;
 };
 
 /// A whole state at one position, from a snapshot or from records that were all read at it.
-struct InstallMark {
-    Epoch reign;  // epoch in which the source gave it
+struct SnapshotPosition {
+    Epoch primary_term;  // epoch in which the source gave it
     LogPosition at;
     std::vector<EpochStart> history;  // of the source's log, up to `at`
     WriteTime latest = {};            // of what it holds
@@ -77,28 +77,28 @@ enum class Role : std::uint8_t { kFollower, kPrimary };
 struct ReplicaReport {
     ProcessStart start;
     Epoch epoch;
-    LogPosition logged;
+    LogPosition appended;
     OpSeq applied;
-    bool doubt = false;
-    bool resigns = false;  // the primary cannot log
+    bool fenced = false;
+    bool resigning = false;  // the primary cannot log
     bool filling = false;  // a whole state is on its way to this copy
-    bool listens = false;  // its peer is to take updates and to serve nothing
+    bool is_listener = false;  // its peer is to take updates and to serve nothing
     bool full = false;     // its disk has no room for writes that add data
-    bool branch = false;   // it stood in, and what it took is neither adopted nor merged
+    bool divergence = false;   // it stood in, and what it took is neither adopted nor merged
     /// Vectors that no graph links yet; told while the index of some copy in the set catches up.
-    std::optional<std::uint64_t> unlinked = std::nullopt;
+    std::optional<std::uint64_t> unindexed_vectors = std::nullopt;
     bool operator==(const ReplicaReport&) const = default;
 };
 
 /// A copy that takes what it lacks from the log of this one.
-struct FedCopy {
+struct CatchUpProgress {
     PeerId peer;
     OpSeq match;  // up to here it has all
     OpSeq last;   // of the log
 };
 
-struct ReadNote {
-    OpSeq noted;
+struct ReadBarrier {
+    OpSeq barrier_seq;
     Incarnation incarnation;
 };
 
@@ -116,30 +116,30 @@ class Replica {
     /// A message from another peer. After an error nothing has changed.
     Status step(const Message& message);
     /// The metadata as applied here; older states than the known one are ignored.
-    void set_changed(const ReplicaSet& set);
+    void on_replica_set_changed(const ReplicaSet& set);
     /// Whether a leader that a majority follows is known. Writes that wait for a change fail
     /// earlier without one.
-    void majority_seen(bool seen);
+    void set_quorum_available(bool seen);
     /// The common time of the peers, which what is logged from now on gets. Never told: it has
     /// none.
-    void time_is(WriteTime now);
+    void set_cluster_time(WriteTime now);
 
     void written();
-    void write_failed();
+    void on_write_failed();
     /// Everything up to `seq` is in the shard's state.
     void applied(OpSeq seq);
-    /// Records in front of `first` are gone. REQUIRES: first <= keep_from().
-    void log_cut(OpSeq first);
+    /// Records in front of `first` are gone. REQUIRES: first <= retain_log_from().
+    void on_log_compacted(OpSeq first);
 
     /// kUnavailable, or kInsufficientStorage where the disk does not take it: nothing was kept, and
     /// no answer follows.
     Status propose(Operation operation);
     /// The effect of the operation that Ready::resolve named; null: nothing to log. `more`: it is
     /// logged without an id, and once it is applied Ready::resolve names the operation again.
-    void resolved(std::uint64_t ticket, Effect effect, bool more = false);
+    void resolved(std::uint64_t ticket, Mutation mutation, bool more = false);
     /// Stops taking writes, brings `target` level, and has it promoted. kNoPeer: the member that
     /// answers and lacks least; kUnavailable, and writes go on, where there is none.
-    Status hand_over(PeerId target);
+    Status transfer_leadership(PeerId target);
     /// The decision on a merge that Ready::resolve named, made by the state that is applied: all of
     /// it is logged, and the operation is answered when an entry behind it is applied, even if
     /// there was nothing to log. Refused by a copy that stands in.
@@ -149,28 +149,28 @@ class Replica {
     /// here, and never of another reign. kPreconditionFailed: this copy is not in the set as
     /// applied here, doubts, or the epoch is not new. When this may be asked for:
     /// docs/replication.md.
-    Status stand_in(Epoch epoch);
-    [[nodiscard]] bool stands_in() const;
+    Status become_degraded_primary(Epoch epoch);
+    [[nodiscard]] bool degraded_mode() const;
     /// What the shard's primary is to be asked to merge, now that this copy is out of the set.
-    [[nodiscard]] std::optional<Branch> branch() const;
+    [[nodiscard]] std::optional<DivergentRange> divergence() const;
     /// The primary has answered for all of it. The copy is filled anew then.
-    void branch_merged();
+    void divergence_merged();
 
     /// Notes how far anything may have been acknowledged. The serving lease must be found valid
     /// AFTER this call and before await_read(): a process that was stopped between the two would
     /// serve what is old. Nothing if this copy is not in the set as applied here, or doubts.
-    std::optional<ReadNote> note_read() const;
-    Status await_read(std::uint64_t ticket, const ReadNote& note);
+    std::optional<ReadBarrier> begin_read_barrier() const;
+    Status await_read(std::uint64_t ticket, const ReadBarrier& note);
 
     /// Freezes the log for the installing of a state. Refused (kPreconditionFailed) where it would
     /// bring nothing or undo something; kUnavailable while a write or an application is out.
-    Status begin_install(const InstallMark& mark);
+    Status begin_install(const SnapshotPosition& mark);
     /// The state is durable, the whole log in front of it dropped; or it was given up.
     void end_install(bool done);
     /// The position and line of what is applied here, to be read as one state. The log is kept from
     /// there until the target follows it, does not catch up any more, or unpin(). Only a primary
     /// gives one.
-    std::optional<InstallMark> pin(PeerId target);
+    std::optional<SnapshotPosition> pin(PeerId target);
     void unpin(PeerId target);
 
     [[nodiscard]] bool has_ready() const;
@@ -181,11 +181,11 @@ class Replica {
     [[nodiscard]] ReplicaReport report() const;
     /// Nothing waits for a tick but signs of life, which may be seldom then: several ticks may come
     /// at once, if those that are due come in front of any other input.
-    [[nodiscard]] bool rests() const;
+    [[nodiscard]] bool is_quiescent() const;
     /// Those that are not in the set yet; none unless this is the primary.
-    [[nodiscard]] std::vector<FedCopy> fed() const;
+    [[nodiscard]] std::vector<CatchUpProgress> catching_up_replicas() const;
     /// The log may be cut in front of this number.
-    [[nodiscard]] OpSeq keep_from() const;
+    [[nodiscard]] OpSeq retain_log_from() const;
     /// For tests of the core itself.
     [[nodiscard]] const Core& core() const { return *core_; }
 

@@ -15,31 +15,31 @@
 namespace qdrantd::replication {
 
 /// Written to disk and wire: do not renumber.
-enum class CopyState : std::uint8_t {
+enum class ReplicaState : std::uint8_t {
     kActive = 0,  // in the in-sync set, and as quick as others
     /// Fed by a listed transfer, or being built. In the in-sync set: it has everything, and goes on
     /// until its index has caught up.
     kCatchingUp = 1,
     kDead = 2,      // receives nothing
-    kGone = 3,      // dropped; kept for its incarnation and its lease
+    kDropped = 3,      // dropped; kept for its incarnation and its lease
     kListener = 4,  // fed without end, never in the set: nobody waits for it
 };
 
-struct CopyRecord {
+struct ReplicaRecord {
     PeerId peer;
     Incarnation incarnation{1};
     bool in_sync = false;
-    CopyState state = CopyState::kCatchingUp;
+    ReplicaState state = ReplicaState::kCatchingUp;
     /// Of a copy that was removed from the set: how long its lease could still run at that time.
     std::uint32_t lease_ms = 0;
     /// The start of a doubting process whose removal was committed: that process doubts no longer.
-    ProcessStart cleared;
+    ProcessStart unfenced_start;
 
     /// Outside the set, and sent the log or a whole state.
-    [[nodiscard]] bool is_fed() const {
-        return !in_sync && (state == CopyState::kCatchingUp || state == CopyState::kListener);
+    [[nodiscard]] bool is_catching_up() const {
+        return !in_sync && (state == ReplicaState::kCatchingUp || state == ReplicaState::kListener);
     }
-    bool operator==(const CopyRecord&) const = default;
+    bool operator==(const ReplicaRecord&) const = default;
 };
 
 struct ReplicaSet {
@@ -49,10 +49,10 @@ struct ReplicaSet {
     SetVersion version{1};
     std::uint32_t write_consistency_factor = 1;
     std::uint64_t forced_promotions = 0;  // each may have lost acknowledged operations
-    std::vector<CopyRecord> copies;       // sorted by peer
+    std::vector<ReplicaRecord> replicas;       // sorted by peer
 
-    [[nodiscard]] const CopyRecord* find(PeerId peer) const;
-    [[nodiscard]] CopyRecord* find(PeerId peer);
+    [[nodiscard]] const ReplicaRecord* find(PeerId peer) const;
+    [[nodiscard]] ReplicaRecord* find(PeerId peer);
     [[nodiscard]] bool in_sync(PeerId peer) const;
     [[nodiscard]] std::size_t in_sync_count() const;
     bool operator==(const ReplicaSet&) const = default;
@@ -64,7 +64,7 @@ enum class ChangeKind : std::uint8_t {
     kRemove = 1,   // peer; start: of a doubting process that removes itself; state: kListener,
                    // or it is dead then
     kPromote = 2,  // peer, start; removed: the silent primary, if that is the reason
-    /// peer, start: the set becomes this peer alone. With `above` it is the adoption of a member
+    /// peer, start: the set becomes this peer alone. With `epoch_floor` it is the adoption of a member
     /// that stood in: nothing acknowledged is lost by it, and it is not counted as forced.
     kForcePromote = 3,
     /// peer, state: of a copy outside the set; adds it when there is none. kActive: of a member.
@@ -82,11 +82,11 @@ struct SetChange {
     PeerId removed = kNoPeer;
     /// kPromote, kForcePromote: the new epoch is above this one, too. 0: nothing is known of a
     /// later one.
-    Epoch above{0};
+    Epoch epoch_floor{0};
     /// Filled where the entry is appended to the consensus log (LeaseGrantor::on_removal), again
     /// each time it is.
     std::uint32_t lease_ms = 0;
-    CopyState state = CopyState::kCatchingUp;
+    ReplicaState state = ReplicaState::kCatchingUp;
     bool operator==(const SetChange&) const = default;
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The serving lease: one per peer, asked of the consensus leader, without which a replica does not
 // know that it still counts. How to use: a peer owns a LeaseHolder, the leader a LeaseGrantor made
-// anew at each election. Ask every kAskEvery. Thread safety: none. Errors: none. Units: times of
+// anew at each election. Ask every kLeaseRenewalInterval. Thread safety: none. Errors: none. Units: times of
 // the own monotonic clock, which for a holder runs on in suspend; clocks need not agree, their
-// rates must within a fifth. Invariants: a lease runs kLease by the peer's clock from when
+// rates must within a fifth. Invariants: a lease runs kLeaseDuration by the peer's clock from when
 // it was asked for; after a removal nothing is granted until the peer has applied it. Source:
 // docs/replication.md; Gray and Cheriton, "Leases" (1989).
 #pragma once
@@ -18,9 +18,9 @@
 
 namespace qdrantd::replication {
 
-inline constexpr Duration kLease = std::chrono::seconds(1);
-inline constexpr Duration kLeaseOutside = std::chrono::milliseconds(1200);  // by any other clock
-inline constexpr Duration kAskEvery = std::chrono::milliseconds(250);
+inline constexpr Duration kLeaseDuration = std::chrono::seconds(1);
+inline constexpr Duration kLeaseDurationWithDrift = std::chrono::milliseconds(1200);  // by any other clock
+inline constexpr Duration kLeaseRenewalInterval = std::chrono::milliseconds(250);
 
 struct LeaseRequest {
     PeerId peer;
@@ -34,14 +34,14 @@ struct LeaseGrant {
 
 class LeaseHolder {
   public:
-    LeaseRequest ask(PeerId self, TimePoint now, std::uint64_t applied);
+    LeaseRequest make_request(PeerId self, TimePoint now, std::uint64_t applied);
     void on_grant(const LeaseGrant& grant, TimePoint now);
     [[nodiscard]] bool valid(TimePoint now, std::uint64_t applied) const;
 
   private:
-    static constexpr std::size_t kAskedMax = 16;
+    static constexpr std::size_t kPendingRequestsMax = 16;
     std::uint64_t next_number_ = 1;
-    std::map<std::uint64_t, TimePoint> asked_;
+    std::map<std::uint64_t, TimePoint> requested_at_;
     struct Granted {
         TimePoint until;
         std::uint64_t commit = 0;
@@ -55,17 +55,17 @@ class LeaseGrantor {
   public:
     /// `own_index`: the first entry of this leader's term.
     LeaseGrantor(TimePoint elected, std::uint64_t own_index)
-        : elected_(elected), own_index_(own_index) {}
+        : elected_(elected), term_start_index_(own_index) {}
 
     /// Call after a heartbeat round that a majority answered and that began after the request came.
     std::optional<LeaseGrant> on_request(const LeaseRequest& request, TimePoint now,
                                          std::uint64_t commit, std::uint64_t applied);
     /// An entry that takes `peer` out of a set is about to be appended: how long its lease may
-    /// still run. It is granted nothing from now on, until removal_settled() and it has applied
+    /// still run. It is granted nothing from now on, until on_removal_resolved() and it has applied
     /// that.
     std::uint32_t on_removal(PeerId peer, TimePoint now);
     /// The entry stands at `index` of the log, or (nothing) will never be there.
-    void removal_settled(PeerId peer, std::optional<std::uint64_t> index);
+    void on_removal_resolved(PeerId peer, std::optional<std::uint64_t> index);
 
   private:
     struct Barrier {
@@ -73,7 +73,7 @@ class LeaseGrantor {
         std::uint64_t index = 0;    // must be applied by the peer
     };
     TimePoint elected_;
-    std::uint64_t own_index_;
+    std::uint64_t term_start_index_;
     std::map<PeerId, TimePoint> granted_;
     std::map<PeerId, Barrier> barriers_;
 };

@@ -9,7 +9,7 @@
 
 namespace qdrantd::shard {
 
-struct CopyDamage {
+struct ReplicaCorruption {
     Error reason;
     /// Names this damage in the removal by which the copy takes back all it promised
     /// (SetChange::start).

@@ -9,7 +9,7 @@
 
 namespace qdrantd::shard {
 
-struct FedCopy {
+struct CatchUpProgress {
     PeerId peer;
     TimePoint since{};
     std::uint64_t done = 0;  // operations since then

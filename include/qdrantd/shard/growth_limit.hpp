@@ -8,9 +8,9 @@
 
 namespace qdrantd::shard {
 
-class GrowthLimit {
+class ResourceQuota {
   public:
-    virtual ~GrowthLimit() = default;
+    virtual ~ResourceQuota() = default;
 
     /// Of a client's write that takes more.
     [[nodiscard]] virtual Status admit() = 0;
@@ -18,7 +18,7 @@ class GrowthLimit {
     [[nodiscard]] virtual bool reached() = 0;
     /// Whether what another copy let in is taken. It is for some time after the limit was reached,
     /// for copies often fill up together.
-    [[nodiscard]] virtual bool takes_copied() = 0;
+    [[nodiscard]] virtual bool admits_replicated() = 0;
 };
 
 }  // namespace qdrantd::shard

@@ -19,11 +19,11 @@
 
 namespace qdrantd::shard {
 
-class MadeShards {
+class ShardRegistry {
   public:
     static constexpr const char* kExtension = ".shards";
 
-    explicit MadeShards(const std::string& collection_folder);
+    explicit ShardRegistry(const std::string& collection_folder);
 
     /// The record's file, for who removes a collection's folder without having it open.
     static std::string path_of(const std::string& collection_folder);
@@ -38,7 +38,7 @@ class MadeShards {
     Status add(ShardId id);
     Status remove(ShardId id);
     /// Until the process ends: contains() and add() fail for it, and so does opening it.
-    void keep_closed(ShardId id);
+    void block_opening(ShardId id);
     /// Nothing was made. Nothing is left on the disk.
     Status clear();
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a replicated shard asks of its surroundings, and what it is told of them when it opens.
 // How to use: fill ShardOptions::replication; then feed the shard with Shard::receive(),
-// set_replicas() and majority_seen(). Thread safety: the port is called on the shard's writer, or
+// set_replicas() and set_quorum_available(). Thread safety: the port is called on the shard's writer, or
 // by who reads (lease_valid), and must not block; it may be called until Shard::stop() returned.
 // Ownership: the port is borrowed and outlives the shard. Source: docs/replication.md.
 #pragma once
@@ -24,7 +24,7 @@ class ReplicationPort {
     /// To consensus, whose leader screens it (replication::screen). Repeated by the shard until the
     /// set has moved.
     virtual void propose(const replication::SetChange& change) = 0;
-    virtual void transfer_needed(const replication::TransferNeeded& need) = 0;
+    virtual void transfer_needed(const replication::ResyncRequest& need) = 0;
     /// Is the serving lease of this peer valid now? Of its own clock, and only where every set
     /// change up to the lease's commit index was given to set_replicas().
     [[nodiscard]] virtual bool lease_valid() = 0;
@@ -51,11 +51,11 @@ struct ReplicationOptions {
     std::string boot_id;
     /// What is made empty now takes the place of files that may have answered other copies, which
     /// count on it: the copy doubts until they do not.
-    bool takes_place = false;
+    bool replaces_lost_files = false;
     replication::Config limits = {};  // self and start are filled in
     /// `start` reigned over this shard until rest() closed it as its only copy, and nothing opened
     /// it since: it goes on with that reign.
-    bool goes_on = false;
+    bool resumes_term = false;
 };
 
 }  // namespace qdrantd::shard

@@ -53,14 +53,14 @@ namespace qdrantd::shard {
 enum class Durability : std::uint8_t { kDisk, kInterval, kOs };
 
 struct ShardOptions {
-    std::string folder;
+    std::string directory;
     ShardId id;
     /// Says whether this shard was made: then its files must be there. Null: for tests.
-    std::shared_ptr<MadeShards> made;
+    std::shared_ptr<ShardRegistry> made;
     /// The shard was made in any case, whatever `made` says: its files must be there.
     bool must_exist = false;
     /// Older than this process: without files a copy in sync is damaged, where there are others.
-    bool is_old = false;
+    bool predates_process = false;
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     Durability durability = Durability::kDisk;
@@ -70,18 +70,18 @@ struct ShardOptions {
     std::size_t queue_waiting_max = 1000;  // who wait for room in that queue; then kUnavailable
     std::shared_ptr<ByteBudget> update_budget;  // of all shards' waiting updates; null: none
     std::shared_ptr<WritePause> pause;          // of all shards' new writes; null: never
-    std::shared_ptr<GrowthLimit> growth;        // of the whole process; null: none
+    std::shared_ptr<ResourceQuota> growth;        // of the whole process; null: none
     /// Log records and rows of one update that are written in one atomic batch; a larger update is
     /// applied in parts of this size, of whole points.
     std::size_t atomic_bytes = 64UL << 20;
-    std::size_t effect_bytes_max = 4UL << 20;   // of one log record; one point may pass it
-    std::size_t effect_points_max = 4096;       // whose payload or vectors one log record changes
+    std::size_t mutation_bytes_max = 4UL << 20;   // of one log record; one point may pass it
+    std::size_t mutation_points_max = 4096;       // whose payload or vectors one log record changes
     std::uint64_t log_tail_bytes = 64UL << 20;  // behind a checkpoint, for replicas that catch up
     std::uint64_t checkpoint_log_bytes = 32UL << 20;  // a checkpoint after this much, or when idle
     Executor* writers = nullptr;                      // runs the writer; may block on the disk
     Executor* background = nullptr;                   // indexing, rebuilding; low priority
     Executor* checkpoints = nullptr;  // not behind what takes long; null: `background`
-    Executor* comparisons = nullptr;  // runs what digest_at() does; null: `background`
+    Executor* scrub_executor = nullptr;  // runs what digest_at() does; null: `background`
     store::SharedResources* shared = nullptr;
     /// This is one of the shard's copies (docs/replication.md). None: the only copy there will be.
     std::optional<ReplicationOptions> replication;
@@ -94,7 +94,7 @@ class Shard {
     static Result<std::unique_ptr<Shard>> open(ShardOptions options);
     ~Shard();
     /// Removes the files of a shard that is not open.
-    static Status destroy(const std::string& folder);
+    static Status destroy(const std::string& directory);
 
     /// `wait`: answers once applied (kCompleted), or at the deadline with kWaitTimeout, the
     /// operation staying queued; else once logged (kAcknowledged), and errors found while resolving
@@ -104,32 +104,32 @@ class Shard {
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply);
     /// Room for an update of update_bytes(). The shard outlives it.
-    void reserve(std::size_t bytes, Deadline deadline, Reply<std::unique_ptr<UpdateRoom>> reply);
+    void reserve(std::size_t bytes, Deadline deadline, Reply<std::unique_ptr<UpdatePermit>> reply);
 
     /// The reads are those of engine::Segment, which documents their parameters.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
-        const model::QueryRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
+        const model::QueryRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
         model::ReadReport* report = nullptr) const;
-    [[nodiscard]] bool is_short(const model::QueryRequest& request) const;  // as of its Segment
+    [[nodiscard]] bool is_cheap(const model::QueryRequest& request) const;  // as of its Segment
     [[nodiscard]] Result<model::TermStatistics> term_statistics(const model::QueryRequest& request,
                                                                 Deadline deadline) const;
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
-        const model::RetrieveRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
-        bool hidden_too = false, model::ReadReport* report = nullptr) const;
+        const model::RetrieveRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
+        bool include_deferred = false, model::ReadReport* report = nullptr) const;
     [[nodiscard]] Result<model::ScrollPage> scroll(const model::ScrollRequest& request,
-                                                   Deadline deadline, AnswerRoom* room = nullptr,
-                                                   bool hidden_too = false,
+                                                   Deadline deadline, ResponseReservation* room = nullptr,
+                                                   bool include_deferred = false,
                                                    model::ReadReport* report = nullptr) const;
     [[nodiscard]] Result<std::uint64_t> count(const model::CountRequest& request, Deadline deadline,
-                                              bool hidden_too = false,
+                                              bool include_deferred = false,
                                               model::ReadReport* report = nullptr) const;
     /// Nobody is kept waiting until what was written is shown, now or later: before it is stopped.
     void stop_waiting_for_index();
     [[nodiscard]] Result<std::vector<model::FacetHit>> facet(
-        const model::FacetRequest& request, Deadline deadline, AnswerRoom* room = nullptr,
+        const model::FacetRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
         model::ReadReport* report = nullptr) const;
     /// Payload indexes are loaded after the opening. Reads that ask for one meanwhile are to wait.
-    [[nodiscard]] bool must_load(const model::AskedFields& asked) const;
+    [[nodiscard]] bool needs_loading_index(const model::ReferencedFields& asked) const;
     void when_loaded(Deadline deadline, Reply<void> reply);
     /// Builds missing payload indexes in the background, and drops or stops building all others.
     void set_field_indexes(const std::map<model::JsonPath, model::FieldSchema>& fields);
@@ -157,36 +157,36 @@ class Shard {
     /// The set as applied by this peer's consensus: to be told before anything that was committed
     /// with or after it counts as applied. Older ones are ignored.
     void set_replicas(const replication::ReplicaSet& set);
-    void majority_seen(bool seen);
+    void set_quorum_available(bool seen);
     /// Nothing while the shard is not open: then it is not there for the others.
     [[nodiscard]] std::optional<replication::ReplicaReport> report() const;
     /// Vectors that are to be linked by a graph and are not yet; nothing while the shard is not
     /// open.
-    [[nodiscard]] std::optional<std::uint64_t> unlinked() const;
+    [[nodiscard]] std::optional<std::uint64_t> unindexed_vectors() const;
     /// True: the applied state, now or later, has every write that was acknowledged before this
     /// call. False: this copy cannot know, or its log did not settle in time (at most
     /// limits.read_ticks). Answers in the caller's thread where nothing is under way.
-    void settle(Deadline deadline, Reply<bool> reply);
-    /// Whether settle() would have to wait.
-    [[nodiscard]] bool unsettled() const;
+    void wait_until_applied(Deadline deadline, Reply<bool> reply);
+    /// Whether wait_until_applied() would have to wait.
+    [[nodiscard]] bool has_unapplied_entries() const;
     /// Stops taking writes for a moment and has `target` promoted; answers when that was begun.
-    void hand_over(PeerId target, Reply<void> reply);
+    void transfer_leadership(PeerId target, Reply<void> reply);
 
     /// From now on this copy takes writes alone, until consensus changes the set; reads of it need
-    /// no lease then. `epoch`: see replication::Replica::stand_in(). kPreconditionFailed where it
+    /// no lease then. `epoch`: see replication::Replica::become_degraded_primary(). kPreconditionFailed where it
     /// may not: damaged, in doubt, or not in the set.
-    void stand_in(Epoch epoch, Reply<void> reply);
+    void become_degraded_primary(Epoch epoch, Reply<void> reply);
     /// While it does so.
-    [[nodiscard]] std::optional<StandIn> stands_in() const;
+    [[nodiscard]] std::optional<DegradedStatus> degraded_mode() const;
     /// What it took alone and is to be merged elsewhere, now that another line of the shard went
     /// on: to be read in order, given to the primary's merge(), and after the last answer
-    /// branch_merged(), which lets this copy be filled anew.
-    [[nodiscard]] std::optional<replication::Branch> branch() const;
+    /// divergence_merged(), which lets this copy be filled anew.
+    [[nodiscard]] std::optional<replication::DivergentRange> divergence() const;
     /// The next page of it, of about `bytes` at most, but for one larger point. Waits for the
     /// shard's writer, so it must not be called from the writers' pool. The cursor of the page
     /// equals `from` only at the end of the log.
-    [[nodiscard]] Result<BranchPage> read_branch(BranchCursor from, std::size_t bytes) const;
-    void branch_merged();
+    [[nodiscard]] Result<DivergentLogPage> read_divergent_log(DivergentLogCursor from, std::size_t bytes) const;
+    void divergence_merged();
     /// At the primary: carries out what of a copy's branch is later than what is here, point by
     /// point, and answers once that is applied. Errors as those of update(). What comes twice
     /// changes nothing; `id` is the same in every try.
@@ -195,21 +195,21 @@ class Shard {
 
     /// The position of what is applied, whose log is kept from there until unpin(). kUnavailable
     /// where this copy does not reign. A state read later may stand at a later position.
-    void pin(PeerId target, Reply<replication::InstallMark> reply);
+    void pin(PeerId target, Reply<replication::SnapshotPosition> reply);
     void unpin(PeerId target);
     /// Closes the shard's files so that a whole state takes their place; answers when nobody holds
     /// them any more, or why the state is refused. A damaged copy that is closed takes any state
     /// once it is released from its promises. Then end_install(), which opens what is there. `done`
     /// false: the files are the old ones.
-    void begin_install(const replication::InstallMark& mark, Reply<void> reply);
+    void begin_install(const replication::SnapshotPosition& mark, Reply<void> reply);
     void end_install(bool done, Reply<void> reply);
     /// The points that applied operations behind `seq` touched, of some MiB of log at most; of any
     /// shard. kNotFound where the log does not reach back so far. Blocks on the disk.
     [[nodiscard]] Result<ChangedPoints> changed_since(OpSeq seq) const;
     /// What is wrong with this copy, while that is so.
-    [[nodiscard]] std::optional<CopyDamage> damage() const;
-    /// Somebody found that this copy is not what the others are: see CopyDamage.
-    void note_damage(const Error& reason);
+    [[nodiscard]] std::optional<ReplicaCorruption> corruption() const;
+    /// Somebody found that this copy is not what the others are: see ReplicaCorruption.
+    void report_corruption(const Error& reason);
     /// Of the state right after operation `seq`, which is waited for 5 s, with its files verified.
     /// kUnavailable where `seq` has passed, does not come, or another digest is asked for before.
     void digest_at(OpSeq seq, Reply<StateDigest> reply);
@@ -217,32 +217,32 @@ class Shard {
     void digest(Reply<StateDigest> reply);
 
     /// The shard as of one operation, in a new folder on its file system; writes go on. Blocks on
-    /// the disk; `keep_going` is asked between blocks. Nothing is left after an error.
-    Result<SnapshotList> snapshot(const std::string& folder,
-                                  const std::function<Status()>& keep_going = {});
+    /// the disk; `check_cancelled` is asked between blocks. Nothing is left after an error.
+    Result<SnapshotFileList> snapshot(const std::string& directory,
+                                  const std::function<Status()>& check_cancelled = {});
 
     /// What keeps it from being well, of any shard; cheap.
-    [[nodiscard]] std::optional<CopyFault> fault() const;
+    [[nodiscard]] std::optional<ReplicaFault> fault() const;
     /// snapshot() in steps, of which linking is short, or kTimeout; then list_snapshot().
-    Status ready_snapshot();
-    Status link_snapshot(const std::string& folder, Deadline deadline);
+    Status checkpoint_for_snapshot();
+    Status link_snapshot(const std::string& directory, Deadline deadline);
 
     /// Nothing waits, is applied, built, rebuilt or checkpointed, it has not failed, and the disk
     /// has what opening it again takes. Reads are the callers' to count.
-    [[nodiscard]] bool may_rest() const;
+    [[nodiscard]] bool can_close_idle() const;
     /// Descriptors that it holds, roughly.
     [[nodiscard]] std::size_t open_files() const;
 
     /// Refuses new work, ends the queue, makes a checkpoint, closes. May be called more than once.
     void stop();
-    /// stop() that leaves nothing to be replayed later. REQUIRES: may_rest(), and nobody uses it.
-    void rest();
+    /// stop() that leaves nothing to be replayed later. REQUIRES: can_close_idle(), and nobody uses it.
+    void close_idle();
     /// stop() where the files are removed next: makes no checkpoint.
     void abandon();
 
   private:
     class Impl;
-    class Room;
+    class Permit;
     explicit Shard(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
 };

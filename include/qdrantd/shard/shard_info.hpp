@@ -17,7 +17,7 @@ namespace qdrantd::shard {
 
 struct ShardInfo {
     std::uint64_t points = 0;         // as readers see them
-    std::uint64_t hidden_points = 0;  // that wait for their index, where that is asked for
+    std::uint64_t deferred_points = 0;  // that wait for their index, where that is asked for
     std::uint64_t slots = 0;
     std::uint64_t indexed_vectors = 0;
     std::uint64_t pending_vectors = 0;
@@ -33,7 +33,7 @@ struct ShardInfo {
     std::uint64_t memory_bytes = 0;
     /// Of live points, before any compression; of payloads as stored. Both stay on this peer.
     std::uint64_t vector_bytes = 0, payload_bytes = 0;
-    std::vector<FedCopy> fed;
+    std::vector<CatchUpProgress> catching_up_replicas;
     /// Since it was opened, the newest first. Stays on this peer.
     std::vector<model::Optimization> optimizations;
 };

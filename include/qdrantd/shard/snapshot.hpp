@@ -35,58 +35,58 @@ struct SnapshotFile {
 };
 
 /// What is in a snapshot; kept in it as the file kSnapshotListFile.
-struct SnapshotList {
+struct SnapshotFileList {
     Epoch epoch;
     OpSeq applied;  // the snapshot is the shard right after this operation
     std::vector<SnapshotFile> files;
 
     [[nodiscard]] std::uint64_t bytes() const;
     [[nodiscard]] std::string encode() const;
-    static Result<SnapshotList> decode(std::string_view bytes);
-    bool operator==(const SnapshotList&) const = default;
+    static Result<SnapshotFileList> decode(std::string_view bytes);
+    bool operator==(const SnapshotFileList&) const = default;
 };
 
 inline constexpr std::string_view kSnapshotListFile = "snapshot-list";
 inline constexpr std::size_t kSnapshotFilesMax = 100'000;
 
 /// Where a snapshot is to live.
-struct SnapshotHome {
-    std::string folder;  // of the shard
+struct SnapshotTarget {
+    std::string directory;  // of the shard
     ShardId id;
-    std::shared_ptr<MadeShards> made;
+    std::shared_ptr<ShardRegistry> made;
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     store::SharedResources* shared = nullptr;
     /// The position it goes on from is of `epoch`, whatever it was where the snapshot was made, and
     /// nothing of the log is kept: for a shard that starts a new life. Otherwise all stays as it
     /// was, for a copy that goes on with the others.
-    bool new_life = true;
+    bool new_incarnation = true;
     /// Of the new life. One that no copy of the shard ever logged: else what they hold might be
     /// taken for a part of it.
     Epoch epoch{1};
 };
 
-Result<SnapshotList> read_snapshot_list(const std::string& folder);
+Result<SnapshotFileList> read_snapshot_list(const std::string& directory);
 /// What Shard::link_snapshot() left in the folder, without checksums: each is 0.
-Result<SnapshotList> list_snapshot(const std::string& folder, store::SharedResources& shared);
-/// `keep_going` is asked between blocks; its error ends the work.
-Status verify_snapshot(const std::string& folder, const SnapshotList& list,
-                       const std::function<Status()>& keep_going = {});
+Result<SnapshotFileList> list_snapshot(const std::string& directory, store::SharedResources& shared);
+/// `check_cancelled` is asked between blocks; its error ends the work.
+Status verify_snapshot(const std::string& directory, const SnapshotFileList& list,
+                       const std::function<Status()>& check_cancelled = {});
 /// `staged` is on the file system of the home. After an error it is to be removed.
-Status prepare_snapshot(const std::string& staged, const SnapshotHome& home,
-                        const std::function<Status()>& keep_going = {});
+Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
+                        const std::function<Status()>& check_cancelled = {});
 /// One that is ready for its home.
 struct PreparedSnapshot {
     std::string staged;
-    SnapshotHome home;
+    SnapshotTarget home;
 };
 /// All of them or none. `agree` is asked while all are in place and could still be taken back; its
 /// error does that. REQUIRES: prepare_snapshot() succeeded; the homes are in one folder; no
 /// shard is open there. After it returned an error the old shards may be opened again, except where
-/// the disk refused to put them back: those stay closed until the next start (MadeShards).
+/// the disk refused to put them back: those stay closed until the next start (ShardRegistry).
 Status install_snapshots(const std::vector<PreparedSnapshot>& all,
                          const std::function<Status()>& agree = {});
-Status install_snapshot(const std::string& staged, const SnapshotHome& home);
+Status install_snapshot(const std::string& staged, const SnapshotTarget& home);
 /// Puts back what a crash left between old and new. REQUIRES: no shard there was opened yet.
 Status undo_installs(const std::string& collection_folder);
 

@@ -4,7 +4,7 @@
 // that was already on the disk; this check can. Index files are not checked, because a shard
 // rebuilds them if they are corrupt.
 // Thread safety: any thread; blocks on the disk.
-// Errors: kChecksum for corruption; those of `keep_going`, which is called often.
+// Errors: kChecksum for corruption; those of `check_cancelled`, which is called often.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,6 @@
 
 namespace qdrantd::shard {
 
-Status check_linked_snapshot(const std::string& folder, const std::function<Status()>& keep_going);
+Status check_linked_snapshot(const std::string& directory, const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::shard

@@ -12,29 +12,29 @@
 
 namespace qdrantd::shard {
 
-struct StandIn {
+struct DegradedStatus {
     /// Of the first operation that may have one copy; 0: unknown.
     replication::WriteTime since;
     std::uint64_t operations = 0;  // that may have one copy, also those of reigns before a restart
 };
 
 /// A position in a divergent log suffix.
-struct BranchCursor {
+struct DivergentLogCursor {
     OpSeq after;             // the entries up to this one are done
     std::size_t points = 0;  // and so many points of the next entry
-    bool operator==(const BranchCursor&) const = default;
+    bool operator==(const DivergentLogCursor&) const = default;
 };
 
 /// A part of a divergent log suffix, as upserts of whole points and deletes. Writes that a later
 /// entry replaces are left out, so a page can be empty. Several entries can share a log position.
-struct BranchPage {
+struct DivergentLogPage {
     std::vector<replication::Entry> entries;
-    BranchCursor next;
+    DivergentLogCursor next;
 };
 
 /// Of one call. All 0 where an earlier try with the same id was carried out.
 struct MergeOutcome {
-    static constexpr std::size_t kNamedMax = 100;
+    static constexpr std::size_t kSampleIdsMax = 100;
     std::uint64_t operations = 0;  // that changed something here
     std::uint64_t merged = 0;      // points that got a write of the branch
     std::uint64_t overruled = 0;   // points that lost one to what was here

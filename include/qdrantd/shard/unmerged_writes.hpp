@@ -26,7 +26,7 @@ namespace qdrantd::shard {
 class ShardData;
 
 struct UnmergedMarker {
-    replication::BranchMark mark;
+    replication::DivergenceMarker mark;
     /// The shards on the hash ring that routed the writes. Empty if unknown.
     std::vector<ShardId> ring;
     bool operator==(const UnmergedMarker&) const = default;
@@ -53,23 +53,23 @@ class DetachedReplica {
                                                          store::SharedResources& shared);
 
     /// Absent if the writes were merged, adopted or superseded before the replica was closed.
-    [[nodiscard]] const std::optional<replication::BranchMark>& mark() const { return mark_; }
+    [[nodiscard]] const std::optional<replication::DivergenceMarker>& mark() const { return mark_; }
     /// The end of the log.
     [[nodiscard]] OpSeq last() const;
-    /// As Shard::read_branch().
-    [[nodiscard]] Result<BranchPage> read(BranchCursor from, std::size_t bytes_max) const;
+    /// As Shard::read_divergent_log().
+    [[nodiscard]] Result<DivergentLogPage> read(DivergentLogCursor from, std::size_t bytes_max) const;
 
   private:
     DetachedReplica() = default;
 
     std::shared_ptr<ShardData> data_;
-    std::optional<replication::BranchMark> mark_;
+    std::optional<replication::DivergenceMarker> mark_;
 };
 
 /// Returns the shard that receives a point, or nothing to leave the point out.
 using PointRouter = std::function<std::optional<ShardId>(const model::PointId&)>;
 
-/// Distributes the entries of a BranchPage of shard `source` by point, keeping their order. Entries
+/// Distributes the entries of a DivergentLogPage of shard `source` by point, keeping their order. Entries
 /// for other shards lose their log position, which means something only in the source's log.
 Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
     const std::vector<replication::Entry>& entries, ShardId source, const PointRouter& router);

@@ -12,9 +12,9 @@
 
 namespace qdrantd::shard {
 
-class UpdateRoom {
+class UpdatePermit {
   public:
-    virtual ~UpdateRoom() = default;
+    virtual ~UpdatePermit() = default;
     /// Queues the update. To be called once.
     virtual void update(model::UpdateOperation operation, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;

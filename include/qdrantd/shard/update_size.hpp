@@ -16,6 +16,6 @@ std::size_t vectors_bytes(const model::NamedVectors& vectors);
 std::size_t vector_bytes(const model::VectorValue& vector);
 /// What writing it takes. `indexed`: the collection has payload indexes, which read what is
 /// written.
-model::HardwareUsage written_by(const model::UpdateOperation& operation, bool indexed);
+model::HardwareUsage write_usage(const model::UpdateOperation& operation, bool indexed);
 
 }  // namespace qdrantd::shard

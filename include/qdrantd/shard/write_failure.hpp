@@ -18,7 +18,7 @@ struct WriteFailure {
     enum class Kind : std::uint8_t {
         /// Nothing of it is logged here: not the primary, or too much is under way. Ask who reigns,
         /// with the same id.
-        kRefused,
+        kRejected,
         /// It may or may not be done: ask who reigns, with the same id.
         kUnknown,
         /// As kUnknown; a majority of peers is away, so that nobody else can reign for now.
@@ -28,7 +28,7 @@ struct WriteFailure {
         kCannotLog,
         /// Not logged: too much waits for other copies. One that is gone is not waited for much
         /// longer than 5 s.
-        kCrowded,
+        kBackpressure,
         /// As kCannotLog; the primary's peer has reached a quota.
         kOverQuota,
     };

@@ -16,7 +16,7 @@ struct WriteOptions {
     OperationId id = {};
     /// By which state of the collection's keys and shards the write was sent here. A copy refuses
     /// what is too old for it. 0: the write is for this shard in any case.
-    std::uint64_t routed_by = 0;
+    std::uint64_t routing_version = 0;
     /// The request says itself how long to wait: a write that may be under way when that time ends
     /// is answered kWaitTimeout, and is no failure.
     bool timed = false;

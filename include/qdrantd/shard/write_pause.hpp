@@ -33,7 +33,7 @@ class WritePause : public std::enable_shared_from_this<WritePause> {
     /// Whether that pause lasted until now. What waited runs on this thread, and must not block.
     bool end(std::uint64_t pause);
 
-    [[nodiscard]] bool lasts() const { return lasts_.load(); }
+    [[nodiscard]] bool is_active() const { return active_.load(); }
     /// Runs `write` now, or when the pause ends.
     void pass(const void* shard, Task write);
     /// Runs what waits of that shard, and returns once none of it runs.
@@ -44,7 +44,7 @@ class WritePause : public std::enable_shared_from_this<WritePause> {
     using Lock = std::unique_lock<std::mutex>;
     void run(Lock& lock, const void* shard, Task write);
 
-    std::atomic<bool> lasts_{false};
+    std::atomic<bool> active_{false};
     std::mutex mutex_;
     std::condition_variable ran_;
     std::uint64_t number_ = 0;  // of the newest pause

@@ -4,7 +4,7 @@
 // that it removes what it wrote. extract_archive() takes what came from anybody: only regular files
 // and folders, never outside of the target, never more bytes than the archive has.
 // Thread safety: a writer belongs to one thread; free functions. Ownership: owns its descriptor.
-// Errors: kIo, kInsufficientStorage; kBadInput for what is no such archive; those of `keep_going`,
+// Errors: kIo, kInsufficientStorage; kBadInput for what is no such archive; those of `check_cancelled`,
 // which is asked between parts.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace qdrantd::store {
 
-using KeepGoing = std::function<Status()>;
+using CancellationCheck = std::function<Status()>;
 
 struct ArchiveSummary {
     std::uint64_t bytes = 0;
@@ -29,13 +29,13 @@ class ArchiveWriter {
   public:
     /// REQUIRES: nothing is at `path`.
     static Result<std::unique_ptr<ArchiveWriter>> create(const std::string& path,
-                                                         KeepGoing keep_going = {});
+                                                         CancellationCheck check_cancelled = {});
     virtual ~ArchiveWriter() = default;
     virtual Status add_bytes(const std::string& name, std::string_view bytes) = 0;
     /// The first `bytes` of the file at `path`; kChecksum where it has fewer.
     virtual Status add_file(const std::string& name, const std::string& path,
                             std::uint64_t bytes) = 0;
-    /// The file is durable then; its name is so after sync_folder().
+    /// The file is durable then; its name is so after sync_directory().
     virtual Result<ArchiveSummary> finish() = 0;
 };
 
@@ -44,10 +44,10 @@ struct ExtractLimits {
 };
 
 /// Everything in the archive, durable, in the new folder. Removes the folder after an error.
-Status extract_archive(const std::string& path, const std::string& folder,
-                       const ExtractLimits& limits, const KeepGoing& keep_going = {});
+Status extract_archive(const std::string& path, const std::string& directory,
+                       const ExtractLimits& limits, const CancellationCheck& check_cancelled = {});
 /// 64 lower-case hex digits.
 std::string sha256_of(std::string_view bytes);
-Result<std::string> sha256_of_file(const std::string& path, const KeepGoing& keep_going = {});
+Result<std::string> sha256_of_file(const std::string& path, const CancellationCheck& check_cancelled = {});
 
 }  // namespace qdrantd::store

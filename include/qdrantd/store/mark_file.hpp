@@ -18,37 +18,37 @@
 
 namespace qdrantd::store {
 
-class MarkFile {
+class WatermarkFile {
   public:
-    static constexpr std::size_t kNumbersMax = 4;
+    static constexpr std::size_t kValuesMax = 4;
     /// Those behind Layout::count are zero.
-    using Numbers = std::array<std::uint64_t, kNumbersMax>;
+    using Values = std::array<std::uint64_t, kValuesMax>;
 
     struct Layout {
         std::uint32_t version = 1;
-        std::size_t count = 1;  // 1 … kNumbersMax
-        std::size_t turn = 0;   // which number counts the writes; kept here
+        std::size_t count = 1;  // 1 … kValuesMax
+        std::size_t counter_index = 0;   // which number counts the writes; kept here
     };
 
-    static Result<std::unique_ptr<MarkFile>> create(const std::string& path, const Layout& layout,
-                                                    const Numbers& numbers);
-    static Result<std::unique_ptr<MarkFile>> open(const std::string& path, const Layout& layout);
-    ~MarkFile();
-    MarkFile(const MarkFile&) = delete;
-    MarkFile& operator=(const MarkFile&) = delete;
+    static Result<std::unique_ptr<WatermarkFile>> create(const std::string& path, const Layout& layout,
+                                                    const Values& numbers);
+    static Result<std::unique_ptr<WatermarkFile>> open(const std::string& path, const Layout& layout);
+    ~WatermarkFile();
+    WatermarkFile(const WatermarkFile&) = delete;
+    WatermarkFile& operator=(const WatermarkFile&) = delete;
 
-    [[nodiscard]] const Numbers& numbers() const { return numbers_; }
+    [[nodiscard]] const Values& numbers() const { return numbers_; }
     /// The number of the turn in `numbers` is not looked at.
-    Status write(Numbers numbers);
+    Status write(Values numbers);
     Status persist();
 
   private:
-    MarkFile(std::string path, const Layout& layout, int descriptor, const Numbers& numbers);
+    WatermarkFile(std::string path, const Layout& layout, int descriptor, const Values& numbers);
 
     const std::string path_;
     const Layout layout_;
     const int descriptor_;
-    Numbers numbers_;
+    Values numbers_;
 };
 
 }  // namespace qdrantd::store

@@ -15,24 +15,24 @@ class MemoryStore final : public KvStore {
   public:
     explicit MemoryStore(std::size_t families) : families_(families) {}
 
-    [[nodiscard]] Result<std::optional<std::string>> get(Family family,
+    [[nodiscard]] Result<std::optional<std::string>> get(ColumnFamily family,
                                                          std::string_view key) const override;
     [[nodiscard]] Result<std::vector<std::optional<std::string>>> get_many(
-        Family family, const std::vector<std::string>& keys) const override;
+        ColumnFamily family, const std::vector<std::string>& keys) const override;
     Status write(WriteBatch& batch, Sync sync) override;
-    Status sync_log() override;
+    Status sync_wal() override;
     Status flush() override { return {}; }
     [[nodiscard]] std::uint64_t unflushed_bytes() const override { return 0; }
-    [[nodiscard]] std::unique_ptr<Iterator> iterate(Family family, std::string lower,
+    [[nodiscard]] std::unique_ptr<Iterator> iterate(ColumnFamily family, std::string lower,
                                                     std::string upper) const override;
-    Status reclaim(Family, std::string_view, std::string_view) override { return {}; }
-    Status copy_to(const std::string&) override {
+    Status reclaim(ColumnFamily, std::string_view, std::string_view) override { return {}; }
+    Status create_checkpoint(const std::string&) override {
         return Error{ErrorCode::kUnsupported, "a store in memory has no files"};
     }
     [[nodiscard]] std::uint64_t disk_bytes() const override;
     [[nodiscard]] std::size_t open_files() const override;
-    [[nodiscard]] std::uint64_t estimated_bytes(Family family) const override;
-    [[nodiscard]] FamilyUse use_of(Family family) const override {
+    [[nodiscard]] std::uint64_t estimated_bytes(ColumnFamily family) const override;
+    [[nodiscard]] ColumnFamilyUsage family_usage(ColumnFamily family) const override {
         return {0, estimated_bytes(family), 0};
     }
 

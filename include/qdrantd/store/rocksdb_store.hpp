@@ -19,11 +19,11 @@ class Env;
 namespace qdrantd::store {
 
 /// What a family is for; decides compression, buffers and compaction.
-enum class FamilyKind { kLog, kPoints, kSmall, kPayload };
+enum class ColumnFamilyKind { kLog, kPoints, kSmall, kPayload };
 
-struct FamilySpec {
+struct ColumnFamilySpec {
     std::string name;
-    FamilyKind kind = FamilyKind::kSmall;
+    ColumnFamilyKind kind = ColumnFamilyKind::kSmall;
 };
 
 class SharedResources {
@@ -51,7 +51,7 @@ enum class OpenMode { kOpenOrCreate, kMustExist, kReadOnly };
 /// After the disk was full, writing resumes by itself once there is space; where that is not
 /// possible, it gives kIo, and the store must be opened anew.
 Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
-                                              const std::vector<FamilySpec>& families,
+                                              const std::vector<ColumnFamilySpec>& families,
                                               SharedResources& shared,
                                               OpenMode mode = OpenMode::kOpenOrCreate);
 /// Removes the store's files.

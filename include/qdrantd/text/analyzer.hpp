@@ -43,7 +43,7 @@ struct AnalyzerOptions {
 };
 
 /// For what the tokens are: some tokenizers give documents more of them than queries.
-enum class Use : std::uint8_t {
+enum class AnalysisMode : std::uint8_t {
     kDocument,
     kFilter,   // text conditions, which require all words
     kAnyWord,  // text_any conditions
@@ -59,21 +59,21 @@ class Analyzer {
     ~Analyzer();
 
     /// In the order of the text, repeated as often as they occur. `position` counts them from 0 in
-    /// each text; a joined identifier of the tokenizer `code` has Token::kApart instead: no phrase
+    /// each text; a joined identifier of the tokenizer `code` has Token::kNoPosition instead: no phrase
     /// of several tokens finds it, and its neighbours stand side by side.
     struct Token {
-        static constexpr std::uint32_t kApart = UINT32_MAX;
+        static constexpr std::uint32_t kNoPosition = UINT32_MAX;
         std::string text;
         std::uint32_t position = 0;
     };
     /// Adds the tokens to `out`.
-    void analyze(std::string_view text, Use use, std::vector<Token>& out) const;
+    void analyze(std::string_view text, AnalysisMode use, std::vector<Token>& out) const;
     /// The same without copies: `take` gets each token with its position. The view ends with the
     /// call. A long text has more bytes of tokens than of its own with the tokenizer `prefix`, so
     /// whoever indexes texts takes them this way.
-    using Take = std::function<void(std::string_view token, std::uint32_t position)>;
-    void each(std::string_view text, Use use, const Take& take) const;
-    [[nodiscard]] std::vector<std::string> tokens(std::string_view text, Use use) const;
+    using TokenSink = std::function<void(std::string_view token, std::uint32_t position)>;
+    void for_each_token(std::string_view text, AnalysisMode use, const TokenSink& take) const;
+    [[nodiscard]] std::vector<std::string> tokens(std::string_view text, AnalysisMode use) const;
     [[nodiscard]] const AnalyzerOptions& options() const;
 
   private:

@@ -11,22 +11,22 @@
 namespace qdrantd::vec {
 
 struct CodeBlock {
-    /// Codes are -kMostCode..kMostCode.
-    static constexpr std::int32_t kMostCode = 31;
+    /// Codes are -kCodeMax..kCodeMax.
+    static constexpr std::int32_t kCodeMax = 31;
     /// Rows that are laid together, and that the size is a multiple of.
-    static constexpr std::size_t kTile = 16;
+    static constexpr std::size_t kTileSize = 16;
     /// Of a block whose nearest rows are asked for; a power of two.
-    static constexpr std::size_t kMostRows = 512;
+    static constexpr std::size_t kBlockVectorsMax = 512;
     /// So many are found for each row.
     static constexpr std::size_t kNearest = 5;
     /// Floats for each row that finding them works in.
-    static constexpr std::size_t kScratch = 2 * kTile;
+    static constexpr std::size_t kScratchPerVector = 2 * kTileSize;
 
     std::size_t size = 0;
     std::size_t numbers = 0;  // of a row: a multiple of 64, up to 65536
     /// Row by row.
     const std::int8_t* codes = nullptr;
-    /// The same plus kMostCode, tile by tile: codes 0..3 of a tile's first row, those of its second
+    /// The same plus kCodeMax, tile by tile: codes 0..3 of a tile's first row, those of its second
     /// one, …, then codes 4..7.
     const std::uint8_t* tiles = nullptr;
     const std::int32_t* sums = nullptr;  // of the codes of each row

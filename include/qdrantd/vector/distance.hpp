@@ -19,7 +19,7 @@ float reference_squared_euclid(const float* a, const float* b, std::size_t n) no
 float reference_manhattan(const float* a, const float* b, std::size_t n) noexcept;
 
 /// `raw` within ±FLT_MAX; -FLT_MAX for no number. The fast kernels do this themselves.
-inline float finite_raw(float raw) noexcept {
+inline float clamp_similarity(float raw) noexcept {
     const float from_below = raw > -FLT_MAX ? raw : -FLT_MAX;
     return from_below < FLT_MAX ? from_below : FLT_MAX;
 }

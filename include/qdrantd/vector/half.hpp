@@ -9,7 +9,7 @@
 namespace qdrantd::vec {
 
 /// To the nearest, ties to even.
-inline std::uint16_t half_of(float value) {
+inline std::uint16_t float_to_half(float value) {
     const auto bits = std::bit_cast<std::uint32_t>(value);
     const std::uint32_t sign = bits >> 16 & 0x8000U;
     std::uint32_t size = bits & 0x7fffffffU;
@@ -25,7 +25,7 @@ inline std::uint16_t half_of(float value) {
     return static_cast<std::uint16_t>(sign | size >> 13);
 }
 
-inline float float_of(std::uint16_t half) {
+inline float half_to_float(std::uint16_t half) {
     const auto size = static_cast<std::uint32_t>(half & 0x7fffU) << 13;
     const float value = std::bit_cast<float>(size) * 0x1p112F;
     return (half & 0x8000U) != 0 ? -value : value;

@@ -62,20 +62,20 @@ struct KernelTable {
     void (*compare_block)(const CodeBlock& rows, std::size_t first, const CodeBlock& others,
                           float* out) noexcept;
     /// out[i * block.size + row] = the similarity of `row` to its i-th nearest other row, whose
-    /// place takes the bits below CodeBlock::kMostRows; -FLT_MAX where there is none. Of others
+    /// place takes the bits below CodeBlock::kBlockVectorsMax; -FLT_MAX where there is none. Of others
     /// whose places differ by a multiple of 16, all but the nearest may be passed over. Tiles that
     /// lie behind the first `compared` rows are compared with the tiles of these alone.
-    void (*nearest_in_block)(const CodeBlock& block, std::size_t compared, float* scratch,
+    void (*find_nearest_in_block)(const CodeBlock& block, std::size_t compared, float* scratch,
                              float* out) noexcept;
     /// The Walsh-Hadamard transform that keeps lengths, in place; `n` is a power of two. It and the
     /// next two give the same bits on every level.
     void (*hadamard)(float* values, std::size_t n) noexcept;
     double (*squared_length)(const float* numbers, std::size_t n) noexcept;
-    double (*dot_values)(const float* numbers, const std::int16_t* values, std::size_t n) noexcept;
+    double (*dot_f32_i16)(const float* numbers, const std::int16_t* values, std::size_t n) noexcept;
     /// Adds to each of 2 * `bytes` sums, up to 255, what four columns of codes of 4 bits have for
     /// it, by a table of 16 bytes for each column. Codes lie as those of CodeDotMany; `bytes` is a
     /// multiple of 64. Null where the processor cannot look up many at once.
-    void (*add_looked_up)(const std::uint8_t* const* columns, const std::uint8_t* tables,
+    void (*add_table_lookups)(const std::uint8_t* const* columns, const std::uint8_t* tables,
                           std::size_t bytes, std::uint8_t* sums) noexcept;
     /// Dot, negative squared Euclid, negative Manhattan; codes have the first only.
     PackedMany packed[kPackings][3];

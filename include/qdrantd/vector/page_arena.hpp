@@ -26,11 +26,11 @@ namespace qdrantd::vec {
 class PageArena {
   public:
     /// kHuge: a first piece that fills a huge page has such pages, too; for who touches all of it.
-    enum class Pages : bool { kSmallAtFirst, kHuge };
+    enum class Pages : bool { kSmallThenHuge, kHuge };
 
     PageArena() = default;
     explicit PageArena(Pages pages) : pages_(pages) {}
-    explicit PageArena(std::string folder) : folder_(std::move(folder)) {}
+    explicit PageArena(std::string directory) : directory_(std::move(directory)) {}
     ~PageArena();
     PageArena(const PageArena&) = delete;
     PageArena& operator=(const PageArena&) = delete;
@@ -45,14 +45,14 @@ class PageArena {
     struct Region {
         std::byte* base = nullptr;
         std::size_t size = 0;
-        CoveredPages cover = {};  // of a file
+        MappingGuard cover = {};  // of a file
     };
 
     Status open_region(std::size_t at_least);
     Status open_file_region(std::size_t at_least);
 
-    const std::string folder_;
-    const Pages pages_ = Pages::kSmallAtFirst;
+    const std::string directory_;
+    const Pages pages_ = Pages::kSmallThenHuge;
     mutable std::mutex mutex_;  // guards regions_ and used_
     std::vector<Region> regions_;
     std::size_t used_ = 0;  // of the last region

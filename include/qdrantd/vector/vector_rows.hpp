@@ -34,27 +34,27 @@ class ChunkSource {
 /// Anonymous memory, with 2 MiB pages once a field has outgrown its first chunks (page_arena.hpp).
 std::unique_ptr<ChunkSource> make_anonymous_chunks();
 
-class VectorRows {
+class VectorStorage {
   public:
     static constexpr std::size_t kMaxChunks = 65536;
 
     /// Rows per chunk: the power of two that makes a chunk about 4 MiB, at least 64. A function of
     /// the size of a row only (it is part of the disk format).
-    static std::size_t rows_per_chunk(const RowCodec& codec);
+    static std::size_t vectors_per_chunk(const VectorCodec& codec);
 
-    VectorRows(RowCodec codec, std::unique_ptr<ChunkSource> source);
+    VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> source);
     /// For rows that lie elsewhere.
-    explicit VectorRows(RowCodec codec);
+    explicit VectorStorage(VectorCodec codec);
     /// Rows of floats. REQUIRES: dimension > 0.
-    VectorRows(std::uint32_t dimension, std::unique_ptr<ChunkSource> source);
-    ~VectorRows();
-    VectorRows(const VectorRows&) = delete;
-    VectorRows& operator=(const VectorRows&) = delete;
+    VectorStorage(std::uint32_t dimension, std::unique_ptr<ChunkSource> source);
+    ~VectorStorage();
+    VectorStorage(const VectorStorage&) = delete;
+    VectorStorage& operator=(const VectorStorage&) = delete;
 
-    [[nodiscard]] const RowCodec& codec() const { return codec_; }
+    [[nodiscard]] const VectorCodec& codec() const { return codec_; }
     [[nodiscard]] std::uint32_t dimension() const { return codec_.dimension(); }
     /// Floats from one row to the next. REQUIRES: rows of floats, as all that hands out floats.
-    [[nodiscard]] std::size_t stride() const { return codec_.row_bytes() / sizeof(float); }
+    [[nodiscard]] std::size_t stride() const { return codec_.encoded_bytes() / sizeof(float); }
     /// Makes sure that the chunk of `slot` is there.
     Status reserve(Slot slot);
     /// Has the chunk of `slot` read from `memory`, of its full size, from now on: rows that are
@@ -63,7 +63,7 @@ class VectorRows {
     void set_chunk(Slot slot, std::span<const std::byte> memory);
     /// Memory for the chunk of `slot` from its source, for set_chunk(). Errors: as reserve().
     Result<std::span<std::byte>> new_chunk(Slot slot);
-    [[nodiscard]] std::size_t chunk_bytes() const { return (std::size_t{mask_} + 1) * step_; }
+    [[nodiscard]] std::size_t chunk_bytes() const { return (std::size_t{mask_} + 1) * entry_bytes_; }
     /// REQUIRES: reserve(slot) succeeded; the caller is the writer.
     void write(Slot slot, const float* vector) {
         codec_.encode(vector, const_cast<std::byte*>(encoded(slot)));
@@ -76,7 +76,7 @@ class VectorRows {
     /// The row as its codec reads it.
     [[nodiscard]] const std::byte* encoded(Slot slot) const noexcept {
         const std::byte* found = entry(slot);
-        return listed_ ? *reinterpret_cast<const std::byte* const*>(found) : found;
+        return indirect_ ? *reinterpret_cast<const std::byte* const*>(found) : found;
     }
     [[nodiscard]] float* mutable_row(Slot slot) noexcept { return const_cast<float*>(row(slot)); }
     [[nodiscard]] const float* row(Slot slot) const noexcept {
@@ -94,14 +94,14 @@ class VectorRows {
     }
 
   private:
-    VectorRows(RowCodec codec, std::unique_ptr<ChunkSource> source, bool listed);
+    VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> source, bool indirect);
     [[nodiscard]] std::byte* entry(Slot slot) const noexcept {
-        return chunks_[slot >> shift_].load(std::memory_order_acquire) + (slot & mask_) * step_;
+        return chunks_[slot >> shift_].load(std::memory_order_acquire) + (slot & mask_) * entry_bytes_;
     }
 
-    const RowCodec codec_;
-    const bool listed_;       // chunks hold the addresses of rows
-    const std::size_t step_;  // bytes from one row, or address, to the next
+    const VectorCodec codec_;
+    const bool indirect_;       // chunks hold the addresses of rows
+    const std::size_t entry_bytes_;  // bytes from one row, or address, to the next
     const std::uint32_t shift_;
     const std::uint32_t mask_;
     const std::unique_ptr<ChunkSource> source_;

@@ -3,13 +3,13 @@
 
 #include "api/grpc/method_table.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-Result<access::CallerPtr> find_caller(const Options& options, std::string_view path,
+Result<access::CallerPtr> authenticate_call(const Options& options, std::string_view path,
                                       const grpc::ServerContextBase& context) {
     const auto* method = find_method(path);
-    const bool open = method != nullptr && method->right == access::Right::kOpen;
-    if (open || !options.authenticator || !options.authenticator->guards()) return access::anyone();
+    const bool open = method != nullptr && method->right == access::Permission::kOpen;
+    if (open || !options.authenticator || !options.authenticator->is_enabled()) return access::unrestricted_caller();
     const auto value = [&context](const char* name) {
         const auto found = context.client_metadata().find(name);
         return found == context.client_metadata().end()

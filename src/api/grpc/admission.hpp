@@ -9,10 +9,10 @@
 
 #include "api/grpc/call.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// `path`: of the method; some are for anyone.
-Result<access::CallerPtr> find_caller(const Options& options, std::string_view path,
+Result<access::CallerPtr> authenticate_call(const Options& options, std::string_view path,
                                       const grpc::ServerContextBase& context);
 
 }  // namespace qdrantd::rpc

@@ -31,7 +31,7 @@ namespace qdrant {
 class HardwareUsage;
 }
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 struct Services {
     cluster::PointService& points;
@@ -39,48 +39,48 @@ struct Services {
     cluster::CollectionService& collections;
     cluster::SnapshotService& snapshots;
     const Options& options;
-    const AnswerRooms& answers;
+    const ResponseBudget& response_budget;
 };
 
 /// What came beside a message.
-struct Head {
+struct CallContext {
     TimePoint start{};
-    access::CallerPtr caller = access::anyone();
+    access::CallerPtr caller = access::unrestricted_caller();
     std::string collection;                 // as the message names it, once that is decoded
     Deadline deadline = Deadline::never();  // when the client gives up
     std::stop_token cancelled;              // by the client, or by its disconnect
     std::string affinity;                   // `x-qdrant-route-affinity`
-    bool explained = false;                 // the answer is to say what it cost (kExplainAsked)
-    VectorForm vector_form = VectorForm::kCurrentAndFlat;
+    bool explain_requested = false;                 // the answer is to say what it cost (kExplainRequestKey)
+    VectorFormat vector_format = VectorFormat::kCurrentAndFlat;
     /// Names and values of those that models elsewhere may need: `…-api-key`.
-    std::vector<std::pair<std::string, std::string>> model_keys;
+    std::vector<std::pair<std::string, std::string>> inference_api_keys;
 };
 
 /// Metadata of a request, `true` or `false`, and of its answer (docs/explain.md).
-inline constexpr std::string_view kExplainAsked = "qdrantd-explain";
-inline constexpr std::string_view kExplainTold = "qdrantd-explain-bin";
+inline constexpr std::string_view kExplainRequestKey = "qdrantd-explain";
+inline constexpr std::string_view kExplainResponseKey = "qdrantd-explain-bin";
 /// Clients refuse answers whose metadata takes more than 8 KiB, in base64 as this one is.
 inline constexpr std::size_t kExplainBytesMax = 5000;
 
 /// The bytes of an answer, and the room they take until they were sent.
-struct Sent {
+struct EncodedResponse {
     grpc::ByteBuffer bytes;
     std::string explain;               // JSON; empty: nobody asked
-    std::shared_ptr<AnswerRoom> room;  // may be null
+    std::shared_ptr<ResponseReservation> room;  // may be null
 };
-using Send = UniqueFunction<void(Result<Sent>)>;
+using Send = UniqueFunction<void(Result<EncodedResponse>)>;
 
 void write_hardware(const model::HardwareUsage& usage, qdrant::HardwareUsage& out);
 
 /// Answers one call, once.
 template <typename Response>
-class Answer {
+class Responder {
   public:
-    Answer(Send send, TimePoint start)
+    Responder(Send send, TimePoint start)
         : send_(std::move(send)), start_(start), exceptions_(std::uncaught_exceptions()) {}
-    Answer(Answer&&) noexcept = default;
-    Answer& operator=(Answer&&) = delete;
-    ~Answer() {
+    Responder(Responder&&) noexcept = default;
+    Responder& operator=(Responder&&) = delete;
+    ~Responder() {
         if (!send_) return;
         error(std::uncaught_exceptions() > exceptions_
                   ? out_of_memory()
@@ -88,22 +88,22 @@ class Answer {
     }
 
     /// Where the answer takes its room; it is kept until the answer was sent.
-    void keep(std::shared_ptr<AnswerRoom> room) { room_ = std::move(room); }
+    void keep(std::shared_ptr<ResponseReservation> room) { room_ = std::move(room); }
     /// What models use for this request; told in the answer.
-    void keep(std::shared_ptr<const cluster::ModelUse> models) { models_ = std::move(models); }
+    void keep(std::shared_ptr<const cluster::InferenceContext> models) { models_ = std::move(models); }
 
     /// What the request costs, told beside the answer where the report is detailed, and in it with
-    /// `shows_hardware`.
-    void keep(std::shared_ptr<const model::RequestReport> report, bool shows_hardware) {
+    /// `report_hardware`.
+    void keep(std::shared_ptr<const model::RequestReport> report, bool report_hardware) {
         report_ = std::move(report);
-        shows_hardware_ = shows_hardware;
+        report_hardware_ = report_hardware;
     }
 
     /// `fill(response)` writes the result, and may return a Status: its error is the answer then.
     /// `time` and `usage` are added to it.
     template <typename Fill>
     void ok(Fill fill) {
-        Sent sent;
+        EncodedResponse sent;
         try {
             google::protobuf::Arena arena;
             auto& response = *google::protobuf::Arena::CreateMessage<Response>(&arena);
@@ -112,7 +112,7 @@ class Answer {
             } else if (Status filled = fill(response); !filled.ok()) {
                 return error(std::move(filled).error());
             }
-            add_frame(response);
+            add_time_and_usage(response);
             bool owned = false;
             const auto written =
                 grpc::SerializationTraits<Response>::Serialize(response, &sent.bytes, &owned);
@@ -130,13 +130,13 @@ class Answer {
     void error(Error why) { std::exchange(send_, Send())(std::move(why)); }
 
   private:
-    void add_frame(Response& response) const {
+    void add_time_and_usage(Response& response) const {
         if constexpr (requires { response.set_time(0.0); }) {
             const auto elapsed = SystemClock::instance().now() - start_;
             response.set_time(std::chrono::duration<double>(elapsed).count());
         }
         if constexpr (requires { response.mutable_usage()->mutable_hardware(); }) {
-            if (shows_hardware_)
+            if (report_hardware_)
                 write_hardware(report_->usage(), *response.mutable_usage()->mutable_hardware());
         }
         if constexpr (requires { response.mutable_usage()->mutable_inference(); }) {
@@ -150,10 +150,10 @@ class Answer {
     Send send_;
     TimePoint start_;
     int exceptions_;
-    std::shared_ptr<AnswerRoom> room_;
-    std::shared_ptr<const cluster::ModelUse> models_;
+    std::shared_ptr<ResponseReservation> room_;
+    std::shared_ptr<const cluster::InferenceContext> models_;
     std::shared_ptr<const model::RequestReport> report_;
-    bool shows_hardware_ = false;
+    bool report_hardware_ = false;
 };
 
 }  // namespace qdrantd::rpc

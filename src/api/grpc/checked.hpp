@@ -10,11 +10,11 @@
 
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// `decoded`: anything that has a check() in one of the two headers.
 template <typename Decoded>
-Status checked(const Decoded& decoded) {
+Status validate_decoded(const Decoded& decoded) {
     using cluster::check;
     using model::check;
     constexpr std::size_t kEnough = 2000;

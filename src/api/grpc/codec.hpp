@@ -26,7 +26,7 @@
 #include "qdrant/points.pb.h"
 #include "qdrant/queries.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 using PayloadMap = google::protobuf::Map<std::string, qdrant::Value>;
 
@@ -55,7 +55,7 @@ Result<model::OrderBy> decode_order_by(const qdrant::OrderBy& order);
 Result<model::NamedVectors> decode_vectors(const qdrant::Vectors& vectors);
 Result<model::VectorValue> decode_vector(const qdrant::Vector& vector);
 Result<model::SparseVector> decode_sparse(const qdrant::SparseVector& vector);
-Result<model::MultiVector> decode_rows(const qdrant::MultiDenseVector& rows);
+Result<model::MultiVector> decode_multivector(const qdrant::MultiDenseVector& rows);
 Result<model::PendingVector> decode_inference(const qdrant::Document& document);
 Result<model::PendingVector> decode_inference(const qdrant::Image& image);
 Result<model::PendingVector> decode_inference(const qdrant::InferenceObject& object);
@@ -65,11 +65,11 @@ void encode(const model::PointId& id, qdrant::PointId& out);
 /// message has no others.
 Status encode_payload(const std::string& json, PayloadMap& out);
 void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out,
-            VectorForm form = VectorForm::kCurrent);
+            VectorFormat form = VectorFormat::kCurrent);
 void encode(const model::ShardKey& key, qdrant::ShardKey& out);
 void encode(const model::UpdateResult& result, qdrant::UpdateResult& out);
 Status encode(const model::Record& record, qdrant::RetrievedPoint& out,
-              VectorForm form = VectorForm::kCurrent);
-Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorForm form);
+              VectorFormat form = VectorFormat::kCurrent);
+Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat form);
 
 }  // namespace qdrantd::rpc

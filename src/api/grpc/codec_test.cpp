@@ -8,7 +8,7 @@
 
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -22,16 +22,16 @@ Message message(const std::string& text) {
 
 /// "" when it decodes, else the message.
 template <typename T>
-std::string refusal(const Result<T>& decoded) {
+std::string rejection(const Result<T>& decoded) {
     return decoded.ok() ? "" : decoded.error().message;
 }
 
 std::string vector_refusal(const std::string& text) {
-    return refusal(decode_vector(message<qdrant::Vector>(text)));
+    return rejection(decode_vector(message<qdrant::Vector>(text)));
 }
 
 std::string filter_refusal(const std::string& text) {
-    return refusal(decode_filter(message<qdrant::Filter>(text)));
+    return rejection(decode_filter(message<qdrant::Filter>(text)));
 }
 
 const model::FieldCondition& first_field(const model::Filter& filter) {
@@ -88,13 +88,13 @@ TEST(CodecPayload, RefusesWhatJsonCannotSay) {
          {std::numeric_limits<double>::quiet_NaN(), std::numeric_limits<double>::infinity()}) {
         PayloadMap fields;
         fields["a"].set_double_value(number);
-        EXPECT_EQ(refusal(decode_payload(fields)), "cannot convert to json number");
+        EXPECT_EQ(rejection(decode_payload(fields)), "cannot convert to json number");
     }
 }
 
 TEST(CodecPayload, IsAsDeepAsOverTheOtherDoor) {
     EXPECT_TRUE(decode_payload(nested(model::Payload::kMaxDepth - 1)).ok());
-    EXPECT_EQ(refusal(decode_payload(nested(model::Payload::kMaxDepth))),
+    EXPECT_EQ(rejection(decode_payload(nested(model::Payload::kMaxDepth))),
               "payload: recursion limit of 128 levels exceeded");
     // A refusal leaves nothing behind for the next payload.
     EXPECT_EQ(decode_payload(payload_of(R"({"a":1})"))->json(), R"({"a":1})");
@@ -107,8 +107,8 @@ TEST(CodecIds, AreNumbersAndUuids) {
         encode(id, out);
         EXPECT_EQ(*decode_id(out), id);
     }
-    EXPECT_EQ(refusal(decode_id({})), "No ID options provided");
-    EXPECT_EQ(refusal(decode_id(message<qdrant::PointId>("uuid: 'x'"))), "Unable to parse UUID: x");
+    EXPECT_EQ(rejection(decode_id({})), "No ID options provided");
+    EXPECT_EQ(rejection(decode_id(message<qdrant::PointId>("uuid: 'x'"))), "Unable to parse UUID: x");
 }
 
 TEST(CodecVectors, AreDenseSparseOrRows) {
@@ -167,9 +167,9 @@ TEST(CodecVectors, AreRefusedAsOverTheOtherDoor) {
               "as indices [{}]]");
     EXPECT_EQ(vector_refusal("sparse { indices: [3, 1, 3] values: [1, 2, 3] }"),
               "Validation error in body: [vector.indices: Validation error: must be unique [{}]]");
-    EXPECT_EQ(refusal(decode_vectors(message<qdrant::Vectors>("vector { sparse {} }"))),
+    EXPECT_EQ(rejection(decode_vectors(message<qdrant::Vectors>("vector { sparse {} }"))),
               "Sparse vector must be named");
-    EXPECT_EQ(refusal(decode_vectors({})), "Expected some vectors");
+    EXPECT_EQ(rejection(decode_vectors({})), "Expected some vectors");
 }
 
 TEST(CodecVectors, ComeFromModels) {
@@ -220,7 +220,7 @@ TEST(CodecFilter, SkipsOnlyConditionsThatSayNothing) {
     qdrant::Filter newer;
     auto& condition = *newer.add_must();
     condition.GetReflection()->MutableUnknownFields(&condition)->AddVarint(99, 1);
-    EXPECT_EQ(refusal(decode_filter(newer)),
+    EXPECT_EQ(rejection(decode_filter(newer)),
               "the filter has a condition of a kind that this version does not know");
 }
 
@@ -254,7 +254,7 @@ TEST(CodecFilter, IsNotNestedWithoutEnd) {
         auto* filter = &root;
         for (int i = 1; i < count; ++i)
             filter = filter->add_must()->mutable_filter();
-        return refusal(decode_filter(root));
+        return rejection(decode_filter(root));
     };
     EXPECT_EQ(levels(64), "");
     EXPECT_EQ(levels(65), "filters must not be nested deeper than 64 levels");
@@ -266,7 +266,7 @@ TEST(CodecSelectors, SayWhatAnswersShow) {
     };
     EXPECT_EQ(selector("enable: true")->kind, model::PayloadSelector::Kind::kAll);
     EXPECT_EQ(selector("exclude { fields: 'a.b' }")->paths.front().to_string(), "a.b");
-    EXPECT_EQ(refusal(selector("")), "No PayloadSelector");
+    EXPECT_EQ(rejection(selector("")), "No PayloadSelector");
 }
 
 TEST(CodecSelectors, OrderByAFieldFromAValue) {
@@ -275,7 +275,7 @@ TEST(CodecSelectors, OrderByAFieldFromAValue) {
     ASSERT_TRUE(order.ok());
     EXPECT_TRUE(order->descending);
     EXPECT_EQ(std::get<std::int64_t>(*order->start_from), 1'000'000);
-    EXPECT_EQ(refusal(decode_order_by(message<qdrant::OrderBy>("key: 'n' start_from {}"))),
+    EXPECT_EQ(rejection(decode_order_by(message<qdrant::OrderBy>("key: 'n' start_from {}"))),
               "start_from has no value");
 }
 
@@ -299,9 +299,9 @@ TEST(CodecPoints, ShowWhatWasAskedFor) {
 }
 
 TEST(CodecRefusals, NameTheirPlace) {
-    EXPECT_EQ(below("points[3]", invalid("vector", "x")).message,
+    EXPECT_EQ(with_parent_field("points[3]", invalid("vector", "x")).message,
               "Validation error in body: [points[3].vector: x]");
-    EXPECT_EQ(below("points[3]", malformed("x")).message, "x");
+    EXPECT_EQ(with_parent_field("points[3]", malformed("x")).message, "x");
 }
 
 }  // namespace

@@ -5,13 +5,13 @@
 #include "api/grpc/decode_cluster.hpp"
 #include "api/grpc/methods.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 /// What a copy here and one elsewhere have in common.
 template <typename Message>
-Status encode_copy(const cluster::ShardCopyInfo& copy, Message& out) {
+Status encode_copy(const cluster::ShardReplicaInfo& copy, Message& out) {
     out.set_shard_id(copy.shard.value);
     if (copy.key) encode(*copy.key, *out.mutable_shard_key());
     auto state = qdrant::ReplicaState::Dead;
@@ -56,9 +56,9 @@ Status encode_cluster_info(const cluster::CollectionClusterInfo& info,
     return {};
 }
 
-void get_cluster_info(const Services& services, const Head& head,
+void get_cluster_info(const Services& services, const CallContext& head,
                       qdrant::CollectionClusterInfoRequest& request,
-                      Answer<qdrant::CollectionClusterInfoResponse> answer) {
+                      Responder<qdrant::CollectionClusterInfoResponse> answer) {
     auto context = make_read_context(services, head, {});
     if (!context.ok()) return answer.error(std::move(context).error());
     services.collections.cluster_info(
@@ -68,8 +68,8 @@ void get_cluster_info(const Services& services, const Head& head,
 
 /// Proposes what `decoded` asks for.
 template <typename Request, typename Response, typename Operation>
-void change_cluster(const Services& services, const Head& head, const Request& request,
-                    Result<Operation> decoded, Answer<Response> answer) {
+void change_cluster(const Services& services, const CallContext& head, const Request& request,
+                    Result<Operation> decoded, Responder<Response> answer) {
     auto deadline = deadline_of(head, request);
     if (!deadline.ok()) return answer.error(std::move(deadline).error());
     if (!decoded.ok()) return answer.error(std::move(decoded).error());
@@ -77,29 +77,29 @@ void change_cluster(const Services& services, const Head& head, const Request& r
                                         reply_bool(std::move(answer)));
 }
 
-void update_cluster_setup(const Services& services, const Head& head,
+void update_cluster_setup(const Services& services, const CallContext& head,
                           qdrant::UpdateCollectionClusterSetupRequest& request,
-                          Answer<qdrant::UpdateCollectionClusterSetupResponse> answer) {
+                          Responder<qdrant::UpdateCollectionClusterSetupResponse> answer) {
     change_cluster(services, head, request, decode_cluster_operation(request), std::move(answer));
 }
 
-void create_shard_key(const Services& services, const Head& head,
+void create_shard_key(const Services& services, const CallContext& head,
                       qdrant::CreateShardKeyRequest& request,
-                      Answer<qdrant::CreateShardKeyResponse> answer) {
+                      Responder<qdrant::CreateShardKeyResponse> answer) {
     change_cluster(services, head, request, decode_create_key(request.request()),
                    std::move(answer));
 }
 
-void delete_shard_key(const Services& services, const Head& head,
+void delete_shard_key(const Services& services, const CallContext& head,
                       qdrant::DeleteShardKeyRequest& request,
-                      Answer<qdrant::DeleteShardKeyResponse> answer) {
+                      Responder<qdrant::DeleteShardKeyResponse> answer) {
     change_cluster(services, head, request, decode_delete_key(request.request()),
                    std::move(answer));
 }
 
-void list_shard_keys(const Services& services, const Head& /*head*/,
+void list_shard_keys(const Services& services, const CallContext& /*head*/,
                      qdrant::ListShardKeysRequest& request,
-                     Answer<qdrant::ListShardKeysResponse> answer) {
+                     Responder<qdrant::ListShardKeysResponse> answer) {
     using Keys = std::optional<std::vector<model::ShardKey>>;
     services.collections.shard_keys(
         request.collection_name(),
@@ -113,7 +113,7 @@ void list_shard_keys(const Services& services, const Head& /*head*/,
 
 }  // namespace
 
-void add_collection_cluster_methods(Methods& methods) {
+void add_collection_cluster_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Collections/CollectionClusterInfo", get_cluster_info);
     methods.add("/qdrant.Collections/UpdateCollectionClusterSetup", update_cluster_setup);
     methods.add("/qdrant.Collections/CreateShardKey", create_shard_key);

@@ -9,7 +9,7 @@
 
 #include "qdrant/collections.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::CreateCollection> decode_create_collection(const qdrant::CreateCollection& request);
 Result<model::CollectionPatch> decode_collection_patch(const qdrant::UpdateCollection& request);

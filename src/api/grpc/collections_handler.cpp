@@ -6,28 +6,28 @@
 #include "api/grpc/collection_codec.hpp"
 #include "api/grpc/methods.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 using Done = qdrant::CollectionOperationResponse;
 
-void list_collections(const Services& services, const Head& head,
+void list_collections(const Services& services, const CallContext& head,
                       qdrant::ListCollectionsRequest& /*none*/,
-                      Answer<qdrant::ListCollectionsResponse> answer) {
+                      Responder<qdrant::ListCollectionsResponse> answer) {
     services.collections.list(reply_with<std::vector<std::string>>(
         std::move(answer),
         [caller = head.caller](auto& names, qdrant::ListCollectionsResponse& response) {
             for (auto& name : names) {
-                if (access::sees(*caller, name))
+                if (access::can_see(*caller, name))
                     response.add_collections()->set_name(std::move(name));
             }
         }));
 }
 
-void get_collection(const Services& services, const Head& /*head*/,
+void get_collection(const Services& services, const CallContext& /*head*/,
                     qdrant::GetCollectionInfoRequest& request,
-                    Answer<qdrant::GetCollectionInfoResponse> answer) {
+                    Responder<qdrant::GetCollectionInfoResponse> answer) {
     services.collections.get(
         request.collection_name(),
         reply_with<cluster::CollectionInfo>(
@@ -36,9 +36,9 @@ void get_collection(const Services& services, const Head& /*head*/,
             }));
 }
 
-void find_collection(const Services& services, const Head& /*head*/,
+void find_collection(const Services& services, const CallContext& /*head*/,
                      qdrant::CollectionExistsRequest& request,
-                     Answer<qdrant::CollectionExistsResponse> answer) {
+                     Responder<qdrant::CollectionExistsResponse> answer) {
     services.collections.exists(
         request.collection_name(),
         reply_with<bool>(std::move(answer),
@@ -47,8 +47,8 @@ void find_collection(const Services& services, const Head& /*head*/,
                          }));
 }
 
-void create_collection(const Services& services, const Head& head,
-                       qdrant::CreateCollection& request, Answer<Done> answer) {
+void create_collection(const Services& services, const CallContext& head,
+                       qdrant::CreateCollection& request, Responder<Done> answer) {
     auto deadline = deadline_of(head, request);
     if (!deadline.ok()) return answer.error(std::move(deadline).error());
     if (auto name = model::validate_collection_name(request.collection_name()); !name.ok())
@@ -59,8 +59,8 @@ void create_collection(const Services& services, const Head& head,
                                 reply_bool(std::move(answer)));
 }
 
-void patch_collection(const Services& services, const Head& head, qdrant::UpdateCollection& request,
-                      Answer<Done> answer) {
+void patch_collection(const Services& services, const CallContext& head, qdrant::UpdateCollection& request,
+                      Responder<Done> answer) {
     auto deadline = deadline_of(head, request);
     if (!deadline.ok()) return answer.error(std::move(deadline).error());
     auto decoded = decode_collection_patch(request);
@@ -69,16 +69,16 @@ void patch_collection(const Services& services, const Head& head, qdrant::Update
                                reply_bool(std::move(answer)));
 }
 
-void remove_collection(const Services& services, const Head& head,
-                       qdrant::DeleteCollection& request, Answer<Done> answer) {
+void remove_collection(const Services& services, const CallContext& head,
+                       qdrant::DeleteCollection& request, Responder<Done> answer) {
     auto deadline = deadline_of(head, request);
     if (!deadline.ok()) return answer.error(std::move(deadline).error());
     services.collections.remove(request.collection_name(), *deadline,
                                 reply_bool(std::move(answer)));
 }
 
-void update_aliases(const Services& services, const Head& head, qdrant::ChangeAliases& request,
-                    Answer<Done> answer) {
+void update_aliases(const Services& services, const CallContext& head, qdrant::ChangeAliases& request,
+                    Responder<Done> answer) {
     auto deadline = deadline_of(head, request);
     if (!deadline.ok()) return answer.error(std::move(deadline).error());
     auto actions = decode_alias_actions(request);
@@ -89,13 +89,13 @@ void update_aliases(const Services& services, const Head& head, qdrant::ChangeAl
 
 /// Of those that the caller may see by both names.
 Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
-                                                     Answer<qdrant::ListAliasesResponse> answer) {
+                                                     Responder<qdrant::ListAliasesResponse> answer) {
     return reply_with<std::vector<cluster::AliasInfo>>(
         std::move(answer),
         [caller = std::move(caller)](auto& aliases, qdrant::ListAliasesResponse& response) {
             for (auto& alias : aliases) {
-                if (!access::sees(*caller, alias.alias_name) ||
-                    !access::sees(*caller, alias.collection_name))
+                if (!access::can_see(*caller, alias.alias_name) ||
+                    !access::can_see(*caller, alias.collection_name))
                     continue;
                 auto& out = *response.add_aliases();
                 out.set_alias_name(std::move(alias.alias_name));
@@ -104,21 +104,21 @@ Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
         });
 }
 
-void list_aliases(const Services& services, const Head& head, qdrant::ListAliasesRequest& /*none*/,
-                  Answer<qdrant::ListAliasesResponse> answer) {
+void list_aliases(const Services& services, const CallContext& head, qdrant::ListAliasesRequest& /*none*/,
+                  Responder<qdrant::ListAliasesResponse> answer) {
     services.collections.list_aliases(reply_aliases(head.caller, std::move(answer)));
 }
 
-void list_collection_aliases(const Services& services, const Head& head,
+void list_collection_aliases(const Services& services, const CallContext& head,
                              qdrant::ListCollectionAliasesRequest& request,
-                             Answer<qdrant::ListAliasesResponse> answer) {
+                             Responder<qdrant::ListAliasesResponse> answer) {
     services.collections.list_collection_aliases(request.collection_name(),
                                                  reply_aliases(head.caller, std::move(answer)));
 }
 
 }  // namespace
 
-void add_collection_methods(Methods& methods) {
+void add_collection_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Collections/List", list_collections);
     methods.add("/qdrant.Collections/Get", get_collection);
     methods.add("/qdrant.Collections/CollectionExists", find_collection);

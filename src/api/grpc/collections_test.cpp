@@ -8,7 +8,7 @@
 #include "api/grpc/config_codec.hpp"
 #include "api/grpc/decode_cluster.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 namespace {
 
 template <typename Message>
@@ -91,7 +91,7 @@ TEST(GrpcCollections, TellWhatACollectionWasMadeWith) {
     config.params.on_disk_payload = *decoded->on_disk_payload;
     config.params.payload_memory = decoded->payload_memory;
     config.params.id_tracker_memory = decoded->id_tracker_memory;
-    config.hnsw = decoded->hnsw.over({});
+    config.hnsw = decoded->hnsw.applied_to({});
     decoded->optimizers.apply_to(config.optimizers);
     config.wal = {*decoded->wal_capacity_mb, *decoded->wal_segments_ahead,
                   *decoded->wal_retain_closed};

@@ -14,24 +14,24 @@
 #include "qdrant/collections.pb.h"
 #include "qdrant/points.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::Memory> decode_memory(qdrant::Memory memory);
 qdrant::Memory encode_memory(model::Memory memory);
 /// Of any message that may have a `memory`.
 template <typename Message>
-Status take_memory(const Message& from, std::optional<model::Memory>& to) {
+Status decode_memory_field(const Message& from, std::optional<model::Memory>& to) {
     if (!from.has_memory()) return {};
     QD_ASSIGN(to, decode_memory(from.memory()));
     return {};
 }
 template <typename Message>
-void put_memory(const std::optional<model::Memory>& from, Message& to) {
+void encode_memory_field(const std::optional<model::Memory>& from, Message& to) {
     if (from) to.set_memory(encode_memory(*from));
 }
 
 /// The double that is written as short as the float: 0.99 stays 0.99.
-double widened(float value);
+double widen_float(float value);
 
 Result<model::HnswConfigDiff> decode_hnsw(const qdrant::HnswConfigDiff& hnsw);
 void encode(const model::HnswConfigDiff& hnsw, qdrant::HnswConfigDiff& out);

@@ -5,7 +5,7 @@
 
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr std::uint64_t kSecondsMax = 366ULL * 24 * 3600;
 Deadline earlier(Deadline a, Deadline b) { return a.when() < b.when() ? a : b; }
 
 /// The request's own limit, or else the one of the server; never later than the client's.
-Deadline deadline_of(const Head& head, std::optional<std::uint64_t> timeout_sec,
+Deadline deadline_of(const CallContext& head, std::optional<std::uint64_t> timeout_sec,
                      Duration otherwise) {
     const Duration time = timeout_sec
                               ? Duration(std::chrono::seconds(std::min(*timeout_sec, kSecondsMax)))
@@ -61,7 +61,7 @@ void write_hardware(const model::HardwareUsage& usage, qdrant::HardwareUsage& ou
     out.set_vector_io_write(usage.vector_io_write);
 }
 
-Result<cluster::ReadContext> make_read_context(const Services& services, const Head& head,
+Result<cluster::ReadContext> make_read_context(const Services& services, const CallContext& head,
                                                const ReadFields& fields) {
     if (fields.timeout_sec == 0U) return no_time();
     cluster::ReadContext context;
@@ -76,7 +76,7 @@ Result<cluster::ReadContext> make_read_context(const Services& services, const H
     return context;
 }
 
-Result<cluster::WriteContext> make_write_context(const Head& head, bool wait,
+Result<cluster::WriteContext> make_write_context(const CallContext& head, bool wait,
                                                  std::optional<std::uint64_t> timeout_sec,
                                                  const qdrant::WriteOrdering* ordering) {
     if (ordering != nullptr && !qdrant::WriteOrderingType_IsValid(ordering->type())) {
@@ -91,7 +91,7 @@ Result<cluster::WriteContext> make_write_context(const Head& head, bool wait,
     return context;
 }
 
-Result<Deadline> admin_deadline(const Head& head, std::optional<std::uint64_t> timeout_sec) {
+Result<Deadline> admin_deadline(const CallContext& head, std::optional<std::uint64_t> timeout_sec) {
     if (timeout_sec == 0U) return no_time();
     return deadline_of(head, timeout_sec, kAdminWait);
 }

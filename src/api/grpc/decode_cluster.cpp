@@ -7,21 +7,21 @@
 #include "api/grpc/enum_pairs.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 using cluster::CollectionClusterOperation;
 using meta::TransferMethod;
 
-constexpr Pairs<TransferMethod, qdrant::ShardTransferMethod, 4> kTransferMethods{
+constexpr EnumMapping<TransferMethod, qdrant::ShardTransferMethod, 4> kTransferMethods{
     {{TransferMethod::kStreamRecords, qdrant::StreamRecords},
      {TransferMethod::kSnapshot, qdrant::Snapshot},
      {TransferMethod::kWalDelta, qdrant::WalDelta},
      {TransferMethod::kReshardingStreamRecords, qdrant::ReshardingStreamRecords}}};
 
 Result<TransferMethod> decode_transfer_method(qdrant::ShardTransferMethod method) {
-    if (const auto own = own_of(kTransferMethods, method)) return *own;
+    if (const auto own = from_proto(kTransferMethods, method)) return *own;
     return malformed(fmt::format("Unknown shard transfer method: {}", static_cast<int>(method)));
 }
 
@@ -33,7 +33,7 @@ Result<meta::TransferKey> decode_transfer(const Message& from) {
     key.from = PeerId(from.from_peer_id());
     key.to = PeerId(from.to_peer_id());
     if (from.has_to_shard_id()) key.to_shard = ShardId(from.to_shard_id());
-    QD_TRY(checked(key));
+    QD_TRY(validate_decoded(key));
     return key;
 }
 
@@ -60,7 +60,7 @@ Result<CollectionClusterOperation> decode_points_copy(const qdrant::ReplicatePoi
     cluster::ReplicatePoints copy;
     QD_ASSIGN(copy.from, decode_shard_key(from.from_shard_key()));
     QD_ASSIGN(copy.to, decode_shard_key(from.to_shard_key()));
-    QD_TRY(checked(copy));
+    QD_TRY(validate_decoded(copy));
     if (from.has_filter()) {
         QD_ASSIGN(copy.filter, decode_filter(from.filter()));
     }
@@ -84,7 +84,7 @@ Result<cluster::CreateShardingKey> decode_create_key(const qdrant::CreateShardKe
                                          static_cast<int>(request.initial_state())));
         }
     }
-    QD_TRY(checked(create));
+    QD_TRY(validate_decoded(create));
     return create;
 }
 

@@ -8,7 +8,7 @@
 
 #include "qdrant/collections.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<cluster::CreateShardingKey> decode_create_key(const qdrant::CreateShardKey& request);
 Result<cluster::DropShardingKey> decode_delete_key(const qdrant::DeleteShardKey& request);

@@ -5,7 +5,7 @@
 #include "api/grpc/config_codec.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -37,8 +37,8 @@ Status take_params(const Message& from, Request& to) {
     if (from.has_write_consistency_factor())
         to.write_consistency_factor = from.write_consistency_factor();
     if (from.has_on_disk_payload()) to.on_disk_payload = from.on_disk_payload();
-    QD_TRY(take_memory(from.payload(), to.payload_memory));
-    return take_memory(from.id_tracker(), to.id_tracker_memory);
+    QD_TRY(decode_memory_field(from.payload(), to.payload_memory));
+    return decode_memory_field(from.id_tracker(), to.id_tracker_memory);
 }
 
 Result<cluster::AliasAction> decode_action(const qdrant::AliasOperations& operation) {
@@ -82,7 +82,7 @@ Result<model::CreateCollection> decode_create_collection(const qdrant::CreateCol
     if (wal.has_wal_retain_closed()) own.wal_retain_closed = wal.wal_retain_closed();
     QD_TRY(take_params(request, own));
     QD_TRY(take_sections(request, own));
-    QD_TRY(checked(own));
+    QD_TRY(validate_decoded(own));
     return own;
 }
 
@@ -98,7 +98,7 @@ Result<model::CollectionPatch> decode_collection_patch(const qdrant::UpdateColle
         patch.read_fan_out_delay_ms = params.read_fan_out_delay_ms();
     QD_TRY(take_params(params, patch));
     QD_TRY(take_sections(request, patch));
-    QD_TRY(checked(patch));
+    QD_TRY(validate_decoded(patch));
     return patch;
 }
 

@@ -5,7 +5,7 @@
 
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::Condition> decode_field_condition(const qdrant::FieldCondition& condition);
 

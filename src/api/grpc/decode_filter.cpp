@@ -5,7 +5,7 @@
 #include "api/grpc/decode_field.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 

@@ -12,7 +12,7 @@
 
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -22,9 +22,9 @@ double as_written(float value) {
     if (!std::isfinite(value) || std::trunc(value) == value) return value;
     std::array<char, 32> digits{};
     const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value);
-    double widened = value;
-    std::from_chars(digits.data(), end.ptr, widened);
-    return widened;
+    double widen_float = value;
+    std::from_chars(digits.data(), end.ptr, widen_float);
+    return widen_float;
 }
 
 using List = model::ListExpression::Kind;

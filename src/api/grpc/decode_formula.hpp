@@ -9,7 +9,7 @@
 
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<std::shared_ptr<const model::Formula>> decode_formula(const qdrant::Formula& formula);
 

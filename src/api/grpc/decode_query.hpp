@@ -11,7 +11,7 @@
 
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::Query> decode_query(const qdrant::QueryPoints& request);
 Result<std::vector<model::Query>> decode_query_batch(const qdrant::QueryBatchPoints& batch);

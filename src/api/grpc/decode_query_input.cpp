@@ -4,7 +4,7 @@
 #include "api/grpc/decode_formula.hpp"
 #include "api/grpc/decode_query_options.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -38,7 +38,7 @@ Result<model::VectorInput> decode_input(bool given, const qdrant::VectorInput& i
         case qdrant::VectorInput::kSparse:
             return as_input(decode_sparse(input.sparse()));
         case qdrant::VectorInput::kMultiDense:
-            return as_input(decode_rows(input.multi_dense()));
+            return as_input(decode_multivector(input.multi_dense()));
         case qdrant::VectorInput::kDocument:
             return as_input(decode_inference(input.document()));
         case qdrant::VectorInput::kImage:
@@ -55,7 +55,7 @@ Result<std::vector<model::VectorInput>> decode_inputs(std::string_view name, con
     std::vector<model::VectorInput> decoded;
     decoded.reserve(static_cast<std::size_t>(inputs.size()));
     for (int i = 0; i < inputs.size(); ++i) {
-        QD_ASSIGN(auto input, within(name, i, decode_input(true, inputs[i], name)));
+        QD_ASSIGN(auto input, in_field(name, i, decode_input(true, inputs[i], name)));
         decoded.push_back(std::move(input));
     }
     return decoded;
@@ -75,11 +75,11 @@ Result<model::QueryInput> decode_diverse(const qdrant::NearestInputWithMmr& inpu
     auto& wanted = *nearest.mmr;
     const auto& mmr = input.mmr();
     if (mmr.has_diversity()) {
-        QD_TRY(bounded("mmr.diversity", mmr.diversity(), model::bounds::kMmrDiversity));
+        QD_TRY(check_bounds("mmr.diversity", mmr.diversity(), model::bounds::kMmrDiversity));
         wanted.diversity = mmr.diversity();
     }
     if (mmr.has_candidates_limit()) {
-        QD_ASSIGN(wanted.candidates_limit, bounded("mmr.candidates_limit", mmr.candidates_limit(),
+        QD_ASSIGN(wanted.candidates_limit, check_bounds("mmr.candidates_limit", mmr.candidates_limit(),
                                                    model::bounds::kMmrCandidates));
     }
     return model::QueryInput(std::move(nearest));
@@ -127,7 +127,7 @@ Result<model::QueryInput> decode_fusion(qdrant::Fusion wanted) {
 Result<model::QueryInput> decode_rrf(const qdrant::Rrf& rrf) {
     model::FusionInput fusion;
     if (rrf.has_k()) {
-        QD_ASSIGN(fusion.k, bounded("k", rrf.k(), model::bounds::kRrfK));
+        QD_ASSIGN(fusion.k, check_bounds("k", rrf.k(), model::bounds::kRrfK));
     }
     for (const float weight : rrf.weights())
         QD_TRY(number("weights", weight));
@@ -146,10 +146,10 @@ Result<model::QueryInput> decode_feedback(const qdrant::RelevanceFeedbackInput& 
                   decode_input(item.has_example(), item.example(), "feedback example"));
         QD_ASSIGN(added.score, number("feedback.score", item.score()));
     }
-    if (const auto fault = model::fault_of(feedback.items)) return invalid("feedback", *fault);
+    if (const auto fault = model::validation_issue(feedback.items)) return invalid("feedback", *fault);
     if (!input.strategy().has_naive()) return missing("strategy");
     const auto& factors = input.strategy().naive();
-    QD_TRY(bounded("strategy.naive.b", factors.b(), model::bounds::kFeedbackB));
+    QD_TRY(check_bounds("strategy.naive.b", factors.b(), model::bounds::kFeedbackB));
     QD_ASSIGN(feedback.a, number("strategy.naive.a", factors.a()));
     feedback.b = factors.b();
     QD_ASSIGN(feedback.c, number("strategy.naive.c", factors.c()));
@@ -161,11 +161,11 @@ Result<model::QueryInput> decode_text(const qdrant::TextQuery& query) {
     text.text = query.query();
     const auto& factors = query.bm25();
     if (factors.has_k()) {
-        QD_TRY(bounded("bm25.k", factors.k(), model::bounds::kBm25K));
+        QD_TRY(check_bounds("bm25.k", factors.k(), model::bounds::kBm25K));
         text.k = factors.k();
     }
     if (factors.has_b()) {
-        QD_TRY(bounded("bm25.b", factors.b(), model::bounds::kBm25B));
+        QD_TRY(check_bounds("bm25.b", factors.b(), model::bounds::kBm25B));
         text.b = factors.b();
     }
     return model::QueryInput(std::move(text));
@@ -189,17 +189,17 @@ Result<model::RecommendInput::Strategy> decode_strategy(qdrant::RecommendStrateg
 Result<model::QueryInput> decode_query_input(const qdrant::Query& query) {
     switch (query.variant_case()) {
         case qdrant::Query::kNearest:
-            return within("nearest", decode_nearest(query.nearest()));
+            return in_field("nearest", decode_nearest(query.nearest()));
         case qdrant::Query::kRecommend:
-            return within("recommend", decode_recommendation(query.recommend()));
+            return in_field("recommend", decode_recommendation(query.recommend()));
         case qdrant::Query::kDiscover:
-            return within("discover", decode_discovery(query.discover()));
+            return in_field("discover", decode_discovery(query.discover()));
         case qdrant::Query::kContext: {
-            QD_ASSIGN(auto pairs, within("context", decode_pairs(query.context())));
+            QD_ASSIGN(auto pairs, in_field("context", decode_pairs(query.context())));
             return model::QueryInput(model::DiscoverInput{std::nullopt, std::move(pairs)});
         }
         case qdrant::Query::kOrderBy: {
-            QD_ASSIGN(auto order, within("order_by", decode_order_by(query.order_by())));
+            QD_ASSIGN(auto order, in_field("order_by", decode_order_by(query.order_by())));
             return model::QueryInput(std::move(order));
         }
         case qdrant::Query::kFusion:
@@ -207,17 +207,17 @@ Result<model::QueryInput> decode_query_input(const qdrant::Query& query) {
         case qdrant::Query::kSample:
             return decode_sample(query.sample());
         case qdrant::Query::kFormula: {
-            QD_ASSIGN(auto formula, within("formula", decode_formula(query.formula())));
+            QD_ASSIGN(auto formula, in_field("formula", decode_formula(query.formula())));
             return model::QueryInput(std::move(formula));
         }
         case qdrant::Query::kNearestWithMmr:
-            return within("nearest_with_mmr", decode_diverse(query.nearest_with_mmr()));
+            return in_field("nearest_with_mmr", decode_diverse(query.nearest_with_mmr()));
         case qdrant::Query::kRrf:
-            return within("rrf", decode_rrf(query.rrf()));
+            return in_field("rrf", decode_rrf(query.rrf()));
         case qdrant::Query::kRelevanceFeedback:
-            return within("relevance_feedback", decode_feedback(query.relevance_feedback()));
+            return in_field("relevance_feedback", decode_feedback(query.relevance_feedback()));
         case qdrant::Query::kText:
-            return within("text", decode_text(query.text()));
+            return in_field("text", decode_text(query.text()));
         case qdrant::Query::VARIANT_NOT_SET:
             break;
     }

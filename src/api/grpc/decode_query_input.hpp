@@ -7,7 +7,7 @@
 
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::QueryInput> decode_query_input(const qdrant::Query& query);
 Result<model::RecommendInput::Strategy> decode_strategy(qdrant::RecommendStrategy strategy);

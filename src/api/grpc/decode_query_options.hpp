@@ -15,24 +15,24 @@
 #include "api/grpc/codec.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// What the field `name` was decoded to.
 template <typename T>
-Result<T> within(std::string_view name, Result<T> decoded) {
+Result<T> in_field(std::string_view name, Result<T> decoded) {
     if (decoded.ok()) return decoded;
-    return below(name, std::move(decoded).error());
+    return with_parent_field(name, std::move(decoded).error());
 }
 template <typename T>
-Result<T> within(std::string_view name, int index, Result<T> decoded) {
+Result<T> in_field(std::string_view name, int index, Result<T> decoded) {
     if (decoded.ok()) return decoded;
-    return below(fmt::format("{}[{}]", name, index), std::move(decoded).error());
+    return with_parent_field(fmt::format("{}[{}]", name, index), std::move(decoded).error());
 }
 
 /// The value when it is within the bounds.
-Result<std::uint64_t> bounded(std::string_view name, std::uint64_t value,
+Result<std::uint64_t> check_bounds(std::string_view name, std::uint64_t value,
                               const model::CountBounds& bounds);
-Result<double> bounded(std::string_view name, double value, const model::NumberBounds& bounds);
+Result<double> check_bounds(std::string_view name, double value, const model::NumberBounds& bounds);
 /// The value unless it is NaN, which JSON does not have either: it would order nothing.
 Result<float> number(std::string_view name, float value);
 
@@ -44,10 +44,10 @@ Result<model::GroupsQuery::Lookup> decode_with_lookup(const qdrant::WithLookup& 
 template <typename Message>
 Status decode_stage_options(const Message& message, model::QueryStage& stage) {
     if (message.has_filter()) {
-        QD_ASSIGN(stage.filter, within("filter", decode_filter(message.filter())));
+        QD_ASSIGN(stage.filter, in_field("filter", decode_filter(message.filter())));
     }
     if (message.has_params()) {
-        QD_ASSIGN(stage.params, within("params", decode_params(message.params())));
+        QD_ASSIGN(stage.params, in_field("params", decode_params(message.params())));
     }
     if constexpr (requires { message.has_using_(); }) stage.using_vector = message.using_();
     if constexpr (requires { message.has_score_threshold(); }) {
@@ -65,7 +65,7 @@ Status decode_stage_options(const Message& message, model::QueryStage& stage) {
 
 /// What of the points an answer shows, and from which one on.
 template <typename Message>
-Status decode_answer_options(const Message& message, model::Query& query) {
+Status decode_result_options(const Message& message, model::Query& query) {
     if constexpr (requires { message.has_offset(); }) query.offset = message.offset();
     if (message.has_with_payload()) {
         QD_ASSIGN(query.with_payload, decode_payload_selector(message.with_payload()));
@@ -84,7 +84,7 @@ Status decode_grouping(const Message& message, model::GroupsQuery& groups) {
     if constexpr (requires { message.has_group_size(); }) given = message.has_group_size();
     if (given) {
         QD_ASSIGN(groups.group_size,
-                  bounded("group_size", message.group_size(), model::bounds::kGroupSize));
+                  check_bounds("group_size", message.group_size(), model::bounds::kGroupSize));
     }
     if (message.has_with_lookup()) {
         QD_ASSIGN(groups.lookup, decode_with_lookup(message.with_lookup()));
@@ -97,11 +97,11 @@ template <typename Search, typename Decode>
 Result<std::vector<model::Query>> decode_searches(
     std::string_view name, const google::protobuf::RepeatedPtrField<Search>& searches,
     Decode&& decode) {
-    QD_TRY(model::SearchesLeft().take(static_cast<std::size_t>(searches.size())));
+    QD_TRY(model::SearchCountBudget().take(static_cast<std::size_t>(searches.size())));
     std::vector<model::Query> queries;
     queries.reserve(static_cast<std::size_t>(searches.size()));
     for (int i = 0; i < searches.size(); ++i) {
-        QD_ASSIGN(auto query, within(name, i, decode(searches[i])));
+        QD_ASSIGN(auto query, in_field(name, i, decode(searches[i])));
         queries.push_back(std::move(query));
     }
     return queries;

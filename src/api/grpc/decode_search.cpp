@@ -4,7 +4,7 @@
 #include "api/grpc/decode_query_input.hpp"
 #include "api/grpc/decode_query_options.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -68,7 +68,7 @@ Status decode_recommended(const Message& message, model::Query& query) {
     QD_ASSIGN(recommend.negative, decode_examples(message.negative(), message.negative_vectors()));
     QD_ASSIGN(recommend.strategy, decode_strategy(message.strategy()));
     query.root.query = std::move(recommend);
-    model::read_examples_as_older_calls(query);
+    model::apply_legacy_example_rules(query);
     return {};
 }
 
@@ -85,7 +85,7 @@ Result<model::VectorInput> decode_example(const qdrant::VectorExample& example,
 template <typename Message>
 Status decode_older_options(const Message& message, model::Query& query) {
     QD_TRY(decode_stage_options(message, query.root));
-    return decode_answer_options(message, query);
+    return decode_result_options(message, query);
 }
 
 }  // namespace
@@ -93,7 +93,7 @@ Status decode_older_options(const Message& message, model::Query& query) {
 Result<model::Query> decode_search(const qdrant::SearchPoints& request) {
     model::Query query;
     QD_TRY(decode_older_options(request, query));
-    QD_ASSIGN(query.root.limit, bounded("limit", request.limit(), model::bounds::kLimit));
+    QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_target(request, query.root));
     return query;
 }
@@ -106,7 +106,7 @@ Result<model::GroupsQuery> decode_search_groups(const qdrant::SearchPointGroups&
     model::GroupsQuery groups;
     auto& query = groups.query;
     QD_TRY(decode_older_options(request, query));
-    QD_ASSIGN(query.root.limit, bounded("limit", request.limit(), model::bounds::kLimit));
+    QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_target(request, query.root));
     QD_TRY(decode_grouping(request, groups));
     return groups;
@@ -129,7 +129,7 @@ Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointG
     model::GroupsQuery groups;
     auto& query = groups.query;
     QD_TRY(decode_older_options(request, query));
-    QD_ASSIGN(query.root.limit, bounded("limit", request.limit(), model::bounds::kLimit));
+    QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_recommended(request, query));
     QD_TRY(decode_grouping(request, groups));
     return groups;
@@ -138,7 +138,7 @@ Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointG
 Result<model::Query> decode_discover(const qdrant::DiscoverPoints& request) {
     model::Query query;
     QD_TRY(decode_older_options(request, query));
-    QD_ASSIGN(query.root.limit, bounded("limit", request.limit(), model::bounds::kLimit));
+    QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     model::DiscoverInput discover;
     if (request.has_target()) {
         QD_ASSIGN(discover.target, decode_example(request.target().single(), "target"));
@@ -150,7 +150,7 @@ Result<model::Query> decode_discover(const qdrant::DiscoverPoints& request) {
         QD_ASSIGN(added.negative, decode_example(pair.negative(), "context negative"));
     }
     query.root.query = std::move(discover);
-    model::read_examples_as_older_calls(query);
+    model::apply_legacy_example_rules(query);
     return query;
 }
 

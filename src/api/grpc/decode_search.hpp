@@ -10,7 +10,7 @@
 
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::Query> decode_search(const qdrant::SearchPoints& request);
 Result<std::vector<model::Query>> decode_search_batch(const qdrant::SearchBatchPoints& batch);

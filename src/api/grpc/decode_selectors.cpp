@@ -9,7 +9,7 @@
 #include "api/grpc/codec.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 Result<model::PointId> decode_id(const qdrant::PointId& id) {
     switch (id.point_id_options_case()) {

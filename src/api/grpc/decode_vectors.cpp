@@ -9,7 +9,7 @@
 #include "api/grpc/codec.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -113,7 +113,7 @@ Result<model::SparseVector> decode_sparse(const qdrant::SparseVector& vector) {
     return sparse_of(vector.indices(), vector.values());
 }
 
-Result<model::MultiVector> decode_rows(const qdrant::MultiDenseVector& rows) {
+Result<model::MultiVector> decode_multivector(const qdrant::MultiDenseVector& rows) {
     if (rows.vectors().empty()) return invalid("vector", "multivector must not be empty");
     const auto dimension = static_cast<std::size_t>(rows.vectors(0).data_size());
     std::size_t floats = 0;
@@ -160,7 +160,7 @@ Result<model::VectorValue> decode_vector(const qdrant::Vector& vector) {
             return model::VectorValue(std::move(sparse));
         }
         case qdrant::Vector::kMultiDense: {
-            QD_ASSIGN(auto rows, decode_rows(vector.multi_dense()));
+            QD_ASSIGN(auto rows, decode_multivector(vector.multi_dense()));
             return model::VectorValue(std::move(rows));
         }
         case qdrant::Vector::kDocument:

@@ -7,11 +7,11 @@
 #include "api/grpc/config_codec.hpp"
 #include "api/grpc/enum_pairs.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
-constexpr Pairs<cluster::CollectionStatus, qdrant::CollectionStatus, 4> kStatuses{
+constexpr EnumMapping<cluster::CollectionStatus, qdrant::CollectionStatus, 4> kStatuses{
     {{cluster::CollectionStatus::kGreen, qdrant::Green},
      {cluster::CollectionStatus::kYellow, qdrant::Yellow},
      {cluster::CollectionStatus::kGrey, qdrant::Grey},
@@ -28,8 +28,8 @@ void encode_params(const model::CollectionParams& params, qdrant::CollectionPara
     if (params.read_fan_out_factor) out.set_read_fan_out_factor(*params.read_fan_out_factor);
     if (params.read_fan_out_delay_ms) out.set_read_fan_out_delay_ms(*params.read_fan_out_delay_ms);
     out.set_on_disk_payload(params.on_disk_payload);
-    if (params.payload_memory) put_memory(params.payload_memory, *out.mutable_payload());
-    if (params.id_tracker_memory) put_memory(params.id_tracker_memory, *out.mutable_id_tracker());
+    if (params.payload_memory) encode_memory_field(params.payload_memory, *out.mutable_payload());
+    if (params.id_tracker_memory) encode_memory_field(params.id_tracker_memory, *out.mutable_id_tracker());
 }
 
 Status encode_config(const model::CollectionConfig& config, qdrant::CollectionConfig& out) {
@@ -55,12 +55,12 @@ Status encode_config(const model::CollectionConfig& config, qdrant::CollectionCo
 }  // namespace
 
 Status encode(const cluster::CollectionInfo& info, qdrant::CollectionInfo& out) {
-    out.set_status(sent_of(kStatuses, info.status));
+    out.set_status(to_proto(kStatuses, info.status));
     out.mutable_optimizer_status()->set_ok(info.optimizer_error.empty());
-    out.mutable_optimizer_status()->set_error(without_folders(info.optimizer_error));
+    out.mutable_optimizer_status()->set_error(redact_paths(info.optimizer_error));
     for (const auto& warning : info.warnings)
         out.add_warnings()->set_message(warning);
-    for (auto& warning : model::warnings_of(info.config))
+    for (auto& warning : model::config_warnings(info.config))
         out.add_warnings()->set_message(std::move(warning));
     out.set_indexed_vectors_count(info.indexed_vectors_count);
     out.set_points_count(info.points_count);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -38,7 +38,7 @@ struct PutVector {
 
 /// What records and scored points have in common.
 template <typename Point, typename Message>
-Status put_point(const Point& point, Message& out, VectorForm form) {
+Status put_point(const Point& point, Message& out, VectorFormat form) {
     encode(point.id, *out.mutable_id());
     if (point.payload_json) QD_TRY(encode_payload(*point.payload_json, *out.mutable_payload()));
     if (point.vectors) encode(*point.vectors, *out.mutable_vectors(), form);
@@ -62,8 +62,8 @@ void encode(const model::PointId& id, qdrant::PointId& out) {
     }
 }
 
-void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out, VectorForm form) {
-    const bool flat_too = form == VectorForm::kCurrentAndFlat;
+void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out, VectorFormat form) {
+    const bool flat_too = form == VectorFormat::kCurrentAndFlat;
     if (vectors.size() == 1 && vectors.front().name.empty()) {
         std::visit(PutVector{*out.mutable_vector(), flat_too}, vectors.front().value);
         return;
@@ -94,11 +94,11 @@ void encode(const model::UpdateResult& result, qdrant::UpdateResult& out) {
     }
 }
 
-Status encode(const model::Record& record, qdrant::RetrievedPoint& out, VectorForm form) {
+Status encode(const model::Record& record, qdrant::RetrievedPoint& out, VectorFormat form) {
     return put_point(record, out, form);
 }
 
-Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorForm form) {
+Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat form) {
     out.set_version(point.version);
     out.set_score(point.score);
     return put_point(point, out, form);

@@ -9,14 +9,14 @@
 
 #include <qdrantd/common/assert.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-template <typename Own, typename Sent, std::size_t N>
-using Pairs = std::array<std::pair<Own, Sent>, N>;
+template <typename ModelEnum, typename ProtoEnum, std::size_t N>
+using EnumMapping = std::array<std::pair<ModelEnum, ProtoEnum>, N>;
 
 /// Nothing for what has no meaning; clients may send any number.
-template <typename Own, typename Sent, std::size_t N>
-std::optional<Own> own_of(const Pairs<Own, Sent, N>& pairs, Sent sent) {
+template <typename ModelEnum, typename ProtoEnum, std::size_t N>
+std::optional<ModelEnum> from_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs, ProtoEnum sent) {
     for (const auto& pair : pairs) {
         if (pair.second == sent) return pair.first;
     }
@@ -24,8 +24,8 @@ std::optional<Own> own_of(const Pairs<Own, Sent, N>& pairs, Sent sent) {
 }
 
 /// REQUIRES: the table is complete.
-template <typename Own, typename Sent, std::size_t N>
-Sent sent_of(const Pairs<Own, Sent, N>& pairs, Own own) {
+template <typename ModelEnum, typename ProtoEnum, std::size_t N>
+ProtoEnum to_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs, ModelEnum own) {
     for (const auto& pair : pairs) {
         if (pair.first == own) return pair.second;
     }

@@ -5,20 +5,20 @@
 #include "api/grpc/config_codec.hpp"
 #include "api/grpc/methods.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 using Updated = qdrant::PointsOperationResponse;
 
-Reply<model::UpdateResult> reply_update(Answer<Updated> answer) {
+Reply<model::UpdateResult> reply_update(Responder<Updated> answer) {
     return reply_with<model::UpdateResult>(std::move(answer), [](auto& result, Updated& response) {
         encode(result, *response.mutable_result());
     });
 }
 
-void create_field_index(const Services& services, const Head& head,
-                        qdrant::CreateFieldIndexCollection& request, Answer<Updated> answer) {
+void create_field_index(const Services& services, const CallContext& head,
+                        qdrant::CreateFieldIndexCollection& request, Responder<Updated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto path = decode_path(request.field_name());
@@ -30,8 +30,8 @@ void create_field_index(const Services& services, const Head& head,
                                             reply_update(std::move(answer)));
 }
 
-void delete_field_index(const Services& services, const Head& head,
-                        qdrant::DeleteFieldIndexCollection& request, Answer<Updated> answer) {
+void delete_field_index(const Services& services, const CallContext& head,
+                        qdrant::DeleteFieldIndexCollection& request, Responder<Updated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto path = decode_path(request.field_name());
@@ -41,8 +41,8 @@ void delete_field_index(const Services& services, const Head& head,
                                             reply_update(std::move(answer)));
 }
 
-void create_vector(const Services& services, const Head& head,
-                   qdrant::CreateVectorNameRequest& request, Answer<Updated> answer) {
+void create_vector(const Services& services, const CallContext& head,
+                   qdrant::CreateVectorNameRequest& request, Responder<Updated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     if (auto length = model::check_vector_name_length(request.vector_name()); !length.ok())
@@ -54,8 +54,8 @@ void create_vector(const Services& services, const Head& head,
                                        reply_update(std::move(answer)));
 }
 
-void delete_vector(const Services& services, const Head& head,
-                   qdrant::DeleteVectorNameRequest& request, Answer<Updated> answer) {
+void delete_vector(const Services& services, const CallContext& head,
+                   qdrant::DeleteVectorNameRequest& request, Responder<Updated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     if (auto length = model::check_vector_name_length(request.vector_name()); !length.ok())
@@ -67,7 +67,7 @@ void delete_vector(const Services& services, const Head& head,
 
 }  // namespace
 
-void add_field_index_methods(Methods& methods) {
+void add_field_index_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Points/CreateFieldIndex", create_field_index);
     methods.add("/qdrant.Points/DeleteFieldIndex", delete_field_index);
     methods.add("/qdrant.Points/CreateVectorName", create_vector);

@@ -7,13 +7,13 @@
 #include "api/grpc/enum_pairs.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 using model::FieldType;
 
-constexpr Pairs<FieldType, qdrant::FieldType, 8> kTypes{
+constexpr EnumMapping<FieldType, qdrant::FieldType, 8> kTypes{
     {{FieldType::kKeyword, qdrant::FieldTypeKeyword},
      {FieldType::kInteger, qdrant::FieldTypeInteger},
      {FieldType::kFloat, qdrant::FieldTypeFloat},
@@ -23,7 +23,7 @@ constexpr Pairs<FieldType, qdrant::FieldType, 8> kTypes{
      {FieldType::kDatetime, qdrant::FieldTypeDatetime},
      {FieldType::kUuid, qdrant::FieldTypeUuid}}};
 
-constexpr Pairs<FieldType, qdrant::PayloadSchemaType, 8> kShownTypes{
+constexpr EnumMapping<FieldType, qdrant::PayloadSchemaType, 8> kShownTypes{
     {{FieldType::kKeyword, qdrant::PayloadSchemaType::Keyword},
      {FieldType::kInteger, qdrant::PayloadSchemaType::Integer},
      {FieldType::kFloat, qdrant::PayloadSchemaType::Float},
@@ -33,7 +33,7 @@ constexpr Pairs<FieldType, qdrant::PayloadSchemaType, 8> kShownTypes{
      {FieldType::kDatetime, qdrant::PayloadSchemaType::Datetime},
      {FieldType::kUuid, qdrant::PayloadSchemaType::Uuid}}};
 
-constexpr Pairs<text::Tokenizer, qdrant::TokenizerType, 5> kTokenizers{
+constexpr EnumMapping<text::Tokenizer, qdrant::TokenizerType, 5> kTokenizers{
     {{text::Tokenizer::kPrefix, qdrant::TokenizerType::Prefix},
      {text::Tokenizer::kWhitespace, qdrant::TokenizerType::Whitespace},
      {text::Tokenizer::kWord, qdrant::TokenizerType::Word},
@@ -45,9 +45,9 @@ constexpr Pairs<text::Tokenizer, qdrant::TokenizerType, 5> kTokenizers{
 Result<text::Stopwords> decode_stopwords(const qdrant::StopwordsSet& set) {
     text::Stopwords words;
     for (const auto& language : set.languages())
-        QD_TRY(model::add_language(words, language));
+        QD_TRY(model::add_stopword_language(words, language));
     for (const auto& word : set.custom())
-        model::add_word(words, word);
+        model::add_stopword(words, word);
     // There is no other way to name one language alone.
     words.plain = words.languages.size() == 1 && words.custom.empty();
     return words;
@@ -55,13 +55,13 @@ Result<text::Stopwords> decode_stopwords(const qdrant::StopwordsSet& set) {
 
 Result<std::string> decode_stemmer(const qdrant::StemmingAlgorithm& stemmer) {
     if (stemmer.has_disabled()) return std::string();
-    if (stemmer.has_snowball()) return model::known_stemmer(stemmer.snowball().language());
+    if (stemmer.has_snowball()) return model::resolve_stemmer_language(stemmer.snowball().language());
     return malformed("stemming algorithm is missing");
 }
 
 Status take_own(const qdrant::TextIndexParams& params, model::FieldSchema& schema) {
     auto& text = schema.text;
-    text.tokenizer = own_of(kTokenizers, params.tokenizer());
+    text.tokenizer = from_proto(kTokenizers, params.tokenizer());
     if (!text.tokenizer) return malformed("unknown tokenizer type");
     if (params.has_min_token_len()) text.min_token_len = params.min_token_len();
     if (params.has_max_token_len()) text.max_token_len = params.max_token_len();
@@ -109,7 +109,7 @@ Result<model::FieldSchema> decode_params(FieldType type, const Params& params) {
     }
     if (params.has_on_disk()) schema.on_disk = params.on_disk();
     if (params.has_enable_hnsw()) schema.enable_hnsw = params.enable_hnsw();
-    QD_TRY(take_memory(params, schema.memory));
+    QD_TRY(decode_memory_field(params, schema.memory));
     if (params.has_nested()) {
         QD_ASSIGN(schema.nested, decode_path(params.nested()));
     }
@@ -148,7 +148,7 @@ Result<model::FieldSchema> decode_any(const qdrant::PayloadIndexParams& params) 
 void put_own(const model::FieldSchema& schema, qdrant::TextIndexParams& out) {
     const auto& text = schema.text;
     // Not set: the field stays `Unknown`, as the other door leaves it out.
-    if (text.tokenizer) out.set_tokenizer(sent_of(kTokenizers, *text.tokenizer));
+    if (text.tokenizer) out.set_tokenizer(to_proto(kTokenizers, *text.tokenizer));
     if (text.min_token_len) out.set_min_token_len(*text.min_token_len);
     if (text.max_token_len) out.set_max_token_len(*text.max_token_len);
     if (text.lowercase) out.set_lowercase(*text.lowercase);
@@ -189,7 +189,7 @@ void encode_params(const model::FieldSchema& schema, Params& out) {
     }
     if (schema.on_disk) out.set_on_disk(*schema.on_disk);
     if (schema.enable_hnsw) out.set_enable_hnsw(*schema.enable_hnsw);
-    put_memory(schema.memory, out);
+    encode_memory_field(schema.memory, out);
     if (schema.nested) out.set_nested(schema.nested->to_string());
     put_own(schema, out);
 }
@@ -221,9 +221,9 @@ Result<model::FieldSchema> decode_field_schema(const qdrant::CreateFieldIndexCol
     const bool detailed = request.field_index_params().index_params_case() !=
                           qdrant::PayloadIndexParams::INDEX_PARAMS_NOT_SET;
     if (!request.has_field_type()) {
-        return detailed ? malformed("field type is missing") : model::no_field_type();
+        return detailed ? malformed("field type is missing") : model::missing_field_type_error();
     }
-    const auto type = own_of(kTypes, request.field_type());
+    const auto type = from_proto(kTypes, request.field_type());
     if (!type) {
         return malformed(
             fmt::format("Cannot convert field type: {}", static_cast<int>(request.field_type())));
@@ -234,14 +234,14 @@ Result<model::FieldSchema> decode_field_schema(const qdrant::CreateFieldIndexCol
     QD_ASSIGN(schema, decode_any(request.field_index_params()));
     if (schema.type != *type) {
         return malformed(fmt::format("field_type ({}) and field_index_params do not match",
-                                     qdrant::PayloadSchemaType_Name(sent_of(kShownTypes, *type))));
+                                     qdrant::PayloadSchemaType_Name(to_proto(kShownTypes, *type))));
     }
-    QD_TRY(checked(schema));
+    QD_TRY(validate_decoded(schema));
     return schema;
 }
 
 void encode(const model::FieldSchema& schema, qdrant::PayloadSchemaInfo& out) {
-    out.set_data_type(sent_of(kShownTypes, schema.type));
+    out.set_data_type(to_proto(kShownTypes, schema.type));
     if (schema.object_form) encode_any(schema, *out.mutable_params());
 }
 

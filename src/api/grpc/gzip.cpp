@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <zlib.h>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 

@@ -10,7 +10,7 @@
 
 #include <qdrantd/common/result.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// No message of Protobuf begins with the mark of gzip: it would be a field of a type that does not
 /// exist.

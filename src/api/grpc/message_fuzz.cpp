@@ -11,7 +11,7 @@
 #include "api/grpc/message_memory.hpp"
 #include "tests/support/fuzzing.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 namespace {
 
 template <typename Message>

@@ -3,7 +3,7 @@
 
 #include <new>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -22,7 +22,7 @@ void give_block(void* block, std::size_t /*bytes*/) { ::operator delete(block); 
 
 }  // namespace
 
-google::protobuf::ArenaOptions message_memory() {
+google::protobuf::ArenaOptions message_arena_options() {
     arena_bytes = 0;
     google::protobuf::ArenaOptions options;
     options.block_alloc = take_block;

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <array>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
-using enum access::Right;
+using enum access::Permission;
 
 constexpr std::array kMethods{
     MethodInfo{"/qdrant.Qdrant/HealthCheck", kOpen, ""},
@@ -24,7 +24,7 @@ constexpr std::array kMethods{
     MethodInfo{"/qdrant.Collections/UpdateAliases", kManage, "change_aliases"},
     MethodInfo{"/qdrant.Collections/ListCollectionAliases", kRead, "list_aliases"},
     MethodInfo{"/qdrant.Collections/ListAliases", kAny, "list_aliases"},
-    MethodInfo{"/qdrant.Collections/CollectionClusterInfo", kReadMore, "get_collection_cluster"},
+    MethodInfo{"/qdrant.Collections/CollectionClusterInfo", kReadExtras, "get_collection_cluster"},
     MethodInfo{"/qdrant.Collections/CollectionExists", kRead, "collection_exists"},
     MethodInfo{"/qdrant.Collections/UpdateCollectionClusterSetup", kManage,
                "update_collection_cluster"},
@@ -62,7 +62,7 @@ constexpr std::array kMethods{
     MethodInfo{"/qdrant.Points/SearchMatrixPairs", kRead, "search_points_matrix"},
     MethodInfo{"/qdrant.Points/SearchMatrixOffsets", kRead, "search_points_matrix"},
     MethodInfo{"/qdrant.Snapshots/Create", kWrite, "create_snapshot"},
-    MethodInfo{"/qdrant.Snapshots/List", kReadMore, "list_snapshots"},
+    MethodInfo{"/qdrant.Snapshots/List", kReadExtras, "list_snapshots"},
     MethodInfo{"/qdrant.Snapshots/Delete", kWrite, "delete_snapshot"},
     MethodInfo{"/qdrant.Snapshots/CreateFull", kManage, "create_snapshot"},
     MethodInfo{"/qdrant.Snapshots/ListFull", kReadAll, "list_snapshots"},

@@ -8,11 +8,11 @@
 
 #include <qdrantd/access/caller.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 struct MethodInfo {
     std::string_view path;
-    access::Right right;
+    access::Permission right;
     /// In the audit log; empty: calls are not recorded there.
     std::string_view operation;
 };

@@ -19,17 +19,17 @@
 #include "api/grpc/message_memory.hpp"
 #include "api/grpc/method_table.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// Decodes a message and runs its handler.
-using Method = std::function<void(Head&, grpc::ByteBuffer&, Send)>;
+using Method = std::function<void(CallContext&, grpc::ByteBuffer&, Send)>;
 
 template <typename Request, typename Response>
-using Handler = void (*)(const Services&, const Head&, Request&, Answer<Response>);
+using Handler = void (*)(const Services&, const CallContext&, Request&, Responder<Response>);
 
-class Methods {
+class MethodRegistry {
   public:
-    explicit Methods(const Services& services) : services_(services) {}
+    explicit MethodRegistry(const Services& services) : services_(services) {}
 
     /// `path` as `/qdrant.Points/Upsert`.
     template <typename Request, typename Response>
@@ -38,9 +38,9 @@ class Methods {
         QD_ASSERT(info != nullptr);  // each has a row in the table
         const auto right = info->right;
         methods_.emplace(std::move(path), [&services = services_, handler, right](
-                                              Head& head, grpc::ByteBuffer& bytes, Send send) {
-            Answer<Response> answer(std::move(send), head.start);
-            google::protobuf::Arena arena(message_memory());
+                                              CallContext& head, grpc::ByteBuffer& bytes, Send send) {
+            Responder<Response> answer(std::move(send), head.start);
+            google::protobuf::Arena arena(message_arena_options());
             auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
             if (auto parsed = parse(bytes, request); !parsed.ok()) {
                 return answer.error(std::move(parsed).error());
@@ -84,14 +84,14 @@ class Methods {
     std::unordered_map<std::string, Method> methods_;
 };
 
-void add_collection_methods(Methods& methods);
-void add_collection_cluster_methods(Methods& methods);
-void add_field_index_methods(Methods& methods);
-void add_point_read_methods(Methods& methods);
-void add_point_update_methods(Methods& methods);
-void add_query_methods(Methods& methods);
-void add_search_methods(Methods& methods);
-void add_service_methods(Methods& methods);
-void add_snapshot_methods(Methods& methods);
+void add_collection_methods(MethodRegistry& methods);
+void add_collection_cluster_methods(MethodRegistry& methods);
+void add_field_index_methods(MethodRegistry& methods);
+void add_point_read_methods(MethodRegistry& methods);
+void add_point_update_methods(MethodRegistry& methods);
+void add_query_methods(MethodRegistry& methods);
+void add_search_methods(MethodRegistry& methods);
+void add_service_methods(MethodRegistry& methods);
+void add_snapshot_methods(MethodRegistry& methods);
 
 }  // namespace qdrantd::rpc

@@ -7,7 +7,7 @@
 #include "api/grpc/methods.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -38,7 +38,7 @@ Result<model::ScrollRequest> decode_scroll(const qdrant::ScrollPoints& message) 
     if (message.has_limit()) {
         wanted.limit = message.limit();
         wanted.limit_given = true;
-        if (const auto fault = model::fault_of(wanted.limit, model::bounds::kLimit)) {
+        if (const auto fault = model::validation_issue(wanted.limit, model::bounds::kLimit)) {
             return invalid("limit", *fault);
         }
     }
@@ -48,7 +48,7 @@ Result<model::ScrollRequest> decode_scroll(const qdrant::ScrollPoints& message) 
     if (message.has_order_by()) {
         QD_ASSIGN(wanted.order_by, decode_order_by(message.order_by()));
     }
-    QD_TRY(model::check_page_start(wanted));
+    QD_TRY(model::check_scroll_offset(wanted));
     QD_TRY(decode_shown(message, wanted));
     return wanted;
 }
@@ -64,7 +64,7 @@ Result<model::CountRequest> decode_count(const qdrant::CountPoints& message) {
 
 /// Frees point by point, so that a large answer is not in memory twice.
 template <typename Response>
-Status put_records(std::vector<model::Record>& records, Response& response, VectorForm form) {
+Status put_records(std::vector<model::Record>& records, Response& response, VectorFormat form) {
     response.mutable_result()->Reserve(static_cast<int>(records.size()));
     for (auto& record : records) {
         QD_TRY(encode(record, *response.add_result(), form));
@@ -74,14 +74,14 @@ Status put_records(std::vector<model::Record>& records, Response& response, Vect
     return {};
 }
 
-void get(const Services& services, const Head& head, qdrant::GetPoints& request,
-         Answer<qdrant::GetResponse> answer) {
+void get(const Services& services, const CallContext& head, qdrant::GetPoints& request,
+         Responder<qdrant::GetResponse> answer) {
     auto context = read_context(services, head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto wanted = decode_get(request);
     if (!wanted.ok()) return answer.error(std::move(wanted).error());
     services.points.retrieve(request.collection_name(), *std::move(wanted), *std::move(context),
-                             [answer = std::move(answer), form = head.vector_form](
+                             [answer = std::move(answer), form = head.vector_format](
                                  Result<std::vector<model::Record>> records) mutable {
                                  if (!records.ok()) return answer.error(std::move(records).error());
                                  answer.ok([&](qdrant::GetResponse& response) {
@@ -90,16 +90,16 @@ void get(const Services& services, const Head& head, qdrant::GetPoints& request,
                              });
 }
 
-void scroll(const Services& services, const Head& head, qdrant::ScrollPoints& request,
-            Answer<qdrant::ScrollResponse> answer) {
+void scroll(const Services& services, const CallContext& head, qdrant::ScrollPoints& request,
+            Responder<qdrant::ScrollResponse> answer) {
     auto context = read_context(services, head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
-    if (head.explained) context->report = report_of(services, true, answer);
+    if (head.explain_requested) context->report = report_of(services, true, answer);
     auto wanted = decode_scroll(request);
     if (!wanted.ok()) return answer.error(std::move(wanted).error());
     services.points.scroll(request.collection_name(), *std::move(wanted), *std::move(context),
                            [answer = std::move(answer),
-                            form = head.vector_form](Result<model::ScrollPage> page) mutable {
+                            form = head.vector_format](Result<model::ScrollPage> page) mutable {
                                if (!page.ok()) return answer.error(std::move(page).error());
                                answer.ok([&](qdrant::ScrollResponse& response) {
                                    if (page->next_offset)
@@ -110,11 +110,11 @@ void scroll(const Services& services, const Head& head, qdrant::ScrollPoints& re
                            });
 }
 
-void count(const Services& services, const Head& head, qdrant::CountPoints& request,
-           Answer<qdrant::CountResponse> answer) {
+void count(const Services& services, const CallContext& head, qdrant::CountPoints& request,
+           Responder<qdrant::CountResponse> answer) {
     auto context = read_context(services, head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
-    if (head.explained) context->report = report_of(services, true, answer);
+    if (head.explain_requested) context->report = report_of(services, true, answer);
     auto wanted = decode_count(request);
     if (!wanted.ok()) return answer.error(std::move(wanted).error());
     services.points.count(request.collection_name(), *std::move(wanted), *std::move(context),
@@ -128,7 +128,7 @@ void count(const Services& services, const Head& head, qdrant::CountPoints& requ
 
 }  // namespace
 
-void add_point_read_methods(Methods& methods) {
+void add_point_read_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Points/Get", get);
     methods.add("/qdrant.Points/Scroll", scroll);
     methods.add("/qdrant.Points/Count", count);

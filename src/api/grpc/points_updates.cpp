@@ -6,7 +6,7 @@
 #include "api/grpc/methods.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -67,7 +67,7 @@ Operation upsert_of(const Message& message) {
     upsert.points.reserve(static_cast<std::size_t>(message.points_size()));
     for (int i = 0; i < message.points_size(); ++i) {
         auto point = decode_point(message.points(i));
-        if (!point.ok()) return below(place_of("points", i), std::move(point).error());
+        if (!point.ok()) return with_parent_field(place_of("points", i), std::move(point).error());
         upsert.points.push_back(*std::move(point));
     }
     if (message.has_update_filter()) {
@@ -104,7 +104,7 @@ Operation vectors_update_of(const Message& message) {
     update.points.reserve(static_cast<std::size_t>(message.points_size()));
     for (int i = 0; i < message.points_size(); ++i) {
         auto point = decode_point_vectors(message.points(i));
-        if (!point.ok()) return below(place_of("points", i), std::move(point).error());
+        if (!point.ok()) return with_parent_field(place_of("points", i), std::move(point).error());
         update.points.push_back(*std::move(point));
     }
     if (message.has_update_filter()) {
@@ -211,15 +211,15 @@ bool is_deletion(const model::UpdateOperation& operation) {
 
 /// A call that is one operation.
 template <typename Request, Operation (*kDecode)(const Request&)>
-void update_one(const Services& services, const Head& head, Request& request,
-                Answer<Updated> answer) {
+void update_one(const Services& services, const CallContext& head, Request& request,
+                Responder<Updated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto operation = kDecode(request);
     if (!operation.ok()) return answer.error(std::move(operation).error());
     // Deletion is the one that says how its points are found.
-    const bool explained = head.explained && is_deletion(*operation);
-    if (explained || context->wait) context->report = report_of(services, explained, answer);
+    const bool explain_requested = head.explain_requested && is_deletion(*operation);
+    if (explain_requested || context->wait) context->report = report_of(services, explain_requested, answer);
     std::vector<model::UpdateOperation> operations;
     operations.push_back(*std::move(operation));
     services.points.update(
@@ -234,8 +234,8 @@ void update_one(const Services& services, const Head& head, Request& request,
         });
 }
 
-void update_batch(const Services& services, const Head& head, qdrant::UpdateBatchPoints& request,
-                  Answer<qdrant::UpdateBatchResponse> answer) {
+void update_batch(const Services& services, const CallContext& head, qdrant::UpdateBatchPoints& request,
+                  Responder<qdrant::UpdateBatchResponse> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     if (context->wait) context->report = report_of(services, false, answer);
@@ -246,7 +246,7 @@ void update_batch(const Services& services, const Head& head, qdrant::UpdateBatc
     for (int i = 0; i < request.operations_size(); ++i) {
         auto decoded = decode_operation(request.operations(i));
         if (!decoded.ok()) {
-            return answer.error(below(place_of("operations", i), std::move(decoded).error()));
+            return answer.error(with_parent_field(place_of("operations", i), std::move(decoded).error()));
         }
         operations.push_back(std::move(decoded->operation));
         context->keys.push_back(std::move(decoded->keys));
@@ -264,7 +264,7 @@ void update_batch(const Services& services, const Head& head, qdrant::UpdateBatc
 
 }  // namespace
 
-void add_point_update_methods(Methods& methods) {
+void add_point_update_methods(MethodRegistry& methods) {
     using qdrant::SetPayloadPoints;
     methods.add("/qdrant.Points/Upsert", update_one<qdrant::UpsertPoints, upsert_of>);
     methods.add("/qdrant.Points/Delete", update_one<qdrant::DeletePoints, deletion_of>);

@@ -3,7 +3,7 @@
 #include "api/grpc/methods.hpp"
 #include "api/grpc/query_answers.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -48,33 +48,33 @@ void encode_matrix_offsets(const model::DistanceMatrix& matrix,
         encode(id, *result.add_ids());
 }
 
-void facet(const Services& services, const Head& head, qdrant::FacetCounts& request,
-           Answer<qdrant::FacetResponse> answer) {
-    answer_call(services, head, request, std::move(answer), decode_facet,
+void facet(const Services& services, const CallContext& head, qdrant::FacetCounts& request,
+           Responder<qdrant::FacetResponse> answer) {
+    handle_query_call(services, head, request, std::move(answer), decode_facet,
                 &cluster::QueryService::facet, encode_facet);
 }
 
-void matrix_pairs(const Services& services, const Head& head, qdrant::SearchMatrixPoints& request,
-                  Answer<qdrant::SearchMatrixPairsResponse> answer) {
-    answer_call(services, head, request, std::move(answer), decode_matrix,
+void matrix_pairs(const Services& services, const CallContext& head, qdrant::SearchMatrixPoints& request,
+                  Responder<qdrant::SearchMatrixPairsResponse> answer) {
+    handle_query_call(services, head, request, std::move(answer), decode_matrix,
                 &cluster::QueryService::matrix, encode_matrix_pairs);
 }
 
-void matrix_offsets(const Services& services, const Head& head, qdrant::SearchMatrixPoints& request,
-                    Answer<qdrant::SearchMatrixOffsetsResponse> answer) {
-    answer_call(services, head, request, std::move(answer), decode_matrix,
+void matrix_offsets(const Services& services, const CallContext& head, qdrant::SearchMatrixPoints& request,
+                    Responder<qdrant::SearchMatrixOffsetsResponse> answer) {
+    handle_query_call(services, head, request, std::move(answer), decode_matrix,
                 &cluster::QueryService::matrix, encode_matrix_offsets);
 }
 
 }  // namespace
 
-void add_query_methods(Methods& methods) {
+void add_query_methods(MethodRegistry& methods) {
     methods.add<qdrant::QueryPoints, qdrant::QueryResponse>("/qdrant.Points/Query",
-                                                            answer_query<decode_query>);
+                                                            handle_query<decode_query>);
     methods.add<qdrant::QueryBatchPoints, qdrant::QueryBatchResponse>(
-        "/qdrant.Points/QueryBatch", answer_query_batch<decode_query_batch>);
+        "/qdrant.Points/QueryBatch", handle_query_batch<decode_query_batch>);
     methods.add<qdrant::QueryPointGroups, qdrant::QueryGroupsResponse>(
-        "/qdrant.Points/QueryGroups", answer_groups<decode_query_groups>);
+        "/qdrant.Points/QueryGroups", handle_groups<decode_query_groups>);
     methods.add("/qdrant.Points/Facet", facet);
     methods.add("/qdrant.Points/SearchMatrixPairs", matrix_pairs);
     methods.add("/qdrant.Points/SearchMatrixOffsets", matrix_offsets);

@@ -7,7 +7,7 @@
 #include "api/grpc/decode_query.hpp"
 #include "api/grpc/decode_search.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 namespace {
 
 /// `text` as the text form of messages has it.
@@ -20,13 +20,13 @@ Result<T> decode(Result<T> (*decoder)(const Message&), const std::string& text) 
 
 /// "" when it decodes, else the message.
 template <typename Message, typename T>
-std::string refusal(Result<T> (*decoder)(const Message&), const std::string& text) {
+std::string rejection(Result<T> (*decoder)(const Message&), const std::string& text) {
     const auto decoded = decode(decoder, text);
     return decoded.ok() ? "" : decoded.error().message;
 }
 
 std::string query_refusal(const std::string& query) {
-    return refusal(decode_query, "query {" + query + "}");
+    return rejection(decode_query, "query {" + query + "}");
 }
 
 std::string out_of_range(const std::string& issue) {
@@ -160,15 +160,15 @@ TEST(QueryMessages, NameWhatIsMissing) {
 
 TEST(QueryMessages, RefuseValuesOutOfRange) {
     const std::string too_small = ": value 0 invalid, must be 1 or larger";
-    EXPECT_EQ(refusal(decode_query, "limit: 0"), out_of_range("limit" + too_small));
-    EXPECT_EQ(refusal(decode_query, "prefetch {} prefetch { prefetch { limit: 0 } }"),
+    EXPECT_EQ(rejection(decode_query, "limit: 0"), out_of_range("limit" + too_small));
+    EXPECT_EQ(rejection(decode_query, "prefetch {} prefetch { prefetch { limit: 0 } }"),
               out_of_range("prefetch[1].prefetch[0].limit" + too_small));
-    EXPECT_EQ(refusal(decode_query_batch, "query_points {} query_points { params { hnsw_ef: 0 } }"),
+    EXPECT_EQ(rejection(decode_query_batch, "query_points {} query_points { params { hnsw_ef: 0 } }"),
               out_of_range("query_points[1].params.hnsw_ef" + too_small));
-    EXPECT_EQ(refusal(decode_query, "params { quantization { oversampling: 0.5 } }"),
+    EXPECT_EQ(rejection(decode_query, "params { quantization { oversampling: 0.5 } }"),
               out_of_range("params.quantization.oversampling: value 0.5 invalid, must be 1.0 or "
                            "larger"));
-    EXPECT_EQ(refusal(decode_query, "params { acorn { max_selectivity: 2 } }"),
+    EXPECT_EQ(rejection(decode_query, "params { acorn { max_selectivity: 2 } }"),
               out_of_range("params.acorn.max_selectivity: value 2 invalid, must be from 0.0 to "
                            "1.0"));
     EXPECT_EQ(query_refusal("rrf { k: 0 }"), out_of_range("query.rrf.k" + too_small));
@@ -177,7 +177,7 @@ TEST(QueryMessages, RefuseValuesOutOfRange) {
               out_of_range("query.nearest_with_mmr.mmr.diversity: value 1.1 invalid, must be from "
                            "0.0 to 1.0"));
     EXPECT_NE(query_refusal(mmr + "diversity: nan } }"), "");
-    EXPECT_EQ(refusal(decode_query, "score_threshold: nan"),
+    EXPECT_EQ(rejection(decode_query, "score_threshold: nan"),
               out_of_range("score_threshold: value NaN invalid, must be a number"));
     EXPECT_EQ(query_refusal("rrf { weights: [1, nan] }"),
               out_of_range("query.rrf.weights: value NaN invalid, must be a number"));
@@ -190,14 +190,14 @@ TEST(QueryMessages, RefuseValuesOutOfRange) {
         query_refusal("relevance_feedback { target { id { num: 1 } } strategy { naive {} } }"),
         out_of_range("query.relevance_feedback.feedback: feedback elements must be "
                      "non-empty"));
-    EXPECT_EQ(refusal(decode_query_groups, "group_by: 'a' group_size: 0"),
+    EXPECT_EQ(rejection(decode_query_groups, "group_by: 'a' group_size: 0"),
               out_of_range("group_size" + too_small));
-    EXPECT_NE(refusal(decode_query_groups, ""), "");
-    EXPECT_EQ(refusal(decode_matrix, "sample: 1"),
+    EXPECT_NE(rejection(decode_query_groups, ""), "");
+    EXPECT_EQ(rejection(decode_matrix, "sample: 1"),
               out_of_range("sample: value 1 invalid, must be 2 or larger"));
-    EXPECT_EQ(refusal(decode_matrix, "limit: 0"), out_of_range("limit" + too_small));
+    EXPECT_EQ(rejection(decode_matrix, "limit: 0"), out_of_range("limit" + too_small));
     // Of facets it is an empty answer.
-    EXPECT_EQ(refusal(decode_facet, "key: 'a' limit: 0"), "");
+    EXPECT_EQ(rejection(decode_facet, "key: 'a' limit: 0"), "");
 }
 
 TEST(QueryMessages, RefuseUnknownWords) {
@@ -404,7 +404,7 @@ TEST(OlderMessages, AreQueries) {
     const auto groups =
         decode(decode_search_groups, "vector: 1 group_by: 'g' group_size: 2 limit: 3");
     EXPECT_TRUE(groups.ok() && groups->group_size == 2 && groups->query.root.limit == 3);
-    EXPECT_EQ(refusal(decode_recommend_groups,
+    EXPECT_EQ(rejection(decode_recommend_groups,
                       "positive { num: 1 } group_by: 'g' group_size: 2 limit: 3"),
               "");
     EXPECT_EQ(decode(decode_search_batch, "search_points { vector: 1 limit: 1 }")->size(), 1U);
@@ -415,24 +415,24 @@ TEST(OlderMessages, AreQueries) {
 
 TEST(OlderMessages, NameWhatIsWrong) {
     const std::string too_small = ": value 0 invalid, must be 1 or larger";
-    EXPECT_EQ(refusal(decode_search, "vector: 1"), out_of_range("limit" + too_small));
-    EXPECT_EQ(refusal(decode_search_batch, "search_points {}"),
+    EXPECT_EQ(rejection(decode_search, "vector: 1"), out_of_range("limit" + too_small));
+    EXPECT_EQ(rejection(decode_search_batch, "search_points {}"),
               out_of_range("search_points[0].limit" + too_small));
-    EXPECT_EQ(refusal(decode_search_groups, "vector: 1 limit: 1 group_by: 'g'"),
+    EXPECT_EQ(rejection(decode_search_groups, "vector: 1 limit: 1 group_by: 'g'"),
               out_of_range("group_size" + too_small));
-    EXPECT_EQ(refusal(decode_discover, ""), out_of_range("limit" + too_small));
-    EXPECT_EQ(refusal(decode_search, "vector: 1 sparse_indices { data: 1 } limit: 1"),
+    EXPECT_EQ(rejection(decode_discover, ""), out_of_range("limit" + too_small));
+    EXPECT_EQ(rejection(decode_search, "vector: 1 sparse_indices { data: 1 } limit: 1"),
               "Sparse vector must have a name specified");
-    EXPECT_EQ(refusal(decode_recommend,
+    EXPECT_EQ(rejection(decode_recommend,
                       "positive_vectors { multi_dense { vectors { data: 1 } } } limit: 1"),
               "MultiDense vector is not supported in search request");
-    EXPECT_NE(refusal(decode_recommend,
+    EXPECT_NE(rejection(decode_recommend,
                       "positive_vectors { document { text: 'a' model: 'm' } } limit: 1"),
               "");
-    EXPECT_EQ(refusal(decode_discover, "context { positive { id { num: 2 } } } limit: 1"),
+    EXPECT_EQ(rejection(decode_discover, "context { positive { id { num: 2 } } } limit: 1"),
               "context negative is missing");
     // Unlike in all others, a limit of 0 is an empty answer.
-    EXPECT_EQ(refusal(decode_recommend, "positive { num: 1 }"), "");
+    EXPECT_EQ(rejection(decode_recommend, "positive { num: 1 }"), "");
 }
 
 }  // namespace

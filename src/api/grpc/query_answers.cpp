@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/query_answers.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -23,7 +23,7 @@ struct PutGroupId {
 
 Status encode_points(std::vector<model::ScoredPoint> points,
                      google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out,
-                     VectorForm form) {
+                     VectorFormat form) {
     out.Reserve(static_cast<int>(points.size()));
     for (auto& point : points) {
         const auto taken = std::move(point);
@@ -33,7 +33,7 @@ Status encode_points(std::vector<model::ScoredPoint> points,
 }
 
 Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out,
-                     VectorForm form) {
+                     VectorFormat form) {
     for (auto& group : groups) {
         auto& added = *out.add_groups();
         std::visit(PutGroupId{*added.mutable_id()}, group.id);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asks the facade for the points of queries and writes them, alike for all messages that are
-// queries. How to use: `methods.add<QueryPoints, QueryResponse>(path, answer_query<decode_query>)`.
+// queries. How to use: `methods.add<QueryPoints, QueryResponse>(path, handle_query<decode_query>)`.
 // Thread safety: free functions; answers come on any thread. Errors: those of the decoder, of
 // contexts.hpp and of the facade.
 #pragma once
@@ -12,15 +12,15 @@
 #include "api/grpc/codec.hpp"
 #include "api/grpc/contexts.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 using PointLists = std::vector<std::vector<model::ScoredPoint>>;
 
 /// Both free the points one by one.
 Status encode_points(std::vector<model::ScoredPoint> points,
-                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out, VectorForm form);
+                     google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out, VectorFormat form);
 Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out,
-                     VectorForm form);
+                     VectorFormat form);
 
 inline const auto& searches_of(const qdrant::QueryBatchPoints& batch) {
     return batch.query_points();
@@ -37,9 +37,9 @@ inline const auto& searches_of(const qdrant::DiscoverBatchPoints& batch) {
 
 /// `put(lists, response)` writes one list for each query.
 template <typename Response, typename Put>
-void ask_queries(const Services& services, const std::string& collection,
+void run_queries(const Services& services, const std::string& collection,
                  std::vector<model::Query> queries, cluster::ReadContext context,
-                 Answer<Response> answer, Put put) {
+                 Responder<Response> answer, Put put) {
     const auto expected = queries.size();
     services.queries.query(
         collection, std::move(queries), std::move(context),
@@ -53,17 +53,17 @@ void ask_queries(const Services& services, const std::string& collection,
 }
 
 template <auto kDecode, typename Request, typename Response>
-void answer_query(const Services& services, const Head& head, Request& request,
-                  Answer<Response> answer) {
+void handle_query(const Services& services, const CallContext& head, Request& request,
+                  Responder<Response> answer) {
     auto context = read_context(services, head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
-    if (head.explained) context->report = report_of(services, true, answer);
+    if (head.explain_requested) context->report = report_of(services, true, answer);
     auto query = kDecode(request);
     if (!query.ok()) return answer.error(std::move(query).error());
     std::vector<model::Query> queries;
     queries.push_back(*std::move(query));
-    ask_queries(services, request.collection_name(), std::move(queries), *std::move(context),
-                std::move(answer), [form = head.vector_form](PointLists lists, Response& response) {
+    run_queries(services, request.collection_name(), std::move(queries), *std::move(context),
+                std::move(answer), [form = head.vector_format](PointLists lists, Response& response) {
                     return encode_points(std::move(lists.front()), *response.mutable_result(),
                                          form);
                 });
@@ -71,11 +71,11 @@ void answer_query(const Services& services, const Head& head, Request& request,
 
 /// One timeout and one consistency for all, shard keys of each.
 template <auto kDecode, typename Batch, typename Response>
-void answer_query_batch(const Services& services, const Head& head, Batch& batch,
-                        Answer<Response> answer) {
+void handle_query_batch(const Services& services, const CallContext& head, Batch& batch,
+                        Responder<Response> answer) {
     auto context = read_context(services, head, batch, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
-    if (head.explained) context->report = report_of(services, true, answer);
+    if (head.explain_requested) context->report = report_of(services, true, answer);
     auto queries = kDecode(batch);
     if (!queries.ok()) return answer.error(std::move(queries).error());
     if (queries->empty()) return answer.ok([](Response& /*response*/) {});
@@ -84,9 +84,9 @@ void answer_query_batch(const Services& services, const Head& head, Batch& batch
         if (!keys.ok()) return answer.error(std::move(keys).error());
         context->keys.push_back(*std::move(keys));
     }
-    ask_queries(services, batch.collection_name(), *std::move(queries), *std::move(context),
+    run_queries(services, batch.collection_name(), *std::move(queries), *std::move(context),
                 std::move(answer),
-                [form = head.vector_form](PointLists lists, Response& response) -> Status {
+                [form = head.vector_format](PointLists lists, Response& response) -> Status {
                     for (auto& points : lists) {
                         auto& result = *response.add_result()->mutable_result();
                         QD_TRY(encode_points(std::move(points), result, form));
@@ -101,8 +101,8 @@ using QueryCall = void (cluster::QueryService::*)(const std::string&, Asked, clu
 
 /// Decodes one request, asks the facade and lets `encode(given, response)` write what it gives.
 template <typename Request, typename Response, typename Asked, typename Given, typename Encode>
-void answer_call(const Services& services, const Head& head, const Request& request,
-                 Answer<Response> answer, Result<Asked> (*decode)(const Request&),
+void handle_query_call(const Services& services, const CallContext& head, const Request& request,
+                 Responder<Response> answer, Result<Asked> (*decode)(const Request&),
                  QueryCall<Asked, Given> call, Encode encode) {
     auto context = read_context(services, head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
@@ -117,11 +117,11 @@ void answer_call(const Services& services, const Head& head, const Request& requ
 }
 
 template <auto kDecode, typename Request, typename Response>
-void answer_groups(const Services& services, const Head& head, Request& request,
-                   Answer<Response> answer) {
-    answer_call(
+void handle_groups(const Services& services, const CallContext& head, Request& request,
+                   Responder<Response> answer) {
+    handle_query_call(
         services, head, request, std::move(answer), +kDecode, &cluster::QueryService::groups,
-        [form = head.vector_form](std::vector<model::PointGroup> groups, Response& response) {
+        [form = head.vector_format](std::vector<model::PointGroup> groups, Response& response) {
             return encode_groups(std::move(groups), *response.mutable_result(), form);
         });
 }

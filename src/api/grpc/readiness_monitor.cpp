@@ -5,7 +5,7 @@
 
 #include <qdrantd/common/timer.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/common/gate.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 class ReadinessMonitor : public std::enable_shared_from_this<ReadinessMonitor> {
   public:

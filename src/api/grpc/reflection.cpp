@@ -10,7 +10,7 @@
 #include "qdrant/services.pb.h"
 #include "standard/health.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -58,7 +58,7 @@ void list_services(ServerReflectionResponse& response) {
 
 }  // namespace
 
-void answer_reflection(const ServerReflectionRequest& request, ServerReflectionResponse& response) {
+void handle_reflection(const ServerReflectionRequest& request, ServerReflectionResponse& response) {
     const auto& pool = *DescriptorPool::generated_pool();
     response.set_valid_host(request.host());
     *response.mutable_original_request() = request;

@@ -5,9 +5,9 @@
 
 #include "standard/reflection.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-void answer_reflection(const grpc::reflection::v1::ServerReflectionRequest& request,
+void handle_reflection(const grpc::reflection::v1::ServerReflectionRequest& request,
                        grpc::reflection::v1::ServerReflectionResponse& response);
 
 }  // namespace qdrantd::rpc

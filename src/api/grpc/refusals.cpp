@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -22,7 +22,7 @@ Error invalid(std::string_view field, std::string_view detail) {
     return invalid_fields(fmt::format("{}: {}", field, detail));
 }
 
-Error below(std::string_view parent, Error error) {
+Error with_parent_field(std::string_view parent, Error error) {
     if (error.reason == ErrorReason::kInvalidField) {
         error.message.insert(error.cause_offset, fmt::format("{}.", parent));
     }

@@ -9,7 +9,7 @@
 
 #include <qdrantd/common/result.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// Something that cannot be read; told as it is.
 inline Error malformed(std::string text) { return {ErrorCode::kFormat, std::move(text)}; }
@@ -19,6 +19,6 @@ Error invalid_fields(std::string_view issues);
 Error invalid(std::string_view field, std::string_view detail);
 /// The error of a field in `parent`, such as `points[3]`. Errors that name no field stay as they
 /// are.
-Error below(std::string_view parent, Error error);
+Error with_parent_field(std::string_view parent, Error error);
 
 }  // namespace qdrantd::rpc

@@ -4,25 +4,25 @@
 #include "api/grpc/methods.hpp"
 #include "api/grpc/query_answers.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-void add_search_methods(Methods& methods) {
+void add_search_methods(MethodRegistry& methods) {
     using namespace qdrant;  // NOLINT(google-build-using-namespace): a table of its messages
-    methods.add<SearchPoints, SearchResponse>("/qdrant.Points/Search", answer_query<decode_search>);
+    methods.add<SearchPoints, SearchResponse>("/qdrant.Points/Search", handle_query<decode_search>);
     methods.add<SearchBatchPoints, SearchBatchResponse>("/qdrant.Points/SearchBatch",
-                                                        answer_query_batch<decode_search_batch>);
+                                                        handle_query_batch<decode_search_batch>);
     methods.add<SearchPointGroups, SearchGroupsResponse>("/qdrant.Points/SearchGroups",
-                                                         answer_groups<decode_search_groups>);
+                                                         handle_groups<decode_search_groups>);
     methods.add<RecommendPoints, RecommendResponse>("/qdrant.Points/Recommend",
-                                                    answer_query<decode_recommend>);
+                                                    handle_query<decode_recommend>);
     methods.add<RecommendBatchPoints, RecommendBatchResponse>(
-        "/qdrant.Points/RecommendBatch", answer_query_batch<decode_recommend_batch>);
+        "/qdrant.Points/RecommendBatch", handle_query_batch<decode_recommend_batch>);
     methods.add<RecommendPointGroups, RecommendGroupsResponse>(
-        "/qdrant.Points/RecommendGroups", answer_groups<decode_recommend_groups>);
+        "/qdrant.Points/RecommendGroups", handle_groups<decode_recommend_groups>);
     methods.add<DiscoverPoints, DiscoverResponse>("/qdrant.Points/Discover",
-                                                  answer_query<decode_discover>);
+                                                  handle_query<decode_discover>);
     methods.add<DiscoverBatchPoints, DiscoverBatchResponse>(
-        "/qdrant.Points/DiscoverBatch", answer_query_batch<decode_discover_batch>);
+        "/qdrant.Points/DiscoverBatch", handle_query_batch<decode_discover_batch>);
 }
 
 }  // namespace qdrantd::rpc

@@ -4,7 +4,7 @@
 #include <qdrantd/audit/answered.hpp>
 #include <qdrantd/common/metrics.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -20,19 +20,19 @@ std::string_view address_in(std::string_view peer) {
     return peer.substr(0, peer.find(kClosed));
 }
 
-void record(audit::AuditLog& log, const Served& served) {
+void record(audit::AuditLog& log, const RequestRecord& served) {
     const auto* method = served.method;
-    auto event = audit::event_of(
+    auto event = audit::make_event(
         {method != nullptr ? method->operation : std::string_view(),
          method != nullptr ? method->path : kUnknownMethod, *served.caller, served.collection,
-         address_in(served.client), served.forwarded, served.tracing_id, served.refusal},
+         address_in(served.client), served.forwarded, served.tracing_id, served.rejection},
         log.options());
-    if (event) log.note(*std::move(event));
+    if (event) log.record(*std::move(event));
 }
 
 }  // namespace
 
-void add_origin(const grpc::ServerContextBase& context, Served& served) {
+void add_origin(const grpc::ServerContextBase& context, RequestRecord& served) {
     const auto first = [&context](const auto& names) {
         for (const auto* name : names) {
             const auto found = context.client_metadata().find(name);
@@ -45,7 +45,7 @@ void add_origin(const grpc::ServerContextBase& context, Served& served) {
     served.forwarded = first(audit::kForwardedHeaders);
 }
 
-void note_served(const Options& options, const Served& served) {
+void record_request(const Options& options, const RequestRecord& served) {
     static auto& answers = counter("qdrantd_grpc_answers_total", "Calls answered by gRPC");
     answers.add();
     const auto endpoint = served.method != nullptr ? served.method->path : kUnknownMethod;
@@ -54,7 +54,7 @@ void note_served(const Options& options, const Served& served) {
                                  static_cast<int>(served.status),
                                  served.status == grpc::StatusCode::OK,
                                  served.collection,
-                                 served.took});
+                                 served.latency});
     if (options.audit) record(*options.audit, served);
 }
 

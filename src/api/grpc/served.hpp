@@ -11,22 +11,22 @@
 #include "api/grpc/call.hpp"
 #include "api/grpc/method_table.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-struct Served {
+struct RequestRecord {
     const MethodInfo* method = nullptr;  // null: one that the table of methods lacks
     access::CallerPtr caller;
     std::string collection;  // as the message names it; empty: it names none
     std::string client;      // its address, as gRPC writes it
-    std::string refusal;     // why the caller was not let in; empty: he was
+    std::string rejection;     // why the caller was not let in; empty: he was
     grpc::StatusCode status = grpc::StatusCode::OK;
-    Duration took{};
+    Duration latency{};
     std::string tracing_id = {}, forwarded = {};  // of metadata, for the audit log
 };
 
 /// What metadata tell of where the call comes from.
-void add_origin(const grpc::ServerContextBase& context, Served& served);
+void add_origin(const grpc::ServerContextBase& context, RequestRecord& served);
 
-void note_served(const Options& options, const Served& served);
+void record_request(const Options& options, const RequestRecord& served);
 
 }  // namespace qdrantd::rpc

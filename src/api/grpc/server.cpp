@@ -20,37 +20,37 @@
 #include "api/grpc/streams.hpp"
 #include "api/grpc/unary_call.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
 /// Finds the handler of each call by its path: one place for all of them.
 class AllMethods final : public grpc::CallbackGenericService {
   public:
-    AllMethods(const Door& door, OpenStreams& streams, ReadinessMonitor& readiness)
+    AllMethods(const ServerState& door, OpenStreams& streams, ReadinessMonitor& readiness)
         : door_(door), streams_(streams), readiness_(readiness) {}
 
     grpc::ServerGenericBidiReactor* CreateReactor(
         grpc::GenericCallbackServerContext* context) override {
         const auto& path = context->method();
-        auto caller = find_caller(door_.options, path, *context);
+        auto caller = authenticate_call(door_.options, path, *context);
         if (!caller.ok()) {
             const auto status = to_status(caller.error());
-            Served served{find_method(path),      access::anyone(),    {}, context->peer(),
+            RequestRecord served{find_method(path),      access::unrestricted_caller(),    {}, context->peer(),
                           caller.error().message, status.error_code(), {}};
             if (door_.options.audit) add_origin(*context, served);
-            note_served(door_.options, served);
-            return make_refusal(status);
+            record_request(door_.options, served);
+            return make_rejected_call(status);
         }
         if (const auto* method = door_.methods.find(path)) {
             return make_unary_call(door_, *method, *std::move(caller), *context);
         }
         if (auto* stream = make_stream(path, streams_, readiness_)) return stream;
-        return make_refusal({grpc::StatusCode::UNIMPLEMENTED, "unknown method " + path});
+        return make_rejected_call({grpc::StatusCode::UNIMPLEMENTED, "unknown method " + path});
     }
 
   private:
-    const Door& door_;
+    const ServerState& door_;
     OpenStreams& streams_;
     ReadinessMonitor& readiness_;
 };
@@ -109,8 +109,8 @@ struct Server::Impl {
          cluster::CollectionService& collections, cluster::SnapshotService& snapshots,
          cluster::ClusterService& cluster)
         : options(std::move(given)),
-          answers(options.answers),
-          services{points, queries, collections, snapshots, options, answers},
+          response_budget(options.response_budget),
+          services{points, queries, collections, snapshots, options, response_budget},
           methods(services),
           decoders(
               {.name = "grpc-decode", .threads = options.decode_threads, .queue_capacity = 256}),
@@ -134,12 +134,12 @@ struct Server::Impl {
     }
 
     const Options options;
-    const AnswerRooms answers;
+    const ResponseBudget response_budget;
     const Services services;
-    Methods methods;
+    MethodRegistry methods;
     ThreadPool decoders;
     std::atomic<std::size_t> active_calls{0};
-    const Door door;
+    const ServerState door;
     const QueueGauge queue{"grpc_decode", decoders};
     const MemoryGauge bytes{"grpc_requests", [decoded = door.decoded] { return decoded->used(); }};
     OpenStreams streams;

@@ -3,12 +3,12 @@
 #include "api/grpc/methods.hpp"
 #include "qdrant/services.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
-void tell_version(const Services& services, const Head& /*head*/,
-                  qdrant::HealthCheckRequest& /*none*/, Answer<qdrant::HealthCheckReply> answer) {
+void tell_version(const Services& services, const CallContext& /*head*/,
+                  qdrant::HealthCheckRequest& /*none*/, Responder<qdrant::HealthCheckReply> answer) {
     answer.ok([&options = services.options](qdrant::HealthCheckReply& reply) {
         reply.set_title("qdrant - vector search engine");
         reply.set_version(options.version);
@@ -18,7 +18,7 @@ void tell_version(const Services& services, const Head& /*head*/,
 
 }  // namespace
 
-void add_service_methods(Methods& methods) {
+void add_service_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Qdrant/HealthCheck", tell_version);
 }
 

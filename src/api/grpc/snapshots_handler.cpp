@@ -6,7 +6,7 @@
 #include "api/grpc/methods.hpp"
 #include "qdrant/snapshots.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -14,7 +14,7 @@ using cluster::SnapshotDescription;
 
 /// Requests for everything name no collection.
 template <typename Request>
-cluster::SnapshotSubject subject_of(const Request& request) {
+cluster::SnapshotScope snapshot_subject(const Request& request) {
     if constexpr (requires { request.collection_name(); }) {
         return {request.collection_name(), std::nullopt};
     } else {
@@ -33,10 +33,10 @@ void encode_snapshot(const SnapshotDescription& snapshot, qdrant::SnapshotDescri
 }
 
 template <typename Request>
-void create_snapshot(const Services& services, const Head& /*head*/, Request& request,
-                     Answer<qdrant::CreateSnapshotResponse> answer) {
+void create_snapshot(const Services& services, const CallContext& /*head*/, Request& request,
+                     Responder<qdrant::CreateSnapshotResponse> answer) {
     services.snapshots.create(
-        subject_of(request),
+        snapshot_subject(request),
         reply_with<SnapshotDescription>(
             std::move(answer), [](const auto& made, qdrant::CreateSnapshotResponse& response) {
                 encode_snapshot(made, *response.mutable_snapshot_description());
@@ -44,10 +44,10 @@ void create_snapshot(const Services& services, const Head& /*head*/, Request& re
 }
 
 template <typename Request>
-void list_snapshots(const Services& services, const Head& /*head*/, Request& request,
-                    Answer<qdrant::ListSnapshotsResponse> answer) {
+void list_snapshots(const Services& services, const CallContext& /*head*/, Request& request,
+                    Responder<qdrant::ListSnapshotsResponse> answer) {
     services.snapshots.list(
-        subject_of(request),
+        snapshot_subject(request),
         reply_with<std::vector<SnapshotDescription>>(
             std::move(answer), [](const auto& found, qdrant::ListSnapshotsResponse& response) {
                 for (const auto& snapshot : found)
@@ -56,17 +56,17 @@ void list_snapshots(const Services& services, const Head& /*head*/, Request& req
 }
 
 template <typename Request>
-void delete_snapshot(const Services& services, const Head& /*head*/, Request& request,
-                     Answer<qdrant::DeleteSnapshotResponse> answer) {
+void delete_snapshot(const Services& services, const CallContext& /*head*/, Request& request,
+                     Responder<qdrant::DeleteSnapshotResponse> answer) {
     services.snapshots.remove(
-        subject_of(request), request.snapshot_name(),
+        snapshot_subject(request), request.snapshot_name(),
         reply_with<bool>(std::move(answer),
                          [](bool /*removed*/, qdrant::DeleteSnapshotResponse& /*response*/) {}));
 }
 
 }  // namespace
 
-void add_snapshot_methods(Methods& methods) {
+void add_snapshot_methods(MethodRegistry& methods) {
     using namespace qdrant;  // NOLINT(google-build-using-namespace): names of messages
     methods.add("/qdrant.Snapshots/Create", create_snapshot<CreateSnapshotRequest>);
     methods.add("/qdrant.Snapshots/List", list_snapshots<ListSnapshotsRequest>);

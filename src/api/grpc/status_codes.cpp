@@ -5,7 +5,7 @@
 
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -27,7 +27,7 @@ grpc::StatusCode code_of(ErrorCode code) {
         case ErrorCode::kTimeout:
             return StatusCode::DEADLINE_EXCEEDED;
         case ErrorCode::kForbidden:
-        case ErrorCode::kTokenRefused:
+        case ErrorCode::kTokenRejected:
             return StatusCode::PERMISSION_DENIED;
         case ErrorCode::kUnauthenticated:
             return StatusCode::UNAUTHENTICATED;
@@ -63,7 +63,7 @@ std::string shortened(std::string text) {
 
 /// Checks below the doors name the field only.
 std::string text_of(const Error& error) {
-    if (error.code != ErrorCode::kValidation) return public_text(error);
+    if (error.code != ErrorCode::kValidation) return client_error_message(error);
     if (error.reason == ErrorReason::kInvalidField) return error.message;
     return invalid_fields(error.message).message;
 }

@@ -8,7 +8,7 @@
 
 #include <qdrantd/common/result.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 grpc::Status to_status(const Error& error);
 /// REQUIRES: the call is not finished yet.

@@ -11,7 +11,7 @@
 #include "qdrant/services.pb.h"
 #include "standard/health.pb.h"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 using google::protobuf::Message;
 
@@ -105,7 +105,7 @@ class Reflection final : public Stream {
         grpc::reflection::v1::ServerReflectionRequest request;
         if (!parse_message(*bytes, request)) return end(kUnreadable);
         grpc::reflection::v1::ServerReflectionResponse response;
-        answer_reflection(request, response);
+        handle_reflection(request, response);
         write(response);
     }
     void written() override { read(); }

@@ -13,7 +13,7 @@
 
 #include "api/grpc/readiness_monitor.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 class Stream;
 

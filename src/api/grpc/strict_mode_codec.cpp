@@ -6,7 +6,7 @@
 #include "api/grpc/codec.hpp"
 #include "api/grpc/config_codec.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -35,7 +35,7 @@ void put_limit(const qdrant::StrictModeConfig& config, const FieldDescriptor& fi
         case FieldDescriptor::CPPTYPE_UINT64:
             return out.set_integer_value(limit_of(fields.GetUInt64(config, &field)));
         case FieldDescriptor::CPPTYPE_FLOAT:
-            return out.set_double_value(widened(fields.GetFloat(config, &field)));
+            return out.set_double_value(widen_float(fields.GetFloat(config, &field)));
         default:
             // By the names of vectors: written below.
             out.mutable_struct_value();

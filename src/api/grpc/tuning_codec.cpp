@@ -6,17 +6,17 @@
 #include "api/grpc/enum_pairs.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
-constexpr Pairs<model::Memory, qdrant::Memory, 3> kMemories{
+constexpr EnumMapping<model::Memory, qdrant::Memory, 3> kMemories{
     {{model::Memory::kCold, qdrant::Memory::Cold},
      {model::Memory::kCached, qdrant::Memory::Cached},
      {model::Memory::kPinned, qdrant::Memory::Pinned}}};
 
 using Compression = model::ProductQuantization::Compression;
-constexpr Pairs<Compression, qdrant::CompressionRatio, 5> kCompressions{
+constexpr EnumMapping<Compression, qdrant::CompressionRatio, 5> kCompressions{
     {{Compression::kX4, qdrant::x4},
      {Compression::kX8, qdrant::x8},
      {Compression::kX16, qdrant::x16},
@@ -24,29 +24,29 @@ constexpr Pairs<Compression, qdrant::CompressionRatio, 5> kCompressions{
      {Compression::kX64, qdrant::x64}}};
 
 using Encoding = model::BinaryQuantization::Encoding;
-constexpr Pairs<Encoding, qdrant::BinaryQuantizationEncoding, 3> kEncodings{
+constexpr EnumMapping<Encoding, qdrant::BinaryQuantizationEncoding, 3> kEncodings{
     {{Encoding::kOneBit, qdrant::OneBit},
      {Encoding::kTwoBits, qdrant::TwoBits},
      {Encoding::kOneAndHalfBits, qdrant::OneAndHalfBits}}};
 
 using QueryEncoding = model::BinaryQuantization::QueryEncoding;
 using SentQueryEncoding = qdrant::BinaryQuantizationQueryEncoding;
-constexpr Pairs<QueryEncoding, SentQueryEncoding::Setting, 4> kQueryEncodings{
+constexpr EnumMapping<QueryEncoding, SentQueryEncoding::Setting, 4> kQueryEncodings{
     {{QueryEncoding::kDefault, SentQueryEncoding::Default},
      {QueryEncoding::kBinary, SentQueryEncoding::Binary},
      {QueryEncoding::kScalar4Bits, SentQueryEncoding::Scalar4Bits},
      {QueryEncoding::kScalar8Bits, SentQueryEncoding::Scalar8Bits}}};
 
 using Bits = model::TurboQuantization::Bits;
-constexpr Pairs<Bits, qdrant::TurboQuantBitSize, 5> kBits{{{Bits::k1, qdrant::Bits1},
+constexpr EnumMapping<Bits, qdrant::TurboQuantBitSize, 5> kBits{{{Bits::k1, qdrant::Bits1},
                                                            {Bits::k1_5, qdrant::Bits1_5},
                                                            {Bits::k2, qdrant::Bits2},
                                                            {Bits::k4, qdrant::Bits4},
                                                            {Bits::k8, qdrant::Bits8}}};
 
-template <typename Own, typename Sent, std::size_t N>
-Result<Own> own_or_refuse(const Pairs<Own, Sent, N>& pairs, Sent sent, std::string_view what) {
-    if (const auto own = own_of(pairs, sent)) return *own;
+template <typename Own, typename EncodedResponse, std::size_t N>
+Result<Own> own_or_refuse(const EnumMapping<Own, EncodedResponse, N>& pairs, EncodedResponse sent, std::string_view what) {
+    if (const auto own = from_proto(pairs, sent)) return *own;
     return malformed(fmt::format("Cannot convert {}: {}", what, static_cast<int>(sent)));
 }
 
@@ -56,14 +56,14 @@ Result<model::QuantizationConfig> with_placement(const Message& from, auto metho
     model::QuantizationConfig config;
     config.method = method;
     if (from.has_always_ram()) config.always_ram = from.always_ram();
-    QD_TRY(take_memory(from, config.memory));
+    QD_TRY(decode_memory_field(from, config.memory));
     return config;
 }
 
 Result<model::QuantizationConfig> decode_method(const qdrant::ScalarQuantization& scalar) {
     if (scalar.type() != qdrant::Int8) return malformed("Unknown quantization type");
     model::ScalarQuantization method;
-    if (scalar.has_quantile()) method.quantile = widened(scalar.quantile());
+    if (scalar.has_quantile()) method.quantile = widen_float(scalar.quantile());
     return with_placement(scalar, method);
 }
 
@@ -118,28 +118,28 @@ struct PutMethod {
     }
     void operator()(const model::ProductQuantization& method) const {
         auto& own = *out.mutable_product();
-        own.set_compression(sent_of(kCompressions, method.compression));
+        own.set_compression(to_proto(kCompressions, method.compression));
         put_placement(own);
     }
     void operator()(const model::BinaryQuantization& method) const {
         auto& own = *out.mutable_binary();
-        if (method.encoding) own.set_encoding(sent_of(kEncodings, *method.encoding));
+        if (method.encoding) own.set_encoding(to_proto(kEncodings, *method.encoding));
         if (method.query_encoding) {
             own.mutable_query_encoding()->set_setting(
-                sent_of(kQueryEncodings, *method.query_encoding));
+                to_proto(kQueryEncodings, *method.query_encoding));
         }
         put_placement(own);
     }
     void operator()(const model::TurboQuantization& method) const {
         auto& own = *out.mutable_turboquant();
-        if (method.bits) own.set_bits(sent_of(kBits, *method.bits));
+        if (method.bits) own.set_bits(to_proto(kBits, *method.bits));
         put_placement(own);
     }
 
   private:
     void put_placement(auto& own) const {
         if (config.always_ram) own.set_always_ram(*config.always_ram);
-        put_memory(config.memory, own);
+        encode_memory_field(config.memory, own);
     }
 };
 
@@ -148,9 +148,9 @@ struct PutMethod {
 Result<model::Memory> decode_memory(qdrant::Memory memory) {
     return own_or_refuse(kMemories, memory, "memory placement");
 }
-qdrant::Memory encode_memory(model::Memory memory) { return sent_of(kMemories, memory); }
+qdrant::Memory encode_memory(model::Memory memory) { return to_proto(kMemories, memory); }
 
-double widened(float value) {
+double widen_float(float value) {
     char text[32];
     const auto end = std::to_chars(text, text + sizeof text, value).ptr;
     double wide = 0;
@@ -167,7 +167,7 @@ Result<model::HnswConfigDiff> decode_hnsw(const qdrant::HnswConfigDiff& hnsw) {
     if (hnsw.has_on_disk()) own.on_disk = hnsw.on_disk();
     if (hnsw.has_payload_m()) own.payload_m = hnsw.payload_m();
     if (hnsw.has_inline_storage()) own.inline_storage = hnsw.inline_storage();
-    QD_TRY(take_memory(hnsw, own.memory));
+    QD_TRY(decode_memory_field(hnsw, own.memory));
     return own;
 }
 
@@ -179,7 +179,7 @@ void encode(const model::HnswConfigDiff& hnsw, qdrant::HnswConfigDiff& out) {
     if (hnsw.on_disk) out.set_on_disk(*hnsw.on_disk);
     if (hnsw.payload_m) out.set_payload_m(*hnsw.payload_m);
     if (hnsw.inline_storage) out.set_inline_storage(*hnsw.inline_storage);
-    put_memory(hnsw.memory, out);
+    encode_memory_field(hnsw.memory, out);
 }
 
 Result<model::OptimizersConfigDiff> decode_optimizers(const qdrant::OptimizersConfigDiff& config) {

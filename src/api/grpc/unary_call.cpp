@@ -10,7 +10,7 @@
 #include "api/grpc/served.hpp"
 #include "api/grpc/status_codes.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
@@ -25,7 +25,7 @@ Deadline deadline_of(std::chrono::system_clock::time_point when) {
     return Deadline::after(std::chrono::duration_cast<Duration>(left));
 }
 
-Status read_head(const grpc::GenericCallbackServerContext& context, Head& head) {
+Status read_head(const grpc::GenericCallbackServerContext& context, CallContext& head) {
     head.start = SystemClock::instance().now();
     head.deadline = deadline_of(context.deadline());
     constexpr std::string_view kKey = "-api-key";
@@ -35,15 +35,15 @@ Status read_head(const grpc::GenericCallbackServerContext& context, Head& head) 
         if (word == "x-qdrant-route-affinity") {
             head.affinity = text;
         } else if (word == "user-agent") {
-            head.vector_form = vector_form_for(text);
-        } else if (word == kExplainAsked) {
-            head.explained = text == "true";
-            if (!head.explained && text != "false") {
+            head.vector_format = vector_format_for(text);
+        } else if (word == kExplainRequestKey) {
+            head.explain_requested = text == "true";
+            if (!head.explain_requested && text != "false") {
                 return Error{ErrorCode::kBadInput,
-                             fmt::format("metadata {}: expected true or false", kExplainAsked)};
+                             fmt::format("metadata {}: expected true or false", kExplainRequestKey)};
             }
         } else if (word.size() > kKey.size() && word.ends_with(kKey)) {
-            head.model_keys.emplace_back(word, text);
+            head.inference_api_keys.emplace_back(word, text);
         }
     }
     return {};
@@ -51,12 +51,12 @@ Status read_head(const grpc::GenericCallbackServerContext& context, Head& head) 
 
 class UnaryCall final : public grpc::ServerGenericBidiReactor {
   public:
-    UnaryCall(const Door& door, const Method& method, access::CallerPtr caller,
+    UnaryCall(const ServerState& door, const Method& method, access::CallerPtr caller,
               grpc::GenericCallbackServerContext& context)
         : door_(door), method_(method), caller_(std::move(caller)), context_(context) {
         door_.active_calls.fetch_add(1);
         const auto* info = find_method(context.method());
-        if (info == nullptr || info->right != access::Right::kOpen) {
+        if (info == nullptr || info->right != access::Permission::kOpen) {
             StartRead(&request_);
             return;
         }
@@ -89,7 +89,7 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
         if (auto reserved = reserve_memory(); !reserved.ok()) return finish(reserved.error());
         compressed_ = is_compressed(request_);
         if (!caller_->required) return serve_aside(bytes);
-        cluster::look_for_required(door_.points, *caller_, head_.deadline,
+        cluster::ensure_required_point_exists(door_.points, *caller_, head_.deadline,
                                    [this, bytes](const Status& found) {
                                        if (!found.ok()) return finish(found.error());
                                        serve_aside(bytes);
@@ -124,21 +124,21 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
                 if (auto reserved = reserve_memory(); !reserved.ok())
                     return finish(reserved.error());
             }
-            method_(head_, request_, [this](Result<Sent> sent) { answer(std::move(sent)); });
+            method_(head_, request_, [this](Result<EncodedResponse> sent) { answer(std::move(sent)); });
         } catch (const std::bad_alloc&) {
             // The answer, which went out of scope, has told the client.
             log_warn("grpc", "out_of_memory", "method={}", context_.method());
         }
     }
 
-    void answer(Result<Sent> sent) {
+    void answer(Result<EncodedResponse> sent) {
         if (!sent.ok()) return finish(sent.error());
         room_.shrink(0);
         sent_ = std::move(*sent);
         const auto bytes = sent_.bytes.Length();
-        if (sent_.room) sent_.room->settle(bytes);
+        if (sent_.room) sent_.room->shrink_to(bytes);
         if (!sent_.explain.empty())
-            context_.AddTrailingMetadata(std::string(kExplainTold), sent_.explain);
+            context_.AddTrailingMetadata(std::string(kExplainResponseKey), sent_.explain);
         note(grpc::StatusCode::OK);
         if (compressed_ && bytes >= door_.options.compress_min_bytes) {
             context_.set_compression_algorithm(GRPC_COMPRESS_GZIP);
@@ -155,46 +155,46 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
         Finish(status);
     }
 
-    void note(grpc::StatusCode status, std::string refusal = {}) {
-        Served served{find_method(context_.method()),
+    void note(grpc::StatusCode status, std::string rejection = {}) {
+        RequestRecord served{find_method(context_.method()),
                       caller_,
                       head_.collection,
                       context_.peer(),
-                      std::move(refusal),
+                      std::move(rejection),
                       status,
                       SystemClock::instance().now() - head_.start};
         if (door_.options.audit) add_origin(context_, served);
-        note_served(door_.options, served);
+        record_request(door_.options, served);
     }
 
-    const Door& door_;
+    const ServerState& door_;
     const Method& method_;
     const access::CallerPtr caller_;
     grpc::GenericCallbackServerContext& context_;
     grpc::ByteBuffer request_;
     std::stop_source cancel_;
-    Head head_;
-    ByteBudget::Hold room_;
-    Sent sent_;
+    CallContext head_;
+    ByteBudget::Reservation room_;
+    EncodedResponse sent_;
     bool compressed_ = false;  // as is the answer to it
 };
 
-class Refusal final : public grpc::ServerGenericBidiReactor {
+class Rejection final : public grpc::ServerGenericBidiReactor {
   public:
-    explicit Refusal(grpc::Status status) { Finish(std::move(status)); }
+    explicit Rejection(grpc::Status status) { Finish(std::move(status)); }
     void OnDone() override { delete this; }
 };
 
 }  // namespace
 
-grpc::ServerGenericBidiReactor* make_unary_call(const Door& door, const Method& method,
+grpc::ServerGenericBidiReactor* make_unary_call(const ServerState& door, const Method& method,
                                                 access::CallerPtr caller,
                                                 grpc::GenericCallbackServerContext& context) {
     return new UnaryCall(door, method, std::move(caller), context);
 }
 
-grpc::ServerGenericBidiReactor* make_refusal(grpc::Status status) {
-    return new Refusal(std::move(status));
+grpc::ServerGenericBidiReactor* make_rejected_call(grpc::Status status) {
+    return new Rejection(std::move(status));
 }
 
 }  // namespace qdrantd::rpc

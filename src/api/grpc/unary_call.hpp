@@ -14,22 +14,22 @@
 #include "api/grpc/call.hpp"
 #include "api/grpc/methods.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 /// What all calls of a server share.
-struct Door {
+struct ServerState {
     const Options& options;
-    const Methods& methods;
+    const MethodRegistry& methods;
     cluster::PointService& points;
     std::shared_ptr<ByteBudget> decoded;
     ThreadPool& decoders;
     std::atomic<std::size_t>& active_calls;
 };
 
-grpc::ServerGenericBidiReactor* make_unary_call(const Door& door, const Method& method,
+grpc::ServerGenericBidiReactor* make_unary_call(const ServerState& door, const Method& method,
                                                 access::CallerPtr caller,
                                                 grpc::GenericCallbackServerContext& context);
 /// Ends a call at once.
-grpc::ServerGenericBidiReactor* make_refusal(grpc::Status status);
+grpc::ServerGenericBidiReactor* make_rejected_call(grpc::Status status);
 
 }  // namespace qdrantd::rpc

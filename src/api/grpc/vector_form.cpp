@@ -4,9 +4,9 @@
 #include <charconv>
 #include <utility>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-VectorForm vector_form_for(std::string_view user_agent) {
+VectorFormat vector_format_for(std::string_view user_agent) {
     // The official clients identify themselves as `python-client/1.20.1` or `go-client/v1.17.0`.
     constexpr std::string_view kClient = "-client/";
     constexpr std::pair<unsigned, unsigned> kFirstWithoutFlatFields{1, 17};
@@ -20,9 +20,9 @@ VectorForm vector_form_for(std::string_view user_agent) {
         std::pair<unsigned, unsigned> version{0, 0};
         const auto* const dot = std::from_chars(text.data(), end, version.first).ptr;
         if (dot != end && *dot == '.') std::from_chars(dot + 1, end, version.second);
-        if (version >= kFirstWithoutFlatFields) return VectorForm::kCurrent;
+        if (version >= kFirstWithoutFlatFields) return VectorFormat::kCurrent;
     }
-    return VectorForm::kCurrentAndFlat;
+    return VectorFormat::kCurrentAndFlat;
 }
 
 }  // namespace qdrantd::rpc

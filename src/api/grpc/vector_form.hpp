@@ -7,12 +7,12 @@
 #include <cstdint>
 #include <string_view>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
-enum class VectorForm : std::uint8_t { kCurrent, kCurrentAndFlat };
+enum class VectorFormat : std::uint8_t { kCurrent, kCurrentAndFlat };
 
 /// The flat fields double the size of a response, so clients that are known not to need them are
 /// spared. Any other client gets both forms.
-[[nodiscard]] VectorForm vector_form_for(std::string_view user_agent);
+[[nodiscard]] VectorFormat vector_format_for(std::string_view user_agent);
 
 }  // namespace qdrantd::rpc

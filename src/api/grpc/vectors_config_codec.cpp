@@ -5,17 +5,17 @@
 #include "api/grpc/enum_pairs.hpp"
 #include "api/grpc/refusals.hpp"
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 namespace {
 
-constexpr Pairs<model::Distance, qdrant::Distance, 4> kDistances{
+constexpr EnumMapping<model::Distance, qdrant::Distance, 4> kDistances{
     {{model::Distance::kCosine, qdrant::Cosine},
      {model::Distance::kEuclid, qdrant::Euclid},
      {model::Distance::kDot, qdrant::Dot},
      {model::Distance::kManhattan, qdrant::Manhattan}}};
 
-constexpr Pairs<model::Datatype, qdrant::Datatype, 6> kDatatypes{
+constexpr EnumMapping<model::Datatype, qdrant::Datatype, 6> kDatatypes{
     {{model::Datatype::kFloat32, qdrant::Datatype::Float32},
      {model::Datatype::kUint8, qdrant::Datatype::Uint8},
      {model::Datatype::kFloat16, qdrant::Datatype::Float16},
@@ -23,7 +23,7 @@ constexpr Pairs<model::Datatype, qdrant::Datatype, 6> kDatatypes{
      {model::Datatype::kTurbo8, qdrant::Datatype::Turbo8},
      {model::Datatype::kTurbo16, qdrant::Datatype::Turbo16}}};
 
-constexpr Pairs<model::SparseModifier, qdrant::Modifier, 2> kModifiers{
+constexpr EnumMapping<model::SparseModifier, qdrant::Modifier, 2> kModifiers{
     {{model::SparseModifier::kNone, qdrant::Modifier::None},
      {model::SparseModifier::kIdf, qdrant::Modifier::Idf}}};
 
@@ -31,7 +31,7 @@ constexpr Pairs<model::SparseModifier, qdrant::Modifier, 2> kModifiers{
 template <typename Message>
 Status take_datatype(const Message& from, std::optional<model::Datatype>& to) {
     if (!from.has_datatype() || from.datatype() == qdrant::Datatype::Default) return {};
-    to = own_of(kDatatypes, from.datatype());
+    to = from_proto(kDatatypes, from.datatype());
     if (to) return {};
     return malformed(fmt::format("Cannot convert datatype: {}", static_cast<int>(from.datatype())));
 }
@@ -39,7 +39,7 @@ Status take_datatype(const Message& from, std::optional<model::Datatype>& to) {
 template <typename Message>
 Status take_modifier(const Message& from, std::optional<model::SparseModifier>& to) {
     if (!from.has_modifier()) return {};
-    to = own_of(kModifiers, from.modifier());
+    to = from_proto(kModifiers, from.modifier());
     if (to) return {};
     return malformed(
         fmt::format("Cannot convert sparse modifier: {}", static_cast<int>(from.modifier())));
@@ -50,7 +50,7 @@ template <typename Message>
 Result<model::VectorParams> decode_kind(const Message& from) {
     model::VectorParams params;
     params.size = model::vector_size(from.size());
-    const auto distance = own_of(kDistances, from.distance());
+    const auto distance = from_proto(kDistances, from.distance());
     if (!distance) {
         return malformed(fmt::format("Malformed distance parameter, unexpected value: {}",
                                      static_cast<int>(from.distance())));
@@ -73,19 +73,19 @@ Result<model::VectorParams> decode_params(const qdrant::VectorParams& vector) {
         QD_ASSIGN(params.quantization, decode_quantization(vector.quantization_config()));
     }
     if (vector.has_on_disk()) params.on_disk = vector.on_disk();
-    QD_TRY(take_memory(vector, params.memory));
+    QD_TRY(decode_memory_field(vector, params.memory));
     return params;
 }
 
 void encode_params(const model::VectorParams& params, qdrant::VectorParams& out) {
     out.set_size(params.size);
-    out.set_distance(sent_of(kDistances, params.distance));
-    if (params.datatype) out.set_datatype(sent_of(kDatatypes, *params.datatype));
+    out.set_distance(to_proto(kDistances, params.distance));
+    if (params.datatype) out.set_datatype(to_proto(kDatatypes, *params.datatype));
     if (params.multivector) out.mutable_multivector_config()->set_comparator(qdrant::MaxSim);
     if (params.hnsw_config) encode(*params.hnsw_config, *out.mutable_hnsw_config());
     if (params.quantization) encode(*params.quantization, *out.mutable_quantization_config());
     if (params.on_disk) out.set_on_disk(*params.on_disk);
-    put_memory(params.memory, out);
+    encode_memory_field(params.memory, out);
 }
 
 Result<model::CollectionPatch::VectorPatch> decode_patch(const qdrant::VectorParamsDiff& vector) {
@@ -97,7 +97,7 @@ Result<model::CollectionPatch::VectorPatch> decode_patch(const qdrant::VectorPar
         QD_ASSIGN(patch.quantization, decode_quantization_patch(vector.quantization_config()));
     }
     if (vector.has_on_disk()) patch.on_disk = vector.on_disk();
-    QD_TRY(take_memory(vector, patch.memory));
+    QD_TRY(decode_memory_field(vector, patch.memory));
     return patch;
 }
 
@@ -109,7 +109,7 @@ Result<model::SparseVectorParams> decode_sparse_params(const qdrant::SparseVecto
     auto& own = params.index.emplace();
     if (index.has_full_scan_threshold()) own.full_scan_threshold = index.full_scan_threshold();
     if (index.has_on_disk()) own.on_disk = index.on_disk();
-    QD_TRY(take_memory(index, own.memory));
+    QD_TRY(decode_memory_field(index, own.memory));
     QD_TRY(take_datatype(index, own.datatype));
     return params;
 }
@@ -175,20 +175,20 @@ void encode(const std::map<std::string, model::SparseVectorParams>& vectors,
             qdrant::SparseVectorConfig& out) {
     for (const auto& [name, params] : vectors) {
         auto& vector = (*out.mutable_map())[name];
-        if (params.modifier) vector.set_modifier(sent_of(kModifiers, *params.modifier));
+        if (params.modifier) vector.set_modifier(to_proto(kModifiers, *params.modifier));
         if (!params.index) continue;
         auto& index = *vector.mutable_index();
         const auto& own = *params.index;
         if (own.full_scan_threshold) index.set_full_scan_threshold(*own.full_scan_threshold);
         if (own.on_disk) index.set_on_disk(*own.on_disk);
-        if (own.datatype) index.set_datatype(sent_of(kDatatypes, *own.datatype));
-        put_memory(own.memory, index);
+        if (own.datatype) index.set_datatype(to_proto(kDatatypes, *own.datatype));
+        encode_memory_field(own.memory, index);
     }
 }
 
 Result<model::NewVector> decode_new_vector(const qdrant::CreateVectorNameRequest& request) {
     QD_ASSIGN(auto vector, decode_new_kind(request));
-    QD_TRY(checked(vector));
+    QD_TRY(validate_decoded(vector));
     return vector;
 }
 

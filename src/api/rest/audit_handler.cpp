@@ -50,11 +50,11 @@ void query_audit_log(const Services& services, Request& request, Responder respo
                                                             : "Audit logging is not configured"});
     }
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto context = params->read_context(options.read_timeout);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     auto query = decode_body(request, decode_audit_query);
-    if (!query.ok()) return responder.refuse(query.error());
+    if (!query.ok()) return responder.reject(query.error());
     options.audit_search->search(
         *std::move(query), context->deadline,
         [responder = std::move(responder)](Result<std::vector<std::string>> lines) mutable {

@@ -11,7 +11,7 @@ namespace qdrantd::rest {
 namespace {
 
 using cluster::BackupDescription;
-using cluster::BackupWork;
+using cluster::BackupJobStatus;
 
 constexpr std::int64_t kMicros = 1'000'000;
 
@@ -19,13 +19,13 @@ void append_number(std::string& out, std::string_view name, std::uint64_t value)
     out += fmt::format(",\"{}\":{}", name, value);
 }
 
-void append_work(std::string& out, const BackupWork& work) {
+void append_work(std::string& out, const BackupJobStatus& work) {
     constexpr std::array<std::string_view, 3> kKinds{"make", "verify", "restore"};
     constexpr std::array<std::string_view, 3> kStates{"running", "done", "failed"};
     out += fmt::format(R"({{"kind":"{}","state":"{}")", kKinds[static_cast<std::size_t>(work.kind)],
                        kStates[static_cast<std::size_t>(work.state)]);
     append_number(out, "done_bytes", work.done);
-    append_number(out, "all_bytes", work.all);
+    append_number(out, "all_bytes", work.total);
     if (!work.error.empty()) {
         out += R"(,"error":)";
         append_json_string(out, work.error);
@@ -35,14 +35,14 @@ void append_work(std::string& out, const BackupWork& work) {
 
 std::string_view state_of(const BackupDescription& backup) {
     if (backup.complete) return "complete";
-    return backup.work && backup.work->state == BackupWork::State::kRunning ? "running" : "failed";
+    return backup.work && backup.work->state == BackupJobStatus::State::kRunning ? "running" : "failed";
 }
 
 void append_backup(std::string& out, const BackupDescription& backup) {
     out += R"({"name":)";
     append_json_string(out, backup.name);
     out += R"(,"time":)";
-    append_instant(out, backup.time_sec * kMicros);
+    append_timestamp(out, backup.time_sec * kMicros);
     out += fmt::format(R"(,"state":"{}")", state_of(backup));
     append_number(out, "size", backup.bytes);
     append_number(out, "new_bytes", backup.new_bytes);
@@ -53,9 +53,9 @@ void append_backup(std::string& out, const BackupDescription& backup) {
     out += R"(,"verified":)";
     if (backup.verified) {
         out += R"({"time":)";
-        append_instant(out, backup.verified->time_sec * kMicros);
-        out += fmt::format(R"(,"intact":{})", backup.verified->damaged == 0);
-        append_number(out, "damaged_parts", backup.verified->damaged);
+        append_timestamp(out, backup.verified->time_sec * kMicros);
+        out += fmt::format(R"(,"intact":{})", backup.verified->corrupt == 0);
+        append_number(out, "damaged_parts", backup.verified->corrupt);
         out.push_back('}');
     } else {
         out += "null";
@@ -128,12 +128,12 @@ Result<std::set<std::string>> decode_create_backup(const JsonValue& root) {
     return decode_collection_names(*fields[0]);
 }
 
-Result<cluster::BackupRestore> decode_restore(const JsonValue& root) {
+Result<cluster::BackupRestoreOptions> decode_restore(const JsonValue& root) {
     constexpr std::array<Field, 3> kNames{{{"collections"}, {"rename"}, {"overwrite"}}};
     // A slip in the name of one would bring back more than is wanted.
     QD_ASSIGN(const auto fields,
               read_fields(root, kNames, "struct RestoreBackup", UnknownFields::kReject));
-    cluster::BackupRestore how;
+    cluster::BackupRestoreOptions how;
     if (fields[0] != nullptr) {
         QD_ASSIGN(how.collections, decode_collection_names(*fields[0]));
     }
@@ -153,11 +153,11 @@ Result<cluster::BackupRestore> decode_restore(const JsonValue& root) {
 
 void make_backup(const Services& services, Request& request, Responder responder) {
     const auto wait = waits(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    if (!wait.ok()) return responder.reject(wait.error());
     std::set<std::string> collections;
     if (!request.body.empty()) {
         auto decoded = decode_body(request, decode_create_backup);
-        if (!decoded.ok()) return responder.refuse(decoded.error());
+        if (!decoded.ok()) return responder.reject(decoded.error());
         collections = *std::move(decoded);
     }
     services.backups->make(std::move(collections), *wait, reply_backup(std::move(responder)));
@@ -188,17 +188,17 @@ void remove_backup(const Services& services, Request& request, Responder respond
 
 void verify_backup(const Services& services, Request& request, Responder responder) {
     const auto wait = waits(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    if (!wait.ok()) return responder.reject(wait.error());
     services.backups->verify(request.params.back(), *wait, reply_backup(std::move(responder)));
 }
 
 void restore_backup(const Services& services, Request& request, Responder responder) {
     const auto wait = waits(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
-    cluster::BackupRestore how;
+    if (!wait.ok()) return responder.reject(wait.error());
+    cluster::BackupRestoreOptions how;
     if (!request.body.empty()) {
         auto decoded = decode_body(request, decode_restore);
-        if (!decoded.ok()) return responder.refuse(decoded.error());
+        if (!decoded.ok()) return responder.reject(decoded.error());
         how = *std::move(decoded);
     }
     services.backups->restore(request.params.back(), std::move(how), *wait,

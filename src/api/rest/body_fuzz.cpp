@@ -52,7 +52,7 @@ void decode_each(const JsonValue& body, Result<T> (*... decoders)(const JsonValu
 
 QD_FUZZ_TARGET(body_fuzz) {
     JsonParser parser;
-    Issues issues;
+    ValidationIssues issues;
     std::string text(input);
     const auto body = parser.parse(text, issues);
     if (!body.ok()) return;

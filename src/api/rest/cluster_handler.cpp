@@ -24,14 +24,14 @@ void recover(const Services& services, Request&, Responder responder) {
 }
 
 void remove_peer(const Services& services, Request& request, Responder responder) {
-    const auto peer = peer_in_path(request.params[0]);
-    if (!peer.ok()) return responder.refuse(peer.error());
+    const auto peer = parse_peer_id(request.params[0]);
+    if (!peer.ok()) return responder.reject(peer.error());
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto force = params->flag("force", false);
-    if (!force.ok()) return responder.refuse(force.error());
+    if (!force.ok()) return responder.reject(force.error());
     const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     services.cluster.remove_peer(*peer, *force, *deadline, reply_bool(std::move(responder)));
 }
 
@@ -68,11 +68,11 @@ void get_key(const Services& services, Request& request, Responder responder) {
 void change_key(const Services& services, Request& request, Responder responder,
                 std::optional<std::string> value) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto wait = params->flag("wait", false);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    if (!wait.ok()) return responder.reject(wait.error());
     const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     services.cluster.set_key(std::move(request.params[0]), std::move(value), *wait, *deadline,
                              reply_bool(std::move(responder)));
 }
@@ -93,7 +93,7 @@ void put_key(const Services& services, Request& request, Responder responder) {
                                         "bytes).",
                                         request.body.size(), kMetadataValueMax));
     }
-    Issues issues;
+    ValidationIssues issues;
     const auto root = request.parser->parse(request.body, issues);
     if (!root.ok()) return refuse_value(responder, 400, root.error().message);
     std::optional<std::string> value;
@@ -121,9 +121,9 @@ Result<std::optional<cluster::Severity>> fails_on(const QueryParams& params) {
 
 void cluster_health(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto limit = fails_on(*params);
-    if (!limit.ok()) return responder.refuse(limit.error());
+    if (!limit.ok()) return responder.reject(limit.error());
     services.health->ask([limit = *limit, responder = std::move(responder)](
                              const Result<cluster::ClusterHealthPtr>& health) mutable {
         if (!health.ok()) return responder.error(health.error());
@@ -135,7 +135,7 @@ void cluster_health(const Services& services, Request& request, Responder respon
 
 }  // namespace
 
-Result<PeerId> peer_in_path(const std::string& text) {
+Result<PeerId> parse_peer_id(const std::string& text) {
     std::uint64_t id = 0;
     const auto* end = text.data() + text.size();
     const auto parsed = std::from_chars(text.data(), end, id);

@@ -39,7 +39,7 @@ class ClusterHandlerTest : public testing::Test {
         status.leader = PeerId(9);
         status.role = raft::Role::kFollower;
         status.is_voter = true;
-        status.lane = consensus::ConsensusStatus::Lane::kWorking;
+        status.lane = consensus::ConsensusStatus::ThreadState::kWorking;
         status.last_update_unix_ms = kInstant;
     }
 
@@ -58,7 +58,7 @@ class ClusterHandlerTest : public testing::Test {
             {{ShardId(1), std::nullopt, here, there}, true, meta::TransferMethod::kSnapshot, ""}};
     }
 
-    Answer ask(std::string_view method, std::string_view path, std::string_view body = "") {
+    RawResponse ask(std::string_view method, std::string_view path, std::string_view body = "") {
         return RawClient(server_->port()).ask(method, path, body);
     }
     /// The JSON between `"result":` and `,"status"`.
@@ -94,7 +94,7 @@ TEST_F(ClusterHandlerTest, ShowsTroubleOfTheConsensusLaneAndOfSending) {
     enable();
     auto& status = cluster_.told.consensus;
     status.role.reset();
-    status.lane = consensus::ConsensusStatus::Lane::kStoppedWithError;
+    status.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
     status.lane_error = "attempt 2: disk \"full\"";
     cluster_.told.send_failures["http://b:6335/"] = {4, "refused", kInstant};
     const auto shown = result("GET", "/cluster");
@@ -108,7 +108,7 @@ TEST_F(ClusterHandlerTest, ShowsTroubleOfTheConsensusLaneAndOfSending) {
                          R"("refused","latest_error_timestamp":"2023-11-14T22:13:20.123Z"}})"),
               std::string::npos)
         << shown;
-    status.lane = consensus::ConsensusStatus::Lane::kStopped;
+    status.lane = consensus::ConsensusStatus::ThreadState::kStopped;
     EXPECT_NE(result("GET", "/cluster").find(R"({"consensus_thread_status":"stopped"})"),
               std::string::npos);
 }
@@ -254,7 +254,7 @@ TEST_F(ClusterHandlerTest, ClusterTelemetryTellsOfEveryPeer) {
     report.last_update_unix_ms = kInstant;
     cluster_.health[PeerId(5)] = {"http://a:6335/", true, report};
     give_copies();
-    collections_.shards.remote.back().numbers = {20, 21, 22, 23, 24, "green"};
+    collections_.shards.remote.back().stats = {20, 21, 22, 23, 24, "green"};
     EXPECT_EQ(
         result("GET", "/cluster/telemetry?details_level=0&timeout=5"),
         R"({"collections":{"things":{"id":"things","shards":[{"id":1,"key":"a","replicas":[)"
@@ -305,7 +305,7 @@ TEST_F(ClusterHandlerTest, MetricsShowTheCluster) {
           "\ncluster_working_state{state=\"stopped\"} 0\n"}) {
         EXPECT_NE(text.find(line), std::string::npos) << line << text;
     }
-    cluster_.told.consensus.lane = consensus::ConsensusStatus::Lane::kStopped;
+    cluster_.told.consensus.lane = consensus::ConsensusStatus::ThreadState::kStopped;
     text = ask("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncluster_working_state{state=\"stopped\"} 1\n"), std::string::npos);
     EXPECT_EQ(text.find("cluster_last_update"), std::string::npos);
@@ -314,13 +314,13 @@ TEST_F(ClusterHandlerTest, MetricsShowTheCluster) {
 /// One shard of a collection with a name that JSON must escape.
 cluster::ClusterHealth degraded() {
     cluster::Finding finding;
-    finding.kind = cluster::FindingKind::kCopiesMissing;
+    finding.kind = cluster::FindingKind::kReplicasMissing;
     finding.severity = cluster::Severity::kDegraded;
     finding.message = "Shard 3 of `a\nb` has 2 of 3 copies.";
     finding.action = "Make one.";
     finding.collection = "a\nb";
     finding.shard = ShardId(3);
-    finding.copies = cluster::Finding::Copies{2, 3};
+    finding.replicas = cluster::Finding::ReplicaCounts{2, 3};
     finding.since = kInstant * 1000;
     cluster::ClusterHealth health;
     health.verdict = finding.severity;
@@ -328,7 +328,7 @@ cluster::ClusterHealth degraded() {
     health.peer = PeerId(5);
     health.checked = kInstant * 1000;
     health.peers = 3;
-    health.silent = {PeerId(9)};
+    health.unresponsive = {PeerId(9)};
     health.counts[static_cast<std::size_t>(finding.kind)] = 1;
     health.findings = {std::move(finding)};
     return health;

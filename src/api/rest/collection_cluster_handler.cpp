@@ -12,9 +12,9 @@ namespace {
 
 void get_cluster(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto digests = params->flag("digests", false);
-    if (!digests.ok()) return responder.refuse(digests.error());
+    if (!digests.ok()) return responder.reject(digests.error());
     const auto read = [&services, name = request.params[0], digests = *digests](Responder to) {
         services.collections.cluster_info(
             name, digests, Deadline::after(services.options.read_timeout),
@@ -43,11 +43,11 @@ template <typename T>
 void change(const Services& services, Request& request, Responder responder,
             Result<T> (*decode)(const JsonValue&)) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     auto decoded = decode_body(request, decode);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.change_cluster(std::move(request.params[0]), *std::move(decoded),
                                         *deadline, reply_bool(std::move(responder)));
 }

@@ -20,7 +20,7 @@ class CollectionClusterRestTest : public testing::Test {
         const auto started = server_->start();
         ASSERT_TRUE(started.ok()) << started.error().message;
     }
-    Answer ask(std::string_view method, std::string_view path, std::string_view body = "") {
+    RawResponse ask(std::string_view method, std::string_view path, std::string_view body = "") {
         return RawClient(server_->port()).ask(method, path, body);
     }
     template <typename T>
@@ -80,9 +80,9 @@ TEST_F(CollectionClusterRestTest, AsksTheCopyOfOneShardHere) {
     points_.points = 3;
     EXPECT_NE(ask("POST", "/collections/c/shards/4/points/count", "{}").body.find(R"({"count":3})"),
               std::string::npos);
-    EXPECT_EQ(points_.read_context.copy_here, ShardId(4));
+    EXPECT_EQ(points_.read_context.local_replica, ShardId(4));
     EXPECT_EQ(ask("POST", "/collections/c/points/count", "{}").status, 200);
-    EXPECT_FALSE(points_.read_context.copy_here);
+    EXPECT_FALSE(points_.read_context.local_replica);
     EXPECT_EQ(ask("POST", "/collections/c/shards/4/points", R"({"ids":[1]})").status, 200);
     EXPECT_EQ(ask("POST", "/collections/c/shards/4/points/scroll", "{}").status, 200);
     EXPECT_EQ(ask("POST", "/collections/c/shards/x/points/scroll", "{}").status, 400);

@@ -24,8 +24,8 @@ Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
                Result<std::vector<cluster::AliasInfo>> aliases) mutable {
         if (!aliases.ok()) return responder.error(aliases.error());
         std::erase_if(*aliases, [&](const auto& alias) {
-            return !access::sees(*caller, alias.alias_name) ||
-                   !access::sees(*caller, alias.collection_name);
+            return !access::can_see(*caller, alias.alias_name) ||
+                   !access::can_see(*caller, alias.collection_name);
         });
         responder.ok([&](std::string& out) { append_aliases(out, *aliases); });
     };
@@ -48,7 +48,7 @@ void list(const Services& services, Request& request, Responder responder) {
         services.collections.list([caller, to = std::move(to)](
                                       Result<std::vector<std::string>> names) mutable {
             if (!names.ok()) return to.error(names.error());
-            std::erase_if(*names, [&](const auto& name) { return !access::sees(*caller, name); });
+            std::erase_if(*names, [&](const auto& name) { return !access::can_see(*caller, name); });
             to.ok([&](std::string& out) { append_collection_list(out, *names); });
         });
     };
@@ -94,40 +94,40 @@ void list_collection_aliases(const Services& services, Request& request, Respond
 
 void create(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     if (const auto name = model::validate_collection_name(request.params[0]); !name.ok()) {
-        return responder.refuse(name.error());
+        return responder.reject(name.error());
     }
     auto decoded = decode_body(request, decode_create_collection);
     // Examples for users have them, and are pasted as they are.
     if (!decoded.ok() && blank_trailing_commas(request.body))
         decoded = decode_body(request, decode_create_collection);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.create(std::move(request.params[0]), *std::move(decoded), *deadline,
                                 reply_bool(std::move(responder)));
 }
 
 void patch(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     auto decoded = decode_body(request, decode_collection_patch);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.patch(std::move(request.params[0]), *std::move(decoded), *deadline,
                                reply_bool(std::move(responder)));
 }
 
 void remove(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     services.collections.remove(std::move(request.params[0]), *deadline,
                                 reply_bool(std::move(responder)));
 }
 
 void update_aliases(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     auto decoded = decode_body(request, decode_alias_actions);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.update_aliases(*std::move(decoded), *deadline,
                                         reply_bool(std::move(responder)));
 }
@@ -139,9 +139,9 @@ Result<cluster::WriteContext> write_context(const Request& request) {
 
 void create_index(const Services& services, Request& request, Responder responder) {
     const auto context = write_context(request);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     auto decoded = decode_body(request, decode_field_index);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.create_field_index(std::move(request.params[0]), std::move(decoded->path),
                                             decoded->schema, context->wait, context->deadline,
                                             reply_update(std::move(responder)));
@@ -149,10 +149,10 @@ void create_index(const Services& services, Request& request, Responder responde
 
 void delete_index(const Services& services, Request& request, Responder responder) {
     const auto context = write_context(request);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     auto path = model::JsonPath::parse(request.params[1]);
     if (!path.ok()) {
-        return responder.refuse(
+        return responder.reject(
             make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                        "Deserialize error in path parameters: " + path.error().message));
     }
@@ -163,11 +163,11 @@ void delete_index(const Services& services, Request& request, Responder responde
 
 void create_vector(const Services& services, Request& request, Responder responder) {
     const auto context = write_context(request);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
-        return responder.refuse(length.error());
+        return responder.reject(length.error());
     auto decoded = decode_body(request, decode_new_vector);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     services.collections.create_vector(std::move(request.params[0]), std::move(request.params[1]),
                                        *std::move(decoded), context->wait, context->deadline,
                                        reply_update(std::move(responder)));
@@ -175,9 +175,9 @@ void create_vector(const Services& services, Request& request, Responder respond
 
 void delete_vector(const Services& services, Request& request, Responder responder) {
     const auto context = write_context(request);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
-        return responder.refuse(length.error());
+        return responder.reject(length.error());
     services.collections.delete_vector(std::move(request.params[0]), std::move(request.params[1]),
                                        context->wait, context->deadline,
                                        reply_update(std::move(responder)));

@@ -30,7 +30,7 @@ constexpr std::size_t kMemoryFactor = 8;
 constexpr std::size_t kMemoryFactor = 1;
 #endif
 
-constexpr std::array kCodings{Coding::kDeflate, Coding::kGzip, Coding::kBrotli, Coding::kZstd};
+constexpr std::array kCodings{ContentCoding::kDeflate, ContentCoding::kGzip, ContentCoding::kBrotli, ContentCoding::kZstd};
 
 class ConnectionTest : public testing::Test {
   protected:
@@ -38,7 +38,7 @@ class ConnectionTest : public testing::Test {
     static Options quick() {
         Options options;
         options.keep_alive_timeout = milliseconds(1000);
-        options.head_timeout = milliseconds(1000);
+        options.header_timeout = milliseconds(1000);
         options.transfer_timeout = milliseconds(1000);
         options.disconnect_timeout = milliseconds(1000);
         options.drain_timeout = milliseconds(5000);
@@ -185,10 +185,10 @@ TEST_F(ConnectionTest, CutsReadersThatDoNotRead) {
 
 TEST_F(ConnectionTest, AnswersKeepTheirRoomUntilTheyWereRead) {
     auto options = quick();
-    options.keep_alive_timeout = options.head_timeout = milliseconds(60'000);
+    options.keep_alive_timeout = options.header_timeout = milliseconds(60'000);
     options.transfer_timeout = milliseconds(60'000);
-    options.answers.one_bytes = 50'000'000;
-    options.answers.all_bytes = 60'000'000;
+    options.response_budget.response_bytes_max = 50'000'000;
+    options.response_budget.large_total_bytes_max = 60'000'000;
     start(options);
     const auto ask = [](RawClient& c) {
         c.send(
@@ -340,14 +340,14 @@ TEST_F(ConnectionTest, CompressesLargeAnswersOnRequest) {
     };
     EXPECT_GT(ask("identity").body.size(), 100'000U);
     EXPECT_GT(ask("gzip;q=0, lzma").body.size(), 100'000U);
-    const std::array<std::pair<std::string_view, Coding>, 7> taken{{
-        {"gzip", Coding::kGzip},
-        {"gzip;q=1, zstd;q=0.1", Coding::kGzip},
-        {"deflate", Coding::kDeflate},
-        {"br", Coding::kBrotli},
-        {"deflate, gzip", Coding::kGzip},
-        {"gzip, deflate, br", Coding::kBrotli},
-        {"gzip, deflate, zstd, br", Coding::kZstd},
+    const std::array<std::pair<std::string_view, ContentCoding>, 7> taken{{
+        {"gzip", ContentCoding::kGzip},
+        {"gzip;q=1, zstd;q=0.1", ContentCoding::kGzip},
+        {"deflate", ContentCoding::kDeflate},
+        {"br", ContentCoding::kBrotli},
+        {"deflate, gzip", ContentCoding::kGzip},
+        {"gzip, deflate, br", ContentCoding::kBrotli},
+        {"gzip, deflate, zstd, br", ContentCoding::kZstd},
     }};
     for (const auto& [accept, coding] : taken) {
         const auto answer = ask(accept);
@@ -356,7 +356,7 @@ TEST_F(ConnectionTest, CompressesLargeAnswersOnRequest) {
                   std::string::npos)
             << answer.head;
         std::string whole;
-        Inflater inflater(coding);
+        Decompressor inflater(coding);
         ASSERT_TRUE(inflater.push(answer.body, whole, 1'000'000).ok());
         EXPECT_TRUE(whole.starts_with(R"({"result":[{"id":1,"payload":"xxx)"));
     }
@@ -368,10 +368,10 @@ TEST_F(ConnectionTest, TakesBodiesThatWereCompressedInParts) {
     const std::string first(50'000, 'a');
     for (const auto coding : kCodings) {
         const auto both = compress(coding, first) + compress(coding, "the rest");
-        const bool may = coding == Coding::kGzip || coding == Coding::kZstd;
+        const bool may = coding == ContentCoding::kGzip || coding == ContentCoding::kZstd;
         for (const std::size_t step : {both.size(), std::size_t{1}}) {
             std::string whole;
-            Inflater inflater(coding);
+            Decompressor inflater(coding);
             Status pushed;
             for (std::size_t at = 0; at < both.size() && pushed.ok(); at += step)
                 pushed = inflater.push(std::string_view(both).substr(at, step), whole, 100'000);
@@ -382,11 +382,11 @@ TEST_F(ConnectionTest, TakesBodiesThatWereCompressedInParts) {
         }
         if (!may) continue;
         std::string whole;
-        Inflater cut(coding);
+        Decompressor cut(coding);
         ASSERT_TRUE(
             cut.push(std::string_view(both).substr(0, both.size() - 3), whole, 100'000).ok());
         EXPECT_FALSE(cut.finish().ok());
-        Inflater limited(coding);
+        Decompressor limited(coding);
         whole.clear();
         EXPECT_FALSE(limited.push(both, whole, first.size() + 1).ok())
             << "the limit is for all parts";
@@ -462,7 +462,7 @@ TEST_F(ConnectionTest, LimitsTheBodiesBeingReceived) {
     auto first = client();
     first.send(head_with("content-length: 100000\r\n") + std::string(65'000, ' '));
     // Half of the room is taken as soon as the first one's bytes have arrived.
-    Answer refused;
+    RawResponse refused;
     EXPECT_TRUE(holds_in_time([&] {
         refused = client().ask("POST", "/collections/c/points/count", padded_body(100'000));
         return refused.status == 503;
@@ -492,7 +492,7 @@ TEST_F(ConnectionTest, ServesThousandsOfIdleConnectionsInLittleMemory) {
     ASSERT_GT(files.rlim_cur, 2 * kCount + 100);
     Options options;
     options.keep_alive_timeout = milliseconds(60'000);
-    options.head_timeout = milliseconds(60'000);
+    options.header_timeout = milliseconds(60'000);
     start(options);
     EXPECT_EQ(client().ask("GET", "/").status, 200);
     const auto before = resident_bytes();
@@ -549,10 +549,10 @@ TEST_F(ConnectionTest, DrainsRunningRequestsWhenStopped) {
 
 TEST_F(ConnectionTest, StopsWithoutWaitingForRequestsThatStandStill) {
     auto options = quick();
-    options.keep_alive_timeout = options.head_timeout = milliseconds(60'000);
+    options.keep_alive_timeout = options.header_timeout = milliseconds(60'000);
     options.transfer_timeout = milliseconds(60'000);
     options.drain_timeout = milliseconds(60'000);
-    options.drain_stall = milliseconds(2000);
+    options.drain_stall_timeout = milliseconds(2000);
     start(options);
     points_.hold = true;
     auto answered = client();

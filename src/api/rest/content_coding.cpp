@@ -82,18 +82,18 @@ std::string compress_zstd(std::string_view body) {
 
 }  // namespace
 
-std::optional<Coding> coding_of(std::string_view header) {
+std::optional<ContentCoding> parse_content_coding(std::string_view header) {
     const auto word = word_of(header);
-    if (word.empty() || word == "identity") return Coding::kIdentity;
-    if (word == "gzip" || word == "x-gzip") return Coding::kGzip;
-    if (word == "deflate") return Coding::kDeflate;
-    if (word == "br") return Coding::kBrotli;
-    if (word == "zstd") return Coding::kZstd;
+    if (word.empty() || word == "identity") return ContentCoding::kIdentity;
+    if (word == "gzip" || word == "x-gzip") return ContentCoding::kGzip;
+    if (word == "deflate") return ContentCoding::kDeflate;
+    if (word == "br") return ContentCoding::kBrotli;
+    if (word == "zstd") return ContentCoding::kZstd;
     return std::nullopt;
 }
 
-Coding accepted_coding(std::string_view header) {
-    std::pair<double, Coding> best{0, Coding::kIdentity};
+ContentCoding accepted_coding(std::string_view header) {
+    std::pair<double, ContentCoding> best{0, ContentCoding::kIdentity};
     while (!header.empty()) {
         const auto end = std::min(header.find(','), header.size());
         const auto entry = word_of(header.substr(0, end));
@@ -106,58 +106,58 @@ Coding accepted_coding(std::string_view header) {
             std::from_chars(entry.data() + weight + 3, entry.data() + entry.size(), q);
         }
         // What the client likes best counts first (RFC 9110, 12.5.3).
-        if (const auto coding = coding_of(name); coding && q > 0)
+        if (const auto coding = parse_content_coding(name); coding && q > 0)
             best = std::max(best, {q, *coding});
     }
     return best.second;
 }
 
-std::string_view coding_name(Coding coding) {
+std::string_view coding_name(ContentCoding coding) {
     switch (coding) {
-        case Coding::kGzip:
+        case ContentCoding::kGzip:
             return "gzip";
-        case Coding::kDeflate:
+        case ContentCoding::kDeflate:
             return "deflate";
-        case Coding::kBrotli:
+        case ContentCoding::kBrotli:
             return "br";
-        case Coding::kZstd:
+        case ContentCoding::kZstd:
             return "zstd";
-        case Coding::kIdentity:
+        case ContentCoding::kIdentity:
             break;
     }
     return "identity";
 }
 
-std::string compress(Coding coding, std::string_view body) {
-    if (coding == Coding::kZstd) return compress_zstd(body);
-    if (coding == Coding::kBrotli) return compress_brotli(body);
-    return compress_zlib(body, coding == Coding::kGzip);
+std::string compress(ContentCoding coding, std::string_view body) {
+    if (coding == ContentCoding::kZstd) return compress_zstd(body);
+    if (coding == ContentCoding::kBrotli) return compress_brotli(body);
+    return compress_zlib(body, coding == ContentCoding::kGzip);
 }
 
-Error over_limit(std::size_t limit) {
+Error body_too_large_error(std::size_t limit) {
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                       fmt::format("JSON payload has exceeded limit ({} bytes).", limit));
 }
 
-struct Inflater::Impl {
-    explicit Impl(Coding kind) : coding(kind) {
-        if (coding == Coding::kZstd) {
+struct Decompressor::Impl {
+    explicit Impl(ContentCoding kind) : coding(kind) {
+        if (coding == ContentCoding::kZstd) {
             zstd = ZSTD_createDStream();
             usable = zstd != nullptr && ZSTD_isError(ZSTD_DCtx_setParameter(
                                             zstd, ZSTD_d_windowLogMax, kZstdWindowLogMax)) == 0;
-        } else if (coding == Coding::kBrotli) {
+        } else if (coding == ContentCoding::kBrotli) {
             // Its window is 16 MiB at most, and takes no more memory than was decoded.
             brotli = BrotliDecoderCreateInstance(nullptr, nullptr, nullptr);
             usable = brotli != nullptr;
         } else {
-            const int bits = coding == Coding::kGzip ? kWindowBits + 16 : kWindowBits;
+            const int bits = coding == ContentCoding::kGzip ? kWindowBits + 16 : kWindowBits;
             usable = inflateInit2(&zlib, bits) == Z_OK;
         }
     }
     ~Impl() {
-        if (coding == Coding::kZstd) {
+        if (coding == ContentCoding::kZstd) {
             ZSTD_freeDStream(zstd);
-        } else if (coding == Coding::kBrotli) {
+        } else if (coding == ContentCoding::kBrotli) {
             BrotliDecoderDestroyInstance(brotli);
         } else {
             inflateEnd(&zlib);
@@ -168,8 +168,8 @@ struct Inflater::Impl {
 
     /// One step: consumes from `piece`, gives bytes in `buffer`. False when the input is bad.
     bool step(std::string_view& piece, std::span<char> buffer, std::size_t& produced) {
-        if (coding == Coding::kZstd) return step_zstd(piece, buffer, produced);
-        if (coding == Coding::kBrotli) return step_brotli(piece, buffer, produced);
+        if (coding == ContentCoding::kZstd) return step_zstd(piece, buffer, produced);
+        if (coding == ContentCoding::kBrotli) return step_brotli(piece, buffer, produced);
         return step_zlib(piece, buffer, produced);
     }
 
@@ -213,13 +213,13 @@ struct Inflater::Impl {
     /// Whether another part may follow one that is complete: a member of gzip (RFC 1952, 2.2), a
     /// frame of zstd (RFC 8878, 3).
     bool begin_next() {
-        if (coding == Coding::kGzip && inflateReset(&zlib) != Z_OK) return false;
+        if (coding == ContentCoding::kGzip && inflateReset(&zlib) != Z_OK) return false;
         complete = false;
         begun = false;
-        return coding == Coding::kGzip || coding == Coding::kZstd;
+        return coding == ContentCoding::kGzip || coding == ContentCoding::kZstd;
     }
 
-    const Coding coding;
+    const ContentCoding coding;
     z_stream zlib{};
     ZSTD_DStream* zstd = nullptr;
     BrotliDecoderState* brotli = nullptr;
@@ -228,10 +228,10 @@ struct Inflater::Impl {
     bool complete = false;
 };
 
-Inflater::Inflater(Coding coding) : impl_(std::make_unique<Impl>(coding)) {}
-Inflater::~Inflater() = default;
+Decompressor::Decompressor(ContentCoding coding) : impl_(std::make_unique<Impl>(coding)) {}
+Decompressor::~Decompressor() = default;
 
-Status Inflater::push(std::string_view piece, std::string& out, std::size_t limit) {
+Status Decompressor::push(std::string_view piece, std::string& out, std::size_t limit) {
     if (!impl_->usable) return Error{ErrorCode::kUnavailable, "out of memory while inflating"};
     std::array<char, kPiece> buffer;  // NOLINT: filled before it is read
     for (;;) {
@@ -240,7 +240,7 @@ Status Inflater::push(std::string_view piece, std::string& out, std::size_t limi
         std::size_t produced = 0;
         const auto before = piece.size();
         if (!impl_->step(piece, buffer, produced)) return broken();
-        if (out.size() + produced > limit) return over_limit(limit);
+        if (out.size() + produced > limit) return body_too_large_error(limit);
         // Doubling, but never past the limit.
         if (const auto needed = out.size() + produced; needed > out.capacity()) {
             out.reserve(std::min(limit, needed * 2) + kJsonPadding);
@@ -251,7 +251,7 @@ Status Inflater::push(std::string_view piece, std::string& out, std::size_t limi
     }
 }
 
-Status Inflater::finish() const {
+Status Decompressor::finish() const {
     if (impl_->complete) return {};
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                       "Format error in JSON body: the compressed body is cut off");

@@ -15,22 +15,22 @@
 namespace qdrantd::rest {
 
 /// Each is better for answers than those before it: faster, smaller or understood by more clients.
-enum class Coding { kIdentity, kDeflate, kGzip, kBrotli, kZstd };
+enum class ContentCoding { kIdentity, kDeflate, kGzip, kBrotli, kZstd };
 
 /// Of a Content-Encoding header; nothing for one that is not served.
-std::optional<Coding> coding_of(std::string_view header);
+std::optional<ContentCoding> parse_content_coding(std::string_view header);
 /// The best one that an Accept-Encoding header allows.
-Coding accepted_coding(std::string_view header);
-std::string_view coding_name(Coding coding);
+ContentCoding accepted_coding(std::string_view header);
+std::string_view coding_name(ContentCoding coding);
 
 /// REQUIRES: not kIdentity. Empty when the compressor failed.
-std::string compress(Coding coding, std::string_view body);
+std::string compress(ContentCoding coding, std::string_view body);
 
-class Inflater {
+class Decompressor {
   public:
     /// REQUIRES: not kIdentity.
-    explicit Inflater(Coding coding);
-    ~Inflater();
+    explicit Decompressor(ContentCoding coding);
+    ~Decompressor();
 
     /// Appends what `piece` holds to `out`, never beyond `limit` bytes in all.
     Status push(std::string_view piece, std::string& out, std::size_t limit);
@@ -43,6 +43,6 @@ class Inflater {
 };
 
 /// `JSON payload has exceeded limit (L bytes).`
-Error over_limit(std::size_t limit);
+Error body_too_large_error(std::size_t limit);
 
 }  // namespace qdrantd::rest

@@ -8,8 +8,8 @@ namespace {
 
 constexpr std::size_t kInflatedMax = std::size_t{1} << 20;
 
-std::optional<std::string> inflated(Coding coding, std::string_view body, std::size_t piece) {
-    Inflater inflater(coding);
+std::optional<std::string> inflated(ContentCoding coding, std::string_view body, std::size_t piece) {
+    Decompressor inflater(coding);
     std::string out;
     while (!body.empty()) {
         const bool read = inflater.push(body.substr(0, piece), out, kInflatedMax).ok();
@@ -24,11 +24,11 @@ std::optional<std::string> inflated(Coding coding, std::string_view body, std::s
 }  // namespace
 
 QD_FUZZ_TARGET(content_coding_fuzz) {
-    static_cast<void>(coding_of(input));
+    static_cast<void>(parse_content_coding(input));
     static_cast<void>(accepted_coding(input));
     if (input.empty()) return;
     const auto first = static_cast<unsigned char>(input.front());
-    const auto coding = static_cast<Coding>(first % 4 + 1);
+    const auto coding = static_cast<ContentCoding>(first % 4 + 1);
     const auto piece = std::size_t{first} / 4 + 1;
     const auto body = input.substr(1);
     QD_HOLDS(inflated(coding, body, piece) == inflated(coding, body, body.size()));

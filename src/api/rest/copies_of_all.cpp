@@ -16,10 +16,10 @@ namespace qdrantd::rest {
 namespace {
 
 using cluster::CollectionClusterInfo;
-using cluster::ShardCopyInfo;
+using cluster::ShardReplicaInfo;
 
 struct Copy {
-    const ShardCopyInfo* info = nullptr;
+    const ShardReplicaInfo* info = nullptr;
     bool here = false;
 };
 
@@ -33,27 +33,27 @@ std::map<ShardId, std::map<PeerId, Copy>> by_shard(const CollectionClusterInfo& 
     return shards;
 }
 
-void append_numbers(std::string& out, const cluster::CopyNumbers& numbers) {
+void append_numbers(std::string& out, const cluster::ReplicaStats& stats) {
     out += R"(,"status":)";
-    append_json_string(out, numbers.status);
+    append_json_string(out, stats.status);
     out += fmt::format(R"(,"total_optimized_points":{},"vectors_size_bytes":{},)"
                        R"("payloads_size_bytes":{},"num_points":{},"num_vectors":{})",
-                       numbers.optimized, numbers.vector_bytes, numbers.payload_bytes,
-                       numbers.points, numbers.vectors);
+                       stats.optimized, stats.vector_bytes, stats.payload_bytes,
+                       stats.points, stats.vectors);
 }
 
-void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>& copies) {
+void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>& replicas) {
     out += fmt::format(R"({{"id":{})", shard.value);
-    if (const auto& key = copies.begin()->second.info->key) {
+    if (const auto& key = replicas.begin()->second.info->key) {
         out += R"(,"key":)";
         append_shard_key(out, *key);
     }
     out += R"(,"replicas":[)";
     std::string_view comma;
-    for (const auto& [peer, copy] : copies) {
+    for (const auto& [peer, copy] : replicas) {
         out += fmt::format(R"({}{{"peer_id":{},"state":"{}")", comma, peer.value, copy.info->state);
-        if (const auto& numbers = copy.info->numbers) {
-            append_numbers(out, *numbers);
+        if (const auto& stats = copy.info->stats) {
+            append_numbers(out, *stats);
         } else if (copy.here) {
             out += fmt::format(R"(,"num_points":{})", copy.info->points);
         }
@@ -65,8 +65,8 @@ void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>&
 
 }  // namespace
 
-void ask_copies_of_all(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
-                       Reply<CopiesOfAll> reply) {
+void fetch_all_replicas(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
+                       Reply<ReplicasByCollection> reply) {
     collections.list([&collections, everywhere, deadline,
                       reply = std::move(reply)](Result<std::vector<std::string>> names) mutable {
         if (!names.ok()) return reply(std::move(names).error());
@@ -76,7 +76,7 @@ void ask_copies_of_all(cluster::CollectionService& collections, bool everywhere,
             Gather<One>::make(asked.size(), [names = *std::move(names), reply = std::move(reply)](
                                                 Result<std::vector<One>> found) mutable {
                 if (!found.ok()) return reply(std::move(found).error());
-                CopiesOfAll all;
+                ReplicasByCollection all;
                 for (std::size_t i = 0; i < names.size(); ++i) {
                     if ((*found)[i]) all.emplace(std::move(names[i]), *std::move((*found)[i]));
                 }
@@ -88,7 +88,7 @@ void ask_copies_of_all(cluster::CollectionService& collections, bool everywhere,
                 part(info.ok() ? One(*std::move(info)) : One());
             };
             if (everywhere) {
-                collections.copies_everywhere(name, deadline, std::move(one));
+                collections.cluster_info_from_all_peers(name, deadline, std::move(one));
             } else {
                 collections.cluster_info(name, false, deadline, std::move(one));
             }
@@ -96,14 +96,14 @@ void ask_copies_of_all(cluster::CollectionService& collections, bool everywhere,
     });
 }
 
-void append_copies(std::string& out, const std::string& name, const CollectionClusterInfo& info) {
+void append_replicas(std::string& out, const std::string& name, const CollectionClusterInfo& info) {
     out += R"({"id":)";
     append_json_string(out, name);
     out += R"(,"shards":[)";
     std::string_view comma;
-    for (const auto& [shard, copies] : by_shard(info)) {
+    for (const auto& [shard, replicas] : by_shard(info)) {
         out += comma;
-        append_shard(out, shard, copies);
+        append_shard(out, shard, replicas);
         comma = ",";
     }
     out += R"(],"shard_transfers":)";

@@ -11,14 +11,14 @@
 
 namespace qdrantd::rest {
 
-using CopiesOfAll = std::map<std::string, cluster::CollectionClusterInfo>;
+using ReplicasByCollection = std::map<std::string, cluster::CollectionClusterInfo>;
 
 /// `everywhere`: with the numbers of copies on other peers, which are asked.
-void ask_copies_of_all(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
-                       Reply<CopiesOfAll> reply);
+void fetch_all_replicas(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
+                       Reply<ReplicasByCollection> reply);
 
 /// `{"id":…,"shards":[…],"shard_transfers":[…]}`, with the numbers that are known.
-void append_copies(std::string& out, const std::string& name,
+void append_replicas(std::string& out, const std::string& name,
                    const cluster::CollectionClusterInfo& info);
 
 }  // namespace qdrantd::rest

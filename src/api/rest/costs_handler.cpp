@@ -67,7 +67,7 @@ void append_issue(std::string& out, const cluster::UnindexedField& field) {
         out.push_back(']');
     }
     out += R"(},"timestamp":)";
-    append_instant(out, field.at);
+    append_timestamp(out, field.at);
     out += R"(,"related_collection":)";
     append_json_string(out, field.collection);
     out.push_back('}');
@@ -79,7 +79,7 @@ void list_issues(const Services& services, Request& request, Responder responder
             Result<std::vector<cluster::UnindexedField>> fields) mutable {
             if (!fields.ok()) return responder.error(fields.error());
             std::erase_if(*fields, [&](const auto& field) {
-                return !access::sees(*caller, field.collection);
+                return !access::can_see(*caller, field.collection);
             });
             responder.ok(
                 [&](std::string& out) { append_entries(out, "issues", *fields, append_issue); });
@@ -87,7 +87,7 @@ void list_issues(const Services& services, Request& request, Responder responder
 }
 
 void clear_issues(const Services& services, Request& /*request*/, Responder responder) {
-    services.costs->forget_unindexed_fields(reply_bool(std::move(responder)));
+    services.costs->clear_unindexed_fields(reply_bool(std::move(responder)));
 }
 
 void append_slow_request(std::string& out, const cluster::SlowRequest& request) {
@@ -96,7 +96,7 @@ void append_slow_request(std::string& out, const cluster::SlowRequest& request) 
     out += R"(,"duration":)";
     append_f64(out, std::chrono::duration<double>(request.took).count());
     out += R"(,"datetime":)";
-    append_instant(out, request.at);
+    append_timestamp(out, request.at);
     out += R"(,"request_name":)";
     append_json_string(out, request.name);
     out += R"(,"approx_count":)";
@@ -112,9 +112,9 @@ void append_slow_request(std::string& out, const cluster::SlowRequest& request) 
 
 void slow_requests(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto limit = params->number("limit");
-    if (!limit.ok()) return responder.refuse(limit.error());
+    if (!limit.ok()) return responder.reject(limit.error());
     services.costs->slow_requests([name = std::string(params->find("request").value_or("")),
                                    most = limit->value_or(kShownRequests),
                                    responder = std::move(responder)](

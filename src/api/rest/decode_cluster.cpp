@@ -60,7 +60,7 @@ Result<TransferBody> decode_transfer(const JsonValue& value, std::string_view wh
     if (fields[4] != nullptr) {
         QD_ASSIGN(body.key.to_shard, required_shard(value, fields[4]));
     }
-    cluster::check(body.key, issues_of(value));
+    cluster::check(body.key, issue_sink(value));
     return body;
 }
 
@@ -82,7 +82,7 @@ Result<CollectionClusterOperation> decode_replicate_points(const JsonValue& valu
     cluster::ReplicatePoints operation;
     QD_ASSIGN(operation.from, decode_shard_key(*fields[0]));
     QD_ASSIGN(operation.to, decode_shard_key(*fields[1]));
-    cluster::check(operation, issues_of(value));
+    cluster::check(operation, issue_sink(value));
     if (fields[2] != nullptr) {
         QD_ASSIGN(operation.filter, decode_filter(*fields[2]));
     }
@@ -176,7 +176,7 @@ Result<cluster::CreateShardingKey> decode_create_sharding_key(const JsonValue& v
     QD_ASSIGN(create.key, decode_shard_key(*fields[0]));
     QD_ASSIGN(create.shards_number, optional_u32(fields[1]));
     QD_ASSIGN(create.replication_factor, optional_u32(fields[2]));
-    cluster::check(create, issues_of(value));
+    cluster::check(create, issue_sink(value));
     if (fields[3] != nullptr) {
         if (!fields[3]->is(JsonValue::Kind::kArray)) return fields[3]->wrong_type("a sequence");
         auto& peers = create.placement.emplace();

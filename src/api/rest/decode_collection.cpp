@@ -23,14 +23,14 @@ Status decode_wal(const JsonValue* value, model::CreateCollection& request) {
 }
 
 Result<std::string> decode_strict_mode(const JsonValue* value) {
-    QD_ASSIGN(const auto text, optional_object_text(value));
-    return model::without_unknown_limits(text);
+    QD_ASSIGN(const auto text, optional_object_json(value));
+    return model::strip_unknown_limits(text);
 }
 
 /// Whether it is custom.
 Result<bool> decode_sharding_method(const JsonValue* value) {
     if (value == nullptr) return false;
-    return decode_word(*value, std::array<Word<bool>, 2>{{{"auto", false}, {"custom", true}}});
+    return decode_enum(*value, std::array<EnumName<bool>, 2>{{{"auto", false}, {"custom", true}}});
 }
 
 Status decode_patch_params(const JsonValue* value, model::CollectionPatch& patch) {
@@ -90,8 +90,8 @@ Result<model::CreateCollection> decode_create_collection(const JsonValue& value)
     QD_ASSIGN(request.quantization, decode_quantization(fields[11]));
     QD_ASSIGN(request.id_tracker_memory, optional_id_tracker_memory(fields[15]));
     QD_ASSIGN(request.strict_mode_json, decode_strict_mode(fields[12]));
-    QD_ASSIGN(request.metadata_json, optional_object_text(fields[13]));
-    model::check(request, issues_of(value));
+    QD_ASSIGN(request.metadata_json, optional_object_json(fields[13]));
+    model::check(request, issue_sink(value));
     return request;
 }
 
@@ -113,8 +113,8 @@ Result<model::CollectionPatch> decode_collection_patch(const JsonValue& value) {
     QD_ASSIGN(patch.optimizers, decode_optimizers(fields[4]));
     QD_ASSIGN(patch.quantization, decode_quantization_patch(fields[5]));
     QD_ASSIGN(patch.strict_mode_json, decode_strict_mode(fields[6]));
-    QD_ASSIGN(patch.metadata_json, optional_object_text(fields[7]));
-    model::check(patch, issues_of(value));
+    QD_ASSIGN(patch.metadata_json, optional_object_json(fields[7]));
+    model::check(patch, issue_sink(value));
     return patch;
 }
 

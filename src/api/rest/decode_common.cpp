@@ -119,7 +119,7 @@ Result<model::GeoPoint> decode_geo_point(const JsonValue& value) {
                     point.lat, point.lon));
 }
 
-Result<std::size_t> decode_word(const JsonValue& value, std::span<const std::string_view> words) {
+Result<std::size_t> decode_enum(const JsonValue& value, std::span<const std::string_view> words) {
     QD_ASSIGN(const auto given, value.string());
     const auto found = std::find(words.begin(), words.end(), given);
     if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
@@ -143,7 +143,7 @@ Result<std::optional<std::uint64_t>> optional_u64(const JsonValue* value) {
     return std::optional<std::uint64_t>(number);
 }
 
-Result<std::optional<std::uint64_t>> optional_u64_from(const JsonValue* value,
+Result<std::optional<std::uint64_t>> optional_u64_at_least(const JsonValue* value,
                                                        std::uint64_t least) {
     return optional_within(value, model::CountBounds{least});
 }
@@ -158,7 +158,7 @@ Result<std::optional<std::uint64_t>> optional_within(const JsonValue* value,
                                                      const model::CountBounds& bounds) {
     QD_ASSIGN(const auto number, optional_u64(value));
     if (!number) return number;
-    if (const auto fault = model::fault_of(*number, bounds)) value->issue(*fault);
+    if (const auto fault = model::validation_issue(*number, bounds)) value->issue(*fault);
     return number;
 }
 
@@ -166,11 +166,11 @@ Result<std::optional<double>> optional_within(const JsonValue* value,
                                               const model::NumberBounds& bounds) {
     QD_ASSIGN(const auto number, optional_number(value));
     if (!number) return number;
-    if (const auto fault = model::fault_of(*number, bounds)) value->issue(*fault);
+    if (const auto fault = model::validation_issue(*number, bounds)) value->issue(*fault);
     return number;
 }
 
-Error unknown_word(const JsonValue& value, std::string_view word,
+Error unknown_variant(const JsonValue& value, std::string_view word,
                    std::span<const std::string_view> known) {
     auto text = fmt::format("unknown variant `{}`, expected ", word);
     if (known.size() == 2)
@@ -225,14 +225,14 @@ Result<model::ShardKeySelector> optional_shard_keys(const JsonValue* value) {
     return selector;
 }
 
-Result<bool> is_explained(const JsonValue& root) {
+Result<bool> is_explain_requested(const JsonValue& root) {
     constexpr std::array<Field, 1> kFields{{{"explain"}}};
     QD_ASSIGN(const auto fields, read_fields(root, kFields, "a request"));
     QD_ASSIGN(const auto explain, optional_bool(fields[0]));
     return explain.value_or(false);
 }
 
-Result<std::vector<model::ShardKeySelector>> shard_keys_of_one(const JsonValue& root) {
+Result<std::vector<model::ShardKeySelector>> shard_keys_of_request(const JsonValue& root) {
     constexpr std::array<Field, 1> kFields{{{"shard_key"}}};
     QD_ASSIGN(const auto fields, read_fields(root, kFields, "a request"));
     QD_ASSIGN(auto keys, optional_shard_keys(fields[0]));
@@ -245,7 +245,7 @@ Result<std::vector<model::ShardKeySelector>> shard_keys_of_searches(const JsonVa
     std::vector<model::ShardKeySelector> all;
     JsonValue element;
     for (JsonArray array(*fields[0]); array.next(element);) {
-        QD_ASSIGN(auto keys, shard_keys_of_one(element));
+        QD_ASSIGN(auto keys, shard_keys_of_request(element));
         all.push_back(std::move(keys.front()));
     }
     return all;
@@ -263,7 +263,7 @@ Result<std::vector<model::ShardKeySelector>> shard_keys_of_operations(const Json
         // One of its fields is the operation.
         for (JsonObject object(element); object.next(name, body);) {
             if (!body.is(JsonValue::Kind::kObject)) continue;
-            QD_ASSIGN(auto found, shard_keys_of_one(body));
+            QD_ASSIGN(auto found, shard_keys_of_request(body));
             if (!found.front().empty()) keys = std::move(found.front());
         }
     }

@@ -38,14 +38,14 @@ Result<std::string> decode_string(const JsonValue& value);
 Result<model::GeoPoint> decode_geo_point(const JsonValue& value);
 
 /// The place of a word among those that are allowed.
-Result<std::size_t> decode_word(const JsonValue& value, std::span<const std::string_view> words);
+Result<std::size_t> decode_enum(const JsonValue& value, std::span<const std::string_view> words);
 
 /// An optional field: nothing for an absent or null one.
 Result<std::optional<bool>> optional_bool(const JsonValue* value);
 Result<std::optional<std::uint64_t>> optional_u64(const JsonValue* value);
 Result<std::optional<double>> optional_number(const JsonValue* value);
 /// Notes `value V invalid, must be N or larger` below the minimum.
-Result<std::optional<std::uint64_t>> optional_u64_from(const JsonValue* value, std::uint64_t least);
+Result<std::optional<std::uint64_t>> optional_u64_at_least(const JsonValue* value, std::uint64_t least);
 
 /// Notes `value V invalid, …` outside of the bounds.
 Result<std::optional<std::uint64_t>> optional_within(const JsonValue* value,
@@ -54,28 +54,28 @@ Result<std::optional<double>> optional_within(const JsonValue* value,
                                               const model::NumberBounds& bounds);
 /// A word of a request and what it stands for.
 template <typename T>
-struct Word {
+struct EnumName {
     std::string_view name;
     T value;
 };
 /// `unknown variant `x`, expected one of …`.
-Error unknown_word(const JsonValue& value, std::string_view word,
+Error unknown_variant(const JsonValue& value, std::string_view word,
                    std::span<const std::string_view> known);
 template <typename T, std::size_t N>
-Result<T> decode_word(const JsonValue& value, const std::array<Word<T>, N>& words) {
+Result<T> decode_enum(const JsonValue& value, const std::array<EnumName<T>, N>& words) {
     QD_ASSIGN(const auto text, value.string());
     std::array<std::string_view, N> known;
     for (std::size_t i = 0; i < N; ++i) {
         if (words[i].name == text) return words[i].value;
         known[i] = words[i].name;
     }
-    return unknown_word(value, text, known);
+    return unknown_variant(value, text, known);
 }
 template <typename T, std::size_t N>
-Result<std::optional<T>> optional_word(const JsonValue* value,
-                                       const std::array<Word<T>, N>& words) {
+Result<std::optional<T>> optional_enum(const JsonValue* value,
+                                       const std::array<EnumName<T>, N>& words) {
     if (value == nullptr) return std::optional<T>();
-    QD_ASSIGN(const auto found, decode_word(*value, words));
+    QD_ASSIGN(const auto found, decode_enum(*value, words));
     return std::optional<T>(found);
 }
 
@@ -86,10 +86,10 @@ Result<model::ShardKey> decode_shard_key(const JsonValue& value);
 Result<model::ShardKeySelector> optional_shard_keys(const JsonValue* value);
 /// `shard_key` of a body that is one request, of each of its `searches`, of each of its
 /// Whether a request wants to know what it costs (`explain`, ours).
-Result<bool> is_explained(const JsonValue& root);
+Result<bool> is_explain_requested(const JsonValue& root);
 
 /// `operations`. REQUIRES: the body was decoded as such.
-Result<std::vector<model::ShardKeySelector>> shard_keys_of_one(const JsonValue& root);
+Result<std::vector<model::ShardKeySelector>> shard_keys_of_request(const JsonValue& root);
 Result<std::vector<model::ShardKeySelector>> shard_keys_of_searches(const JsonValue& root);
 Result<std::vector<model::ShardKeySelector>> shard_keys_of_operations(const JsonValue& root);
 
@@ -102,7 +102,7 @@ Result<model::VectorValue> decode_vector(const JsonValue& value);
 /// `{"indices", "values"}`, sorted by index.
 Result<model::SparseVector> decode_sparse(const JsonValue& value);
 /// Dense list or list of rows. REQUIRES: an array.
-Result<model::VectorValue> decode_rows(const JsonValue& value);
+Result<model::VectorValue> decode_dense_or_multivector(const JsonValue& value);
 /// `{"text"|"image"|"object", "model", "options"?}`; nothing for all else.
 Result<std::optional<model::PendingVector>> decode_inference(const JsonValue& value);
 

@@ -22,7 +22,7 @@ Result<model::HnswConfigDiff> decode_hnsw(const JsonValue* value) {
     QD_ASSIGN(hnsw.m, optional_u64(fields[0]));
     QD_ASSIGN(hnsw.ef_construct, optional_u64(fields[1]));
     // Only this door asks for more than nothing.
-    QD_ASSIGN(hnsw.full_scan_threshold, optional_u64_from(fields[2], 10));
+    QD_ASSIGN(hnsw.full_scan_threshold, optional_u64_at_least(fields[2], 10));
     QD_ASSIGN(hnsw.max_indexing_threads, optional_u64(fields[3]));
     QD_ASSIGN(hnsw.on_disk, optional_bool(fields[4]));
     QD_ASSIGN(hnsw.memory, optional_memory(fields[5]));
@@ -76,10 +76,10 @@ Result<model::OptimizersConfigDiff> decode_optimizers(const JsonValue* value) {
 }
 
 Result<std::optional<model::Memory>> optional_memory(const JsonValue* value) {
-    constexpr std::array<Word<model::Memory>, 3> kWords{{{"cold", model::Memory::kCold},
+    constexpr std::array<EnumName<model::Memory>, 3> kWords{{{"cold", model::Memory::kCold},
                                                          {"cached", model::Memory::kCached},
                                                          {"pinned", model::Memory::kPinned}}};
-    return optional_word(value, kWords);
+    return optional_enum(value, kWords);
 }
 
 Result<std::optional<model::Memory>> optional_payload_memory(const JsonValue* value) {
@@ -102,7 +102,7 @@ Result<std::optional<std::uint32_t>> optional_u32(const JsonValue* value) {
     return std::optional<std::uint32_t>(number);
 }
 
-Result<std::string> optional_object_text(const JsonValue* value) {
+Result<std::string> optional_object_json(const JsonValue* value) {
     std::string text;
     if (value == nullptr) return text;
     if (!value->is(Kind::kObject)) return value->wrong_type("a map");
@@ -110,7 +110,7 @@ Result<std::string> optional_object_text(const JsonValue* value) {
     return object.json();
 }
 
-model::NoteIssue issues_of(const JsonValue& value) {
+model::IssueSink issue_sink(const JsonValue& value) {
     return
         [&value](std::string_view path, std::string_view detail) { value.issue_at(path, detail); };
 }

@@ -20,8 +20,8 @@ Result<std::optional<model::Memory>> optional_payload_memory(const JsonValue* va
 Result<std::optional<model::Memory>> optional_id_tracker_memory(const JsonValue* value);
 Result<std::optional<std::uint32_t>> optional_u32(const JsonValue* value);
 /// Text of a JSON object, empty when absent.
-Result<std::string> optional_object_text(const JsonValue* value);
+Result<std::string> optional_object_json(const JsonValue* value);
 /// For the checks that all doors share: notes what they find below `value`, which must stay.
-model::NoteIssue issues_of(const JsonValue& value);
+model::IssueSink issue_sink(const JsonValue& value);
 
 }  // namespace qdrantd::rest

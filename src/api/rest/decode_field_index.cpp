@@ -13,7 +13,7 @@ namespace {
 using model::FieldType;
 
 Result<FieldType> decode_type(const JsonValue& value) {
-    constexpr std::array<Word<FieldType>, 8> kTypes{{{"keyword", FieldType::kKeyword},
+    constexpr std::array<EnumName<FieldType>, 8> kTypes{{{"keyword", FieldType::kKeyword},
                                                      {"integer", FieldType::kInteger},
                                                      {"float", FieldType::kFloat},
                                                      {"geo", FieldType::kGeo},
@@ -21,7 +21,7 @@ Result<FieldType> decode_type(const JsonValue& value) {
                                                      {"bool", FieldType::kBool},
                                                      {"datetime", FieldType::kDatetime},
                                                      {"uuid", FieldType::kUuid}}};
-    return decode_word(value, kTypes);
+    return decode_enum(value, kTypes);
 }
 
 /// A language, or `{"languages", "custom"}`.
@@ -31,7 +31,7 @@ Result<std::optional<text::Stopwords>> optional_stopwords(const JsonValue* value
     words.emplace();
     if (!value->is(Kind::kObject)) {
         QD_ASSIGN(const auto language, value->string());
-        if (auto added = model::add_language(*words, language); !added.ok())
+        if (auto added = model::add_stopword_language(*words, language); !added.ok())
             return value->fail(added.error().message);
         words->plain = true;
         return words;
@@ -45,8 +45,8 @@ Result<std::optional<text::Stopwords>> optional_stopwords(const JsonValue* value
         for (JsonArray array(*fields[i]); array.next(element);) {
             QD_ASSIGN(const auto word, element.string());
             if (i == 1) {
-                model::add_word(*words, word);
-            } else if (auto added = model::add_language(*words, word); !added.ok()) {
+                model::add_stopword(*words, word);
+            } else if (auto added = model::add_stopword_language(*words, word); !added.ok()) {
                 return element.fail(added.error().message);
             }
         }
@@ -61,12 +61,12 @@ Result<std::optional<std::string>> optional_stemmer(const JsonValue* value) {
     constexpr std::array<Field, 2> kFields{{{"type"}, {"language"}}};
     QD_ASSIGN(const auto fields, read_fields(*value, kFields, "a stemming algorithm"));
     if (fields[0] == nullptr) return missing_field(*value, "type");
-    constexpr std::array<Word<bool>, 2> kStems{{{"snowball", true}, {"none", false}}};
-    QD_ASSIGN(const bool stems, decode_word(*fields[0], kStems));
+    constexpr std::array<EnumName<bool>, 2> kStems{{{"snowball", true}, {"none", false}}};
+    QD_ASSIGN(const bool stems, decode_enum(*fields[0], kStems));
     if (!stems) return std::optional<std::string>(std::in_place);
     if (fields[1] == nullptr) return missing_field(*value, "language");
     QD_ASSIGN(const auto word, fields[1]->string());
-    auto known = model::known_stemmer(word);
+    auto known = model::resolve_stemmer_language(word);
     if (!known.ok()) return fields[1]->fail(known.error().message);
     return std::optional<std::string>(*std::move(known));
 }
@@ -78,12 +78,12 @@ Result<bool> decode_scoring(const JsonValue* value) {
     QD_ASSIGN(const auto fields,
               read_fields(*value, std::array<Field, 1>{{{"type"}}}, "struct TextScoringParams"));
     if (fields[0] == nullptr) return missing_field(*value, "type");
-    return decode_word(*fields[0], std::array<Word<bool>, 1>{{{"bm25", true}}});
+    return decode_enum(*fields[0], std::array<EnumName<bool>, 1>{{{"bm25", true}}});
 }
 
 Result<model::TextIndexParams> decode_text_params(const JsonValue& value) {
     using text::Tokenizer;
-    constexpr std::array<Word<Tokenizer>, 5> kTokenizers{
+    constexpr std::array<EnumName<Tokenizer>, 5> kTokenizers{
         {{"prefix", Tokenizer::kPrefix},
          {"whitespace", Tokenizer::kWhitespace},
          {"word", Tokenizer::kWord},
@@ -100,7 +100,7 @@ Result<model::TextIndexParams> decode_text_params(const JsonValue& value) {
                                             {"scoring"}}};
     QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct TextIndexParams"));
     model::TextIndexParams params;
-    QD_ASSIGN(params.tokenizer, optional_word(fields[0], kTokenizers));
+    QD_ASSIGN(params.tokenizer, optional_enum(fields[0], kTokenizers));
     QD_ASSIGN(params.min_token_len, optional_u64(fields[1]));
     QD_ASSIGN(params.max_token_len, optional_u64(fields[2]));
     QD_ASSIGN(params.lowercase, optional_bool(fields[3]));
@@ -167,9 +167,9 @@ Result<FieldIndexRequest> decode_field_index(const JsonValue& value) {
     if (fields[0] == nullptr) return missing_field(value, "field_name");
     FieldIndexRequest request;
     QD_ASSIGN(request.path, decode_path(*fields[0]));
-    if (fields[1] == nullptr) return model::no_field_type();
+    if (fields[1] == nullptr) return model::missing_field_type_error();
     QD_ASSIGN(request.schema, decode_schema(*fields[1]));
-    model::check(request.schema, issues_of(*fields[1]));
+    model::check(request.schema, issue_sink(*fields[1]));
     return request;
 }
 

@@ -24,10 +24,10 @@ struct StageFields {
 };
 
 Status decode_stage(const JsonValue& object, const StageFields& fields, model::QueryStage& stage,
-                    model::SearchesLeft& left);
+                    model::SearchCountBudget& left);
 
 Status decode_prefetch(const JsonValue& value, model::QueryStage& stage,
-                       model::SearchesLeft& left) {
+                       model::SearchCountBudget& left) {
     constexpr std::array<Field, 8> kFields{{{"prefetch"},
                                             {"query"},
                                             {"using"},
@@ -42,7 +42,7 @@ Status decode_prefetch(const JsonValue& value, model::QueryStage& stage,
 
 /// One, or a list of them.
 Status decode_prefetches(const JsonValue& value, std::vector<model::QueryStage>& stages,
-                         model::SearchesLeft& left) {
+                         model::SearchCountBudget& left) {
     const bool list = value.is(Kind::kArray);
     const auto count = list ? value.size() : 1;
     if (const auto taken = left.take(count); !taken.ok()) {
@@ -59,7 +59,7 @@ Status decode_prefetches(const JsonValue& value, std::vector<model::QueryStage>&
 /// The document's own bound on depth ends the recursion.
 // NOLINTNEXTLINE(misc-no-recursion)
 Status decode_stage(const JsonValue& object, const StageFields& fields, model::QueryStage& stage,
-                    model::SearchesLeft& left) {
+                    model::SearchCountBudget& left) {
     if (fields.prefetch != nullptr) {
         QD_TRY(decode_prefetches(*fields.prefetch, stage.prefetch, left));
     }
@@ -77,7 +77,7 @@ Status decode_stage(const JsonValue& object, const StageFields& fields, model::Q
     return {};
 }
 
-Result<model::Query> decode_request(const JsonValue& value, model::SearchesLeft& left) {
+Result<model::Query> decode_request(const JsonValue& value, model::SearchCountBudget& left) {
     constexpr std::array<Field, 12> kFields{{{"prefetch"},
                                              {"query"},
                                              {"using"},
@@ -105,12 +105,12 @@ Result<model::Query> decode_request(const JsonValue& value, model::SearchesLeft&
 }  // namespace
 
 Result<model::Query> decode_query(const JsonValue& value) {
-    model::SearchesLeft left;
+    model::SearchCountBudget left;
     return decode_request(value, left);
 }
 
 Result<std::vector<model::Query>> decode_query_batch(const JsonValue& value) {
-    model::SearchesLeft left;
+    model::SearchCountBudget left;
     return decode_searches<model::Query>(
         value, [&left](const JsonValue& search) { return decode_request(search, left); });
 }
@@ -135,7 +135,7 @@ Result<model::GroupsQuery> decode_query_groups(const JsonValue& value) {
     if (f[10] == nullptr) return missing_field(value, "group_by");
     model::GroupsQuery groups;
     auto& query = groups.query;
-    model::SearchesLeft left;
+    model::SearchCountBudget left;
     QD_TRY(
         decode_stage(internal, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, query.root, left));
     QD_TRY(model::check_prefetch_depth(query.root));

@@ -102,7 +102,7 @@ Result<model::QueryInput> discover_input(const JsonValue& value) {
 Result<model::QueryInput> fusion_input(const JsonValue& value) {
     using enum model::FusionInput::Kind;
     constexpr std::array<std::string_view, 2> kWords{"rrf", "dbsf"};
-    QD_ASSIGN(const auto at, decode_word(value, kWords));
+    QD_ASSIGN(const auto at, decode_enum(value, kWords));
     model::FusionInput fusion;
     fusion.kind = std::array{kRrf, kDbsf}[at];
     return model::QueryInput(std::move(fusion));
@@ -137,7 +137,7 @@ Result<model::QueryInput> feedback_input(const JsonValue& value) {
         QD_ASSIGN(added.example, decode_vector_input(*item[0]));
         QD_ASSIGN(added.score, required_float(element, item[1], "score"));
     }
-    if (const auto fault = model::fault_of(feedback.items)) fields[1]->issue(*fault);
+    if (const auto fault = model::validation_issue(feedback.items)) fields[1]->issue(*fault);
     QD_ASSIGN(const auto strategy, read_fields(*fields[2], std::array<Field, 1>{{{"naive"}}},
                                                "a strategy for feedback"));
     if (strategy[0] == nullptr) return missing_field(*fields[2], "naive");
@@ -177,7 +177,7 @@ Result<model::QueryInput> text_input(const JsonValue& value) {
 
 Result<model::QueryInput> sample_input(const JsonValue& value) {
     constexpr std::array<std::string_view, 1> kWords{"random"};
-    QD_TRY(decode_word(value, kWords));
+    QD_TRY(decode_enum(value, kWords));
     return model::QueryInput(model::SampleInput{});
 }
 
@@ -187,13 +187,13 @@ Result<model::RecommendInput::Strategy> decode_strategy(const JsonValue* value) 
     using enum model::RecommendInput::Strategy;
     if (value == nullptr) return kAverageVector;
     constexpr std::array<std::string_view, 3> kWords{"average_vector", "best_score", "sum_scores"};
-    QD_ASSIGN(const auto at, decode_word(*value, kWords));
+    QD_ASSIGN(const auto at, decode_enum(*value, kWords));
     return std::array{kAverageVector, kBestScore, kSumScores}[at];
 }
 
 Result<model::VectorInput> decode_vector_input(const JsonValue& value) {
     if (value.is(Kind::kArray)) {
-        QD_ASSIGN(auto vector, decode_rows(value));
+        QD_ASSIGN(auto vector, decode_dense_or_multivector(value));
         return model::VectorInput(std::move(vector));
     }
     if (value.is(Kind::kInteger) || value.is(Kind::kString)) {

@@ -35,7 +35,7 @@ Result<std::optional<model::Filter>> decode_idf(const JsonValue* value) {
     if (value == nullptr) return std::optional<model::Filter>();
     if (value->is(Kind::kString)) {
         constexpr std::array<std::string_view, 1> kScopes{"global"};
-        QD_TRY(decode_word(*value, kScopes));
+        QD_TRY(decode_enum(*value, kScopes));
         return std::optional<model::Filter>();
     }
     QD_ASSIGN(const auto fields, read_fields(*value, std::array<Field, 1>{{{"corpus"}}},
@@ -109,7 +109,7 @@ Result<std::uint64_t> decode_limit(const JsonValue& object, const JsonValue* val
     QD_ASSIGN(const auto limit, optional_u64(value));
     if (!limit) return model::QueryStage().limit;
     // By this name, whichever the client used.
-    if (const auto fault = model::fault_of(*limit, model::bounds::kLimit)) {
+    if (const auto fault = model::validation_issue(*limit, model::bounds::kLimit)) {
         object.issue_at("limit", *fault);
     }
     return *limit;

@@ -39,7 +39,7 @@ Result<std::vector<T>> decode_searches(const JsonValue& value, Decode&& decode) 
               read_fields(value, std::array<Field, 1>{{{"searches"}}}, "a batch of searches"));
     if (fields[0] == nullptr) return missing_field(value, "searches");
     if (!fields[0]->is(JsonValue::Kind::kArray)) return fields[0]->wrong_type("a list of searches");
-    if (const auto bounded = model::SearchesLeft().take(fields[0]->size()); !bounded.ok()) {
+    if (const auto bounded = model::SearchCountBudget().take(fields[0]->size()); !bounded.ok()) {
         return fields[0]->fail(bounded.error().message);
     }
     std::vector<T> searches;

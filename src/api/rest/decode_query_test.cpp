@@ -28,7 +28,7 @@ T input_as(const std::string& query) {
 }
 
 std::string query_refusal(const std::string& query) {
-    return refusal(decode_query, R"({"query":)" + query + "}");
+    return rejection(decode_query, R"({"query":)" + query + "}");
 }
 
 model::PointId id_of(const model::VectorInput& vector) {
@@ -229,7 +229,7 @@ TEST(DecodeQuery, ReadsPrefetchesOfPrefetches) {
     const auto& inner = prefetch[1].prefetch[0];
     EXPECT_TRUE(inner.filter && inner.params.exact && inner.lookup_from && inner.limit == 10);
     EXPECT_EQ(
-        refusal(decode_query, R"({"query":1,"prefetch":[{},{"prefetch":{"limit":0}}]})"),
+        rejection(decode_query, R"({"query":1,"prefetch":[{},{"prefetch":{"limit":0}}]})"),
         "Validation error in JSON body: [internal.prefetch[1].prefetch.limit: value 0 invalid, "
         "must be 1 or larger]");
 
@@ -239,11 +239,11 @@ TEST(DecodeQuery, ReadsPrefetchesOfPrefetches) {
             body += R"(,"prefetch":{"query":1)";
         return body + std::string(static_cast<std::size_t>(depth) + 1, '}');
     };
-    EXPECT_EQ(refusal(decode_query, nested(64)), "");
-    EXPECT_EQ(refusal(decode_query, nested(65)),
+    EXPECT_EQ(rejection(decode_query, nested(64)), "");
+    EXPECT_EQ(rejection(decode_query, nested(65)),
               "Validation failed: prefetches depth 65 exceeds max depth 64");
     EXPECT_EQ(code(decode_query, nested(65)), ErrorCode::kBadInput);
-    EXPECT_NE(refusal(decode_query, nested(200)).find("recursion limit exceeded"),
+    EXPECT_NE(rejection(decode_query, nested(200)).find("recursion limit exceeded"),
               std::string::npos);
 }
 
@@ -254,9 +254,9 @@ TEST(DecodeQuery, BoundsTheNumberOfSearches) {
     const auto batch = fmt::format(R"({{"searches":[{}]}})", searches);
     EXPECT_EQ(decode(decode_query_batch, batch)->size(), 60'001U);
     const auto prefetches = fmt::format(R"({{"query":1,"prefetch":[{}]}})", searches);
-    EXPECT_EQ(refusal(decode_query, prefetches), "");
+    EXPECT_EQ(rejection(decode_query, prefetches), "");
     // Neither of both is too long, all prefetches of a body are.
-    EXPECT_EQ(refusal(decode_query_batch, fmt::format(R"({{"searches":[{0},{0}]}})", prefetches)),
+    EXPECT_EQ(rejection(decode_query_batch, fmt::format(R"({{"searches":[{0},{0}]}})", prefetches)),
               "Format error in JSON body: searches[1].prefetch: more than 100000 searches");
 }
 
@@ -275,10 +275,10 @@ TEST(DecodeQuery, ReadsGroups) {
     EXPECT_TRUE(bare->group_size == 3 && bare->query.root.limit == 10);
     EXPECT_EQ(bare->lookup->collection, "docs");
     EXPECT_EQ(bare->lookup->with_payload.kind, model::PayloadSelector::Kind::kAll);
-    EXPECT_EQ(refusal(decode_query_groups, "{}"),
+    EXPECT_EQ(rejection(decode_query_groups, "{}"),
               "Format error in JSON body: missing field `group_by`");
     EXPECT_EQ(
-        refusal(decode_query_groups, R"({"group_by":"a","limit":0,"group_size":0})"),
+        rejection(decode_query_groups, R"({"group_by":"a","limit":0,"group_size":0})"),
         "Validation error in JSON body: [search_group_request.limit: value 0 invalid, must be "
         "1 or larger; search_group_request.group_size: value 0 invalid, must be 1 or larger]");
 }
@@ -293,13 +293,13 @@ TEST(DecodeQuery, NamesWhatIsWrong) {
     }
     EXPECT_EQ(code(decode_query, R"({"query":"nope"})"), ErrorCode::kFormat);
     EXPECT_EQ(
-        refusal(decode_query, R"({"limit":0})"),
+        rejection(decode_query, R"({"limit":0})"),
         "Validation error in JSON body: [internal.limit: value 0 invalid, must be 1 or larger]");
-    EXPECT_EQ(refusal(decode_query_batch, R"({"searches":[{},{"params":{"hnsw_ef":0}}]})"),
+    EXPECT_EQ(rejection(decode_query_batch, R"({"searches":[{},{"params":{"hnsw_ef":0}}]})"),
               "Validation error in JSON body: [searches[1].internal.params.hnsw_ef: value 0 "
               "invalid, must be 1 or larger]");
     EXPECT_EQ(
-        refusal(
+        rejection(
             decode_query,
             R"({"params":{"quantization":{"oversampling":0.5},"acorn":{"max_selectivity":2}}})"),
         "Validation error in JSON body: [internal.params.quantization.oversampling: value 0.5 "
@@ -308,13 +308,13 @@ TEST(DecodeQuery, NamesWhatIsWrong) {
     EXPECT_EQ(code(decode_query, R"({"params":{"idf":"local"}})"), ErrorCode::kFormat);
     EXPECT_EQ(code(decode_query, R"({"params":{"idf":{}}})"), ErrorCode::kFormat);
     EXPECT_EQ(code(decode_query, R"({"lookup_from":{}})"), ErrorCode::kFormat);
-    EXPECT_EQ(refusal(decode_query, R"({"with_payload":{"includ":[]}})").substr(0, 55),
+    EXPECT_EQ(rejection(decode_query, R"({"with_payload":{"includ":[]}})").substr(0, 55),
               "Format error in JSON body: with_payload: unknown field ");
     EXPECT_EQ(code(decode_query, R"({"limit":-1})"), ErrorCode::kFormat);
     EXPECT_EQ(code(decode_query, R"({"limit":1.5})"), ErrorCode::kFormat);
-    EXPECT_EQ(refusal(decode_query, R"({"query":[[1,2],[]]})"),
+    EXPECT_EQ(rejection(decode_query, R"({"query":[[1,2],[]]})"),
               "Validation error in JSON body: [internal.query: all vectors must be non-empty]");
-    EXPECT_EQ(refusal(decode_query, R"({"query":{"indices":[1,1],"values":[1,2]}})"),
+    EXPECT_EQ(rejection(decode_query, R"({"query":{"indices":[1,1],"values":[1,2]}})"),
               "Validation error in JSON body: [internal.query.indices: Validation error: must be "
               "unique [{}]]");
 }
@@ -460,15 +460,15 @@ TEST(DecodeSearch, ReadsTheOlderCalls) {
 }
 
 TEST(DecodeSearch, NamesWhatIsWrong) {
-    EXPECT_EQ(refusal(decode_search, R"({"vector":[1]})"),
+    EXPECT_EQ(rejection(decode_search, R"({"vector":[1]})"),
               "Format error in JSON body: missing field `limit`");
-    EXPECT_EQ(refusal(decode_search, R"({"vector":[1],"top":0})"),
+    EXPECT_EQ(rejection(decode_search, R"({"vector":[1],"top":0})"),
               "Validation error in JSON body: [search_request.limit: value 0 invalid, must be 1 or "
               "larger]");
-    EXPECT_EQ(refusal(decode_recommend, R"({"positive":[1],"limit":0})"),
+    EXPECT_EQ(rejection(decode_recommend, R"({"positive":[1],"limit":0})"),
               "Validation error in JSON body: [recommend_request.limit: value 0 invalid, must be 1 "
               "or larger]");
-    EXPECT_EQ(refusal(decode_search_groups, R"({"vector":[1],"group_by":"g","limit":3})"),
+    EXPECT_EQ(rejection(decode_search_groups, R"({"vector":[1],"group_by":"g","limit":3})"),
               "Format error in JSON body: missing field `group_size`");
     // Neither rows nor models.
     EXPECT_EQ(code(decode_search, R"({"vector":[[1]],"limit":1})"), ErrorCode::kFormat);

@@ -39,7 +39,7 @@ Result<model::OrderBy> decode_order_by(const JsonValue& value) {
     QD_ASSIGN(order.key, decode_path(*fields[0]));
     if (fields[1] != nullptr) {
         constexpr std::array<std::string_view, 2> kDirections{"asc", "desc"};
-        QD_ASSIGN(const auto direction, decode_word(*fields[1], kDirections));
+        QD_ASSIGN(const auto direction, decode_enum(*fields[1], kDirections));
         order.descending = direction == 1;
     }
     if (fields[2] != nullptr) {
@@ -92,7 +92,7 @@ Result<model::ScrollRequest> decode_scroll(const JsonValue& value) {
     if (fields[5] != nullptr) {
         QD_ASSIGN(request.order_by, decode_order_by(*fields[5]));
     }
-    QD_TRY(model::check_page_start(request));
+    QD_TRY(model::check_scroll_offset(request));
     return request;
 }
 

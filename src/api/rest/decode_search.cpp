@@ -137,7 +137,7 @@ Status decode_origin(const OlderRequest& fields, model::Query& query) {
         QD_ASSIGN(query.root.using_vector, decode_string(*fields[kUsing]));
     }
     QD_ASSIGN(query.root.lookup_from, decode_lookup_from(fields[kLookupFrom]));
-    model::read_examples_as_older_calls(query);
+    model::apply_legacy_example_rules(query);
     return {};
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 std::string error_of(std::string text) {
     JsonParser parser;
-    Issues issues;
+    ValidationIssues issues;
     const auto root = parser.parse(text, issues);
     return root.ok() ? "" : root.error().message;
 }
@@ -84,7 +84,7 @@ TEST(JsonValue, BoundsTheDepthAsTheLocatorDoes) {
 
 TEST(JsonValue, KeepsIntegersBeyond64BitsAsFloats) {
     JsonParser parser;
-    Issues issues;
+    ValidationIssues issues;
     std::string text =
         R"({"a":18446744073709551616,"b":"18446744073709551616","c":[1,-9223372036854775809]})";
     const auto root = parser.parse(text, issues);

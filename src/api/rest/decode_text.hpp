@@ -22,7 +22,7 @@ Result<T> decode(Result<T> (*decoder)(const JsonValue&), std::string body) {
 
 /// "" when it decodes, else the message.
 template <typename T>
-std::string refusal(Result<T> (*decoder)(const JsonValue&), std::string body) {
+std::string rejection(Result<T> (*decoder)(const JsonValue&), std::string body) {
     const auto decoded = decode(decoder, std::move(body));
     return decoded.ok() ? "" : decoded.error().message;
 }

@@ -9,9 +9,9 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-/// `points` wins over `filter`; `refusal` is the error when there is neither.
+/// `points` wins over `filter`; `rejection` is the error when there is neither.
 Result<model::PointSelector> decode_selector(const JsonValue& object, const JsonValue* points,
-                                             const JsonValue* filter, std::string_view refusal) {
+                                             const JsonValue* filter, std::string_view rejection) {
     if (points != nullptr) {
         QD_ASSIGN(auto ids, decode_point_ids(*points));
         return model::PointSelector(std::move(ids));
@@ -20,7 +20,7 @@ Result<model::PointSelector> decode_selector(const JsonValue& object, const Json
         QD_ASSIGN(auto decoded, decode_filter(*filter));
         return model::PointSelector(std::move(decoded));
     }
-    return object.fail(refusal);
+    return object.fail(rejection);
 }
 
 /// The whole body is a selector.

@@ -104,7 +104,7 @@ Result<model::UpdateMode> decode_mode(const JsonValue* value) {
     if (value == nullptr) return model::UpdateMode::kUpsert;
     using enum model::UpdateMode;
     constexpr std::array<std::string_view, 3> kWords{"upsert", "insert_only", "update_only"};
-    QD_ASSIGN(const auto at, decode_word(*value, kWords));
+    QD_ASSIGN(const auto at, decode_enum(*value, kWords));
     return std::array{kUpsert, kInsertOnly, kUpdateOnly}[at];
 }
 

@@ -37,25 +37,25 @@ void sort_by_index(model::SparseVector& sparse) {
 
 Result<model::VectorValue> decode_multi(const JsonValue& value) {
     model::MultiVector multi;
-    std::optional<std::string> refusal;
+    std::optional<std::string> rejection;
     JsonValue row;
     for (JsonArray rows(value); rows.next(row);) {
         const auto before = multi.values.size();
         QD_TRY(row.append_floats(multi.values));
         const auto size = multi.values.size() - before;
         if (before == 0) multi.dimension = static_cast<std::uint32_t>(size);
-        if (refusal || (size == multi.dimension && size != 0)) continue;
-        refusal = size == 0 ? "all vectors must be non-empty"
+        if (rejection || (size == multi.dimension && size != 0)) continue;
+        rejection = size == 0 ? "all vectors must be non-empty"
                             : fmt::format(
                                   "all vectors must have the same dimension, found vector "
                                   "with dimension {}",
                                   size);
     }
-    if (!refusal && multi.values.size() >= kMultiVectorFloatsMax) {
-        refusal = fmt::format("total number of values must be less than {}, found {}",
+    if (!rejection && multi.values.size() >= kMultiVectorFloatsMax) {
+        rejection = fmt::format("total number of values must be less than {}, found {}",
                               kMultiVectorFloatsMax, multi.values.size());
     }
-    if (refusal) value.issue(*refusal);
+    if (rejection) value.issue(*rejection);
     return model::VectorValue(std::move(multi));
 }
 
@@ -124,7 +124,7 @@ Result<model::SparseVector> decode_sparse(const JsonValue& value) {
     return sparse;
 }
 
-Result<model::VectorValue> decode_rows(const JsonValue& value) {
+Result<model::VectorValue> decode_dense_or_multivector(const JsonValue& value) {
     if (first_is_array(value)) return decode_multi(value);
     model::DenseVector dense;
     QD_TRY(value.append_floats(dense));
@@ -133,7 +133,7 @@ Result<model::VectorValue> decode_rows(const JsonValue& value) {
 
 Result<model::VectorValue> decode_vector(const JsonValue& value) {
     if (value.is(Kind::kArray)) {
-        QD_ASSIGN(auto rows, decode_rows(value));
+        QD_ASSIGN(auto rows, decode_dense_or_multivector(value));
         if (const auto* dense = std::get_if<model::DenseVector>(&rows); dense && dense->empty()) {
             value.issue("dense vector must not be empty");
         }

@@ -11,22 +11,22 @@ using Kind = JsonValue::Kind;
 namespace {
 
 Result<model::Distance> decode_distance(const JsonValue& value) {
-    constexpr std::array<Word<model::Distance>, 4> kWords{
+    constexpr std::array<EnumName<model::Distance>, 4> kWords{
         {{"Cosine", model::Distance::kCosine},
          {"Euclid", model::Distance::kEuclid},
          {"Dot", model::Distance::kDot},
          {"Manhattan", model::Distance::kManhattan}}};
-    return decode_word(value, kWords);
+    return decode_enum(value, kWords);
 }
 
 Result<std::optional<model::Datatype>> optional_datatype(const JsonValue* value) {
-    constexpr std::array<Word<model::Datatype>, 6> kWords{{{"float32", model::Datatype::kFloat32},
+    constexpr std::array<EnumName<model::Datatype>, 6> kWords{{{"float32", model::Datatype::kFloat32},
                                                            {"uint8", model::Datatype::kUint8},
                                                            {"float16", model::Datatype::kFloat16},
                                                            {"turbo4", model::Datatype::kTurbo4},
                                                            {"turbo8", model::Datatype::kTurbo8},
                                                            {"turbo16", model::Datatype::kTurbo16}}};
-    return optional_word(value, kWords);
+    return optional_enum(value, kWords);
 }
 
 /// Whether points have several rows: `{"comparator": "max_sim"}`.
@@ -35,13 +35,13 @@ Result<bool> decode_multivector(const JsonValue* value) {
     QD_ASSIGN(const auto fields, read_fields(*value, std::array<Field, 1>{{{"comparator"}}},
                                              "struct MultiVectorConfig"));
     if (fields.given(0) == nullptr) return missing_field(*value, "comparator");
-    return decode_word(*fields.given(0), std::array<Word<bool>, 1>{{{"max_sim", true}}});
+    return decode_enum(*fields.given(0), std::array<EnumName<bool>, 1>{{{"max_sim", true}}});
 }
 
 Status read_scalar(const JsonValue& value, const JsonValue* type, const JsonValue* quantile,
                    model::QuantizationConfig& config) {
     if (type == nullptr) return missing_field(value, "type");
-    QD_TRY(decode_word(*type, std::array<Word<bool>, 1>{{{"int8", true}}}));
+    QD_TRY(decode_enum(*type, std::array<EnumName<bool>, 1>{{{"int8", true}}}));
     model::ScalarQuantization scalar;
     QD_ASSIGN(scalar.quantile, optional_number(quantile));
     config.method = scalar;
@@ -51,11 +51,11 @@ Status read_scalar(const JsonValue& value, const JsonValue* type, const JsonValu
 Status read_product(const JsonValue& value, const JsonValue* compression,
                     model::QuantizationConfig& config) {
     using enum model::ProductQuantization::Compression;
-    constexpr std::array<Word<model::ProductQuantization::Compression>, 5> kWords{
+    constexpr std::array<EnumName<model::ProductQuantization::Compression>, 5> kWords{
         {{"x4", kX4}, {"x8", kX8}, {"x16", kX16}, {"x32", kX32}, {"x64", kX64}}};
     if (compression == nullptr) return missing_field(value, "compression");
     model::ProductQuantization product;
-    QD_ASSIGN(product.compression, decode_word(*compression, kWords));
+    QD_ASSIGN(product.compression, decode_enum(*compression, kWords));
     config.method = product;
     return {};
 }
@@ -64,28 +64,28 @@ Status read_binary(const JsonValue* encoding, const JsonValue* query_encoding,
                    model::QuantizationConfig& config) {
     using Encoding = model::BinaryQuantization::Encoding;
     using QueryEncoding = model::BinaryQuantization::QueryEncoding;
-    constexpr std::array<Word<Encoding>, 3> kEncodings{
+    constexpr std::array<EnumName<Encoding>, 3> kEncodings{
         {{"one_bit", Encoding::kOneBit},
          {"two_bits", Encoding::kTwoBits},
          {"one_and_half_bits", Encoding::kOneAndHalfBits}}};
-    constexpr std::array<Word<QueryEncoding>, 4> kQueryEncodings{
+    constexpr std::array<EnumName<QueryEncoding>, 4> kQueryEncodings{
         {{"default", QueryEncoding::kDefault},
          {"binary", QueryEncoding::kBinary},
          {"scalar4bits", QueryEncoding::kScalar4Bits},
          {"scalar8bits", QueryEncoding::kScalar8Bits}}};
     model::BinaryQuantization binary;
-    QD_ASSIGN(binary.encoding, optional_word(encoding, kEncodings));
-    QD_ASSIGN(binary.query_encoding, optional_word(query_encoding, kQueryEncodings));
+    QD_ASSIGN(binary.encoding, optional_enum(encoding, kEncodings));
+    QD_ASSIGN(binary.query_encoding, optional_enum(query_encoding, kQueryEncodings));
     config.method = binary;
     return {};
 }
 
 Status read_turbo(const JsonValue* bits, model::QuantizationConfig& config) {
     using enum model::TurboQuantization::Bits;
-    constexpr std::array<Word<model::TurboQuantization::Bits>, 5> kWords{
+    constexpr std::array<EnumName<model::TurboQuantization::Bits>, 5> kWords{
         {{"bits1", k1}, {"bits1_5", k1_5}, {"bits2", k2}, {"bits4", k4}, {"bits8", k8}}};
     model::TurboQuantization turbo;
-    QD_ASSIGN(turbo.bits, optional_word(bits, kWords));
+    QD_ASSIGN(turbo.bits, optional_enum(bits, kWords));
     config.method = turbo;
     return {};
 }
@@ -177,9 +177,9 @@ Result<std::optional<model::SparseVectorParams::Index>> decode_sparse_index(
 }
 
 Result<std::optional<model::SparseModifier>> optional_modifier(const JsonValue* value) {
-    constexpr std::array<Word<model::SparseModifier>, 2> kWords{
+    constexpr std::array<EnumName<model::SparseModifier>, 2> kWords{
         {{"none", model::SparseModifier::kNone}, {"idf", model::SparseModifier::kIdf}}};
-    return optional_word(value, kWords);
+    return optional_enum(value, kWords);
 }
 
 Result<model::SparseVectorParams> decode_sparse_params(const JsonValue& value) {
@@ -270,7 +270,7 @@ Result<model::NewVector> decode_new_kind(const JsonValue& value) {
 
 Result<model::NewVector> decode_new_vector(const JsonValue& value) {
     QD_ASSIGN(auto vector, decode_new_kind(value));
-    model::check(vector, issues_of(value));
+    model::check(vector, issue_sink(value));
     return vector;
 }
 

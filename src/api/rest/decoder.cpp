@@ -44,20 +44,20 @@ DecodeCost DecodeCost::of(std::string_view text) {
     return {2 * (29 * values + text.size()) + 3 * text.size(), text.size() + 32 * values};
 }
 
-Decoder::Decoder(const Options& options)
+DecodePool::DecodePool(const Options& options)
     : decoded_(ByteBudget::make(options.max_decoded_bytes)),
       parsing_(ByteBudget::make(options.max_parsing_bytes)),
       pool_({.name = "decode", .threads = options.decode_threads, .queue_capacity = 256}) {}
 
-Result<ByteBudget::Hold> Decoder::charge(std::size_t decoded) {
+Result<ByteBudget::Reservation> DecodePool::charge(std::size_t decoded) {
     auto hold = decoded_->take(decoded);
     if (!hold) return Error{ErrorCode::kUnavailable, "too many large requests are in work", 1};
     return std::move(*hold);
 }
 
-Status Decoder::run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work) {
+Status DecodePool::run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work) {
     return pool_.post([this, parsing, work = std::move(work)]() mutable {
-        auto room = parsing_->take_by(parsing, Deadline::after(kPatience));
+        auto room = parsing_->take_until(parsing, Deadline::after(kPatience));
         Status status;
         if (!room) {
             status = Error{ErrorCode::kUnavailable, "too many large requests are being decoded", 1};

@@ -22,12 +22,12 @@ struct DecodeCost {
     static DecodeCost of(std::string_view text);
 };
 
-class Decoder {
+class DecodePool {
   public:
-    explicit Decoder(const Options& options);
+    explicit DecodePool(const Options& options);
 
     /// Room for a decoded request.
-    Result<ByteBudget::Hold> charge(std::size_t decoded);
+    Result<ByteBudget::Reservation> charge(std::size_t decoded);
     /// Runs `work` on a thread that has room for `parsing` bytes; it gets an error instead where
     /// none comes free in time. Refused at once when too many are waiting.
     Status run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work);

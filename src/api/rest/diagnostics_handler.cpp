@@ -94,7 +94,7 @@ void get_logger(const Services& services, Request& /*request*/, Responder respon
 
 void update_logger(const Services& services, Request& request, Responder responder) {
     const auto wanted = decode_body(request, decode_log_config);
-    if (!wanted.ok()) return responder.refuse(wanted.error());
+    if (!wanted.ok()) return responder.reject(wanted.error());
     const auto changed = services.options.log->change(*wanted);
     if (!changed.ok()) return responder.error(changed.error());
     responder.ok([](std::string& out) { out += "true"; });
@@ -114,7 +114,7 @@ Result<bool> decode_debugger(const JsonValue& root) {
 
 void update_debugger(const Services& /*services*/, Request& request, Responder responder) {
     const auto wanted = decode_body(request, decode_debugger);
-    if (!wanted.ok()) return responder.refuse(wanted.error());
+    if (!wanted.ok()) return responder.reject(wanted.error());
     responder.ok([](std::string& out) { out += "true"; });
 }
 

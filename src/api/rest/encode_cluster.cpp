@@ -41,7 +41,7 @@ void append_thread_status(std::string& out, std::string_view lane, std::int64_t 
 }
 
 void append_thread_status(std::string& out, const ConsensusStatus& status) {
-    append_thread_status(out, consensus::lane_name(status.lane), status.last_update_unix_ms,
+    append_thread_status(out, consensus::thread_state_name(status.lane), status.last_update_unix_ms,
                          status.lane_error);
 }
 
@@ -111,7 +111,7 @@ void append_status(std::string& out, const cluster::ClusterInfo& info) {
                        status.state_hash);
 }
 
-void append_config(std::string& out, const ClusterShown& settings) {
+void append_config(std::string& out, const ReportedClusterSettings& settings) {
     out += fmt::format(R"("config":{{"grpc_timeout_ms":{},"p2p":{{"connection_pool_size":{}}},)"
                        R"("consensus":{{"max_message_queue_size":{},"tick_period_ms":{},)"
                        R"("bootstrap_timeout_sec":{}}}}})",
@@ -156,7 +156,7 @@ void append_cluster_info(std::string& out, const cluster::ClusterInfo& info) {
 }
 
 void append_cluster_telemetry(std::string& out, const cluster::ClusterInfo& info,
-                              const ClusterShown& settings, std::uint64_t level,
+                              const ReportedClusterSettings& settings, std::uint64_t level,
                               const PeersHealth* health,
                               const std::map<std::string, std::string>& keys) {
     out += fmt::format(R"({{"enabled":{},"resharding_enabled":{})", info.enabled,
@@ -195,15 +195,15 @@ void append_cluster_telemetry(std::string& out, const cluster::ClusterInfo& info
     out.push_back('}');
 }
 
-void append_distributed_telemetry(std::string& out, const CopiesOfAll& collections,
+void append_distributed_telemetry(std::string& out, const ReplicasByCollection& collections,
                                   const PeersHealth* health) {
     out += R"({"collections":{)";
     std::string_view comma;
-    for (const auto& [name, copies] : collections) {
+    for (const auto& [name, replicas] : collections) {
         out += comma;
         append_json_string(out, name);
         out.push_back(':');
-        append_copies(out, name, copies);
+        append_replicas(out, name, replicas);
         comma = ",";
     }
     out.push_back('}');

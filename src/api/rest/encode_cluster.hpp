@@ -22,13 +22,13 @@ void append_cluster_info(std::string& out, const cluster::ClusterInfo& info);
 /// `cluster` of GET /telemetry at a level from 0 to 4; `health` may be null, and is read at 3.
 /// `keys`: of the metadata, with their JSON.
 void append_cluster_telemetry(std::string& out, const cluster::ClusterInfo& info,
-                              const ClusterShown& settings, std::uint64_t level,
+                              const ReportedClusterSettings& settings, std::uint64_t level,
                               const PeersHealth* health,
                               const std::map<std::string, std::string>& keys);
 
 /// The result of GET /cluster/telemetry, of collections alone where `health` is null. REQUIRES:
 /// cluster mode.
-void append_distributed_telemetry(std::string& out, const CopiesOfAll& collections,
+void append_distributed_telemetry(std::string& out, const ReplicasByCollection& collections,
                                   const PeersHealth* health);
 
 }  // namespace qdrantd::rest

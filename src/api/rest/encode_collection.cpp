@@ -63,11 +63,11 @@ void append_collection_info(std::string& out, const cluster::CollectionInfo& inf
         out += R"("ok")";
     } else {
         out += R"({"error":)";
-        append_json_string(out, without_folders(info.optimizer_error));
+        append_json_string(out, redact_paths(info.optimizer_error));
         out.push_back('}');
     }
     auto warnings = info.warnings;
-    for (auto& warning : model::warnings_of(info.config))
+    for (auto& warning : model::config_warnings(info.config))
         warnings.push_back(std::move(warning));
     append_warnings(out, warnings);
     append_ignored_settings(out, info.config);
@@ -78,7 +78,7 @@ void append_collection_info(std::string& out, const cluster::CollectionInfo& inf
     out += R"(,"segments_count":)";
     append_int(out, info.segments_count);
     out += R"(,"config":)";
-    out += model::show_collection_config(info.config);
+    out += model::collection_config_api_json(info.config);
     out += R"(,"payload_schema":{)";
     bool first = true;
     for (const auto& [path, field] : info.payload_schema) {
@@ -101,7 +101,7 @@ void append_collection_info(std::string& out, const cluster::CollectionInfo& inf
     out.push_back('}');
     if (info.config.created_at) {
         out += R"(,"created_at":)";
-        append_instant(out, *info.config.created_at);
+        append_timestamp(out, *info.config.created_at);
     }
     out.push_back('}');
 }

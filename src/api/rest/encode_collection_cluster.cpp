@@ -40,21 +40,21 @@ void append_digest(std::string& out, const shard::StateDigest& digest) {
     out += fmt::format(R"(,"sum":"{:016x}{:016x}"}})", digest.sum[0], digest.sum[1]);
 }
 
-void append_comparison(std::string& out, const cluster::CopyComparison& compared) {
-    append_number(out, R"(,"compared":{"sequence":)", compared.at.value);
-    out += compared.equal ? R"(,"equal":true)" : R"(,"equal":false)";
-    append_number(out, R"(,"unix_time":)", static_cast<std::uint64_t>(compared.when / 1'000'000));
+void append_comparison(std::string& out, const cluster::ScrubResult& last_scrub) {
+    append_number(out, R"(,"compared":{"sequence":)", last_scrub.at.value);
+    out += last_scrub.equal ? R"(,"equal":true)" : R"(,"equal":false)";
+    append_number(out, R"(,"unix_time":)", static_cast<std::uint64_t>(last_scrub.when / 1'000'000));
     out.push_back('}');
 }
 
-void append_stand_in(std::string& out, PeerId peer, const shard::StandIn& stand_in) {
+void append_stand_in(std::string& out, PeerId peer, const shard::DegradedStatus& degraded_primary) {
     append_number(out, R"(,"stand_in":{"peer_id":)", peer.value);
-    append_number(out, R"(,"since_unix_time":)", stand_in.since.value / 1'000'000);
-    append_number(out, R"(,"operations":)", stand_in.operations);
+    append_number(out, R"(,"since_unix_time":)", degraded_primary.since.value / 1'000'000);
+    append_number(out, R"(,"operations":)", degraded_primary.operations);
     out.push_back('}');
 }
 
-void append_copy(std::string& out, const cluster::ShardCopyInfo& copy, bool here) {
+void append_copy(std::string& out, const cluster::ShardReplicaInfo& copy, bool here) {
     append_number(out, R"({"shard_id":)", copy.shard.value);
     append_key_field(out, copy.key);
     if (here) {
@@ -64,12 +64,12 @@ void append_copy(std::string& out, const cluster::ShardCopyInfo& copy, bool here
     }
     out += R"(,"state":)";
     append_json_string(out, copy.state);
-    if (copy.stand_in) append_stand_in(out, copy.peer, *copy.stand_in);
+    if (copy.degraded_primary) append_stand_in(out, copy.peer, *copy.degraded_primary);
     if (copy.digest) append_digest(out, *copy.digest);
-    if (copy.compared) append_comparison(out, *copy.compared);
-    if (!copy.damage.empty()) {
+    if (copy.last_scrub) append_comparison(out, *copy.last_scrub);
+    if (!copy.corruption.empty()) {
         out += R"(,"damage":)";
-        append_json_string(out, copy.damage);
+        append_json_string(out, copy.corruption);
     }
     out.push_back('}');
 }

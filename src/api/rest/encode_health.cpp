@@ -24,16 +24,16 @@ void append_finding(std::string& out, const Finding& finding) {
     out +=
         fmt::format(R"({{"kind":"{}","severity":"{}","since":)",
                     cluster::finding_name(finding.kind), cluster::severity_name(finding.severity));
-    append_instant(out, finding.since);
+    append_timestamp(out, finding.since);
     append_sentence(out, "message", finding.message);
     append_sentence(out, "next", finding.next);
     append_sentence(out, "action", finding.action);
     if (!finding.collection.empty()) append_sentence(out, "collection", finding.collection);
     if (finding.shard) out += fmt::format(R"(,"shard_id":{})", finding.shard->value);
     if (finding.peer) out += fmt::format(R"(,"peer_id":{})", finding.peer->value);
-    if (finding.copies) {
-        out += fmt::format(R"(,"copies":{},"copies_wanted":{})", finding.copies->there,
-                           finding.copies->wanted);
+    if (finding.replicas) {
+        out += fmt::format(R"(,"copies":{},"copies_wanted":{})", finding.replicas->there,
+                           finding.replicas->wanted);
     }
     out.push_back('}');
 }
@@ -44,10 +44,10 @@ void append_health(std::string& out, const cluster::ClusterHealth& health) {
     out += fmt::format(R"({{"verdict":"{}")", cluster::verdict_name(health.verdict));
     append_sentence(out, "summary", health.summary);
     out += fmt::format(R"(,"peer_id":{},"checked_at":)", health.peer.value);
-    append_instant(out, health.checked);
+    append_timestamp(out, health.checked);
     out += fmt::format(R"(,"number_of_peers":{},"silent_peers":[)", health.peers);
     std::string_view comma;
-    for (const auto peer : health.silent) {
+    for (const auto peer : health.unresponsive) {
         out += fmt::format("{}{}", comma, peer.value);
         comma = ",";
     }

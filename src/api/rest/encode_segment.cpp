@@ -15,15 +15,15 @@ namespace {
 
 /// Places of a vector that are taken and have none: points are dead, or came without it.
 std::uint64_t deleted(const shard::ShardInfo& info, const model::VectorCounts& counts) {
-    return info.slots - std::min(info.slots, counts.there);
+    return info.slots - std::min(info.slots, counts.present);
 }
 
 void append_vector_data(std::string& out, const shard::ShardInfo& info) {
     TelemetryObject names(out);
     for (const auto& [name, counts] : info.vectors) {
         TelemetryObject object(names.field(name));
-        object.number("num_vectors", counts.there);
-        object.number("num_indexed_vectors", counts.linked);
+        object.number("num_vectors", counts.present);
+        object.number("num_indexed_vectors", counts.indexed);
         object.number("num_deleted_vectors", deleted(info, counts));
         object.end();
     }
@@ -41,7 +41,7 @@ void append_index_schema(std::string& out, const shard::ShardInfo& info,
     fields.end();
 }
 
-void append_figures(std::string& out, const cluster::ShardWork& shard,
+void append_figures(std::string& out, const cluster::ShardOptimizationInfo& shard,
                     const cluster::CollectionInfo& collection) {
     const auto& info = shard.info;
     model::VectorCounts sum;
@@ -52,11 +52,11 @@ void append_figures(std::string& out, const cluster::ShardWork& shard,
     }
     TelemetryObject object(out);
     object.text("uuid", shard.id.to_string());
-    object.text("segment_type", sum.linked > 0 ? "indexed" : "plain");
-    object.number("num_vectors", sum.there);
+    object.text("segment_type", sum.indexed > 0 ? "indexed" : "plain");
+    object.number("num_vectors", sum.present);
     object.number("num_points", info.points);
-    if (collection.deferred_points) object.number("num_deferred_points", info.hidden_points);
-    object.number("num_indexed_vectors", sum.linked);
+    if (collection.deferred_points) object.number("num_deferred_points", info.deferred_points);
+    object.number("num_indexed_vectors", sum.indexed);
     object.number("num_deleted_vectors", dead);
     object.number("vectors_size_bytes", info.vector_bytes);
     object.number("payloads_size_bytes", info.payload_bytes);
@@ -70,15 +70,15 @@ void append_figures(std::string& out, const cluster::ShardWork& shard,
 
 }  // namespace
 
-void append_segment(std::string& out, const cluster::ShardWork& shard,
+void append_segment(std::string& out, const cluster::ShardOptimizationInfo& shard,
                     const cluster::CollectionInfo& collection) {
-    std::set<std::string> linked;
+    std::set<std::string> indexed;
     for (const auto& [name, counts] : shard.info.vectors) {
-        if (counts.linked > 0) linked.insert(name);
+        if (counts.indexed > 0) indexed.insert(name);
     }
     TelemetryObject object(out);
     append_figures(object.field("info"), shard, collection);
-    object.field("config") += model::show_segment_config(collection.config, linked);
+    object.field("config") += model::segment_config_api_json(collection.config, indexed);
     // Searches are counted for the whole server, values of indexes not at all.
     object.field("vector_index_searches") += "[]";
     object.field("payload_field_indices") += "[]";

@@ -8,7 +8,7 @@
 
 namespace qdrantd::rest {
 
-void append_segment(std::string& out, const cluster::ShardWork& shard,
+void append_segment(std::string& out, const cluster::ShardOptimizationInfo& shard,
                     const cluster::CollectionInfo& collection);
 
 }  // namespace qdrantd::rest

@@ -27,8 +27,8 @@ namespace qdrantd::rest {
 namespace {
 
 using cluster::CollectionClusterInfo;
-using cluster::ShardCopyInfo;
-using metrics::Answers;
+using cluster::ShardReplicaInfo;
+using metrics::EndpointStatistics;
 
 template <typename List, typename Append>
 void append_told_list(std::string& out, const List& list, Append append) {
@@ -56,7 +56,7 @@ std::uint64_t rounded(std::uint64_t count) {
 }
 
 model::VectorCounts rounded(const model::VectorCounts& counts) {
-    return {rounded(counts.there), rounded(counts.pending), rounded(counts.linked)};
+    return {rounded(counts.present), rounded(counts.pending), rounded(counts.indexed)};
 }
 
 template <typename Value>
@@ -74,20 +74,20 @@ void hide(model::CollectionConfig& config) {
     config.metadata_json.clear();
 }
 
-void hide(cluster::ShardWork& work) {
+void hide(cluster::ShardOptimizationInfo& work) {
     auto& info = work.info;
     info.vectors = with_hidden_names(info.vectors);
     for (auto& [name, counts] : info.vectors)
         counts = rounded(counts);
     for (auto* count :
-         {&info.points, &info.slots, &info.hidden_points, &info.indexed_vectors, &info.vector_bytes,
+         {&info.points, &info.slots, &info.deferred_points, &info.indexed_vectors, &info.vector_bytes,
           &info.payload_bytes, &info.memory_bytes, &info.disk_bytes})
         *count = rounded(*count);
     info.indexed_payloads.clear();
 }
 
-void hide(std::vector<ShardCopyInfo>& copies) {
-    for (auto& copy : copies) {
+void hide(std::vector<ShardReplicaInfo>& replicas) {
+    for (auto& copy : replicas) {
         if (copy.key) copy.key = hidden(model::to_string(*copy.key));
         copy.points = rounded(copy.points);
         copy.vectors = with_hidden_names(copy.vectors);
@@ -103,9 +103,9 @@ std::string output_of(const audit::Options& log) {
     return output + (log.stream == stdout ? "stdout" : "stderr");
 }
 
-void append_audit_log(std::string& out, const audit::Options& log, const TelemetryWish& wish) {
+void append_audit_log(std::string& out, const audit::Options& log, const TelemetryRequest& wish) {
     TelemetryObject object(out);
-    object.text("dir", wish.anonymize ? hidden(log.folder) : log.folder);
+    object.text("dir", wish.anonymize ? hidden(log.directory) : log.directory);
     object.text("rotation", log.rotation == audit::Rotation::kDaily ? "daily" : "hourly");
     object.number("max_log_files", log.files_max);
     object.flag("trust_forwarded_headers", log.trust_forwarded);
@@ -114,52 +114,52 @@ void append_audit_log(std::string& out, const audit::Options& log, const Telemet
     object.end();
 }
 
-void append_process(std::string& out, const Options& options, const TelemetryWish& wish,
-                    const ProcessTold& process) {
+void append_process(std::string& out, const Options& options, const TelemetryRequest& wish,
+                    const ProcessIdentity& process) {
     TelemetryObject app(out);
     app.text("name", "qdrant");
     app.text("version", options.version);
-    append_instant(app.field("startup"), process.started_micros);
-    if (options.shown.jwt_rbac) app.flag("jwt_rbac", *options.shown.jwt_rbac);
-    if (options.shown.hide_jwt_dashboard)
-        app.flag("hide_jwt_dashboard", *options.shown.hide_jwt_dashboard);
+    append_timestamp(app.field("startup"), process.started_micros);
+    if (options.reported.jwt_rbac) app.flag("jwt_rbac", *options.reported.jwt_rbac);
+    if (options.reported.hide_jwt_dashboard)
+        app.flag("hide_jwt_dashboard", *options.reported.hide_jwt_dashboard);
     // It names a folder of the server.
-    if (options.audit && wish.caller->reach != access::Reach::kListed)
+    if (options.audit && wish.caller->global_access != access::GlobalAccess::kListed)
         append_audit_log(app.field("audit"), options.audit->options(), wish);
     if (wish.level >= 1) {
         app.field("features") += fmt::format(
             R"({{"debug":false,"service_debug_feature":false,"recovery_mode":{},"gpu":false,)"
             R"("rocksdb":true,"staging":false}})",
-            options.shown.recovery_mode);
+            options.reported.recovery_mode);
         // Those of the original switch parts of it that are not here.
         app.field("runtime_features") += "{}";
-        app.text("low_memory_mode", low_memory(LowMemory::kNoPopulate)   ? "no_populate"
-                                    : low_memory(LowMemory::kNoResident) ? "no_resident"
+        app.text("low_memory_mode", is_low_memory_mode(LowMemoryMode::kNoPopulate)   ? "no_populate"
+                                    : is_low_memory_mode(LowMemoryMode::kNoResident) ? "no_resident"
                                                                          : "disabled");
-        append_machine(app.field("system"), options.shown.storage_path);
+        append_system_info(app.field("system"), options.reported.storage_path);
     }
     app.end();
 }
 
-void append_took(std::string& out, const metrics::Durations& took, std::uint64_t level) {
+void append_took(std::string& out, const metrics::LatencyStatistics& latency, std::uint64_t level) {
     TelemetryObject object(out);
-    object.number("count", took.count);
-    object.number("avg_duration_micros", took.average);
+    object.number("count", latency.count);
+    object.number("avg_duration_micros", latency.average);
     if (level >= 1) {
-        object.number("min_duration_micros", took.shortest);
-        object.number("max_duration_micros", took.longest);
-        object.number("total_duration_micros", took.total);
-        append_instant(object.field("last_responded"), took.last);
+        object.number("min_duration_micros", latency.shortest);
+        object.number("max_duration_micros", latency.longest);
+        object.number("total_duration_micros", latency.total);
+        append_timestamp(object.field("last_responded"), latency.last);
     }
     object.end();
 }
 
-using AnswersSpan = std::span<const Answers>;
+using AnswersSpan = std::span<const EndpointStatistics>;
 
 /// The first of `answers` that agree in what `of` gives, which are taken off.
 template <typename Of>
 AnswersSpan take_equal(AnswersSpan& answers, Of of) {
-    const auto end = std::find_if(answers.begin(), answers.end(), [&](const Answers& one) {
+    const auto end = std::find_if(answers.begin(), answers.end(), [&](const EndpointStatistics& one) {
         return of(one) != of(answers.front());
     });
     const auto count = static_cast<std::size_t>(end - answers.begin());
@@ -170,7 +170,7 @@ AnswersSpan take_equal(AnswersSpan& answers, Of of) {
 
 /// By endpoint, then by status.
 void append_responses(std::string& out, AnswersSpan answers, std::uint64_t level) {
-    const auto endpoint = [](const Answers& one) {
+    const auto endpoint = [](const EndpointStatistics& one) {
         return one.method.empty() ? one.endpoint : fmt::format("{} {}", one.method, one.endpoint);
     };
     TelemetryObject endpoints(out);
@@ -178,21 +178,21 @@ void append_responses(std::string& out, AnswersSpan answers, std::uint64_t level
         const auto same = take_equal(answers, endpoint);
         TelemetryObject statuses(endpoints.field(endpoint(same.front())));
         for (const auto& one : same)
-            append_took(statuses.field(std::to_string(one.status)), one.took, level);
+            append_took(statuses.field(std::to_string(one.status)), one.latency, level);
         statuses.end();
     }
     endpoints.end();
 }
 
 void append_door(std::string& out, AnswersSpan all, AnswersSpan by_collection,
-                 const TelemetryWish& wish) {
+                 const TelemetryRequest& wish) {
     TelemetryObject door(out);
     append_responses(door.field("responses"), all, wish.level);
     if (wish.per_collection && !wish.anonymize) {
         TelemetryObject collections(door.field("per_collection_responses"));
         while (!by_collection.empty()) {
             const auto same =
-                take_equal(by_collection, [](const Answers& one) { return one.collection; });
+                take_equal(by_collection, [](const EndpointStatistics& one) { return one.collection; });
             append_responses(collections.field(same.front().collection), same, wish.level);
         }
         collections.end();
@@ -203,9 +203,9 @@ void append_door(std::string& out, AnswersSpan all, AnswersSpan by_collection,
 /// One section of a configuration as it is shown.
 void append_section(std::string& out, const model::CollectionConfig& config,
                     std::string_view section) {
-    auto text = model::show_collection_config(config);
+    auto text = model::collection_config_api_json(config);
     JsonParser parser;
-    Issues issues;
+    ValidationIssues issues;
     const auto root = parser.parse(text, issues);
     if (root.ok()) {
         const auto fields = read_fields(*root, std::array<Field, 1>{{{section}}}, "an object");
@@ -220,21 +220,21 @@ void append_optimizer_status(std::string& out, const std::string& error) {
         return;
     }
     TelemetryObject status(out);
-    status.text("error", without_folders(error));
+    status.text("error", redact_paths(error));
     status.end();
 }
 
-std::uint64_t vectors_there(const ShardCopyInfo& copy) {
+std::uint64_t vectors_there(const ShardReplicaInfo& copy) {
     std::uint64_t sum = 0;
     for (const auto& [name, counts] : copy.vectors)
-        sum += counts.there;
+        sum += counts.present;
     return sum;
 }
 
-void append_sum(std::string& out, const CollectionTold& told) {
+void append_sum(std::string& out, const CollectionTelemetry& told) {
     std::uint64_t vectors = 0;
-    if (told.copies) {
-        for (const auto& copy : told.copies->local)
+    if (told.replicas) {
+        for (const auto& copy : told.replicas->local)
             vectors += vectors_there(copy);
     }
     TelemetryObject object(out);
@@ -244,7 +244,7 @@ void append_sum(std::string& out, const CollectionTold& told) {
     object.end();
 }
 
-void append_optimization(std::string& out, const cluster::ShardWork& work,
+void append_optimization(std::string& out, const cluster::ShardOptimizationInfo& work,
                          const model::Optimization& one) {
     TelemetryObject object(out);
     object.text("name", one.kind == model::Optimization::Kind::kVacuum ? "vacuum" : "indexing");
@@ -256,35 +256,35 @@ void append_optimization(std::string& out, const cluster::ShardWork& work,
     } else {
         const bool failed = one.end == model::Optimization::End::kFailed;
         TelemetryObject status(object.field("status"));
-        status.text(failed ? "error" : "cancelled", without_folders(one.reason));
+        status.text(failed ? "error" : "cancelled", redact_paths(one.reason));
         status.end();
     }
-    append_instant(object.field("start_at"), one.started_micros);
-    append_instant(object.field("end_at"), one.ended_micros);
+    append_timestamp(object.field("start_at"), one.started_micros);
+    append_timestamp(object.field("end_at"), one.ended_micros);
     object.end();
 }
 
-void append_copy_here(std::string& out, const ShardCopyInfo& copy, const CollectionTold& told,
+void append_copy_here(std::string& out, const ShardReplicaInfo& copy, const CollectionTelemetry& told,
                       std::uint64_t level) {
     std::uint64_t waiting = 0;
     for (const auto& [name, counts] : copy.vectors)
         waiting += counts.pending;
     TelemetryObject object(out);
-    object.text("status", !copy.damage.empty() ? "red" : copy.optimizing ? "yellow" : "green");
+    object.text("status", !copy.corruption.empty() ? "red" : copy.optimizing ? "yellow" : "green");
     const auto vectors = vectors_there(copy);
     object.number("total_optimized_points", vectors - std::min(vectors, waiting));
     object.number("num_points", copy.points);
     object.number("num_vectors", vectors);
     TelemetryObject names(object.field("num_vectors_by_name"));
     for (const auto& [name, counts] : copy.vectors)
-        names.number(name, counts.there);
+        names.number(name, counts.present);
     names.end();
 
     TelemetryObject optimizations(object.field("optimizations"));
     append_optimizer_status(optimizations.field("status"), told.info->optimizer_error);
-    const auto work = std::find_if(told.works.begin(), told.works.end(),
+    const auto work = std::find_if(told.optimization_info.begin(), told.optimization_info.end(),
                                    [&](const auto& one) { return one.shard == copy.shard; });
-    const bool known = work != told.works.end();
+    const bool known = work != told.optimization_info.end();
     optimizations.field("optimizations") +=
         fmt::format(R"({{"count":{}}})", known ? work->info.optimizations.size() : 0);
     if (known) {
@@ -314,13 +314,13 @@ void append_copy_here(std::string& out, const ShardCopyInfo& copy, const Collect
 }
 
 /// A shard with all its copies.
-void append_set(std::string& out, ShardId shard, const CollectionTold& told, std::uint64_t level) {
-    const ShardCopyInfo* here = nullptr;
-    std::vector<const ShardCopyInfo*> all;
-    for (const auto& copy : told.copies->local) {
+void append_set(std::string& out, ShardId shard, const CollectionTelemetry& told, std::uint64_t level) {
+    const ShardReplicaInfo* here = nullptr;
+    std::vector<const ShardReplicaInfo*> all;
+    for (const auto& copy : told.replicas->local) {
         if (copy.shard == shard) all.push_back(here = &copy);
     }
-    for (const auto& copy : told.copies->remote) {
+    for (const auto& copy : told.replicas->remote) {
         if (copy.shard == shard) all.push_back(&copy);
     }
     TelemetryObject object(out);
@@ -331,9 +331,9 @@ void append_set(std::string& out, ShardId shard, const CollectionTold& told, std
     } else {
         object.field("local") += "null";
     }
-    std::vector<const ShardCopyInfo*> elsewhere = all;
+    std::vector<const ShardReplicaInfo*> elsewhere = all;
     std::erase(elsewhere, here);
-    append_told_list(object.field("remote"), elsewhere, [&](const ShardCopyInfo* copy) {
+    append_told_list(object.field("remote"), elsewhere, [&](const ShardReplicaInfo* copy) {
         out += fmt::format(R"({{"shard_id":{},"peer_id":{}}})", shard.value, copy->peer.value);
     });
     TelemetryObject states(object.field("replicate_states"));
@@ -343,38 +343,38 @@ void append_set(std::string& out, ShardId shard, const CollectionTold& told, std
     object.end();
 }
 
-void append_collection(std::string& out, const CollectionTold& told, std::uint64_t level) {
+void append_collection(std::string& out, const CollectionTelemetry& told, std::uint64_t level) {
     TelemetryObject object(out);
     object.text("id", told.name);
     object.number("init_time_ms", told.info->init_time_ms);
-    object.field("config") += model::show_collection_config(told.info->config);
-    if (level >= 3 && told.copies) {
+    object.field("config") += model::collection_config_api_json(told.info->config);
+    if (level >= 3 && told.replicas) {
         std::set<ShardId> shards;
-        for (const auto* list : {&told.copies->local, &told.copies->remote}) {
+        for (const auto* list : {&told.replicas->local, &told.replicas->remote}) {
             for (const auto& copy : *list)
                 shards.insert(copy.shard);
         }
         append_told_list(object.field("shards"), shards,
                          [&](ShardId shard) { append_set(out, shard, told, level); });
-        append_shard_transfers(object.field("transfers"), *told.copies);
-        append_reshardings(object.field("resharding"), *told.copies, true);
+        append_shard_transfers(object.field("transfers"), *told.replicas);
+        append_reshardings(object.field("resharding"), *told.replicas, true);
     }
     object.end();
 }
 
-void append_collections(std::string& out, const Options& options, const TelemetryWish& wish,
-                        const TelemetryTold& told) {
+void append_collections(std::string& out, const Options& options, const TelemetryRequest& wish,
+                        const TelemetryData& told) {
     TelemetryObject object(out);
     object.number("number_of_collections", told.collections.size());
-    if (options.shown.max_collections)
-        object.number("max_collections", *options.shown.max_collections);
+    if (options.reported.max_collections)
+        object.number("max_collections", *options.reported.max_collections);
     if (wish.level >= 1) {
         // Those that went away meanwhile are left out.
-        std::vector<const CollectionTold*> there;
+        std::vector<const CollectionTelemetry*> present;
         for (const auto& one : told.collections) {
-            if (one.info) there.push_back(&one);
+            if (one.info) present.push_back(&one);
         }
-        append_told_list(object.field("collections"), there, [&](const CollectionTold* one) {
+        append_told_list(object.field("collections"), present, [&](const CollectionTelemetry* one) {
             if (wish.level == 1) {
                 append_sum(out, *one);
             } else {
@@ -434,7 +434,7 @@ void append_search_pool(std::string& out, std::size_t threads) {
 
 void append_quota_state(std::string& out, const cluster::QuotaReport& quotas) {
     const auto& config = quotas.config;
-    const auto shown = [&config](const std::optional<std::uint32_t>& limit, bool reached) {
+    const auto reported = [&config](const std::optional<std::uint32_t>& limit, bool reached) {
         if (!config.enabled || !limit) return "null";
         return reached ? "true" : "false";
     };
@@ -442,28 +442,28 @@ void append_quota_state(std::string& out, const cluster::QuotaReport& quotas) {
     TelemetryObject object(out);
     object.field("config") += model::encode_quotas(config);
     TelemetryObject exceeded(object.field("exceeded"));
-    exceeded.field("resident_memory") += shown(config.max_resident_memory_percent, reached.memory);
-    exceeded.field("disk_usage") += shown(config.max_disk_usage_percent, reached.disk);
+    exceeded.field("resident_memory") += reported(config.max_resident_memory_percent, reached.memory);
+    exceeded.field("disk_usage") += reported(config.max_disk_usage_percent, reached.disk);
     exceeded.end();
     object.end();
 }
 
 }  // namespace
 
-void make_anonymous(TelemetryTold& told) {
+void anonymize_telemetry(TelemetryData& told) {
     for (auto& one : told.collections) {
         one.name = hidden(one.name);
         if (one.info) {
             hide(one.info->config);
             one.info->payload_schema.clear();
         }
-        for (auto& work : one.works)
+        for (auto& work : one.optimization_info)
             hide(work);
-        if (!one.copies) continue;
-        hide(one.copies->local);
-        hide(one.copies->remote);
-        one.copies->comments.clear();
-        if (auto& resharding = one.copies->resharding) resharding->key.reset();
+        if (!one.replicas) continue;
+        hide(one.replicas->local);
+        hide(one.replicas->remote);
+        one.replicas->comments.clear();
+        if (auto& resharding = one.replicas->resharding) resharding->key.reset();
     }
     told.snapshots = with_hidden_names(told.snapshots);
     told.usage.clear();
@@ -473,21 +473,21 @@ void make_anonymous(TelemetryTold& told) {
     told.cluster.consensus.lane_error.clear();
     for (auto* answers : {&told.rest, &told.grpc}) {
         for (auto& one : *answers)
-            one.took.count = rounded(one.took.count);
+            one.latency.count = rounded(one.latency.count);
     }
 }
 
-void append_telemetry(std::string& out, const Options& options, const TelemetryWish& wish,
-                      const TelemetryTold& told) {
+void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& wish,
+                      const TelemetryData& told) {
     TelemetryObject object(out);
     object.text("id", told.process.id);
     append_process(object.field("app"), options, wish, told.process);
     append_collections(object.field("collections"), options, wish, told);
     if (wish.level >= 1) {
         append_hardware(object.field("hardware"), told.usage);
-        append_search_pool(object.field("search_pool"), options.shown.search_threads);
+        append_search_pool(object.field("search_pool"), options.reported.search_threads);
     }
-    if (wish.caller->reach != access::Reach::kListed) {
+    if (wish.caller->global_access != access::GlobalAccess::kListed) {
         TelemetryObject requests(object.field("requests"));
         append_door(requests.field("rest"), told.rest, told.rest_by_collection, wish);
         append_door(requests.field("grpc"), told.grpc, told.grpc_by_collection, wish);

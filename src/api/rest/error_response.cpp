@@ -26,7 +26,7 @@ std::uint32_t status_of(ErrorCode code) {
         case ErrorCode::kTimeout:
             return 408;
         case ErrorCode::kForbidden:
-        case ErrorCode::kTokenRefused:
+        case ErrorCode::kTokenRejected:
             return 403;
         case ErrorCode::kUnauthenticated:
             return 401;
@@ -71,7 +71,7 @@ std::string text_of(const Error& error) {
         case ErrorCode::kFormat:
             return format_text(error);
         default:
-            return public_text(error);
+            return client_error_message(error);
     }
 }
 
@@ -81,8 +81,8 @@ Response error_response(const Error& error, double seconds) {
     Response response;
     response.status = status_of(error.code);
     response.retry_after_sec = error.retry_after_sec;
-    if (error.code == ErrorCode::kForbidden) response.refusal = error.message;
-    if (error.code == ErrorCode::kUnauthenticated || error.code == ErrorCode::kTokenRefused) {
+    if (error.code == ErrorCode::kForbidden) response.rejection = error.message;
+    if (error.code == ErrorCode::kUnauthenticated || error.code == ErrorCode::kTokenRejected) {
         response.content_type = "text/plain; charset=utf-8";
         response.body = error.message;
         return response;

@@ -257,7 +257,7 @@ class FakeCollections final : public cluster::CollectionService {
         if (failure) return reply(*failure);
         reply(shards);
     }
-    void copies_everywhere(std::string n, Deadline,
+    void cluster_info_from_all_peers(std::string n, Deadline,
                            Reply<cluster::CollectionClusterInfo> reply) override {
         name = std::move(n);
         if (failure) return reply(*failure);
@@ -275,8 +275,8 @@ class FakeCollections final : public cluster::CollectionService {
         if (failure) return reply(*failure);
         reply(keys);
     }
-    void shard_work(std::string n, Deadline,
-                    Reply<std::vector<cluster::ShardWork>> reply) override {
+    void shard_optimizations(std::string n, Deadline,
+                    Reply<std::vector<cluster::ShardOptimizationInfo>> reply) override {
         name = std::move(n);
         if (failure) return reply(*failure);
         reply(work);
@@ -286,7 +286,7 @@ class FakeCollections final : public cluster::CollectionService {
         if (failure) return reply(*failure);
         reply(memory_report);
     }
-    std::vector<cluster::ShardWork> work;
+    std::vector<cluster::ShardOptimizationInfo> work;
     model::MemoryReport memory_report;
     [[nodiscard]] bool ready() const override { return is_ready; }
 

@@ -8,7 +8,7 @@ namespace qdrantd::rest {
 
 QD_FUZZ_TARGET(json_fuzz) {
     JsonParser parser;
-    Issues issues;
+    ValidationIssues issues;
     std::string body(input);
     const auto root = parser.parse(body, issues);
     std::string written;

@@ -107,7 +107,7 @@ void append_escape(std::string& out, unsigned char c) {
 void append_f32(std::string& out, float value) { append_f32s(out, {&value, 1}); }
 
 void append_f32s(std::string& out, std::span<const float> values) {
-    std::array<char, 16 * kShortFloatMax> text{};
+    std::array<char, 16 * kShortFloatCharsMax> text{};
     auto* end = text.data();
     const auto flush = [&] {
         out.append(text.data(), static_cast<std::size_t>(end - text.data()));
@@ -121,7 +121,7 @@ void append_f32s(std::string& out, std::span<const float> values) {
             flush();
             append_float(out, values[i]);
         }
-        if (end > text.data() + text.size() - 2 * kShortFloatMax) flush();
+        if (end > text.data() + text.size() - 2 * kShortFloatCharsMax) flush();
     }
     flush();
 }
@@ -130,7 +130,7 @@ void append_f64(std::string& out, double value) { append_float(out, value); }
 void append_int(std::string& out, std::uint64_t value) { append_integer(out, value); }
 void append_int(std::string& out, std::int64_t value) { append_integer(out, value); }
 
-void append_instant(std::string& out, std::int64_t micros) {
+void append_timestamp(std::string& out, std::int64_t micros) {
     constexpr std::int64_t kSecond = 1'000'000;
     const auto seconds = static_cast<std::time_t>(micros / kSecond);
     std::tm parts{};

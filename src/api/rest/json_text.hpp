@@ -18,7 +18,7 @@ void append_f64(std::string& out, double value);
 void append_int(std::string& out, std::uint64_t value);
 void append_int(std::string& out, std::int64_t value);
 /// An instant as RFC 3339 writes it, UTC, in quotes; given in microseconds since 1970.
-void append_instant(std::string& out, std::int64_t micros);
+void append_timestamp(std::string& out, std::int64_t micros);
 /// With the quotes. Bytes that are not UTF-8 become U+FFFD, so that the answer stays JSON.
 void append_json_string(std::string& out, std::string_view text);
 

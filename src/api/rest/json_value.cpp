@@ -119,13 +119,13 @@ void append_element(std::string& out, const dom::element& element) {
 
 }  // namespace
 
-void Issues::add(std::string issue) {
+void ValidationIssues::add(std::string issue) {
     // A body of a million bad points answers with the first few.
     constexpr std::size_t kShown = 16;
     if (issues_.size() < kShown) issues_.push_back(std::move(issue));
 }
 
-Status Issues::status() const {
+Status ValidationIssues::status() const {
     if (issues_.empty()) return {};
     std::string text = "Validation error in JSON body: [";
     for (std::size_t i = 0; i < issues_.size(); ++i) {
@@ -386,7 +386,7 @@ void JsonParser::trim() {
     if (impl_->parser.capacity() > kKeptCapacity) impl_ = std::make_unique<Impl>();
 }
 
-Result<JsonValue> JsonParser::parse(std::string& text, Issues& issues) {
+Result<JsonValue> JsonParser::parse(std::string& text, ValidationIssues& issues) {
     auto& parser = impl_->parser;
     if (parser.max_depth() != kMaxJsonDepth &&
         parser.allocate(std::max<std::size_t>(text.size(), 4096), kMaxJsonDepth) !=

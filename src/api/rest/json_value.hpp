@@ -29,7 +29,7 @@ inline constexpr std::size_t kMaxJsonDepth = 128;
 inline constexpr std::size_t kJsonPadding = 64;
 
 /// Values out of their range, collected while decoding; they matter only once all could be decoded.
-class Issues {
+class ValidationIssues {
   public:
     void add(std::string issue);
     /// kValidation `Validation error in JSON body: [a; b]`, or success.
@@ -92,7 +92,7 @@ class JsonValue {
 
     Handle handle_{};
     const JsonValue* parent_ = nullptr;
-    Issues* issues_ = nullptr;
+    ValidationIssues* issues_ = nullptr;
     std::string_view key_;
     std::size_t index_ = 0;
     Segment segment_ = Segment::kNone;
@@ -175,7 +175,7 @@ class JsonParser {
 
     /// `text` may be rewritten (integers beyond 64 bits become floats) and must stay, as `issues`
     /// must, while values are used; the next parse() ends them all.
-    Result<JsonValue> parse(std::string& text, Issues& issues);
+    Result<JsonValue> parse(std::string& text, ValidationIssues& issues);
     /// Gives memory back after a large document; ends all values.
     void trim();
 

@@ -11,20 +11,20 @@ constexpr int kKeptFor = 20;
 
 }  // namespace
 
-void KeptCopies::ask(Deadline deadline, Reply<std::shared_ptr<const CopiesOfAll>> reply) {
+void ReplicaInfoCache::ask(Deadline deadline, Reply<std::shared_ptr<const ReplicasByCollection>> reply) {
     const auto began = clock_.now();
-    std::shared_ptr<const CopiesOfAll> kept;
+    std::shared_ptr<const ReplicasByCollection> kept;
     {
         const std::lock_guard lock(mutex_);
         if (began >= until_) last_.reset();
         kept = last_;
     }
     if (kept) return reply(std::move(kept));
-    ask_copies_of_all(collections_, false, deadline,
+    fetch_all_replicas(collections_, false, deadline,
                       [self = shared_from_this(), began,
-                       reply = std::move(reply)](Result<CopiesOfAll> copies) mutable {
-                          if (!copies.ok()) return reply(std::move(copies).error());
-                          auto found = std::make_shared<const CopiesOfAll>(*std::move(copies));
+                       reply = std::move(reply)](Result<ReplicasByCollection> replicas) mutable {
+                          if (!replicas.ok()) return reply(std::move(replicas).error());
+                          auto found = std::make_shared<const ReplicasByCollection>(*std::move(replicas));
                           const auto now = self->clock_.now();
                           if (now - began >= kQuick) {
                               const std::lock_guard lock(self->mutex_);

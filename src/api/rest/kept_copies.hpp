@@ -13,19 +13,19 @@
 
 namespace qdrantd::rest {
 
-class KeptCopies : public std::enable_shared_from_this<KeptCopies> {
+class ReplicaInfoCache : public std::enable_shared_from_this<ReplicaInfoCache> {
   public:
-    explicit KeptCopies(cluster::CollectionService& collections,
+    explicit ReplicaInfoCache(cluster::CollectionService& collections,
                         const Clock& clock = SystemClock::instance())
         : collections_(collections), clock_(clock) {}
 
-    void ask(Deadline deadline, Reply<std::shared_ptr<const CopiesOfAll>> reply);
+    void ask(Deadline deadline, Reply<std::shared_ptr<const ReplicasByCollection>> reply);
 
   private:
     cluster::CollectionService& collections_;
     const Clock& clock_;
     std::mutex mutex_;                         // guards what follows
-    std::shared_ptr<const CopiesOfAll> last_;  // null: none is kept
+    std::shared_ptr<const ReplicasByCollection> last_;  // null: none is kept
     TimePoint until_{};
 };
 

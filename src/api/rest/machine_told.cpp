@@ -59,7 +59,7 @@ void append_text_field(std::string& out, std::string_view name, const std::strin
 
 }  // namespace
 
-std::string release_value(std::string_view os_release, std::string_view name) {
+std::string os_release_value(std::string_view os_release, std::string_view name) {
     while (!os_release.empty()) {
         const auto line = os_release.substr(0, os_release.find('\n'));
         os_release.remove_prefix(std::min(os_release.size(), line.size() + 1));
@@ -73,14 +73,14 @@ std::string release_value(std::string_view os_release, std::string_view name) {
     return {};
 }
 
-void append_machine(std::string& out, const std::string& storage_path) {
+void append_system_info(std::string& out, const std::string& storage_path) {
     constexpr std::uint64_t kKib = 1024;
     std::ifstream file("/etc/os-release");
     const std::string release{std::istreambuf_iterator<char>(file), {}};
     const auto runtime = container_runtime();
     out.push_back('{');
-    append_text_field(out, "distribution", release_value(release, "ID"));
-    append_text_field(out, "distribution_version", release_value(release, "VERSION_ID"));
+    append_text_field(out, "distribution", os_release_value(release, "ID"));
+    append_text_field(out, "distribution_version", os_release_value(release, "VERSION_ID"));
     out += fmt::format(R"("is_docker":{},"container_runtime":"{}","cores":{},"ram_size":{},)",
                        runtime == "docker", runtime, std::thread::hardware_concurrency(),
                        memory_limit() / kKib);

@@ -9,9 +9,9 @@
 namespace qdrantd::rest {
 
 /// As os-release(5) has it; empty where it is not given.
-std::string release_value(std::string_view os_release, std::string_view name);
+std::string os_release_value(std::string_view os_release, std::string_view name);
 
 /// Appends `{"distribution":…}`, with the size of the disk that has `storage_path`.
-void append_machine(std::string& out, const std::string& storage_path);
+void append_system_info(std::string& out, const std::string& storage_path);
 
 }  // namespace qdrantd::rest

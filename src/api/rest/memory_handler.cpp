@@ -13,13 +13,13 @@ namespace {
 constexpr std::chrono::seconds kMemoryWait{60};
 
 /// The four numbers, without braces.
-void append_figures(std::string& out, const model::MemoryUse& use) {
+void append_figures(std::string& out, const model::MemoryUsage& use) {
     out +=
         fmt::format(R"("disk_bytes":{},"ram_bytes":{},"cached_bytes":{},"expected_cache_bytes":{})",
                     use.disk_bytes, use.ram_bytes, use.cached_bytes, use.expected_cache_bytes);
 }
 
-void append_use(std::string& out, std::string_view name, const model::MemoryUse& use) {
+void append_use(std::string& out, std::string_view name, const model::MemoryUsage& use) {
     out += fmt::format(R"("{}":{{)", name);
     append_figures(out, use);
     out.push_back('}');
@@ -47,7 +47,7 @@ void append_vector_uses(std::string& out,
         append_use(out, "storage", use.storage);
         out.push_back(',');
         append_use(out, "index", use.index);
-        if (use.quantized == model::MemoryUse()) return;
+        if (use.quantized == model::MemoryUsage()) return;
         out.push_back(',');
         append_use(out, "quantized", use.quantized);
     });
@@ -65,7 +65,7 @@ void append_memory(std::string& out, const model::MemoryReport& report) {
     out += R"(,"payload_index":)";
     append_named(
         out, report.payload_index, [](const model::JsonPath& path) { return path.to_string(); },
-        [&out](const model::MemoryUse& use) { append_figures(out, use); });
+        [&out](const model::MemoryUsage& use) { append_figures(out, use); });
     out += R"(,"other":{)";
     append_use(out, "id_tracker", report.id_tracker);
     out += "}}";

@@ -15,7 +15,7 @@ namespace {
 /// Of an answer, around its result.
 constexpr std::size_t kFrameBytes = 128;
 
-void append_inference(std::string& out, const cluster::ModelUse& models) {
+void append_inference(std::string& out, const cluster::InferenceContext& models) {
     out += R"("inference":{"models":{)";
     for (bool first = true; const auto& [name, tokens] : models.tokens) {
         if (!std::exchange(first, false)) out.push_back(',');
@@ -29,7 +29,7 @@ void append_inference(std::string& out, const cluster::ModelUse& models) {
 
 /// `hardware`: null where it is not shown. Without either part there is no `usage`.
 void append_usage(std::string& out, const model::RequestReport* hardware,
-                  const cluster::ModelUse* models) {
+                  const cluster::InferenceContext* models) {
     const bool used = models != nullptr && !models->tokens.empty();
     if (hardware == nullptr && !used) return;
     out += R"(,"usage":{)";
@@ -68,10 +68,10 @@ Responder::~Responder() {
     }
 }
 
-std::shared_ptr<cluster::ModelUse> model_use(const Request& request, Responder& responder) {
-    auto models = std::make_shared<cluster::ModelUse>();
-    models->headers = request.model_keys;
-    models->token = request.caller->model_user;
+std::shared_ptr<cluster::InferenceContext> make_inference_context(const Request& request, Responder& responder) {
+    auto models = std::make_shared<cluster::InferenceContext>();
+    models->headers = request.inference_api_keys;
+    models->token = request.caller->inference_user;
     responder.keep(models);
     return models;
 }
@@ -92,7 +92,7 @@ void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_
         response.body += R"(,"status":"ok","time":)";
         append_f64(response.body, seconds());
         append_warnings(response.body, warnings_);
-        append_usage(response.body, shows_hardware_ ? report_.get() : nullptr, models_.get());
+        append_usage(response.body, report_hardware_ ? report_.get() : nullptr, models_.get());
         if (report_ && report_->detailed()) {
             response.body += R"(,"explain":)";
             response.body += model::explain_json(*report_);
@@ -108,7 +108,7 @@ void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_
 
 void Responder::error(const Error& error) { send(error_response(error, seconds())); }
 
-void Responder::refuse(const Error& error) { send(error_response(error, 0.0)); }
+void Responder::reject(const Error& error) { send(error_response(error, 0.0)); }
 
 double Responder::seconds() const {
     const auto elapsed = SystemClock::instance().now() - start_;

@@ -42,21 +42,21 @@ struct Request {
     TimePoint start{};
     std::stop_token disconnected;  // stopped once the client has closed the connection
     const Route* route = nullptr;  // null: one that the table of routes lacks
-    access::CallerPtr caller = access::anyone();
+    access::CallerPtr caller = access::unrestricted_caller();
     /// Headers, as sent; empty when absent.
     std::string range, if_range, if_none_match, if_modified_since, route_affinity;
     /// Names and values of those that models elsewhere may need: `…-api-key`.
-    std::vector<std::pair<std::string, std::string>> model_keys;
+    std::vector<std::pair<std::string, std::string>> inference_api_keys;
     /// What the body brought, on routes of uploads.
-    std::shared_ptr<ReceivedFile> upload;
+    std::shared_ptr<UploadedFile> upload;
 };
 
 /// A part of a file, as a body.
-struct SentPart {
+struct FileBody {
     std::string path;
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
-    std::shared_ptr<const void> passing;  // removes the file at its end; may be null
+    std::shared_ptr<const void> temp_file_guard;  // removes the file at its end; may be null
 };
 
 struct Response {
@@ -66,9 +66,9 @@ struct Response {
     std::optional<std::uint32_t> retry_after_sec;
     std::string_view content_encoding;  // of the body as it is
     std::string headers;                // more of them, each with its line end
-    std::optional<SentPart> file;       // the body; not sent for HEAD
-    std::shared_ptr<AnswerRoom> room;   // of the body, to be kept as long; may be null
-    std::string refusal;                // why the caller may not; empty: he may
+    std::optional<FileBody> file;       // the body; not sent for HEAD
+    std::shared_ptr<ResponseReservation> room;   // of the body, to be kept as long; may be null
+    std::string rejection;                // why the caller may not; empty: he may
 
     [[nodiscard]] std::uint64_t bytes() const { return file ? file->bytes : body.size(); }
 };
@@ -86,14 +86,14 @@ class Responder {
     ~Responder();
 
     /// Where the answer takes its room; it is kept until the answer was sent.
-    void keep(std::shared_ptr<AnswerRoom> room) { room_ = std::move(room); }
+    void keep(std::shared_ptr<ResponseReservation> room) { room_ = std::move(room); }
     /// What models use for this request; told in the answer.
-    void keep(std::shared_ptr<const cluster::ModelUse> models) { models_ = std::move(models); }
+    void keep(std::shared_ptr<const cluster::InferenceContext> models) { models_ = std::move(models); }
     /// What the request costs, told in the answer: in detail where the report has that, and as
-    /// `usage.hardware` with `shows_hardware`.
-    void keep(std::shared_ptr<const model::RequestReport> report, bool shows_hardware) {
+    /// `usage.hardware` with `report_hardware`.
+    void keep(std::shared_ptr<const model::RequestReport> report, bool report_hardware) {
         report_ = std::move(report);
-        shows_hardware_ = shows_hardware;
+        report_hardware_ = report_hardware;
     }
     /// Adds `warnings` beside the result of a successful response, unless the list is empty.
     void warn(std::vector<std::string> warnings) { warnings_ = std::move(warnings); }
@@ -102,7 +102,7 @@ class Responder {
     void ok(const std::function<void(std::string&)>& append, std::uint32_t status = 200);
     void error(const Error& error);
     /// For errors found while decoding, whose `time` is 0.0.
-    void refuse(const Error& error);
+    void reject(const Error& error);
 
   private:
     [[nodiscard]] double seconds() const;
@@ -110,10 +110,10 @@ class Responder {
     Send send_;
     TimePoint start_;
     int exceptions_;
-    std::shared_ptr<AnswerRoom> room_;
-    std::shared_ptr<const cluster::ModelUse> models_;
+    std::shared_ptr<ResponseReservation> room_;
+    std::shared_ptr<const cluster::InferenceContext> models_;
     std::shared_ptr<const model::RequestReport> report_;
-    bool shows_hardware_ = false;
+    bool report_hardware_ = false;
     std::vector<std::string> warnings_;
 };
 
@@ -121,6 +121,6 @@ class Responder {
 void append_warnings(std::string& out, const std::vector<std::string>& warnings);
 
 /// For the context of a request that may have objects for models.
-std::shared_ptr<cluster::ModelUse> model_use(const Request& request, Responder& responder);
+std::shared_ptr<cluster::InferenceContext> make_inference_context(const Request& request, Responder& responder);
 
 }  // namespace qdrantd::rest

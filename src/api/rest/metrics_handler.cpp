@@ -32,7 +32,7 @@ Result<MetricsAsked> decode_metrics(const Request& request) {
 
 /// What costs little to find out.
 void append_quick(MetricText& out, const Services& services, const MetricsAsked& asked) {
-    const ShownNames names(asked.anonymous);
+    const CollectionLabels names(asked.anonymous);
     out.begin("app_info", "gauge", "information about qdrant server");
     out.add({{"name", "qdrant"}, {"version", services.options.version}}, 1);
     append_cluster_metrics(out, services.cluster.info());
@@ -46,19 +46,19 @@ void append_quick(MetricText& out, const Services& services, const MetricsAsked&
     metrics::append_process_metrics(out);
 }
 
-void tell_metrics(const Services& services, KeptCopies& copies, const Request& request,
+void tell_metrics(const Services& services, ReplicaInfoCache& replicas, const Request& request,
                   Responder responder) {
     const auto asked = decode_metrics(request);
-    if (!asked.ok()) return responder.refuse(asked.error());
+    if (!asked.ok()) return responder.reject(asked.error());
     MetricText text(services.options.metrics_prefix);
     append_quick(text, services, *asked);
-    copies.ask(asked->deadline,
-               [text = std::move(text), names = ShownNames(asked->anonymous),
+    replicas.ask(asked->deadline,
+               [text = std::move(text), names = CollectionLabels(asked->anonymous),
                 responder = std::move(responder)](
-                   const Result<std::shared_ptr<const CopiesOfAll>>& found) mutable {
+                   const Result<std::shared_ptr<const ReplicasByCollection>>& found) mutable {
                    // What cannot be told now is left out; all else is wanted most where things go
                    // wrong.
-                   if (found.ok()) append_copy_metrics(text, **found, names);
+                   if (found.ok()) append_replica_metrics(text, **found, names);
                    render_metrics(text);
                    Response response;
                    response.content_type = "text/plain; charset=utf-8";
@@ -70,9 +70,9 @@ void tell_metrics(const Services& services, KeptCopies& copies, const Request& r
 }  // namespace
 
 void add_metrics_routes(Router& router, const Services& services) {
-    const auto copies = std::make_shared<KeptCopies>(services.collections);
-    router.add_probe("/metrics", [&services, copies](Request& request, Responder responder) {
-        tell_metrics(services, *copies, request, std::move(responder));
+    const auto replicas = std::make_shared<ReplicaInfoCache>(services.collections);
+    router.add_probe("/metrics", [&services, replicas](Request& request, Responder responder) {
+        tell_metrics(services, *replicas, request, std::move(responder));
     });
 }
 

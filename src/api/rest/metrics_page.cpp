@@ -15,12 +15,12 @@ namespace {
 
 using cluster::CollectionClusterInfo;
 using cluster::Severity;
-using cluster::ShardCopyInfo;
-using metrics::Answers;
+using cluster::ShardReplicaInfo;
+using metrics::EndpointStatistics;
 
 /// A sample for each collection. `value` is called with what `all` has of it.
 template <typename All, typename Value>
-void append_by_collection(MetricText& out, const All& all, const ShownNames& names,
+void append_by_collection(MetricText& out, const All& all, const CollectionLabels& names,
                           std::string_view name, std::string_view type, std::string_view help,
                           const Value& value) {
     out.begin(name, type, help);
@@ -36,7 +36,7 @@ std::size_t count_transfers(const CollectionClusterInfo& info, PeerId meta::Tran
 }
 
 /// Of the copies on this peer.
-auto sum_here(std::function<std::uint64_t(const ShardCopyInfo&)> number) {
+auto sum_here(std::function<std::uint64_t(const ShardReplicaInfo&)> number) {
     return [number = std::move(number)](const CollectionClusterInfo& info) {
         std::uint64_t sum = 0;
         for (const auto& copy : info.local)
@@ -45,7 +45,7 @@ auto sum_here(std::function<std::uint64_t(const ShardCopyInfo&)> number) {
     };
 }
 
-std::uint64_t pending_of(const ShardCopyInfo& copy) {
+std::uint64_t pending_of(const ShardReplicaInfo& copy) {
     std::uint64_t sum = 0;
     for (const auto& [name, vectors] : copy.vectors)
         sum += vectors.pending;
@@ -56,8 +56,8 @@ std::uint64_t pending_of(const ShardCopyInfo& copy) {
 std::uint64_t lag_of(const CollectionClusterInfo& info) {
     std::uint64_t most = 0;
     for (const auto& copy : info.local) {
-        for (const auto& fed : copy.fed)
-            most = std::max(most, fed.all - std::min(fed.done, fed.all));
+        for (const auto& catching_up_replicas : copy.catching_up_replicas)
+            most = std::max(most, catching_up_replicas.all - std::min(catching_up_replicas.done, catching_up_replicas.all));
     }
     return most;
 }
@@ -69,8 +69,8 @@ struct ActiveCopies {
 
 void count_active(const CollectionClusterInfo& info, ActiveCopies& active) {
     std::map<ShardId, std::vector<std::string_view>> states;
-    for (const auto* copies : {&info.local, &info.remote}) {
-        for (const auto& copy : *copies)
+    for (const auto* replicas : {&info.local, &info.remote}) {
+        for (const auto& copy : *replicas)
             states[copy.shard].push_back(copy.state);
     }
     // Shards that no peer has are not listed.
@@ -89,7 +89,7 @@ void count_active(const CollectionClusterInfo& info, ActiveCopies& active) {
     }
 }
 
-void append_active_copies(MetricText& out, const CopiesOfAll& all) {
+void append_active_copies(MetricText& out, const ReplicasByCollection& all) {
     ActiveCopies active;
     for (const auto& [name, info] : all)
         count_active(info, active);
@@ -101,7 +101,7 @@ void append_active_copies(MetricText& out, const CopiesOfAll& all) {
     out.gauge("collection_dead_replicas", "shards with a copy that is not active", active.lacking);
 }
 
-void append_vector_counts(MetricText& out, const CopiesOfAll& all, const ShownNames& names) {
+void append_vector_counts(MetricText& out, const ReplicasByCollection& all, const CollectionLabels& names) {
     std::map<std::string, std::map<std::string, model::VectorCounts>> by_name;
     std::uint64_t sum = 0;
     for (const auto& [collection, info] : all) {
@@ -109,7 +109,7 @@ void append_vector_counts(MetricText& out, const CopiesOfAll& all, const ShownNa
         for (const auto& copy : info.local) {
             for (const auto& [vector, counts] : copy.vectors) {
                 vectors[vector] += counts;
-                sum += counts.there;
+                sum += counts.present;
             }
         }
     }
@@ -117,7 +117,7 @@ void append_vector_counts(MetricText& out, const CopiesOfAll& all, const ShownNa
     out.begin("collection_vectors", "gauge", "vectors in the copies here, by their name");
     for (const auto& [collection, vectors] : by_name) {
         for (const auto& [vector, counts] : vectors)
-            out.add({{"collection", collection}, {"vector", vector}}, counts.there);
+            out.add({{"collection", collection}, {"vector", vector}}, counts.present);
     }
     out.begin("collection_indexed_only_excluded_points", "gauge",
               "points that searches of indexed vectors alone leave out");
@@ -143,7 +143,7 @@ double as_seconds(std::uint64_t micros) { return static_cast<double>(micros) / 1
 /// Answers with the values of their labels; empty ones are not written.
 struct Shown {
     std::string method, endpoint, status, collection;
-    const Answers* answers;
+    const EndpointStatistics* answers;
 
     /// `part` and `bound`: of a histogram.
     void add(MetricText& out, auto value, std::string_view part = {},
@@ -158,21 +158,21 @@ struct Shown {
 };
 
 void append_histogram(MetricText& out, const Shown& shown) {
-    const auto& took = shown.answers->took;
+    const auto& latency = shown.answers->latency;
     std::uint64_t sum = 0;
-    for (std::size_t i = 0; i < took.in.size(); ++i) {
-        sum += took.in[i];
-        const bool last = i == metrics::kDurationBounds.size();
+    for (std::size_t i = 0; i < latency.buckets.size(); ++i) {
+        sum += latency.buckets[i];
+        const bool last = i == metrics::kLatencyBucketBounds.size();
         shown.add(out, sum, "_bucket",
-                  last ? "+Inf" : fmt::format("{}", metrics::kDurationBounds[i]));
+                  last ? "+Inf" : fmt::format("{}", metrics::kLatencyBucketBounds[i]));
     }
-    shown.add(out, as_seconds(took.total), "_sum");
+    shown.add(out, as_seconds(latency.total), "_sum");
     shown.add(out, sum, "_count");
 }
 
 /// `door`: `rest` or `grpc`. Of REST, only requests that went well are timed.
-void append_door(MetricText& out, std::string_view door, const std::vector<Answers>& answers,
-                 bool by_collection, const ShownNames& names) {
+void append_door(MetricText& out, std::string_view door, const std::vector<EndpointStatistics>& answers,
+                 bool by_collection, const CollectionLabels& names) {
     std::vector<Shown> all, timed;
     for (const auto& one : answers) {
         if (!is_shown(one.endpoint)) continue;
@@ -186,19 +186,19 @@ void append_door(MetricText& out, std::string_view door, const std::vector<Answe
     };
     begin("total", "counter", "answered requests");
     for (const auto& one : all)
-        one.add(out, one.answers->took.count);
+        one.add(out, one.answers->latency.count);
     struct Figure {
         std::string_view name, help;
-        std::uint64_t metrics::Durations::*value;
+        std::uint64_t metrics::LatencyStatistics::*value;
     };
     for (const auto& [name, help, value] :
          {Figure{"avg_duration_seconds", "average of the last 128 requests",
-                 &metrics::Durations::average},
-          Figure{"min_duration_seconds", "the quickest request", &metrics::Durations::shortest},
-          Figure{"max_duration_seconds", "the slowest request", &metrics::Durations::longest}}) {
+                 &metrics::LatencyStatistics::average},
+          Figure{"min_duration_seconds", "the quickest request", &metrics::LatencyStatistics::shortest},
+          Figure{"max_duration_seconds", "the slowest request", &metrics::LatencyStatistics::longest}}) {
         begin(name, "gauge", help);
         for (const auto& one : timed)
-            one.add(out, as_seconds(one.answers->took.*value));
+            one.add(out, as_seconds(one.answers->latency.*value));
     }
     begin("duration_seconds", "histogram", "how long requests took");
     for (const auto& one : timed)
@@ -207,7 +207,7 @@ void append_door(MetricText& out, std::string_view door, const std::vector<Answe
 
 }  // namespace
 
-std::string ShownNames::of(const std::string& collection) const {
+std::string CollectionLabels::of(const std::string& collection) const {
     if (!anonymous_) return collection;
     // FNV-1a: the same on all peers and after a restart, so that series stay together.
     std::uint64_t hash = 0xCBF29CE484222325;
@@ -221,7 +221,7 @@ void append_cluster_metrics(MetricText& out, const cluster::ClusterInfo& info) {
     out.gauge("cluster_enabled", "is cluster support enabled", info.enabled ? 1 : 0);
     if (!info.enabled) return;
     const auto& status = info.consensus;
-    const bool working = status.lane == ConsensusStatus::Lane::kWorking;
+    const bool working = status.lane == ConsensusStatus::ThreadState::kWorking;
     out.gauge("cluster_peers_total", "peers known to this one", info.peers.size());
     out.counter("cluster_term", "term of consensus", status.term);
     out.begin("cluster_commit", "counter", "committed entries known to this peer");
@@ -253,9 +253,9 @@ void append_health_metrics(MetricText& out, const cluster::ClusterHealth& health
         out.add({{"kind", name}}, health.counts[kind]);
     }
     out.gauge("qdrantd_cluster_peers_unreachable", "members that do not answer this peer",
-              health.silent.size());
+              health.unresponsive.size());
     out.gauge("qdrantd_cluster_copies_missing",
-              "copies of shards that are missing against the wanted number", health.copies_missing);
+              "copies of shards that are missing against the wanted number", health.replicas_missing);
     const auto& room = health.room;
     if (room.disk_bytes > 0) {
         out.gauge("qdrantd_disk_size_bytes", "size of the disk that has the storage folder",
@@ -269,7 +269,7 @@ void append_health_metrics(MetricText& out, const cluster::ClusterHealth& health
     }
 }
 
-void append_copy_metrics(MetricText& out, const CopiesOfAll& all, const ShownNames& names) {
+void append_replica_metrics(MetricText& out, const ReplicasByCollection& all, const CollectionLabels& names) {
     append_active_copies(out, all);
     out.gauge("collections_total", "number of collections", all.size());
     append_vector_counts(out, all, names);
@@ -302,7 +302,7 @@ void append_copy_metrics(MetricText& out, const CopiesOfAll& all, const ShownNam
 
 void append_snapshot_metrics(MetricText& out,
                              const std::map<std::string, cluster::SnapshotCounts>& counts,
-                             const ShownNames& names) {
+                             const CollectionLabels& names) {
     using Counts = cluster::SnapshotCounts;
     const auto append = [&](std::string_view name, std::string_view type, std::string_view help,
                             std::uint64_t Counts::*which) {
@@ -328,7 +328,7 @@ void append_quota_metrics(MetricText& out, const cluster::QuotaReport& quotas) {
 
 void append_hardware_metrics(MetricText& out,
                              const std::map<std::string, model::HardwareUsage>& usage,
-                             const ShownNames& names) {
+                             const CollectionLabels& names) {
     using Usage = model::HardwareUsage;
     const auto append = [&](std::string_view name, std::uint64_t Usage::*which) {
         append_by_collection(out, usage, names, fmt::format("collection_hardware_metric_{}", name),
@@ -344,8 +344,8 @@ void append_hardware_metrics(MetricText& out,
     append("vector_io_write", &Usage::vector_io_write);
 }
 
-void append_request_metrics(MetricText& out, const metrics::ServedRequests& served,
-                            bool by_collection, const ShownNames& names) {
+void append_request_metrics(MetricText& out, const metrics::ApiStatistics& served,
+                            bool by_collection, const CollectionLabels& names) {
     const auto read = [&](const metrics::RequestStatistics& door) {
         return by_collection ? door.read_by_collection() : door.read();
     };

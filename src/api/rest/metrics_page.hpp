@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of GET /metrics (spec operations.md §4.2, docs/monitoring.md): each takes values and
-// writes the families that they fill. Thread safety: free functions; a ShownNames belongs to one
+// writes the families that they fill. Thread safety: free functions; a CollectionLabels belongs to one
 // thread.
 #pragma once
 
@@ -20,9 +20,9 @@
 namespace qdrantd::rest {
 
 /// Collections under their names, or under a number made of each.
-class ShownNames {
+class CollectionLabels {
   public:
-    explicit ShownNames(bool anonymous) : anonymous_(anonymous) {}
+    explicit CollectionLabels(bool anonymous) : anonymous_(anonymous) {}
     [[nodiscard]] std::string of(const std::string& collection) const;
 
   private:
@@ -32,17 +32,17 @@ class ShownNames {
 /// Only `cluster_enabled` where there is no cluster.
 void append_cluster_metrics(MetricText& out, const cluster::ClusterInfo& info);
 void append_health_metrics(MetricText& out, const cluster::ClusterHealth& health);
-void append_copy_metrics(MetricText& out, const CopiesOfAll& all, const ShownNames& names);
+void append_replica_metrics(MetricText& out, const ReplicasByCollection& all, const CollectionLabels& names);
 void append_snapshot_metrics(MetricText& out,
                              const std::map<std::string, cluster::SnapshotCounts>& counts,
-                             const ShownNames& names);
+                             const CollectionLabels& names);
 /// Of the limits that are enforced.
 void append_quota_metrics(MetricText& out, const cluster::QuotaReport& quotas);
 void append_hardware_metrics(MetricText& out,
                              const std::map<std::string, model::HardwareUsage>& usage,
-                             const ShownNames& names);
+                             const CollectionLabels& names);
 /// `by_collection`: instead of the sums of all.
-void append_request_metrics(MetricText& out, const metrics::ServedRequests& served,
-                            bool by_collection, const ShownNames& names);
+void append_request_metrics(MetricText& out, const metrics::ApiStatistics& served,
+                            bool by_collection, const CollectionLabels& names);
 
 }  // namespace qdrantd::rest

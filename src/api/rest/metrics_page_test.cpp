@@ -26,14 +26,14 @@ testing::AssertionResult has(const MetricText& page, const std::string& line) {
 }
 
 TEST(MetricsPageTest, TellsOfRequestsByEndpointAndStatus) {
-    metrics::ServedRequests served;
+    metrics::ApiStatistics served;
     served.rest.record({kPostName, kQueryRoute, 200, true, "a", milliseconds(4)});
     served.rest.record({kPostName, kQueryRoute, 200, true, "b", milliseconds(30)});
     served.rest.record({kPostName, kQueryRoute, 400, false, "a", milliseconds(1)});
     served.rest.record({"GET", "/collections", 200, true, {}, milliseconds(1)});
     served.grpc.record({{}, kCountMethod, 5, false, "a", milliseconds(2)});
     MetricText page;
-    append_request_metrics(page, served, false, ShownNames(false));
+    append_request_metrics(page, served, false, CollectionLabels(false));
     const std::string of =
         R"({method="POST",endpoint="/collections/{collection_name}/points/query",)"
         R"(status="200")";
@@ -57,34 +57,34 @@ TEST(MetricsPageTest, TellsOfRequestsByEndpointAndStatus) {
 }
 
 TEST(MetricsPageTest, TellsOfRequestsByCollection) {
-    metrics::ServedRequests served;
+    metrics::ApiStatistics served;
     served.rest.record({kPostName, kQueryRoute, 200, true, "a\"b", milliseconds(4)});
     served.rest.record({kPostName, kQueryRoute, 404, false, "none", milliseconds(4)});
     const std::string of =
         R"({method="POST",endpoint="/collections/{collection_name}/points/query",)";
     MetricText page;
-    append_request_metrics(page, served, true, ShownNames(false));
+    append_request_metrics(page, served, true, CollectionLabels(false));
     EXPECT_TRUE(has(page, "rest_responses_total" + of + R"(status="200",collection="a\"b"} 1)"));
     EXPECT_TRUE(has(page, "rest_responses_total" + of + R"(status="404",collection="*"} 1)"));
     MetricText anonymous;
-    append_request_metrics(anonymous, served, true, ShownNames(true));
+    append_request_metrics(anonymous, served, true, CollectionLabels(true));
     EXPECT_EQ(anonymous.text().find("a\\\"b"), std::string::npos);
     EXPECT_TRUE(has(anonymous, "rest_responses_total" + of + R"(status="200",collection=")" +
-                                   ShownNames(true).of("a\"b") + "\"} 1"));
+                                   CollectionLabels(true).of("a\"b") + "\"} 1"));
 }
 
 TEST(MetricsPageTest, TellsOfVectorsAndOfCopiesThatLack) {
-    cluster::ShardCopyInfo copy{ShardId(0), std::nullopt, PeerId(1), "Active", 3};
+    cluster::ShardReplicaInfo copy{ShardId(0), std::nullopt, PeerId(1), "Active", 3};
     copy.vectors = {{"", {3, 0}}, {"image", {2, 1}}};
     copy.disk_bytes = 500;
-    copy.fed = {{PeerId(2), {}, 10, 70}, {PeerId(3), {}, 69, 70}};
+    copy.catching_up_replicas = {{PeerId(2), {}, 10, 70}, {PeerId(3), {}, 69, 70}};
     cluster::CollectionClusterInfo info;
     info.peer = PeerId(1);
     info.shard_count = 2;
     info.local = {copy, copy};
     info.local.back().shard = ShardId(1);
     MetricText page;
-    append_copy_metrics(page, {{"a\tb", info}}, ShownNames(false));
+    append_replica_metrics(page, {{"a\tb", info}}, CollectionLabels(false));
     EXPECT_TRUE(has(page, "collections_vector_total 10"));
     EXPECT_TRUE(has(page, "collection_vectors{collection=\"a\tb\",vector=\"image\"} 4"));
     EXPECT_TRUE(
@@ -149,10 +149,10 @@ TEST(MetricsPageTest, CopiesAreNotAskedAgainSoonWhereThatTakesLong) {
     FakeCollections collections;
     collections.names = {"a"};
     const BusyClock clock{};
-    const auto kept = std::make_shared<KeptCopies>(collections, clock);
+    const auto kept = std::make_shared<ReplicaInfoCache>(collections, clock);
     const auto count = [&] {
         std::size_t found = 0;
-        kept->ask(Deadline::never(), [&](const auto& copies) { found = (*copies)->size(); });
+        kept->ask(Deadline::never(), [&](const auto& replicas) { found = (*replicas)->size(); });
         return found;
     };
     EXPECT_EQ(count(), 1U);

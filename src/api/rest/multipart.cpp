@@ -82,19 +82,19 @@ Status MultipartReader::feed(std::string_view piece, std::string& out) {
 }
 
 Status MultipartReader::finish() const {
-    if (place_ != Place::kEnd) return bad("it ends too early");
+    if (state_ != State::kEnd) return bad("it ends too early");
     if (!found_) return bad(fmt::format("Field `{}` is required", field_));
     return {};
 }
 
 Result<bool> MultipartReader::step(std::string& out) {
-    switch (place_) {
-        case Place::kPreamble:
-            return pass_delimiter(nullptr);
-        case Place::kAfterDelimiter: {
+    switch (state_) {
+        case State::kPreamble:
+            return skip_to_delimiter(nullptr);
+        case State::kAfterDelimiter: {
             if (buffer_.size() < 2) return false;
             if (buffer_.starts_with("--")) {
-                place_ = Place::kEnd;
+                state_ = State::kEnd;
                 return true;
             }
             const auto end = buffer_.find("\r\n");
@@ -105,14 +105,14 @@ Result<bool> MultipartReader::step(std::string& out) {
             if (!trimmed(std::string_view(buffer_).substr(0, end)).empty())
                 return bad("a malformed delimiter");
             take(end);  // the line's end stays: headers may be none
-            place_ = Place::kHeaders;
+            state_ = State::kHeaders;
             return true;
         }
-        case Place::kHeaders:
+        case State::kHeaders:
             return read_headers();
-        case Place::kData:
-            return pass_delimiter(wanted_ ? &out : nullptr);
-        case Place::kEnd:
+        case State::kData:
+            return skip_to_delimiter(wanted_ ? &out : nullptr);
+        case State::kEnd:
             buffer_.clear();
             return false;
     }
@@ -120,7 +120,7 @@ Result<bool> MultipartReader::step(std::string& out) {
 }
 
 /// Moves what is in front of the next delimiter to `out`; true behind the delimiter.
-bool MultipartReader::pass_delimiter(std::string* out) {
+bool MultipartReader::skip_to_delimiter(std::string* out) {
     const auto at = buffer_.find(delimiter_);
     const bool found = at != std::string::npos;
     // What may be the beginning of one stays.
@@ -128,7 +128,7 @@ bool MultipartReader::pass_delimiter(std::string* out) {
     const auto passed = found ? at : buffer_.size() - std::min(buffer_.size(), kept);
     if (out != nullptr) out->append(buffer_, 0, passed);
     take(found ? at + delimiter_.size() : passed);
-    if (found) place_ = Place::kAfterDelimiter;
+    if (found) state_ = State::kAfterDelimiter;
     return found;
 }
 
@@ -158,7 +158,7 @@ Result<bool> MultipartReader::read_headers() {
     found_ = found_ || wanted_;
     take(end + 2);
     if (!buffer_.starts_with(delimiter_)) take(2);
-    place_ = Place::kData;
+    state_ = State::kData;
     return true;
 }
 

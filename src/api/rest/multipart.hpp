@@ -26,10 +26,10 @@ class MultipartReader {
     [[nodiscard]] const std::string& file_name() const { return file_name_; }
 
   private:
-    enum class Place { kPreamble, kAfterDelimiter, kHeaders, kData, kEnd };
+    enum class State { kPreamble, kAfterDelimiter, kHeaders, kData, kEnd };
     /// One step; false when it needs more bytes.
     Result<bool> step(std::string& out);
-    bool pass_delimiter(std::string* out);
+    bool skip_to_delimiter(std::string* out);
     Result<bool> read_headers();
     void take(std::size_t bytes) { buffer_.erase(0, bytes); }
 
@@ -37,7 +37,7 @@ class MultipartReader {
     const std::string field_;
     std::string buffer_;
     std::string file_name_;
-    Place place_ = Place::kPreamble;
+    State state_ = State::kPreamble;
     bool wanted_ = false;  // the part being read
     bool found_ = false;
 };

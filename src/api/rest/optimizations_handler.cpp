@@ -16,7 +16,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-using Works = std::vector<cluster::ShardWork>;
+using Works = std::vector<cluster::ShardOptimizationInfo>;
 
 constexpr std::string_view kOptimizer = "indexing";
 constexpr std::string_view kProgress = "vectors in graphs";
@@ -53,18 +53,18 @@ Result<WantedLists> wanted_lists(const Request& request) {
     return lists;
 }
 
-bool is_queued(const cluster::ShardWork& work) {
+bool is_queued(const cluster::ShardOptimizationInfo& work) {
     return !work.info.optimizing && work.info.pending_vectors > 0;
 }
-bool is_idle(const cluster::ShardWork& work) {
+bool is_idle(const cluster::ShardOptimizationInfo& work) {
     return !work.info.optimizing && work.info.pending_vectors == 0;
 }
-bool is_running(const cluster::ShardWork& work) { return work.info.optimizing; }
+bool is_running(const cluster::ShardOptimizationInfo& work) { return work.info.optimizing; }
 
 std::string shown_segment(const model::PointId& id, std::uint64_t points) {
     return fmt::format(R"({{"uuid":"{}","points_count":{}}})", id.to_string(), points);
 }
-std::string shown_shard(const cluster::ShardWork& work) {
+std::string shown_shard(const cluster::ShardOptimizationInfo& work) {
     return shown_segment(work.id, work.info.points);
 }
 
@@ -87,7 +87,7 @@ void append_end(std::string& out, const model::Optimization& one) {
         return;
     }
     out += one.end == model::Optimization::End::kFailed ? R"({"error":)" : R"({"cancelled":)";
-    append_json_string(out, without_folders(one.reason));
+    append_json_string(out, redact_paths(one.reason));
     out.push_back('}');
 }
 
@@ -98,9 +98,9 @@ void append_ended(std::string& out, const model::PointId& segment, const model::
     append_end(out, one);
     out += fmt::format(R"(,"segments":[{}],"progress":{{"name":"{}","started_at":)",
                        shown_segment(segment, one.points), kProgress);
-    append_instant(out, one.started_micros);
+    append_timestamp(out, one.started_micros);
     out += R"(,"finished_at":)";
-    append_instant(out, one.ended_micros);
+    append_timestamp(out, one.ended_micros);
     out += R"(,"duration_sec":)";
     append_f64(out, static_cast<double>(one.ended_micros - one.started_micros) / 1e6);
     out += fmt::format(R"(,"done":{0},"total":{0}}}}})", one.indexed_vectors);
@@ -164,8 +164,8 @@ void append_optimizations(std::string& out, const Works& works, const WantedList
 
 void optimizations(const Services& services, Request& request, Responder responder) {
     const auto lists = wanted_lists(request);
-    if (!lists.ok()) return responder.refuse(lists.error());
-    services.collections.shard_work(
+    if (!lists.ok()) return responder.reject(lists.error());
+    services.collections.shard_optimizations(
         std::move(request.params[0]), Deadline::after(std::chrono::seconds(10)),
         [lists = *lists, responder = std::move(responder)](const Result<Works>& works) mutable {
             if (!works.ok()) return responder.error(works.error());

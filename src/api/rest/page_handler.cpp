@@ -66,27 +66,27 @@ std::optional<std::string> file_asked(std::string_view below) {
 }
 
 /// The operator's own files are told by their time and size.
-std::optional<Response> operators_file(const std::string& folder, const std::string& name) {
+std::optional<Response> operators_file(const std::string& directory, const std::string& name) {
     std::error_code error;
-    const auto path = fs::path(folder) / name;
+    const auto path = fs::path(directory) / name;
     if (!fs::is_regular_file(path, error)) return std::nullopt;
     const auto size = fs::file_size(path, error);
     if (error) return std::nullopt;
     const auto written = fs::last_write_time(path, error).time_since_epoch().count();
     Response response;
-    response.file = SentPart{path.string(), 0, size, nullptr};
+    response.file = FileBody{path.string(), 0, size, nullptr};
     response.headers = fmt::format("etag: \"{:x}-{:x}\"\r\n", written, size);
     return response;
 }
 
-Response built_in_file(const page::PageFile& file) {
+Response built_in_file(const page::WebAsset& file) {
     Response response;
     response.body = std::string(file.content);
     response.headers = fmt::format("etag: \"{}\"\r\n{}", file.tag, kPolicy);
     return response;
 }
 
-Response page_answer(const std::string& folder, const Request& request) {
+Response page_answer(const std::string& directory, const Request& request) {
     const auto below =
         std::string_view(request.path).substr(request.path.find(kPlace) + kPlace.size());
     if (below.empty()) {
@@ -101,9 +101,9 @@ Response page_answer(const std::string& folder, const Request& request) {
     if (!name) return empty_not_found();
     std::error_code error;
     std::optional<Response> found;
-    if (!folder.empty() && fs::is_regular_file(fs::path(folder) / kIndex, error)) {
-        found = operators_file(folder, *name);
-    } else if (const auto* file = page::find_page_file(*name)) {
+    if (!directory.empty() && fs::is_regular_file(fs::path(directory) / kIndex, error)) {
+        found = operators_file(directory, *name);
+    } else if (const auto* file = page::find_web_asset(*name)) {
         found = built_in_file(*file);
     }
     if (!found) return empty_not_found();
@@ -122,9 +122,9 @@ Response page_answer(const std::string& folder, const Request& request) {
 
 }  // namespace
 
-void add_page_routes(Router& router, const Services& services) {
+void add_web_ui_routes(Router& router, const Services& services) {
     const Handler handler = [&services](Request& request, Responder responder) {
-        responder.send(page_answer(services.options.page_folder, request));
+        responder.send(page_answer(services.options.web_ui_dir, request));
     };
     router.add_tree(Method::kGet, kPlace, handler);
     router.add_tree(Method::kHead, kPlace, handler);

@@ -14,8 +14,8 @@ namespace {
 constexpr std::size_t kManifestMax = std::size_t{2} << 20;
 
 void manifest(const Services& services, Request& request, Responder responder) {
-    const auto subject = subject_of(Scope::kShard, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
+    const auto subject = snapshot_subject(Scope::kShard, request);
+    if (!subject.ok()) return responder.reject(subject.error());
     services.snapshots->manifest(
         *subject, [responder = std::move(responder)](const Result<std::string>& made) mutable {
             if (!made.ok()) return responder.error(made.error());
@@ -25,7 +25,7 @@ void manifest(const Services& services, Request& request, Responder responder) {
 
 /// Errors of this body are plain text (spec operations.md §7).
 void create(const Services& services, Request& request, Responder responder) {
-    const auto subject = subject_of(Scope::kShard, request);
+    const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     if (request.body.size() > kManifestMax) {
         auto refused = plain_error(
@@ -35,12 +35,12 @@ void create(const Services& services, Request& request, Responder responder) {
         refused.status = 413;
         return responder.send(std::move(refused));
     }
-    services.snapshots->make_difference(
+    services.snapshots->create_partial(
         *subject, std::string(std::string_view(request.body)),
         [responder =
              std::move(responder)](Result<std::optional<cluster::StoredSnapshot>> made) mutable {
             if (!made.ok()) return responder.send(plain_error(made.error()));
-            if (*made) return responder.send(passing_response(**made));
+            if (*made) return responder.send(temp_file_response(**made));
             Response same;
             same.status = 304;
             same.content_type = {};
@@ -48,27 +48,27 @@ void create(const Services& services, Request& request, Responder responder) {
         });
 }
 
-Reply<cluster::PartialRecovery> reply_partial(bool wait, Responder responder) {
-    if (!wait) return accept<cluster::PartialRecovery>(responder);
-    return [responder = std::move(responder)](Result<cluster::PartialRecovery> done) mutable {
+Reply<cluster::PartialRecoveryOutcome> reply_partial(bool wait, Responder responder) {
+    if (!wait) return accept<cluster::PartialRecoveryOutcome>(responder);
+    return [responder = std::move(responder)](Result<cluster::PartialRecoveryOutcome> done) mutable {
         if (!done.ok()) return responder.error(done.error());
-        if (*done == cluster::PartialRecovery::kAlreadyRuns) {
+        if (*done == cluster::PartialRecoveryOutcome::kAlreadyRunning) {
             Response busy;
             busy.status = 503;
             busy.body = R"({"status":"already_in_progress","time":0.0})";
             return responder.send(std::move(busy));
         }
         responder.ok([&](std::string& out) {
-            out += *done == cluster::PartialRecovery::kDone ? "true" : "false";
+            out += *done == cluster::PartialRecoveryOutcome::kDone ? "true" : "false";
         });
     };
 }
 
 void recover(const Services& services, Request& request, Responder responder) {
     auto decoded = decode_upload(Scope::kShard, request);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     const auto name = request.upload->name();
-    services.snapshots->recover_difference(decoded->subject, {request.upload->take(), name},
+    services.snapshots->recover_partial(decoded->subject, {request.upload->take(), name},
                                            std::move(decoded->how),
                                            reply_partial(decoded->wait, std::move(responder)));
 }
@@ -89,14 +89,14 @@ Result<Source> decode_source(const JsonValue& root) {
     return source;
 }
 
-void recover_from(const Services& services, Request& request, Responder responder) {
-    const auto subject = subject_of(Scope::kShard, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
-    const auto wait = wait_of(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+void recover_partial_from(const Services& services, Request& request, Responder responder) {
+    const auto subject = snapshot_subject(Scope::kShard, request);
+    if (!subject.ok()) return responder.reject(subject.error());
+    const auto wait = wait_param(request);
+    if (!wait.ok()) return responder.reject(wait.error());
     auto source = decode_body(request, decode_source);
-    if (!source.ok()) return responder.refuse(source.error());
-    services.snapshots->recover_from(*subject, std::move(source->url), std::move(source->api_key),
+    if (!source.ok()) return responder.reject(source.error());
+    services.snapshots->recover_partial_from(*subject, std::move(source->url), std::move(source->api_key),
                                      reply_partial(*wait, std::move(responder)));
 }
 
@@ -106,13 +106,13 @@ void add_partial_snapshot_routes(Router& router, const Services& services) {
     const std::string prefix = "/collections/{collection_name}/shards/{shard_id}/snapshot/partial";
     add_route(router, services, Method::kGet, prefix + "/manifest", manifest);
     add_route(router, services, Method::kPost, prefix + "/create", create);
-    add_route(router, services, Method::kPost, prefix + "/recover_from", recover_from);
+    add_route(router, services, Method::kPost, prefix + "/recover_from", recover_partial_from);
     UploadTarget target;
     target.check = [](const Request& request) -> Status {
         QD_TRY(decode_upload(Scope::kShard, request));
         return {};
     };
-    target.path = [&services] { return services.snapshots->new_upload(); };
+    target.path = [&services] { return services.snapshots->new_upload_path(); };
     router.add_upload(prefix + "/recover", std::move(target),
                       [&services](Request& request, Responder responder) {
                           recover(services, request, std::move(responder));

@@ -35,7 +35,7 @@ std::string_view reason_name(StepReason reason) {
             return "drain";
         case StepReason::kPeerLost:
             return "peer_lost";
-        case StepReason::kCopyMissing:
+        case StepReason::kReplicaMissing:
             return "copy_missing";
         case StepReason::kZone:
             return "zone";
@@ -48,7 +48,7 @@ std::string_view reason_name(StepReason reason) {
 }
 
 std::string_view status_name(const PlacementStep& step, const PlacementReport& report) {
-    if (step.begun) return "running";
+    if (step.started) return "running";
     const bool allowed = step.reason == StepReason::kDrain || (report.enabled && !report.paused);
     if (!allowed) return "suggested";
     if (step.wait_ms > 0) return "waiting";
@@ -72,7 +72,7 @@ void append_step(std::string& out, const PlacementStep& step, const PlacementRep
     out += fmt::format(R"(,"status":"{}","wait_sec":{},"reason":"{}","why":)",
                        status_name(step, report), (step.wait_ms + 999) / 1000,
                        reason_name(step.reason));
-    append_json_string(out, step.why);
+    append_json_string(out, step.explanation);
     out.push_back('}');
 }
 
@@ -82,7 +82,7 @@ void append_obstacle(std::string& out, const cluster::PlacementObstacle& obstacl
     out += fmt::format(R"(,"shard_id":{},"peer_id":)", obstacle.shard.value);
     append_peer_or_null(out, obstacle.peer);
     out += R"(,"why":)";
-    append_json_string(out, obstacle.why);
+    append_json_string(out, obstacle.explanation);
     out.push_back('}');
 }
 
@@ -101,7 +101,7 @@ void append_shown(std::string& out, std::string_view name, const std::vector<T>&
     out.push_back(']');
 }
 
-void append_place(std::string& out, const cluster::PeerPlace& peer) {
+void append_place(std::string& out, const cluster::PeerPlacement& peer) {
     out += fmt::format(R"("{}":{{"zone":)", peer.peer.value);
     if (peer.zone.empty()) {
         out += "null";
@@ -109,7 +109,7 @@ void append_place(std::string& out, const cluster::PeerPlace& peer) {
         append_json_string(out, peer.zone);
     }
     out += fmt::format(R"(,"draining":{},"silent_sec":{},"replicas":{},"replica_bytes":{},)",
-                       peer.drain_since.has_value(), (peer.silent_ms + 999) / 1000, peer.copies,
+                       peer.drain_since.has_value(), (peer.unresponsive_ms + 999) / 1000, peer.replicas,
                        peer.bytes);
     out += R"("free_disk_bytes":)";
     out += peer.free_bytes ? std::to_string(*peer.free_bytes) : "null";
@@ -138,18 +138,18 @@ void append_report(std::string& out, const PlacementReport& report) {
     out.push_back('}');
 }
 
-void append_drain(std::string& out, const cluster::PeerPlace& peer, const PlacementReport& report) {
+void append_drain(std::string& out, const cluster::PeerPlacement& peer, const PlacementReport& report) {
     const std::string_view status = !peer.drain_since  ? "not_draining"
-                                    : peer.copies == 0 ? "empty"
+                                    : peer.replicas == 0 ? "empty"
                                                        : "draining";
     out += fmt::format(R"({{"peer_id":{},"status":"{}","since":)", peer.peer.value, status);
     if (peer.drain_since) {
-        append_instant(out, *peer.drain_since * 1000);
+        append_timestamp(out, *peer.drain_since * 1000);
     } else {
         out += "null";
     }
     out += fmt::format(R"(,"replicas_at_start":{},"replicas_left":{},)",
-                       peer.drain_since ? peer.copies_at_drain : peer.copies, peer.copies);
+                       peer.drain_since ? peer.replicas_at_drain_start : peer.replicas, peer.replicas);
     const bool drains = peer.drain_since.has_value();
     append_shown(
         out, "plan", report.steps,
@@ -179,7 +179,7 @@ std::optional<PlacementAsked> read_request(const Services& services, const Reque
     const auto params = QueryParams::parse(request.query);
     auto deadline = params.ok() ? params->admin_deadline() : Result<Deadline>(params.error());
     if (!deadline.ok()) {
-        responder.refuse(deadline.error());
+        responder.reject(deadline.error());
         return std::nullopt;
     }
     asked.deadline = *deadline;
@@ -207,29 +207,29 @@ void change_autopilot(const Services& services, Request& request, Responder resp
     const auto asked = read_request(services, request, responder);
     if (!asked) return;
     const auto paused = decode_body(request, decode_paused);
-    if (!paused.ok()) return responder.refuse(paused.error());
+    if (!paused.ok()) return responder.reject(paused.error());
     asked->service->pause_autopilot(*paused, asked->deadline, reply_bool(std::move(responder)));
 }
 
 void begin_drain(const Services& services, Request& request, Responder responder) {
-    const auto peer = peer_in_path(request.params[0]);
-    if (!peer.ok()) return responder.refuse(peer.error());
+    const auto peer = parse_peer_id(request.params[0]);
+    if (!peer.ok()) return responder.reject(peer.error());
     const auto asked = read_request(services, request, responder);
     if (!asked) return;
     asked->service->drain(*peer, asked->deadline, reply_bool(std::move(responder)));
 }
 
-void end_drain(const Services& services, Request& request, Responder responder) {
-    const auto peer = peer_in_path(request.params[0]);
-    if (!peer.ok()) return responder.refuse(peer.error());
+void cancel_drain(const Services& services, Request& request, Responder responder) {
+    const auto peer = parse_peer_id(request.params[0]);
+    if (!peer.ok()) return responder.reject(peer.error());
     const auto asked = read_request(services, request, responder);
     if (!asked) return;
-    asked->service->end_drain(*peer, asked->deadline, reply_bool(std::move(responder)));
+    asked->service->cancel_drain(*peer, asked->deadline, reply_bool(std::move(responder)));
 }
 
 void show_drain(const Services& services, Request& request, Responder responder) {
-    const auto peer = peer_in_path(request.params[0]);
-    if (!peer.ok()) return responder.refuse(peer.error());
+    const auto peer = parse_peer_id(request.params[0]);
+    if (!peer.ok()) return responder.reject(peer.error());
     const auto asked = read_request(services, request, responder);
     if (!asked) return;
     asked->service->report(asked->deadline, [responder = std::move(responder), id = *peer](
@@ -255,7 +255,7 @@ void add_placement_routes(Router& router, const Services& services) {
     add(Method::kPost, "/cluster/autopilot", change_autopilot);
     add(Method::kPost, "/cluster/peer/{peer_id}/drain", begin_drain);
     add(Method::kGet, "/cluster/peer/{peer_id}/drain", show_drain);
-    add(Method::kDelete, "/cluster/peer/{peer_id}/drain", end_drain);
+    add(Method::kDelete, "/cluster/peer/{peer_id}/drain", cancel_drain);
 }
 
 }  // namespace qdrantd::rest

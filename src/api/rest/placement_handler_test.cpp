@@ -19,7 +19,7 @@ class FakePlacement final : public cluster::PlacementService {
         asked.push_back("drain " + std::to_string(peer.value));
         reply(true);
     }
-    void end_drain(PeerId peer, Deadline, Reply<bool> reply) override {
+    void cancel_drain(PeerId peer, Deadline, Reply<bool> reply) override {
         asked.push_back("end " + std::to_string(peer.value));
         reply(false);
     }
@@ -52,7 +52,7 @@ class PlacementHandlerTest : public testing::Test {
         move.from = move.leaving = PeerId(9);
         move.to = PeerId(5);
         move.ready = true;
-        move.why = "so";
+        move.explanation = "so";
         told.steps.push_back(move);
         auto even = move;
         even.reason = cluster::StepReason::kBalance;
@@ -60,7 +60,7 @@ class PlacementHandlerTest : public testing::Test {
         told.steps.push_back(even);
         told.obstacles.push_back({"c", ShardId(1), PeerId(9), "no room"});
     }
-    Answer ask(std::string_view method, std::string_view path, std::string_view body = "") {
+    RawResponse ask(std::string_view method, std::string_view path, std::string_view body = "") {
         return RawClient(server_->port()).ask(method, path, body);
     }
     std::string result(std::string_view method, std::string_view path, std::string_view body = "") {
@@ -106,7 +106,7 @@ TEST_F(PlacementHandlerTest, ShowsHowFarAPeerIsDrained) {
               R"({"peer_id":9,"status":"draining","since":"2023-11-14T22:13:20.123000Z",)"
               R"("replicas_at_start":4,"replicas_left":1,"plan":[)" +
                   std::string(kMove) + R"(],"obstacles":[)" + std::string(kObstacle) + "]}");
-    placement_.told.peers[1].copies = 0;
+    placement_.told.peers[1].replicas = 0;
     EXPECT_NE(result("GET", "/cluster/peer/9/drain").find(R"("status":"empty")"),
               std::string::npos);
     EXPECT_EQ(result("GET", "/cluster/peer/5/drain"),

@@ -6,12 +6,12 @@
 
 namespace qdrantd::rest {
 
-std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explained,
+std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explain_requested,
                                                 Responder& responder) {
-    const bool shows_hardware = services.options.hardware_reporting;
-    if (!explained && !shows_hardware) return nullptr;
-    auto report = std::make_shared<model::RequestReport>(explained);
-    responder.keep(report, shows_hardware);
+    const bool report_hardware = services.options.hardware_reporting;
+    if (!explain_requested && !report_hardware) return nullptr;
+    auto report = std::make_shared<model::RequestReport>(explain_requested);
+    responder.keep(report, report_hardware);
     return report;
 }
 
@@ -22,9 +22,9 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
     context.deadline = context.deadline.cancelled_by(request.disconnected);
     context.affinity = request.route_affinity;
     context.caller = request.caller;
-    context.room = services.answers.make();
+    context.room = services.response_budget.make();
     responder.keep(context.room);
-    context.models = model_use(request, responder);
+    context.models = make_inference_context(request, responder);
     context.report = report_of(services, false, responder);
     return context;
 }
@@ -36,19 +36,19 @@ Result<cluster::ReadContext> copy_read_context(const Services& services, const R
                                                Responder& responder) {
     QD_ASSIGN(auto context, read_context(services, request, responder));
     if (request.params.size() > 1) {
-        QD_ASSIGN(context.copy_here, parse_shard_id(request.params[1]));
+        QD_ASSIGN(context.local_replica, parse_shard_id(request.params[1]));
     }
     return context;
 }
 
 void retrieve(const Services& services, Request& request, Responder responder) {
     auto context = copy_read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto decoded = decode_keyed(request, decode_retrieve);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto decoded = decode_keyed_request(request, decode_retrieve);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
     services.points.retrieve(
-        request.params[0], std::move(decoded->asked), *context,
+        request.params[0], std::move(decoded->body), *context,
         [responder = std::move(responder)](Result<std::vector<model::Record>> records) mutable {
             if (!records.ok()) return responder.error(records.error());
             responder.ok([&](std::string& out) { append_records(out, std::move(*records)); });
@@ -57,10 +57,10 @@ void retrieve(const Services& services, Request& request, Responder responder) {
 
 void get_one(const Services& services, Request& request, Responder responder) {
     const auto context = read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     const auto id = model::PointId::parse(request.params[1]);
     if (!id.ok()) {
-        return responder.refuse(
+        return responder.reject(
             {ErrorCode::kBadInput,
              fmt::format("Can not recognize \"{}\" as point id", request.params[1])});
     }
@@ -84,13 +84,13 @@ void get_one(const Services& services, Request& request, Responder responder) {
 
 void scroll(const Services& services, Request& request, Responder responder) {
     auto context = copy_read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto decoded = decode_keyed(request, decode_scroll);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto decoded = decode_keyed_request(request, decode_scroll);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
-    if (decoded->explained) context->report = report_of(services, true, responder);
+    if (decoded->explain_requested) context->report = report_of(services, true, responder);
     services.points.scroll(
-        request.params[0], std::move(decoded->asked), *context,
+        request.params[0], std::move(decoded->body), *context,
         [responder = std::move(responder)](Result<model::ScrollPage> page) mutable {
             if (!page.ok()) return responder.error(page.error());
             responder.ok([&](std::string& out) { append_scroll_page(out, std::move(*page)); });
@@ -99,12 +99,12 @@ void scroll(const Services& services, Request& request, Responder responder) {
 
 void count(const Services& services, Request& request, Responder responder) {
     auto context = copy_read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto decoded = decode_keyed(request, decode_count);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto decoded = decode_keyed_request(request, decode_count);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
-    if (decoded->explained) context->report = report_of(services, true, responder);
-    services.points.count(request.params[0], std::move(decoded->asked), *context,
+    if (decoded->explain_requested) context->report = report_of(services, true, responder);
+    services.points.count(request.params[0], std::move(decoded->body), *context,
                           [responder = std::move(responder)](Result<std::uint64_t> points) mutable {
                               if (!points.ok()) return responder.error(points.error());
                               responder.ok([&](std::string& out) {

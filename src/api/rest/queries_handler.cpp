@@ -38,18 +38,18 @@ void append_lists(std::string& out, PointLists lists, QueryShape shape) {
 }
 
 void run_queries(const Services& services, Request& request, Responder responder,
-                 Result<Keyed<std::vector<model::Query>>> queries, QueryShape shape) {
+                 Result<KeyedRequest<std::vector<model::Query>>> queries, QueryShape shape) {
     auto context = read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    if (!queries.ok()) return responder.refuse(queries.error());
-    const auto expected = queries->asked.size();
+    if (!context.ok()) return responder.reject(context.error());
+    if (!queries.ok()) return responder.reject(queries.error());
+    const auto expected = queries->body.size();
     context->keys = std::move(queries->keys);
-    if (queries->explained) context->report = report_of(services, true, responder);
+    if (queries->explain_requested) context->report = report_of(services, true, responder);
     if (expected == 0) {
         return responder.ok([](std::string& out) { out += "[]"; });
     }
     services.queries.query(
-        request.params[0], std::move(queries->asked), *std::move(context),
+        request.params[0], std::move(queries->body), *std::move(context),
         [responder = std::move(responder), shape, expected](Result<PointLists> lists) mutable {
             if (!lists.ok()) return responder.error(lists.error());
             if (lists->size() != expected) {
@@ -63,12 +63,12 @@ void run_queries(const Services& services, Request& request, Responder responder
 }
 
 /// One request as a list of one.
-Result<Keyed<std::vector<model::Query>>> single(Result<Keyed<model::Query>> request) {
+Result<KeyedRequest<std::vector<model::Query>>> single(Result<KeyedRequest<model::Query>> request) {
     if (!request.ok()) return std::move(request).error();
-    Keyed<std::vector<model::Query>> requests;
-    requests.asked.push_back(std::move(request->asked));
+    KeyedRequest<std::vector<model::Query>> requests;
+    requests.body.push_back(std::move(request->body));
     requests.keys = std::move(request->keys);
-    requests.explained = request->explained;
+    requests.explain_requested = request->explain_requested;
     return requests;
 }
 
@@ -82,12 +82,12 @@ void run_call(const Services& services, Request& request, Responder responder,
               Result<Asked> (*decode)(const JsonValue&), QueryCall<Asked, Given> call,
               Append append) {
     auto context = read_context(services, request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto decoded = decode_keyed(request, decode);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto decoded = decode_keyed_request(request, decode);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
     (services.queries.*call)(
-        request.params[0], std::move(decoded->asked), *std::move(context),
+        request.params[0], std::move(decoded->body), *std::move(context),
         [responder = std::move(responder), append](Result<Given> given) mutable {
             if (!given.ok()) return responder.error(given.error());
             responder.ok([&](std::string& out) { append(out, std::move(*given)); });
@@ -103,7 +103,7 @@ void add_query_routes(Router& router, const Services& services) {
         router.add(Method::kPost, collection + "/points" + std::string(tail),
                    [&services, decode, shape](Request& request, Responder responder) {
                        run_queries(services, request, std::move(responder),
-                                   single(decode_keyed(request, decode)), shape);
+                                   single(decode_keyed_request(request, decode)), shape);
                    });
     };
     const auto add_batch = [&](std::string_view tail,
@@ -112,7 +112,7 @@ void add_query_routes(Router& router, const Services& services) {
         router.add(Method::kPost, collection + "/points" + std::string(tail) + "/batch",
                    [&services, decode, shape](Request& request, Responder responder) {
                        run_queries(services, request, std::move(responder),
-                                   decode_keyed(request, decode, shard_keys_of_searches), shape);
+                                   decode_keyed_request(request, decode, shard_keys_of_searches), shape);
                    });
     };
     add_one("/query", decode_query, kQuery);

@@ -16,7 +16,7 @@ Status read_percent(const JsonValue* value, const model::CountBounds& bounds,
                     std::optional<std::uint32_t>& out) {
     QD_ASSIGN(const auto number, optional_within(value, bounds));
     // What is beyond the bounds was noted, and nothing is done then.
-    if (number) out = static_cast<std::uint32_t>(std::min(*number, bounds.most));
+    if (number) out = static_cast<std::uint32_t>(std::min(*number, bounds.max));
     return {};
 }
 
@@ -65,7 +65,7 @@ void append_quotas(std::string& out, const cluster::QuotaReport& report) {
 void show_quotas(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
     const auto deadline = params.ok() ? params->admin_deadline() : Result<Deadline>(params.error());
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     services.cluster.quotas()->report(
         *deadline,
         [responder = std::move(responder)](const Result<cluster::QuotaReport>& report) mutable {
@@ -76,13 +76,13 @@ void show_quotas(const Services& services, Request& request, Responder responder
 
 void set_quotas(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto wait = params->flag("wait", false);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    if (!wait.ok()) return responder.reject(wait.error());
     const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.refuse(deadline.error());
+    if (!deadline.ok()) return responder.reject(deadline.error());
     const auto config = decode_body(request, decode_quotas);
-    if (!config.ok()) return responder.refuse(config.error());
+    if (!config.ok()) return responder.reject(config.error());
     services.cluster.quotas()->set(*config, *wait, *deadline, reply_bool(std::move(responder)));
 }
 

@@ -18,7 +18,7 @@
 
 namespace qdrantd::rest {
 
-struct Answer {
+struct RawResponse {
     int status = 0;
     std::string head;
     std::string body;
@@ -57,8 +57,8 @@ class RawClient {
         return true;
     }
 
-    Answer receive() {
-        Answer answer;
+    RawResponse receive() {
+        RawResponse answer;
         std::size_t end = 0;
         while ((end = received_.find("\r\n\r\n")) == std::string::npos) {
             if (!more()) return answer;
@@ -78,7 +78,7 @@ class RawClient {
         return answer;
     }
 
-    Answer ask(std::string_view method, std::string_view target, std::string_view body = {},
+    RawResponse ask(std::string_view method, std::string_view target, std::string_view body = {},
                std::string_view headers = {}) {
         std::string request(method);
         request.append(" ").append(target).append(" HTTP/1.1\r\nhost: x\r\n").append(headers);

@@ -21,18 +21,18 @@ Error failed(std::string_view what) {
 
 }  // namespace
 
-Result<std::shared_ptr<ReceivedFile>> ReceivedFile::create(const std::string& path) {
+Result<std::shared_ptr<UploadedFile>> UploadedFile::create(const std::string& path) {
     const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (file < 0) return failed("make");
-    return std::shared_ptr<ReceivedFile>(new ReceivedFile(path, file));
+    return std::shared_ptr<UploadedFile>(new UploadedFile(path, file));
 }
 
-ReceivedFile::~ReceivedFile() {
+UploadedFile::~UploadedFile() {
     ::close(file_);
     if (!taken_) ::unlink(path_.c_str());
 }
 
-Status ReceivedFile::write(std::string_view bytes) const {
+Status UploadedFile::write(std::string_view bytes) const {
     while (!bytes.empty()) {
         const auto n = ::write(file_, bytes.data(), bytes.size());
         if (n < 0 && errno == EINTR) continue;
@@ -42,12 +42,12 @@ Status ReceivedFile::write(std::string_view bytes) const {
     return {};
 }
 
-Status ReceivedFile::sync() const {
+Status UploadedFile::sync() const {
     if (::fdatasync(file_) != 0) return failed("sync");
     return {};
 }
 
-std::string ReceivedFile::take() {
+std::string UploadedFile::take() {
     taken_ = true;
     return path_;
 }

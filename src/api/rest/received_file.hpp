@@ -11,13 +11,13 @@
 
 namespace qdrantd::rest {
 
-class ReceivedFile {
+class UploadedFile {
   public:
     /// REQUIRES: nothing is at `path`.
-    static Result<std::shared_ptr<ReceivedFile>> create(const std::string& path);
-    ~ReceivedFile();
-    ReceivedFile(const ReceivedFile&) = delete;
-    ReceivedFile& operator=(const ReceivedFile&) = delete;
+    static Result<std::shared_ptr<UploadedFile>> create(const std::string& path);
+    ~UploadedFile();
+    UploadedFile(const UploadedFile&) = delete;
+    UploadedFile& operator=(const UploadedFile&) = delete;
 
     Status write(std::string_view bytes) const;
     /// What was written is durable then.
@@ -29,7 +29,7 @@ class ReceivedFile {
     std::string take();
 
   private:
-    ReceivedFile(std::string path, int file) : path_(std::move(path)), file_(file) {}
+    UploadedFile(std::string path, int file) : path_(std::move(path)), file_(file) {}
     std::string path_;
     std::string name_;
     const int file_;

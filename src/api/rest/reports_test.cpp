@@ -20,7 +20,7 @@ class ReportsTest : public testing::Test {
         const auto started = server_->start();
         ASSERT_TRUE(started.ok()) << started.error().message;
     }
-    Answer get(const std::string& path) { return RawClient(server_->port()).ask("GET", path); }
+    RawResponse get(const std::string& path) { return RawClient(server_->port()).ask("GET", path); }
 
     FakePoints points_;
     FakeQueries queries_;

@@ -53,9 +53,9 @@ TEST(DecodeUpsert, ReadsTheColumnarForm) {
     EXPECT_EQ(points[0].payload.json(), "{}");
     EXPECT_EQ(points[1].payload.json(), R"({"k":1})");
     EXPECT_EQ(
-        refusal(decode_upsert, R"({"batch":{"ids":[1,2],"vectors":[[1]]}})"),
+        rejection(decode_upsert, R"({"batch":{"ids":[1,2],"vectors":[[1]]}})"),
         "Validation error in JSON body: [batch: number of ids and vectors must be equal (2 != 1)]");
-    EXPECT_EQ(refusal(decode_upsert, R"({"batch":{"ids":[1],"vectors":[[1]],"payloads":[]}})"),
+    EXPECT_EQ(rejection(decode_upsert, R"({"batch":{"ids":[1],"vectors":[[1]],"payloads":[]}})"),
               "Validation error in JSON body: [batch: number of ids and payloads must be equal (1 "
               "!= 0)]");
 }
@@ -70,7 +70,7 @@ TEST(DecodeUpsert, OfAColumnThatIsGivenTwiceTheLastOneCounts) {
 }
 
 TEST(DecodeUpsert, NamesWhatIsWrong) {
-    const auto upsert = [](std::string body) { return refusal(decode_upsert, std::move(body)); };
+    const auto upsert = [](std::string body) { return rejection(decode_upsert, std::move(body)); };
     EXPECT_EQ(upsert("{}"), "Format error in JSON body: Invalid PointInsertOperations format");
     EXPECT_EQ(upsert(R"({"points":[{"vector":[1]}]})"),
               "Format error in JSON body: points[0]: missing field `id`");
@@ -105,8 +105,8 @@ TEST(DecodeUpsert, NamesWhatIsWrong) {
     EXPECT_EQ(upsert(R"({"points":[],"update_mode":"x"})").substr(0, 60),
               "Format error in JSON body: update_mode: unknown variant `x`,");
     EXPECT_EQ(upsert(R"({"points":[],"shard_key":null})"), "");
-    EXPECT_EQ(code(shard_keys_of_one, R"({"shard_key":-1})"), ErrorCode::kFormat);
-    EXPECT_EQ(code(shard_keys_of_one, R"({"shard_key":{"target":1}})"), ErrorCode::kFormat);
+    EXPECT_EQ(code(shard_keys_of_request, R"({"shard_key":-1})"), ErrorCode::kFormat);
+    EXPECT_EQ(code(shard_keys_of_request, R"({"shard_key":{"target":1}})"), ErrorCode::kFormat);
 }
 
 TEST(DecodeUpsert, ReadsWhatModelsMakeVectorsFrom) {
@@ -148,7 +148,7 @@ TEST(DecodeUpsert, ReadsColumnsOfEveryKind) {
 
 TEST(DecodeUpdate, ReadsShardKeysOfEveryForm) {
     const auto keys = [](const std::string& text) {
-        const auto decoded = decode(shard_keys_of_one, text);
+        const auto decoded = decode(shard_keys_of_request, text);
         EXPECT_TRUE(decoded.ok());
         return decoded->front();
     };
@@ -198,16 +198,16 @@ TEST(DecodeUpdate, ReadsEveryOperationOfABatch) {
 }
 
 TEST(DecodeUpdate, NamesWhatIsWrong) {
-    EXPECT_EQ(refusal(decode_set_payload, R"({"payload":{}})"),
+    EXPECT_EQ(rejection(decode_set_payload, R"({"payload":{}})"),
               "Format error in JSON body: Either list of point ids or filter must be provided");
-    EXPECT_EQ(refusal(decode_set_payload, R"({"payload":[],"points":[1]})"),
+    EXPECT_EQ(rejection(decode_set_payload, R"({"payload":[],"points":[1]})"),
               "Format error in JSON body: payload: invalid type: sequence, expected a map");
-    EXPECT_EQ(refusal(decode_set_payload, R"({"payload":{},"points":[1],"key":"a..b"})"),
+    EXPECT_EQ(rejection(decode_set_payload, R"({"payload":{},"points":[1],"key":"a..b"})"),
               "Format error in JSON body: key: Invalid json path: 'a..b'");
-    EXPECT_EQ(refusal(decode_delete_vectors, R"({"vector":[],"points":[1]})"),
+    EXPECT_EQ(rejection(decode_delete_vectors, R"({"vector":[],"points":[1]})"),
               "Validation error in JSON body: [vector: must specify vector names to delete]");
     EXPECT_EQ(code(decode_delete_vectors, R"({"vector":["a"]})"), ErrorCode::kBadRequest);
-    EXPECT_EQ(refusal(decode_update_vectors, R"({"points":[{"id":1,"vector":{}}]})"),
+    EXPECT_EQ(rejection(decode_update_vectors, R"({"points":[{"id":1,"vector":{}}]})"),
               "Validation error in JSON body: [points[0].vector: must specify vectors to update "
               "for point]");
     EXPECT_EQ(code(decode_update_batch, R"({"operations":[{"dance":{}}]})"), ErrorCode::kFormat);
@@ -238,7 +238,7 @@ TEST(DecodeFilter, ReadsEveryForm) {
 }
 
 TEST(DecodeFilter, RefusesWhatItDoesNotKnow) {
-    const auto refused = [](std::string body) { return refusal(decode_filter, std::move(body)); };
+    const auto refused = [](std::string body) { return rejection(decode_filter, std::move(body)); };
     EXPECT_EQ(refused(R"({"mast":[]})"),
               "Format error in JSON body: unknown field `mast`, expected one of `must`, `should`, "
               "`must_not`, `min_should`");
@@ -288,19 +288,19 @@ TEST(DecodeRead, ReadsScrollRetrieveAndCount) {
     EXPECT_EQ(code(decode_scroll, R"({"order_by":"k","offset":1})"), ErrorCode::kBadRequest);
     EXPECT_EQ(decode(decode_retrieve, R"({"ids":[1]})")->with_payload.kind,
               model::PayloadSelector::Kind::kNone);
-    EXPECT_EQ(refusal(decode_retrieve, "{}"), "Format error in JSON body: missing field `ids`");
+    EXPECT_EQ(rejection(decode_retrieve, "{}"), "Format error in JSON body: missing field `ids`");
     EXPECT_TRUE(decode(decode_count, "{}")->exact);
     EXPECT_FALSE(decode(decode_count, R"({"exact":false})")->exact);
     const auto facet = decode(decode_facet, R"({"key":"a","limit":3,"exact":true,"filter":{}})");
     EXPECT_TRUE(facet->exact && facet->limit == 3 && facet->filter);
     EXPECT_EQ(decode(decode_facet, R"({"key":"a"})")->limit, 10U);
-    EXPECT_EQ(refusal(decode_facet, R"({"key":"a","limit":0})"),
+    EXPECT_EQ(rejection(decode_facet, R"({"key":"a","limit":0})"),
               "Validation error in JSON body: [facet_request.limit: value 0 invalid, must be 1 or "
               "larger]");
     const auto matrix = decode(decode_matrix, R"({"sample":20,"using":"v"})");
     EXPECT_TRUE(matrix->sample == 20 && matrix->limit == 3 && matrix->using_vector == "v");
     EXPECT_EQ(code(decode_matrix, R"({"sample":1})"), ErrorCode::kValidation);
-    EXPECT_EQ(refusal(decode_count, "[]"),
+    EXPECT_EQ(rejection(decode_count, "[]"),
               "Format error in JSON body: invalid type: sequence, expected struct CountRequest");
 }
 
@@ -383,7 +383,7 @@ TEST(DecodeCollection, ReadsIndexesOfEveryType) {
             << schema;
     }
     EXPECT_EQ(
-        refusal(
+        rejection(
             decode_field_index,
             R"({"field_name":"a","field_schema":{"type":"text","min_token_len":5,"max_token_len":3}})"),
         "Validation error in JSON body: [field_schema: min_token_len can't be greater than "
@@ -392,7 +392,7 @@ TEST(DecodeCollection, ReadsIndexesOfEveryType) {
 
 TEST(DecodeCollection, NamesWhatIsWrong) {
     const auto refused = [](std::string body) {
-        return refusal(decode_create_collection, std::move(body));
+        return rejection(decode_create_collection, std::move(body));
     };
     EXPECT_EQ(refused(R"({"vectors":{"size":65537,"distance":"Dot"}})"),
               "Validation error in JSON body: [vectors.size: value 65537 invalid, must be from 1 "
@@ -421,7 +421,7 @@ TEST(DecodeCollection, NamesWhatIsWrong) {
     EXPECT_EQ(code(decode_field_index, R"({"field_name":"a","field_schema":"thing"})"),
               ErrorCode::kFormat);
     EXPECT_EQ(
-        refusal(
+        rejection(
             decode_field_index,
             R"({"field_name":"a","field_type":{"type":"integer","lookup":false,"range":false}})"),
         "Validation error in JSON body: [field_type: the 'lookup' and 'range' capabilities can't "

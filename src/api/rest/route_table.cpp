@@ -9,7 +9,7 @@ namespace qdrantd::rest {
 namespace {
 
 using enum Method;
-using enum access::Right;
+using enum access::Permission;
 
 #define QD_COLLECTION "/collections/{collection_name}"
 #define QD_SHARD QD_COLLECTION "/shards/{shard_id}"
@@ -77,7 +77,7 @@ constexpr std::array kCollection{
     Route{kDelete, QD_COLLECTION, kManage, "delete_collection"},
     Route{kGet, QD_COLLECTION "/exists", kRead, "collection_exists"},
     Route{kGet, QD_COLLECTION "/aliases", kRead, "list_aliases"},
-    Route{kGet, QD_COLLECTION "/cluster", kReadMore, "get_collection_cluster"},
+    Route{kGet, QD_COLLECTION "/cluster", kReadExtras, "get_collection_cluster"},
     Route{kPost, QD_COLLECTION "/cluster", kManage, "update_collection_cluster"},
     Route{kGet, QD_COLLECTION "/optimizations", kRead, "get_optimizations"},
     Route{kGet, QD_COLLECTION "/memory", kRead, "get_memory"},
@@ -126,17 +126,17 @@ constexpr std::array kPoints{
 };
 
 constexpr std::array kSnapshots{
-    Route{kGet, QD_COLLECTION "/snapshots", kReadMore, "list_snapshots"},
+    Route{kGet, QD_COLLECTION "/snapshots", kReadExtras, "list_snapshots"},
     Route{kPost, QD_COLLECTION "/snapshots", kWrite, "create_snapshot"},
-    Route{kGet, QD_COLLECTION "/snapshots/{snapshot_name}", kReadMore, "get_snapshot"},
-    Route{kHead, QD_COLLECTION "/snapshots/{snapshot_name}", kReadMore, "get_snapshot"},
+    Route{kGet, QD_COLLECTION "/snapshots/{snapshot_name}", kReadExtras, "get_snapshot"},
+    Route{kHead, QD_COLLECTION "/snapshots/{snapshot_name}", kReadExtras, "get_snapshot"},
     Route{kDelete, QD_COLLECTION "/snapshots/{snapshot_name}", kWrite, "delete_snapshot"},
     Route{kPut, QD_COLLECTION "/snapshots/recover", kManage, "recover_snapshot"},
     Route{kPost, QD_COLLECTION "/snapshots/upload", kManage, "upload_snapshot"},
-    Route{kGet, QD_SHARD "/snapshots", kReadMore, "list_snapshots"},
+    Route{kGet, QD_SHARD "/snapshots", kReadExtras, "list_snapshots"},
     Route{kPost, QD_SHARD "/snapshots", kWrite, "create_snapshot"},
-    Route{kGet, QD_SHARD "/snapshots/{snapshot_name}", kReadMore, "get_snapshot"},
-    Route{kHead, QD_SHARD "/snapshots/{snapshot_name}", kReadMore, "get_snapshot"},
+    Route{kGet, QD_SHARD "/snapshots/{snapshot_name}", kReadExtras, "get_snapshot"},
+    Route{kHead, QD_SHARD "/snapshots/{snapshot_name}", kReadExtras, "get_snapshot"},
     Route{kDelete, QD_SHARD "/snapshots/{snapshot_name}", kWrite, "delete_snapshot"},
     Route{kPut, QD_SHARD "/snapshots/recover", kManage, "recover_snapshot"},
     Route{kPost, QD_SHARD "/snapshots/upload", kManage, "upload_snapshot"},

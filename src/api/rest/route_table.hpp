@@ -15,7 +15,7 @@ namespace qdrantd::rest {
 struct Route {
     Method method;
     std::string_view pattern;
-    access::Right right;
+    access::Permission right;
     /// In the audit log; empty: requests are not recorded there.
     std::string_view operation;
 };

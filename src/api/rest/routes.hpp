@@ -20,11 +20,11 @@ struct Services {
     cluster::CollectionService& collections;
     cluster::ClusterService& cluster;
     const Options& options;
-    const AnswerRooms& answers;
+    const ResponseBudget& response_budget;
     cluster::SnapshotService* snapshots = nullptr;
     cluster::HealthService* health = nullptr;
     cluster::BackupService* backups = nullptr;
-    cluster::CostService* costs = nullptr;
+    cluster::UsageService* costs = nullptr;
 };
 
 using ServiceHandler = void (*)(const Services&, Request&, Responder);
@@ -37,7 +37,7 @@ inline void add_route(Router& router, const Services& services, Method method,
 }
 
 void add_service_routes(Router& router, const Services& services);
-void add_page_routes(Router& router, const Services& services);
+void add_web_ui_routes(Router& router, const Services& services);
 void add_metrics_routes(Router& router, const Services& services);
 void add_telemetry_routes(Router& router, const Services& services);
 void add_cluster_routes(Router& router, const Services& services);
@@ -62,13 +62,13 @@ void add_quota_routes(Router& router, const Services& services);
 void add_audit_routes(Router& router, const Services& services);
 void add_diagnostics_routes(Router& router, const Services& services);
 /// Parts of the public API that this build answers with 501 only.
-void add_unserved_routes(Router& router);
+void add_unimplemented_routes(Router& router);
 
-Result<PeerId> peer_in_path(const std::string& text);
+Result<PeerId> parse_peer_id(const std::string& text);
 
-/// What the request costs, to be told in its answer: where `explained` says so in detail, else
+/// What the request costs, to be told in its answer: where `explain_requested` says so in detail, else
 /// where the settings want it. Null: nobody asks.
-std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explained,
+std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explain_requested,
                                                 Responder& responder);
 
 /// How a read is to be answered, by its URL and headers. Its answer takes room from then on.
@@ -78,7 +78,7 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
 /// Decodes the request's body; values out of range are errors too.
 template <typename T>
 Result<T> decode_body(Request& request, Result<T> (*decode)(const JsonValue&)) {
-    Issues issues;
+    ValidationIssues issues;
     QD_ASSIGN(const JsonValue root, request.parser->parse(request.body, issues));
     auto decoded = decode(root);
     if (decoded.ok()) QD_TRY(issues.status());
@@ -87,23 +87,23 @@ Result<T> decode_body(Request& request, Result<T> (*decode)(const JsonValue&)) {
 
 /// What a body asks, and the shard keys of each request in it.
 template <typename T>
-struct Keyed {
-    T asked;
+struct KeyedRequest {
+    T body;
     std::vector<model::ShardKeySelector> keys;
-    bool explained = false;  // `explain`: the answer is to say what it cost
+    bool explain_requested = false;  // `explain`: the answer is to say what it cost
 };
-using DecodeKeys = Result<std::vector<model::ShardKeySelector>> (*)(const JsonValue&);
+using ShardKeyDecoder = Result<std::vector<model::ShardKeySelector>> (*)(const JsonValue&);
 
 template <typename T>
-Result<Keyed<T>> decode_keyed(Request& request, Result<T> (*decode)(const JsonValue&),
-                              DecodeKeys decode_keys = shard_keys_of_one) {
-    Issues issues;
+Result<KeyedRequest<T>> decode_keyed_request(Request& request, Result<T> (*decode)(const JsonValue&),
+                              ShardKeyDecoder decode_keys = shard_keys_of_request) {
+    ValidationIssues issues;
     QD_ASSIGN(const JsonValue root, request.parser->parse(request.body, issues));
-    QD_ASSIGN(auto asked, decode(root));
+    QD_ASSIGN(auto body, decode(root));
     QD_TRY(issues.status());
     QD_ASSIGN(auto keys, decode_keys(root));
-    QD_ASSIGN(const bool explained, is_explained(root));
-    return Keyed<T>{std::move(asked), std::move(keys), explained};
+    QD_ASSIGN(const bool explain_requested, is_explain_requested(root));
+    return KeyedRequest<T>{std::move(body), std::move(keys), explain_requested};
 }
 
 }  // namespace qdrantd::rest

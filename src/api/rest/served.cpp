@@ -19,13 +19,13 @@ std::string_view method_name(Method method) {
     return kNames[static_cast<std::size_t>(method)];
 }
 
-void record(audit::AuditLog& log, const Served& served) {
+void record(audit::AuditLog& log, const RequestRecord& served) {
     auto event =
-        audit::event_of({served.route != nullptr ? served.route->operation : std::string_view(),
+        audit::make_event({served.route != nullptr ? served.route->operation : std::string_view(),
                          served.path, *served.caller, served.collection, served.client,
-                         served.forwarded, served.tracing_id, served.refusal},
+                         served.forwarded, served.tracing_id, served.rejection},
                         log.options());
-    if (event) log.note(*std::move(event));
+    if (event) log.record(*std::move(event));
 }
 
 }  // namespace
@@ -36,8 +36,8 @@ std::string_view collection_of(const Request& request) {
     return named ? std::string_view(request.params.front()) : std::string_view();
 }
 
-Served begin_served(const Request& request, const std::string& client) {
-    Served served;
+RequestRecord begin_request_record(const Request& request, const std::string& client) {
+    RequestRecord served;
     served.method = request.method;
     served.route = request.route;
     served.caller = request.caller;
@@ -47,13 +47,13 @@ Served begin_served(const Request& request, const std::string& client) {
     return served;
 }
 
-void note_served(const Options& options, const Served& served) {
+void record_request(const Options& options, const RequestRecord& served) {
     static auto& answers = counter("qdrantd_rest_answers_total", "Requests answered by REST");
     answers.add();
     const auto endpoint = served.route != nullptr ? served.route->pattern : kUnknownEndpoint;
     const auto status = static_cast<int>(served.status);
     options.served->rest.record({method_name(served.method), endpoint, status,
-                                 status >= 200 && status < 300, served.collection, served.took});
+                                 status >= 200 && status < 300, served.collection, served.latency});
     if (options.audit) record(*options.audit, served);
 }
 

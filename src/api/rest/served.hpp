@@ -13,25 +13,25 @@
 
 namespace qdrantd::rest {
 
-struct Served {
+struct RequestRecord {
     Method method = Method::kOther;
     const Route* route = nullptr;  // null: an unknown path
     access::CallerPtr caller;
     std::string collection;  // as the path names it; empty: it names none
     std::string path;
     std::string client;                 // its address
-    std::string refusal;                // why the caller was not let in; empty: he was
+    std::string rejection;                // why the caller was not let in; empty: he was
     std::string tracing_id, forwarded;  // of headers, for the audit log
     std::uint32_t status = 0;
-    std::uint64_t answer_bytes = 0;
-    Duration took{};
+    std::uint64_t response_bytes = 0;
+    Duration latency{};
 };
 
 /// As the path names it; empty where it names none.
 std::string_view collection_of(const Request& request);
 
 /// Before the request is handled, which may take its parts away.
-Served begin_served(const Request& request, const std::string& client);
-void note_served(const Options& options, const Served& served);
+RequestRecord begin_request_record(const Request& request, const std::string& client);
+void record_request(const Options& options, const RequestRecord& served);
 
 }  // namespace qdrantd::rest

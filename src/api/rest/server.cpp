@@ -23,14 +23,14 @@ struct Server::Impl {
     Impl(Options given, cluster::PointService& points, cluster::QueryService& queries,
          cluster::CollectionService& collections, cluster::ClusterService& cluster,
          cluster::SnapshotService* snapshots, cluster::HealthService* health,
-         cluster::BackupService* backups, cluster::CostService* costs)
+         cluster::BackupService* backups, cluster::UsageService* costs)
         : options(std::move(given)),
-          answers(options.answers),
+          response_budget(options.response_budget),
           services{points,  queries,   collections, cluster, options,
-                   answers, snapshots, health,      backups, costs},
+                   response_budget, snapshots, health,      backups, costs},
           budget(std::make_shared<BodyBudget>(options.max_buffered_bytes)) {
         if (options.threads == 0) {
-            options.threads = usable_processors();
+            options.threads = available_cpus();
         }
         add_metrics_routes(router, services);
         if (!options.metrics_only) add_routes();
@@ -38,7 +38,7 @@ struct Server::Impl {
     }
 
     void add_routes() {
-        add_unserved_routes(router);
+        add_unimplemented_routes(router);
         add_service_routes(router, services);
         add_telemetry_routes(router, services);
         add_audit_routes(router, services);
@@ -57,7 +57,7 @@ struct Server::Impl {
             add_snapshot_routes(router, services);
             add_partial_snapshot_routes(router, services);
         }
-        if (options.enable_page) add_page_routes(router, services);
+        if (options.enable_web_ui) add_web_ui_routes(router, services);
         if (services.backups != nullptr) add_backup_routes(router, services);
         if (services.costs != nullptr) add_cost_routes(router, services);
         if (services.cluster.quotas() != nullptr) add_quota_routes(router, services);
@@ -83,12 +83,12 @@ struct Server::Impl {
     void accepted(asio::ip::tcp::socket socket, const asio::io_context* context) {
         for (const auto& worker : workers) {
             if (&worker->context() != context) continue;
-            worker->expect_one();
+            worker->count_connection();
             auto* target = worker.get();
             if (!worker->post([target, taken = std::move(socket)]() mutable {
                     target->adopt(std::move(taken));
                 })) {
-                worker->forget_one();
+                worker->uncount_connection();
             }
             return;
         }
@@ -130,7 +130,7 @@ struct Server::Impl {
             if (drain > Duration::zero()) {
                 log_warn("rest", "cut_connections", "count={}", live());
             }
-            on_each(&Worker::cut);
+            on_each(&Worker::close_all);
             // What now remains waits for the facade, which answers by itself.
             wait_until_empty(std::chrono::seconds(1));
         }
@@ -144,11 +144,11 @@ struct Server::Impl {
     }
 
     Options options;
-    const AnswerRooms answers;
+    const ResponseBudget response_budget;
     Services services;
     Router router;
     std::shared_ptr<BodyBudget> budget;
-    std::optional<Decoder> decoder;
+    std::optional<DecodePool> decoder;
     std::optional<ThreadPool> files;  // reads and writes files that are bodies
     std::vector<std::shared_ptr<Worker>> workers;
     std::optional<net::Listener> listener;
@@ -160,7 +160,7 @@ struct Server::Impl {
 Server::Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
                cluster::CollectionService& collections, cluster::ClusterService& cluster,
                cluster::SnapshotService* snapshots, cluster::HealthService* health,
-               cluster::BackupService* backups, cluster::CostService* costs)
+               cluster::BackupService* backups, cluster::UsageService* costs)
     : impl_(std::make_unique<Impl>(std::move(options), points, queries, collections, cluster,
                                    snapshots, health, backups, costs)) {}
 

@@ -64,7 +64,7 @@ void add_service_routes(Router& router, const Services& services) {
     });
 }
 
-void add_unserved_routes(Router& router) {
+void add_unimplemented_routes(Router& router) {
     struct Unserved {
         Method method;
         std::string_view pattern;
@@ -103,7 +103,7 @@ void add_unserved_routes(Router& router) {
     };
     const auto add = [&router](Method method, const std::string& pattern) {
         router.add(method, pattern, [pattern](Request&, Responder responder) {
-            responder.refuse(unsupported(fmt::format("endpoint `{}`", pattern)));
+            responder.reject(unsupported(fmt::format("endpoint `{}`", pattern)));
         });
     };
     for (const auto& entry : kTop)

@@ -103,8 +103,8 @@ void run_handler(const Handler& handler, Request& request, Responder responder) 
 }
 
 /// What the answer is built from on the thread that has it: compression is not for the I/O thread.
-Response finish(Response response, Coding coding, std::size_t compress_min_bytes) {
-    if (coding == Coding::kIdentity || response.body.size() < compress_min_bytes ||
+Response finish(Response response, ContentCoding coding, std::size_t compress_min_bytes) {
+    if (coding == ContentCoding::kIdentity || response.body.size() < compress_min_bytes ||
         compress_min_bytes == 0) {
         return response;
     }
@@ -120,14 +120,14 @@ Response finish(Response response, Coding coding, std::size_t compress_min_bytes
 Session::Session(asio::ip::tcp::socket socket, Worker& worker)
     : socket_(std::move(socket)),
       worker_(worker),
-      place_(worker.enroll(this)),
+      registration_(worker.register_session(this)),
       client_(describe_client(socket_)),
-      deadline_(now() + worker.options().head_timeout) {
+      deadline_(now() + worker.options().header_timeout) {
     error_code ignored;
     socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
     socket_.non_blocking(true, ignored);  // for what write_all() sends at once
     if (const auto& certificates = worker.options().certificates)
-        tls_.emplace(socket_, *certificates->for_http());
+        tls_.emplace(socket_, *certificates->http_context());
     static auto& connections =
         gauge("qdrantd_rest_connections_current", "Open connections of the REST door");
     connections.add(1);
@@ -138,47 +138,47 @@ Session::~Session() {
         gauge("qdrantd_rest_connections_current", "Open connections of the REST door");
     connections.add(-1);
     close();
-    worker_.budget().give_back(budgeted_);
-    worker_.leave(place_);
+    worker_.budget().release(budgeted_);
+    worker_.leave(registration_);
 }
 
 bool Session::idle() const {
     error_code ignored;
-    return idle_ && socket_.available(ignored) == 0 && !(tls_ && tls_->has_part());
+    return idle_ && socket_.available(ignored) == 0 && !(tls_ && tls_->has_partial_record());
 }
 
-bool Session::overdue(TimePoint time) const { return time >= deadline_ && (!idle_ || idle()); }
+bool Session::is_timed_out(TimePoint time) const { return time >= deadline_ && (!idle_ || idle()); }
 
-void Session::end_when_idle() {
+void Session::close_when_idle() {
     if (!idle()) return;
-    const auto rest = served_ ? waiting_since_ + kNextRequest - now() : Duration(kFirstRequest);
+    const auto rest = has_served_request_ ? waiting_since_ + kNextRequest - now() : Duration(kFirstRequest);
     if (rest <= Duration::zero()) return close();
     deadline_ = std::min(deadline_, now() + rest);
 }
 
 bool Session::stalled_since(TimePoint time) const {
     error_code ignored;
-    return waits_ && !idle_ && waiting_since_ <= time && socket_.available(ignored) == 0;
+    return awaiting_input_ && !idle_ && waiting_since_ <= time && socket_.available(ignored) == 0;
 }
 
 void Session::close() {
     disconnected_.request_stop();
-    if (tls_) tls_->say_end();
+    if (tls_) tls_->send_close_notify();
     error_code ignored;
     socket_.close(ignored);
 }
 
-asio::awaitable<bool> Session::shake_hands() {
+asio::awaitable<bool> Session::tls_handshake() {
     // Until then the connection is as idle as one without TLS.
     co_await tls_->begun();
     idle_ = false;
-    waits_ = true;
+    awaiting_input_ = true;
     waiting_since_ = now();
-    deadline_ = waiting_since_ + worker_.options().head_timeout;
+    deadline_ = waiting_since_ + worker_.options().header_timeout;
     const auto done = co_await tls_->handshake();
-    waits_ = false;
+    awaiting_input_ = false;
     idle_ = true;
-    deadline_ = now() + worker_.options().head_timeout;
+    deadline_ = now() + worker_.options().header_timeout;
     if (done.ok()) co_return true;
     static auto& failures =
         counter("qdrantd_rest_tls_failures_total", "Connections that ended before TLS was agreed");
@@ -192,12 +192,12 @@ asio::awaitable<bool> Session::shake_hands() {
 }
 
 asio::awaitable<void> Session::run() {
-    if (tls_ && !co_await shake_hands()) co_return;
+    if (tls_ && !co_await tls_handshake()) co_return;
     for (;;) {
-        if (worker_.draining()) end_when_idle();
-        const auto outcome = co_await read_head();
+        if (worker_.draining()) close_when_idle();
+        const auto outcome = co_await read_request_headers();
         if (outcome == Outcome::kClosed) co_return;
-        if (outcome == Outcome::kRefused) {
+        if (outcome == Outcome::kRejected) {
             Response response;
             response.status = 400;
             response.content_type = {};
@@ -205,13 +205,13 @@ asio::awaitable<void> Session::run() {
             co_return;
         }
         co_await serve_one();
-        if (!keep_ || !socket_.is_open()) co_return;
-        line_ends_ = 0;
-        skip_line_ends();
+        if (!keep_alive_ || !socket_.is_open()) co_return;
+        empty_line_bytes_ = 0;
+        skip_empty_lines();
         idle_ = begin_ == end_;
         waiting_since_ = now();
         deadline_ = waiting_since_ +
-                    (idle_ ? worker_.options().keep_alive_timeout : worker_.options().head_timeout);
+                    (idle_ ? worker_.options().keep_alive_timeout : worker_.options().header_timeout);
     }
 }
 
@@ -222,11 +222,11 @@ void Session::consume(std::size_t bytes) {
     if (input_.size() > kInputBytes) input_ = std::string();
 }
 
-void Session::skip_line_ends() {
-    while (begin_ < end_ && line_ends_ < kLineEndsMost &&
+void Session::skip_empty_lines() {
+    while (begin_ < end_ && empty_line_bytes_ < kLineEndsMost &&
            (input_[begin_] == '\r' || input_[begin_] == '\n')) {
         consume(1);
-        ++line_ends_;
+        ++empty_line_bytes_;
     }
 }
 
@@ -239,8 +239,8 @@ asio::awaitable<bool> Session::receive() {
         input_.resize(std::max(kInputBytes, input_.size()));
     }
     if (end_ == input_.size()) {
-        if (input_.size() >= worker_.options().max_head_bytes) co_return false;
-        input_.resize(std::min(input_.size() * 2, worker_.options().max_head_bytes));
+        if (input_.size() >= worker_.options().max_header_bytes) co_return false;
+        input_.resize(std::min(input_.size() * 2, worker_.options().max_header_bytes));
     }
     const auto bytes = co_await read_some(input_.data() + end_, input_.size() - end_);
     end_ += bytes;
@@ -249,7 +249,7 @@ asio::awaitable<bool> Session::receive() {
 
 asio::awaitable<std::size_t> Session::read_some(char* into, std::size_t most) {
     waiting_since_ = now();
-    waits_ = true;
+    awaiting_input_ = true;
     std::size_t received = 0;
     if (tls_) {
         received = co_await tls_->read_some(into, most);
@@ -258,40 +258,40 @@ asio::awaitable<std::size_t> Session::read_some(char* into, std::size_t most) {
             co_await socket_.async_read_some(asio::buffer(into, most), kAwait);
         received = code ? 0 : bytes;
     }
-    waits_ = false;
+    awaiting_input_ = false;
     co_return received;
 }
 
-asio::awaitable<Session::Outcome> Session::read_head() {
+asio::awaitable<Session::Outcome> Session::read_request_headers() {
     parser_.emplace();
     parser_->eager(false);
     parser_->body_limit(boost::none);
-    parser_->header_limit(static_cast<std::uint32_t>(worker_.options().max_head_bytes));
+    parser_->header_limit(static_cast<std::uint32_t>(worker_.options().max_header_bytes));
     for (bool begun = false;;) {
-        if (!begun) skip_line_ends();
+        if (!begun) skip_empty_lines();
         if (begin_ < end_) {
             begun = true;
             if (idle_) {
                 idle_ = false;
-                deadline_ = now() + worker_.options().head_timeout;
+                deadline_ = now() + worker_.options().header_timeout;
             }
             error_code code;
             const auto used = parser_->put(asio::buffer(buffered().data(), end_ - begin_), code);
             consume(used);
-            if (code && code != http::error::need_more) co_return Outcome::kRefused;
+            if (code && code != http::error::need_more) co_return Outcome::kRejected;
             if (parser_->is_header_done())
-                co_return is_sound_head() ? Outcome::kRequest : Outcome::kRefused;
+                co_return has_valid_headers() ? Outcome::kRequest : Outcome::kRejected;
             if (!code) continue;
         }
         if (!co_await receive()) {
             const bool full =
-                socket_.is_open() && end_ - begin_ >= worker_.options().max_head_bytes;
-            co_return full ? Outcome::kRefused : Outcome::kClosed;
+                socket_.is_open() && end_ - begin_ >= worker_.options().max_header_bytes;
+            co_return full ? Outcome::kRejected : Outcome::kClosed;
         }
     }
 }
 
-bool Session::is_sound_head() const {
+bool Session::has_valid_headers() const {
     const auto& message = parser_->get();
     const bool old = message.version() == 10;
     const auto hosts = message.count(http::field::host);
@@ -343,7 +343,7 @@ void Session::fill_request(Request& request) const {
         const std::string_view name(field.name_string().data(), field.name_string().size());
         if (name.size() > kKey.size() &&
             boost::beast::iequals(name.substr(name.size() - kKey.size()), kKey))
-            request.model_keys.emplace_back(name, field.value());
+            request.inference_api_keys.emplace_back(name, field.value());
     }
 }
 
@@ -351,7 +351,7 @@ asio::awaitable<void> Session::serve_one() {
     Request request;
     request.start = now();
     fill_request(request);
-    keep_ = parser_->keep_alive() && !worker_.parting();
+    keep_alive_ = parser_->keep_alive() && !worker_.keep_alive_disabled();
     Response response;
     bool unread = false;
     auto match = worker_.router().match(request.method, request.path);
@@ -362,11 +362,11 @@ asio::awaitable<void> Session::serve_one() {
     }
     const bool is_served = match.ok() && match->handler != nullptr;
     const auto admitted = co_await admit(request, is_served);
-    auto served = begin_served(request, client_);
+    auto served = begin_request_record(request, client_);
     if (worker_.options().audit) add_origin(served);
-    unread = body_expected() && (!admitted.ok() || !takes_body(request));
+    unread = body_expected() && (!admitted.ok() || !accepts_body(request));
     if (!admitted.ok()) {
-        served.refusal = admitted.error().message;
+        served.rejection = admitted.error().message;
         response = error_response(admitted.error(), 0.0);
     } else if (!known && !header(http::field::expect).empty() && body_expected()) {
         response = empty_not_found();
@@ -375,7 +375,7 @@ asio::awaitable<void> Session::serve_one() {
                    co_await receive_body(request, match.ok() ? match->upload : nullptr);
                !received.ok()) {
         if (received.error().code == ErrorCode::kCancelled) {
-            keep_ = false;
+            keep_alive_ = false;
             co_return;
         }
         response = error_response(received.error(), 0.0);
@@ -395,23 +395,23 @@ asio::awaitable<void> Session::serve_one() {
     }
     release_body(request.body);
     // The server may have begun to stop meanwhile.
-    if (unread || worker_.parting()) keep_ = false;
-    served_ = true;
-    const bool written = co_await write(response, keep_);
+    if (unread || worker_.keep_alive_disabled()) keep_alive_ = false;
+    has_served_request_ = true;
+    const bool written = co_await write(response, keep_alive_);
     log_access(response, request.start);
     served.status = response.status;
-    if (served.refusal.empty()) served.refusal = std::move(response.refusal);
-    served.answer_bytes = response.bytes();
-    served.took = now() - request.start;
-    note_served(worker_.options(), served);
+    if (served.rejection.empty()) served.rejection = std::move(response.rejection);
+    served.response_bytes = response.bytes();
+    served.latency = now() - request.start;
+    record_request(worker_.options(), served);
     if (!written) {
-        keep_ = false;
+        keep_alive_ = false;
     } else if (unread) {
         co_await linger();
     }
 }
 
-void Session::allow_transfer(TimePoint start, std::size_t bytes) {
+void Session::extend_transfer_deadline(TimePoint start, std::size_t bytes) {
     const auto& options = worker_.options();
     const auto earned = std::chrono::milliseconds(
         bytes * 1000 / std::max<std::size_t>(options.min_bytes_per_sec, 1));
@@ -435,7 +435,7 @@ Status Session::grow(std::string& body, std::size_t capacity) {
 
 void Session::release_body(std::string& body) {
     body = std::string();
-    worker_.budget().give_back(budgeted_);
+    worker_.budget().release(budgeted_);
     budgeted_ = 0;
     worker_.parser().trim();
 }
@@ -443,7 +443,7 @@ void Session::release_body(std::string& body) {
 asio::awaitable<Status> Session::read_body(Request& request) {
     if (!body_expected()) co_return Status();
     const auto limit = worker_.options().max_request_bytes;
-    const auto coding = coding_of(header(http::field::content_encoding));
+    const auto coding = parse_content_coding(header(http::field::content_encoding));
     if (!coding) {
         co_return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                              fmt::format("Format error in JSON body: content encoding `{}` is not "
@@ -458,14 +458,14 @@ asio::awaitable<Status> Session::read_body(Request& request) {
                         *length, limit));
     }
     if (!co_await send_continue()) co_return gone();
-    allow_transfer(now(), 0);
+    extend_transfer_deadline(now(), 0);
     if (!length) co_return co_await read_chunked_body(request.body, *coding);
-    if (*coding == Coding::kIdentity) co_return co_await read_plain_body(request.body, *length);
-    co_return co_await read_coded_body(request.body, *length, *coding);
+    if (*coding == ContentCoding::kIdentity) co_return co_await read_plain_body(request.body, *length);
+    co_return co_await read_compressed_body(request.body, *length, *coding);
 }
 
 asio::awaitable<Status> Session::receive_body(Request& request, const UploadTarget* upload) {
-    if (!takes_body(request)) co_return Status();
+    if (!accepts_body(request)) co_return Status();
     if (upload != nullptr) co_return co_await read_upload(request, *upload);
     co_return co_await read_body(request);
 }
@@ -496,15 +496,15 @@ asio::awaitable<Status> Session::read_plain_body(std::string& body, std::uint64_
         const auto bytes = co_await read_some(body.data() + got, body.size() - got);
         if (bytes == 0) co_return gone();
         got += bytes;
-        allow_transfer(start, got);
+        extend_transfer_deadline(start, got);
     }
     co_return Status();
 }
 
-asio::awaitable<Status> Session::read_coded_body(std::string& body, std::uint64_t length,
-                                                 Coding coding) {
+asio::awaitable<Status> Session::read_compressed_body(std::string& body, std::uint64_t length,
+                                                 ContentCoding coding) {
     const auto start = now();
-    Inflater inflater(coding);
+    Decompressor inflater(coding);
     std::uint64_t got = 0;
     for (;;) {
         const auto piece =
@@ -516,15 +516,15 @@ asio::awaitable<Status> Session::read_coded_body(std::string& body, std::uint64_
         consume(piece.size());
         if (got == length) co_return inflater.finish();
         if (!co_await receive()) co_return gone();
-        allow_transfer(start, got);
+        extend_transfer_deadline(start, got);
     }
 }
 
-asio::awaitable<Status> Session::read_chunked_body(std::string& body, Coding coding) {
+asio::awaitable<Status> Session::read_chunked_body(std::string& body, ContentCoding coding) {
     const auto start = now();
     const auto limit = worker_.options().max_request_bytes;
-    std::optional<Inflater> inflater;
-    if (coding != Coding::kIdentity) inflater.emplace(coding);
+    std::optional<Decompressor> inflater;
+    if (coding != ContentCoding::kIdentity) inflater.emplace(coding);
     Status pushed;
     std::size_t got = 0;
     auto on_chunk = [&](std::uint64_t, boost::beast::string_view piece, error_code& code) {
@@ -532,9 +532,9 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, Coding cod
         got += text.size();
         if (inflater) {
             // Parts that hold nothing could go on for ever.
-            pushed = got > limit ? over_limit(limit) : inflater->push(text, body, limit);
+            pushed = got > limit ? body_too_large_error(limit) : inflater->push(text, body, limit);
         } else if (body.size() + text.size() > limit) {
-            pushed = over_limit(limit);
+            pushed = body_too_large_error(limit);
         } else {
             if (const auto needed = body.size() + text.size(); needed > body.capacity()) {
                 pushed = grow(body, std::min(limit, std::max(kBodyStep, needed * 2)));
@@ -560,7 +560,7 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, Coding cod
             if (used > 0) continue;
         }
         if (!co_await receive()) co_return gone();
-        allow_transfer(start, got);
+        extend_transfer_deadline(start, got);
     }
     if (inflater) co_return inflater->finish();
     co_return Status();
@@ -575,7 +575,7 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
         struct Waiting {
             std::shared_ptr<Worker> worker;
             decltype(completion) resume;
-            ByteBudget::Hold decoded;  // of the request, until it is answered
+            ByteBudget::Reservation decoded;  // of the request, until it is answered
         };
         auto waiting = std::make_shared<Waiting>(
             Waiting{worker_.shared_from_this(), std::move(completion), {}});
@@ -584,9 +584,9 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
             [waiting = std::move(waiting), coding,
              least = worker_.options().compress_min_bytes](Response response) mutable {
                 auto* worker = waiting->worker.get();
-                waiting->decoded = ByteBudget::Hold();
+                waiting->decoded = ByteBudget::Reservation();
                 auto ready = finish(std::move(response), coding, least);
-                if (ready.room) ready.room->settle(ready.body.size());
+                if (ready.room) ready.room->shrink_to(ready.body.size());
                 worker->post([waiting = std::move(waiting), ready = std::move(ready)]() mutable {
                     auto resume = std::move(waiting->resume);
                     waiting.reset();
@@ -595,7 +595,7 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
             },
             request.start);
         if (request.body.size() > worker_.options().inline_decode_bytes) {
-            decode_aside(request, handler, std::move(responder), decoded);
+            decode_on_pool(request, handler, std::move(responder), decoded);
             return;
         }
         auto charged = worker_.decoder().charge(small_cost(request.body.size()));
@@ -603,7 +603,7 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
             decoded = std::move(*charged);
             run_handler(handler, request, std::move(responder));
         } else {
-            responder.refuse(charged.error());
+            responder.reject(charged.error());
         }
         release_body(request.body);
     };
@@ -613,22 +613,22 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
 
 /// The request goes on without this session, which waits for the answer and may be gone once it
 /// came. `decoded` lives as long as the responder was not answered.
-void Session::decode_aside(Request& request, const Handler& handler, Responder responder,
-                           ByteBudget::Hold& decoded) {
+void Session::decode_on_pool(Request& request, const Handler& handler, Responder responder,
+                           ByteBudget::Reservation& decoded) {
     struct Job {
         Request request;
         std::optional<Responder> responder;
         std::shared_ptr<BodyBudget> budget;
         std::size_t budgeted = 0;
         ~Job() {
-            if (budget) budget->give_back(budgeted);
+            if (budget) budget->release(budgeted);
         }
     };
     auto& decoder = worker_.decoder();
     const auto cost = DecodeCost::of(request.body);
     auto charged = decoder.charge(cost.decoded);
     if (!charged.ok()) {
-        responder.refuse(charged.error());
+        responder.reject(charged.error());
         release_body(request.body);
         return;
     }
@@ -636,16 +636,16 @@ void Session::decode_aside(Request& request, const Handler& handler, Responder r
     auto job = std::make_shared<Job>();
     job->request = std::move(request);
     job->responder.emplace(std::move(responder));
-    job->budget = worker_.share_budget();
+    job->budget = worker_.shared_budget();
     job->budgeted = std::exchange(budgeted_, 0);
     const auto posted =
         decoder.run(cost.parsing, [job, &handler](const Status& room, JsonParser& parser) {
             auto owned = std::move(*job->responder);
             job->request.parser = &parser;
-            if (!room.ok()) return owned.refuse(room.error());
+            if (!room.ok()) return owned.reject(room.error());
             run_handler(handler, job->request, std::move(owned));
         });
-    if (!posted.ok()) job->responder->refuse(posted.error());
+    if (!posted.ok()) job->responder->reject(posted.error());
 }
 
 void Session::append_cors(std::string& out) const {
@@ -664,7 +664,7 @@ void Session::append_cors(std::string& out) const {
     out += "access-control-max-age: 3600\r\n";
 }
 
-void Session::append_head(std::string& out, const Response& response, bool keep) const {
+void Session::append_headers(std::string& out, const Response& response, bool keep) const {
     const auto reason = http::obsolete_reason(http::int_to_status(response.status));
     auto end = std::back_inserter(out);
     fmt::format_to(end, "HTTP/1.1 {} {}\r\n", response.status,
@@ -697,7 +697,7 @@ void Session::append_head(std::string& out, const Response& response, bool keep)
 
 asio::awaitable<bool> Session::write(const Response& response, bool keep) {
     std::string head;
-    append_head(head, response, keep);
+    append_headers(head, response, keep);
     if (parser_->get().method() == http::verb::head) co_return co_await write_all(head, {});
     if (response.file) {
         // Before the head is sent, which would promise what does not come.
@@ -708,7 +708,7 @@ asio::awaitable<bool> Session::write(const Response& response, bool keep) {
         refused.content_type = "text/plain; charset=utf-8";
         refused.body = file.error().message;
         head.clear();
-        append_head(head, refused, keep);
+        append_headers(head, refused, keep);
         co_return co_await write_all(head, refused.body);
     }
     co_return co_await write_all(head, response.body);
@@ -719,7 +719,7 @@ asio::awaitable<bool> Session::write_all(std::string_view head, std::string_view
     const auto start = now();
     const auto total = head.size() + body.size();
     for (std::size_t done = 0; done < total;) {
-        allow_transfer(start, done);
+        extend_transfer_deadline(start, done);
         const auto of_body = done > head.size() ? done - head.size() : 0;
         if (tls_) {
             const auto sent = co_await tls_->write_some(head.substr(std::min(done, head.size())),
@@ -746,7 +746,7 @@ asio::awaitable<void> Session::linger() {
     // Without this the client's unread bytes would make the system reset the connection, and the
     // answer would be lost with it.
     error_code ignored;
-    if (tls_) tls_->say_end();
+    if (tls_) tls_->send_close_notify();
     socket_.shutdown(asio::socket_base::shutdown_send, ignored);
     deadline_ = now() + worker_.options().disconnect_timeout;
     begin_ = end_ = 0;
@@ -765,7 +765,7 @@ void Session::log_access(const Response& response, TimePoint start) const {
     const auto or_dash = [](std::string_view text) { return text.empty() ? "-" : text; };
     const std::string_view method(message.method_string().data(), message.method_string().size());
     const auto seconds = std::chrono::duration<double>(now() - start).count();
-    log_info_later("rest", "access", "{} \"{} {} HTTP/{}.{}\" {} {} \"{}\" \"{}\" {:.6f}", client_,
+    log_info_buffered("rest", "access", "{} \"{} {} HTTP/{}.{}\" {} {} \"{}\" \"{}\" {:.6f}", client_,
                    method, target, message.version() / 10, message.version() % 10, response.status,
                    response.bytes(), or_dash(header(http::field::referer)),
                    or_dash(header(http::field::user_agent)), seconds);

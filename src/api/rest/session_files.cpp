@@ -29,12 +29,12 @@ Error gone() { return {ErrorCode::kCancelled, "the connection ended"}; }
 
 }  // namespace
 
-class SentFile {
+class ResponseFile {
   public:
-    explicit SentFile(int file) : file_(file) {}
-    SentFile(const SentFile&) = delete;
-    SentFile& operator=(const SentFile&) = delete;
-    ~SentFile() {
+    explicit ResponseFile(int file) : file_(file) {}
+    ResponseFile(const ResponseFile&) = delete;
+    ResponseFile& operator=(const ResponseFile&) = delete;
+    ~ResponseFile() {
         if (file_ >= 0) ::close(file_);
     }
     /// Fills `part`; an error when the file ends before.
@@ -91,10 +91,10 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
             "Format error in multipart body: a multipart/form-data body is expected");
     }
     if (!co_await send_continue()) co_return gone();
-    auto file = std::make_shared<std::shared_ptr<ReceivedFile>>();
+    auto file = std::make_shared<std::shared_ptr<UploadedFile>>();
     UniqueFunction<Status()> make = [file, &target]() -> Status {
         QD_ASSIGN(const auto name, target.path());
-        QD_ASSIGN(*file, ReceivedFile::create(name));
+        QD_ASSIGN(*file, UploadedFile::create(name));
         return {};
     };
     auto made = co_await on_disk(std::move(make));
@@ -115,7 +115,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
     const auto start = now();
     const auto length = parser_->content_length().value_or(0);
     std::uint64_t got = 0;
-    allow_transfer(start, 0);
+    extend_transfer_deadline(start, 0);
     while (chunked ? !parser_->is_done() : got < length) {
         std::size_t used = 0;
         if (chunked && begin_ < end_) {
@@ -141,7 +141,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
             continue;
         }
         if (used > 0) continue;
-        allow_transfer(start, static_cast<std::size_t>(got));
+        extend_transfer_deadline(start, static_cast<std::size_t>(got));
         if (!co_await receive()) co_return gone();
     }
     if (auto whole = reader.finish(); !whole.ok()) co_return whole;
@@ -156,14 +156,14 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
     co_return Status();
 }
 
-asio::awaitable<Result<std::shared_ptr<SentFile>>> Session::open_file(const SentPart& sent) {
-    auto file = std::make_shared<std::shared_ptr<SentFile>>();
+asio::awaitable<Result<std::shared_ptr<ResponseFile>>> Session::open_file(const FileBody& sent) {
+    auto file = std::make_shared<std::shared_ptr<ResponseFile>>();
     UniqueFunction<Status()> open = [file, path = sent.path]() -> Status {
         const int number = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
         if (number < 0 && errno == ENOENT)
             return Error{ErrorCode::kNotFound, "Not found: the file was removed meanwhile"};
         if (number < 0) return Error{ErrorCode::kIo, "the file cannot be opened"};
-        *file = std::make_shared<SentFile>(number);
+        *file = std::make_shared<ResponseFile>(number);
         return {};
     };
     const auto opened = co_await on_disk(std::move(open));
@@ -171,8 +171,8 @@ asio::awaitable<Result<std::shared_ptr<SentFile>>> Session::open_file(const Sent
     co_return *file;
 }
 
-asio::awaitable<bool> Session::write_file(const std::string& head, const SentPart& sent,
-                                          std::shared_ptr<SentFile> file) {
+asio::awaitable<bool> Session::write_file(const std::string& head, const FileBody& sent,
+                                          std::shared_ptr<ResponseFile> file) {
     if (!co_await write_all(head, {})) co_return false;
     for (std::uint64_t done = 0; done < sent.bytes;) {
         auto part = std::make_shared<std::string>();

@@ -7,11 +7,11 @@
 
 namespace qdrantd::rest {
 
-inline constexpr std::size_t kShortFloatMax = 32;
+inline constexpr std::size_t kShortFloatCharsMax = 32;
 
 /// Writes `value` with a point and at least one digit behind it, as to_chars() and `.0` would;
 /// returns the end. Null where it is not between 1e-5 and 1e7, either way from 0: others are rare.
-/// REQUIRES: room for kShortFloatMax characters.
+/// REQUIRES: room for kShortFloatCharsMax characters.
 char* write_short_float(char* out, float value);
 
 }  // namespace qdrantd::rest

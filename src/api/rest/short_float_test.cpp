@@ -14,7 +14,7 @@ namespace qdrantd::rest {
 namespace {
 
 std::string ours(float value) {
-    std::array<char, kShortFloatMax> text{};
+    std::array<char, kShortFloatCharsMax> text{};
     const auto* end = write_short_float(text.data(), value);
     return end == nullptr ? "left to others"
                           : std::string(text.data(), static_cast<std::size_t>(end - text.data()));

@@ -13,7 +13,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-using cluster::SnapshotSubject;
+using cluster::SnapshotScope;
 
 /// `name` is the last parameter of the path.
 const std::string& name_of(const Request& request) { return request.params.back(); }
@@ -54,10 +54,10 @@ void append_true(std::string& out, const bool& /*result*/) { out += "true"; }
 void append_null(std::string& out, const bool& /*result*/) { out += "null"; }
 
 void create(const Services& services, Scope scope, Request& request, Responder responder) {
-    const auto subject = subject_of(scope, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
-    const auto wait = wait_of(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    const auto subject = snapshot_subject(scope, request);
+    if (!subject.ok()) return responder.reject(subject.error());
+    const auto wait = wait_param(request);
+    if (!wait.ok()) return responder.reject(wait.error());
     if (!*wait)
         return services.snapshots->create(*subject,
                                           accept<cluster::SnapshotDescription>(responder));
@@ -70,8 +70,8 @@ void create(const Services& services, Scope scope, Request& request, Responder r
 }
 
 void list(const Services& services, Scope scope, Request& request, Responder responder) {
-    const auto subject = subject_of(scope, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
+    const auto subject = snapshot_subject(scope, request);
+    if (!subject.ok()) return responder.reject(subject.error());
     services.snapshots->list(*subject,
                              [responder = std::move(responder)](
                                  Result<std::vector<cluster::SnapshotDescription>> found) mutable {
@@ -88,10 +88,10 @@ void list(const Services& services, Scope scope, Request& request, Responder res
 }
 
 void remove(const Services& services, Scope scope, Request& request, Responder responder) {
-    const auto subject = subject_of(scope, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
-    const auto wait = wait_of(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    const auto subject = snapshot_subject(scope, request);
+    if (!subject.ok()) return responder.reject(subject.error());
+    const auto wait = wait_param(request);
+    if (!wait.ok()) return responder.reject(wait.error());
     services.snapshots->remove(*subject, name_of(request),
                                reply_or_accept<bool>(*wait, std::move(responder), append_true));
 }
@@ -160,7 +160,7 @@ Response file_response(const cluster::StoredSnapshot& file, const Conditions& as
     const auto tag = '"' + file.tag + '"';
     const auto modified = http_date(file.modified_sec);
     response.headers = fmt::format("accept-ranges: bytes\r\netag: {}\r\nlast-modified: {}\r\n{}",
-                                   tag, modified, disposition_of(file));
+                                   tag, modified, content_disposition(file));
     const bool same =
         asked.none_match.empty()
             ? asked.modified_since == modified
@@ -184,12 +184,12 @@ Response file_response(const cluster::StoredSnapshot& file, const Conditions& as
                                         part->offset + part->bytes - 1, file.size);
     }
     response.content_type = "application/octet-stream";
-    response.file = SentPart{file.path, part->offset, part->bytes, file.passing};
+    response.file = FileBody{file.path, part->offset, part->bytes, file.temp_file_guard};
     return response;
 }
 
 void download(const Services& services, Scope scope, Request& request, Responder responder) {
-    const auto subject = subject_of(scope, request);
+    const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     services.snapshots->find(
         *subject, name_of(request),
@@ -203,12 +203,12 @@ void download(const Services& services, Scope scope, Request& request, Responder
 
 /// A new snapshot of a shard, of which nothing stays here.
 void stream(const Services& services, Request& request, Responder responder) {
-    const auto subject = subject_of(Scope::kShard, request);
+    const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
-    services.snapshots->make_passing(
+    services.snapshots->create_temporary(
         *subject, [responder = std::move(responder)](Result<cluster::StoredSnapshot> made) mutable {
             if (!made.ok()) return responder.send(plain_error(made.error()));
-            responder.send(passing_response(*made));
+            responder.send(temp_file_response(*made));
         });
 }
 
@@ -216,7 +216,7 @@ void stream(const Services& services, Request& request, Responder responder) {
 
 struct RecoverRequest {
     std::string location;
-    cluster::SnapshotRecovery how;
+    cluster::SnapshotRecoveryOptions how;
 };
 
 Result<RecoverRequest> decode_recover(const JsonValue& root) {
@@ -227,7 +227,7 @@ Result<RecoverRequest> decode_recover(const JsonValue& root) {
     QD_ASSIGN(request.location, decode_string(*fields[0]));
     if (fields[1] != nullptr) {
         QD_ASSIGN(const auto word, decode_string(*fields[1]));
-        auto priority = priority_of(word);
+        auto priority = parse_snapshot_priority(word);
         if (!priority.ok()) return fields[1]->fail(priority.error().message);
         request.how.priority = *priority;
     }
@@ -242,12 +242,12 @@ Result<RecoverRequest> decode_recover(const JsonValue& root) {
 }
 
 void recover(const Services& services, Scope scope, Request& request, Responder responder) {
-    const auto subject = subject_of(scope, request);
-    if (!subject.ok()) return responder.refuse(subject.error());
-    const auto wait = wait_of(request);
-    if (!wait.ok()) return responder.refuse(wait.error());
+    const auto subject = snapshot_subject(scope, request);
+    if (!subject.ok()) return responder.reject(subject.error());
+    const auto wait = wait_param(request);
+    if (!wait.ok()) return responder.reject(wait.error());
     auto decoded = decode_body(request, decode_recover);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
     services.snapshots->recover(
         *subject, std::move(decoded->location), std::move(decoded->how),
@@ -256,7 +256,7 @@ void recover(const Services& services, Scope scope, Request& request, Responder 
 
 void upload(const Services& services, Scope scope, Request& request, Responder responder) {
     auto decoded = decode_upload(scope, request);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!decoded.ok()) return responder.reject(decoded.error());
     const auto name = request.upload->name();
     const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
     services.snapshots->recover_upload(
@@ -301,7 +301,7 @@ void add_snapshot_routes(Router& router, const Services& services) {
             QD_TRY(decode_upload(scope, request));
             return {};
         };
-        target.path = [&services] { return services.snapshots->new_upload(); };
+        target.path = [&services] { return services.snapshots->new_upload_path(); };
         router.add_upload(prefix + "/upload", std::move(target), handled(upload));
     }
 }

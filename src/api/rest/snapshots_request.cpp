@@ -9,10 +9,10 @@
 
 namespace qdrantd::rest {
 
-using cluster::SnapshotSubject;
+using cluster::SnapshotScope;
 
-Result<SnapshotSubject> subject_of(Scope scope, const Request& request) {
-    SnapshotSubject subject;
+Result<SnapshotScope> snapshot_subject(Scope scope, const Request& request) {
+    SnapshotScope subject;
     if (scope == Scope::kEverything) return subject;
     subject.collection = request.params[0];
     if (scope == Scope::kShard) {
@@ -21,7 +21,7 @@ Result<SnapshotSubject> subject_of(Scope scope, const Request& request) {
     return subject;
 }
 
-Result<cluster::SnapshotPriority> priority_of(std::string_view word) {
+Result<cluster::SnapshotPriority> parse_snapshot_priority(std::string_view word) {
     if (word == "no_sync") return cluster::SnapshotPriority::kNoSync;
     if (word == "snapshot") return cluster::SnapshotPriority::kSnapshot;
     if (word == "replica") return cluster::SnapshotPriority::kReplica;
@@ -38,10 +38,10 @@ bool is_sha256(std::string_view text) {
 
 namespace {
 
-Result<cluster::SnapshotRecovery> upload_params(const QueryParams& params) {
-    cluster::SnapshotRecovery how;
+Result<cluster::SnapshotRecoveryOptions> upload_params(const QueryParams& params) {
+    cluster::SnapshotRecoveryOptions how;
     if (const auto word = params.find("priority")) {
-        auto priority = priority_of(*word);
+        auto priority = parse_snapshot_priority(*word);
         if (!priority.ok()) {
             return make_error(
                 ErrorCode::kFormat, ErrorReason::kPreformatted,
@@ -64,14 +64,14 @@ Result<cluster::SnapshotRecovery> upload_params(const QueryParams& params) {
 
 Result<UploadRequest> decode_upload(Scope scope, const Request& request) {
     UploadRequest decoded;
-    QD_ASSIGN(decoded.subject, subject_of(scope, request));
+    QD_ASSIGN(decoded.subject, snapshot_subject(scope, request));
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     QD_ASSIGN(decoded.wait, params.flag("wait", true));
     QD_ASSIGN(decoded.how, upload_params(params));
     return decoded;
 }
 
-Result<bool> wait_of(const Request& request) {
+Result<bool> wait_param(const Request& request) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     return params.flag("wait", true);
 }
@@ -91,18 +91,18 @@ Response plain_error(const Error& error) {
     return response;
 }
 
-std::string disposition_of(const cluster::StoredSnapshot& file) {
+std::string content_disposition(const cluster::StoredSnapshot& file) {
     std::string name;
     for (const char c : file.name)
         name.push_back(c < ' ' || c == '"' || c == '\\' || c == 0x7F ? '_' : c);
     return fmt::format("content-disposition: attachment; filename=\"{}\"\r\n", name);
 }
 
-Response passing_response(const cluster::StoredSnapshot& made) {
+Response temp_file_response(const cluster::StoredSnapshot& made) {
     Response response;
-    response.headers = disposition_of(made);
+    response.headers = content_disposition(made);
     response.content_type = "application/octet-stream";
-    response.file = SentPart{made.path, 0, made.size, made.passing};
+    response.file = FileBody{made.path, 0, made.size, made.temp_file_guard};
     return response;
 }
 

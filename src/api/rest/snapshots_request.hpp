@@ -16,21 +16,21 @@ namespace qdrantd::rest {
 /// What the path is about: nothing, a collection, or a collection and a shard.
 enum class Scope { kEverything, kCollection, kShard };
 
-Result<cluster::SnapshotSubject> subject_of(Scope scope, const Request& request);
+Result<cluster::SnapshotScope> snapshot_subject(Scope scope, const Request& request);
 
-Result<cluster::SnapshotPriority> priority_of(std::string_view word);
+Result<cluster::SnapshotPriority> parse_snapshot_priority(std::string_view word);
 bool is_sha256(std::string_view text);
 
 /// All that an upload says beside its body.
 struct UploadRequest {
-    cluster::SnapshotSubject subject;
+    cluster::SnapshotScope subject;
     bool wait = true;
-    cluster::SnapshotRecovery how;
+    cluster::SnapshotRecoveryOptions how;
 };
 Result<UploadRequest> decode_upload(Scope scope, const Request& request);
 
 /// Whether the client waits for the end.
-Result<bool> wait_of(const Request& request);
+Result<bool> wait_param(const Request& request);
 void send_accepted(Responder& responder);
 /// Answers at once; errors are logged.
 template <typename T>
@@ -44,8 +44,8 @@ Reply<T> accept(Responder& responder) {
 
 /// The status of the JSON form, and its text alone.
 Response plain_error(const Error& error);
-std::string disposition_of(const cluster::StoredSnapshot& file);
+std::string content_disposition(const cluster::StoredSnapshot& file);
 /// A file that goes once it was sent.
-Response passing_response(const cluster::StoredSnapshot& made);
+Response temp_file_response(const cluster::StoredSnapshot& made);
 
 }  // namespace qdrantd::rest

@@ -22,12 +22,12 @@ constexpr std::uint64_t kLevelOfPeers = 3;
 constexpr std::uint64_t kLevelOfWork = 4;
 
 /// The same for all answers of this process.
-const ProcessTold& this_process() {
-    static const ProcessTold process = [] {
+const ProcessIdentity& this_process() {
+    static const ProcessIdentity process = [] {
         // Random, as RFC 9562 wants it of version 4.
         const auto high = (Random::entropy() & ~std::uint64_t{0xf000}) | 0x4000;
         const auto low = (Random::entropy() >> 2) | (std::uint64_t{1} << 63);
-        return ProcessTold{
+        return ProcessIdentity{
             fmt::format("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", high >> 32, (high >> 16) & 0xffff,
                         high & 0xffff, low >> 48, low & 0xffffffffffff),
             SystemClock::instance().wall_micros()};
@@ -37,11 +37,11 @@ const ProcessTold& this_process() {
 
 template <typename Value>
 void keep_seen(const access::Caller& caller, std::map<std::string, Value>& by_collection) {
-    std::erase_if(by_collection, [&](const auto& one) { return !access::sees(caller, one.first); });
+    std::erase_if(by_collection, [&](const auto& one) { return !access::can_see(caller, one.first); });
 }
 
-Result<TelemetryWish> wish_of(const Request& request, const QueryParams& params) {
-    TelemetryWish wish;
+Result<TelemetryRequest> wish_of(const Request& request, const QueryParams& params) {
+    TelemetryRequest wish;
     QD_ASSIGN(wish.level, params.details_level());
     QD_ASSIGN(wish.anonymize, params.flag("anonymize", false));
     QD_ASSIGN(wish.per_collection, params.flag("per_collection", false));
@@ -52,9 +52,9 @@ Result<TelemetryWish> wish_of(const Request& request, const QueryParams& params)
 /// What was asked for, with room for each part of it: parts come on any thread.
 struct AskedTelemetry {
     const Services& services;
-    const TelemetryWish wish;
+    const TelemetryRequest wish;
     const Deadline deadline;
-    TelemetryTold told;
+    TelemetryData told;
 };
 using AskedPtr = std::shared_ptr<AskedTelemetry>;
 using PartsAsked = std::vector<UniqueFunction<void(Reply<std::monostate>)>>;
@@ -71,7 +71,7 @@ Reply<Value> keep_in(AskedPtr asked, Place& place, Reply<std::monostate> done) {
 void ask_of_collections(const AskedPtr& asked, PartsAsked& parts) {
     using cluster::CollectionClusterInfo;
     using cluster::CollectionInfo;
-    using Works = std::vector<cluster::ShardWork>;
+    using Works = std::vector<cluster::ShardOptimizationInfo>;
     auto& service = asked->services.collections;
     for (auto& one : asked->told.collections) {
         parts.emplace_back([asked, &one, &service](Reply<std::monostate> done) {
@@ -82,12 +82,12 @@ void ask_of_collections(const AskedPtr& asked, PartsAsked& parts) {
             service.cluster_info(
                 one.name, false, asked->deadline,
                 keep_in<std::optional<CollectionClusterInfo>, CollectionClusterInfo>(
-                    asked, one.copies, std::move(done)));
+                    asked, one.replicas, std::move(done)));
         });
         if (asked->wish.level < kLevelOfWork) continue;
         parts.emplace_back([asked, &one, &service](Reply<std::monostate> done) {
-            service.shard_work(one.name, asked->deadline,
-                               keep_in<Works, Works>(asked, one.works, std::move(done)));
+            service.shard_optimizations(one.name, asked->deadline,
+                               keep_in<Works, Works>(asked, one.optimization_info, std::move(done)));
         });
     }
 }
@@ -132,7 +132,7 @@ void tell_at_once(AskedTelemetry& asked) {
     if (services.costs != nullptr) told.usage = services.costs->usage();
     keep_seen(*asked.wish.caller, told.snapshots);
     keep_seen(*asked.wish.caller, told.usage);
-    told.memory = metrics::read_allocator();
+    told.memory = metrics::read_allocator_statistics();
     if (auto* quotas = services.cluster.quotas()) told.quotas = quotas->here();
     const auto& served = *services.options.served;
     told.rest = served.rest.read();
@@ -145,7 +145,7 @@ void tell_at_once(AskedTelemetry& asked) {
 void gather_telemetry(const AskedPtr& asked, Responder responder) {
     PartsAsked parts;
     const bool sees_cluster =
-        asked->told.cluster.enabled && asked->wish.caller->reach != access::Reach::kListed;
+        asked->told.cluster.enabled && asked->wish.caller->global_access != access::GlobalAccess::kListed;
     if (asked->wish.level >= kLevelOfCollections) {
         ask_of_collections(asked, parts);
         if (sees_cluster) ask_of_cluster(asked, parts);
@@ -153,7 +153,7 @@ void gather_telemetry(const AskedPtr& asked, Responder responder) {
     auto gather = Gather<std::monostate>::make(
         parts.size(), [asked, responder = std::move(responder)](
                           const Result<std::vector<std::monostate>>&) mutable {
-            if (asked->wish.anonymize) make_anonymous(asked->told);
+            if (asked->wish.anonymize) anonymize_telemetry(asked->told);
             responder.ok([&](std::string& out) {
                 append_telemetry(out, asked->services.options, asked->wish, asked->told);
             });
@@ -164,18 +164,18 @@ void gather_telemetry(const AskedPtr& asked, Responder responder) {
 
 void telemetry(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     const auto wish = wish_of(request, *params);
-    if (!wish.ok()) return responder.refuse(wish.error());
+    if (!wish.ok()) return responder.reject(wish.error());
     const auto context = params->read_context(services.options.read_timeout);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     const auto asked =
         std::make_shared<AskedTelemetry>(AskedTelemetry{services, *wish, context->deadline, {}});
     services.collections.list([asked, responder = std::move(responder)](
                                   const Result<std::vector<std::string>>& names) mutable {
         if (!names.ok()) return responder.error(names.error());
         for (const auto& name : *names) {
-            if (access::sees(*asked->wish.caller, name))
+            if (access::can_see(*asked->wish.caller, name))
                 asked->told.collections.push_back({name, {}, {}, {}});
         }
         tell_at_once(*asked);
@@ -185,33 +185,33 @@ void telemetry(const Services& services, Request& request, Responder responder) 
 
 void distributed_telemetry(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.refuse(params.error());
+    if (!params.ok()) return responder.reject(params.error());
     // The level is checked only: everything there is to tell is told at the lowest, which is 2.
     if (const auto level = params->details_level(); !level.ok()) {
-        return responder.refuse(level.error());
+        return responder.reject(level.error());
     }
     const auto context = params->read_context(services.options.read_timeout);
-    if (!context.ok()) return responder.refuse(context.error());
-    const auto silent = [] {
+    if (!context.ok()) return responder.reject(context.error());
+    const auto unresponsive = [] {
         return Error{ErrorCode::kInternal, "Could not get telemetry from cluster"};
     };
-    if (!services.cluster.info().enabled) return responder.error(silent());
+    if (!services.cluster.info().enabled) return responder.error(unresponsive());
     services.cluster.peers_health(
         context->deadline,
-        [&services, silent, deadline = context->deadline, caller = request.caller,
+        [&services, unresponsive, deadline = context->deadline, caller = request.caller,
          responder = std::move(responder)](Result<PeersHealth> health) mutable {
             if (!health.ok()) return responder.error(health.error());
             const bool any = std::any_of(health->begin(), health->end(),
                                          [](const auto& peer) { return peer.second.responsive; });
-            if (!any) return responder.error(silent());
-            ask_copies_of_all(services.collections, true, deadline,
+            if (!any) return responder.error(unresponsive());
+            fetch_all_replicas(services.collections, true, deadline,
                               [responder = std::move(responder), caller = std::move(caller),
-                               peers = *std::move(health)](Result<CopiesOfAll> copies) mutable {
-                                  if (!copies.ok()) return responder.error(copies.error());
-                                  keep_seen(*caller, *copies);
-                                  const bool all = caller->reach != access::Reach::kListed;
+                               peers = *std::move(health)](Result<ReplicasByCollection> replicas) mutable {
+                                  if (!replicas.ok()) return responder.error(replicas.error());
+                                  keep_seen(*caller, *replicas);
+                                  const bool all = caller->global_access != access::GlobalAccess::kListed;
                                   responder.ok([&](std::string& out) {
-                                      append_distributed_telemetry(out, *copies,
+                                      append_distributed_telemetry(out, *replicas,
                                                                    all ? &peers : nullptr);
                                   });
                               });

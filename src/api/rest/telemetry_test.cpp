@@ -7,27 +7,27 @@
 namespace qdrantd::rest {
 namespace {
 
-TelemetryTold told_of_things() {
-    TelemetryTold told;
+TelemetryData told_of_things() {
+    TelemetryData told;
     told.process = {"550e8400-e29b-41d4-a716-446655440000", 1'700'000'000'000'000};
-    CollectionTold things{
+    CollectionTelemetry things{
         "things", cluster::CollectionInfo(), cluster::CollectionClusterInfo(), {}};
     things.info->config.params.vectors.by_name["title"].size = 4;
     things.info->config.metadata_json = R"({"owner":"ann"})";
-    cluster::ShardCopyInfo copy;
+    cluster::ShardReplicaInfo copy;
     copy.peer = PeerId(5);
     copy.state = "Active";
     copy.points = 1234;
     copy.vectors["title"] = {1234, 34};
-    things.copies->local = {copy};
+    things.replicas->local = {copy};
     copy.peer = PeerId(9);
     copy.state = "Dead";
-    things.copies->remote = {copy};
+    things.replicas->remote = {copy};
     told.collections = {things};
     told.snapshots["things"] = {0, 0, 3};
     told.usage["things"].cpu = 7;
     const auto answers = [](std::string method, std::string endpoint, int status) {
-        return metrics::Answers{std::move(method),
+        return metrics::EndpointStatistics{std::move(method),
                                 std::move(endpoint),
                                 status,
                                 "",
@@ -41,7 +41,7 @@ TelemetryTold told_of_things() {
     return told;
 }
 
-std::string shown(const TelemetryWish& wish, const TelemetryTold& told = told_of_things()) {
+std::string shown(const TelemetryRequest& wish, const TelemetryData& told = told_of_things()) {
     std::string out;
     append_telemetry(out, Options(), wish, told);
     return out;
@@ -90,7 +90,7 @@ TEST(Telemetry, OfRequestsByCollectionOnlyWhereItIsAskedFor) {
 
 TEST(Telemetry, AnonymousOneHasNoNamesAndNoExactCounts) {
     auto told = told_of_things();
-    make_anonymous(told);
+    anonymize_telemetry(told);
     const auto text = shown({.level = 4, .anonymize = true, .per_collection = true}, told);
     for (const auto* name : {"things", "title", "ann", ":1234"})
         EXPECT_FALSE(has(text, name)) << name << " in " << text;
@@ -99,7 +99,7 @@ TEST(Telemetry, AnonymousOneHasNoNamesAndNoExactCounts) {
 
 TEST(Telemetry, TellsACallerOfSomeCollectionsNothingOfTheServer) {
     access::Caller caller;
-    caller.reach = access::Reach::kListed;
+    caller.global_access = access::GlobalAccess::kListed;
     const auto text =
         shown({.level = 1, .caller = std::make_shared<const access::Caller>(std::move(caller))});
     EXPECT_FALSE(has(text, R"("cluster")"));
@@ -108,10 +108,10 @@ TEST(Telemetry, TellsACallerOfSomeCollectionsNothingOfTheServer) {
 
 TEST(MachineTold, ReadsTheNameOfTheSystem) {
     const auto* text = "PRETTY_NAME=\"A B\"\nID=debian\nVERSION_ID='12'\nEMPTY=\n";
-    EXPECT_EQ(release_value(text, "ID"), "debian");
-    EXPECT_EQ(release_value(text, "VERSION_ID"), "12");
-    EXPECT_EQ(release_value(text, "NAME"), "");
-    EXPECT_EQ(release_value(text, "EMPTY"), "");
+    EXPECT_EQ(os_release_value(text, "ID"), "debian");
+    EXPECT_EQ(os_release_value(text, "VERSION_ID"), "12");
+    EXPECT_EQ(os_release_value(text, "NAME"), "");
+    EXPECT_EQ(os_release_value(text, "EMPTY"), "");
 }
 
 }  // namespace

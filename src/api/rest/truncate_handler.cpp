@@ -11,7 +11,7 @@ namespace {
 void truncate_log(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
     const auto wait = params.ok() ? params->flag("wait", true) : Result<bool>(params.error());
-    if (!wait.ok()) return responder.refuse(wait.error());
+    if (!wait.ok()) return responder.reject(wait.error());
     services.collections.exists(
         request.params[0], [name = request.params[0],
                             responder = std::move(responder)](const Result<bool>& found) mutable {

@@ -12,7 +12,7 @@ using UpdateResults = std::vector<model::UpdateResult>;
 Result<cluster::WriteContext> write_context(const Request& request, Responder& responder) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     QD_ASSIGN(auto context, params.write_context());
-    context.models = model_use(request, responder);
+    context.models = make_inference_context(request, responder);
     return context;
 }
 
@@ -26,15 +26,15 @@ using DecodeUpdate = Result<model::UpdateOperation> (*)(const JsonValue&);
 void update_one(const Services& services, Request& request, Responder responder,
                 DecodeUpdate decode) {
     auto context = write_context(request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto decoded = decode_keyed(request, decode);
-    if (!decoded.ok()) return responder.refuse(decoded.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto decoded = decode_keyed_request(request, decode);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
     // Deletion is the one that says how its points are found.
-    const bool explained = decoded->explained && is_deletion(decoded->asked);
-    if (explained || context->wait) context->report = report_of(services, explained, responder);
+    const bool explain_requested = decoded->explain_requested && is_deletion(decoded->body);
+    if (explain_requested || context->wait) context->report = report_of(services, explain_requested, responder);
     std::vector<model::UpdateOperation> operations;
-    operations.push_back(std::move(decoded->asked));
+    operations.push_back(std::move(decoded->body));
     services.points.update(
         request.params[0], std::move(operations), *context,
         [responder = std::move(responder)](Result<UpdateResults> results) mutable {
@@ -48,9 +48,9 @@ void update_one(const Services& services, Request& request, Responder responder,
 
 void clean_up(const Services& services, Request& request, Responder responder) {
     const auto context = write_context(request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
+    if (!context.ok()) return responder.reject(context.error());
     const auto shard = parse_shard_id(request.params[1]);
-    if (!shard.ok()) return responder.refuse(shard.error());
+    if (!shard.ok()) return responder.reject(shard.error());
     services.points.clean_up(
         request.params[0], *shard, *context,
         [responder = std::move(responder)](Result<model::UpdateResult> result) mutable {
@@ -61,16 +61,16 @@ void clean_up(const Services& services, Request& request, Responder responder) {
 
 void update_batch(const Services& services, Request& request, Responder responder) {
     auto context = write_context(request, responder);
-    if (!context.ok()) return responder.refuse(context.error());
-    auto operations = decode_keyed(request, decode_update_batch, shard_keys_of_operations);
-    if (!operations.ok()) return responder.refuse(operations.error());
+    if (!context.ok()) return responder.reject(context.error());
+    auto operations = decode_keyed_request(request, decode_update_batch, shard_keys_of_operations);
+    if (!operations.ok()) return responder.reject(operations.error());
     context->keys = std::move(operations->keys);
     if (context->wait) context->report = report_of(services, false, responder);
-    if (operations->asked.empty()) {
+    if (operations->body.empty()) {
         return responder.ok([](std::string& out) { out += "[]"; });
     }
     services.points.update(
-        request.params[0], std::move(operations->asked), *context,
+        request.params[0], std::move(operations->body), *context,
         [responder = std::move(responder)](Result<UpdateResults> results) mutable {
             if (!results.ok()) return responder.error(results.error());
             responder.ok([&](std::string& out) {

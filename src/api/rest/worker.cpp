@@ -22,7 +22,7 @@ asio::awaitable<void> serve(std::unique_ptr<Session> session) { co_await session
 
 /// Fine enough for the shortest timeout.
 Duration sweep_period(const Options& options) {
-    const auto shortest = std::min({options.keep_alive_timeout, options.head_timeout,
+    const auto shortest = std::min({options.keep_alive_timeout, options.header_timeout,
                                     options.transfer_timeout, options.disconnect_timeout});
     return std::clamp<Duration>(shortest / 4, std::chrono::milliseconds(5),
                                 std::chrono::milliseconds(250));
@@ -35,7 +35,7 @@ constexpr Duration kClientCheckPeriod = std::chrono::milliseconds(20);
 }  // namespace
 
 Worker::Worker(const Services& services, const Router& router, std::shared_ptr<BodyBudget> budget,
-               Decoder& decoder, Executor& files)
+               DecodePool& decoder, Executor& files)
     : services_(services),
       router_(router),
       budget_(std::move(budget)),
@@ -81,18 +81,18 @@ void Worker::adopt(asio::ip::tcp::socket socket) {
     asio::co_spawn(context_, serve(std::move(session)), asio::detached);
 }
 
-Worker::Place Worker::enroll(Session* session) {
+Worker::Registration Worker::register_session(Session* session) {
     const std::lock_guard lock(mutex_);
     return sessions_.insert(sessions_.end(), session);
 }
 
-void Worker::leave(Place place) {
+void Worker::leave(Registration place) {
     const std::lock_guard lock(mutex_);
     sessions_.erase(place);
     if (live_.fetch_sub(1) == 1) emptied_.notify_all();
 }
 
-void Worker::forget_one() {
+void Worker::uncount_connection() {
     const std::lock_guard lock(mutex_);
     if (live_.fetch_sub(1) == 1) emptied_.notify_all();
 }
@@ -109,8 +109,8 @@ void Worker::sweep() {
         const auto now = SystemClock::instance().now();
         const std::lock_guard lock(mutex_);
         for (auto* session : sessions_) {
-            const bool stalls = draining_ && session->stalled_since(now - options().drain_stall);
-            if (stalls || session->overdue(now)) session->close();
+            const bool stalls = draining_ && session->stalled_since(now - options().drain_stall_timeout);
+            if (stalls || session->is_timed_out(now)) session->close();
         }
     }
     timer_.expires_after(draining_ ? kDrainPeriod : period_);
@@ -137,12 +137,12 @@ void Worker::drain() {
     {
         const std::lock_guard lock(mutex_);
         for (auto* session : sessions_)
-            session->end_when_idle();
+            session->close_when_idle();
     }
     sweep();
 }
 
-void Worker::cut() {
+void Worker::close_all() {
     draining_ = true;
     const std::lock_guard lock(mutex_);
     for (auto* session : sessions_)

@@ -37,7 +37,7 @@ class BodyBudget {
         used_.fetch_sub(bytes);
         return false;
     }
-    void give_back(std::size_t bytes) { used_.fetch_sub(bytes); }
+    void release(std::size_t bytes) { used_.fetch_sub(bytes); }
     [[nodiscard]] std::size_t used() const { return used_.load(); }
 
   private:
@@ -50,7 +50,7 @@ class Session;
 class Worker : public std::enable_shared_from_this<Worker> {
   public:
     Worker(const Services& services, const Router& router, std::shared_ptr<BodyBudget> budget,
-           Decoder& decoder, Executor& files);
+           DecodePool& decoder, Executor& files);
     ~Worker();
 
     void start();
@@ -64,35 +64,35 @@ class Worker : public std::enable_shared_from_this<Worker> {
     /// Takes over a connection.
     void adopt(boost::asio::ip::tcp::socket socket);
     /// Connections end with their next answer, which says so.
-    void part() { parting_ = true; }
+    void part() { keep_alive_disabled_ = true; }
     /// Closes connections after their running request; idle ones at once, or in a moment if they
     /// were just used or are new. One whose request stands still is not waited for.
     void drain();
     /// Closes all connections.
-    void cut();
+    void close_all();
 
     [[nodiscard]] std::size_t live() const { return live_.load(); }
     /// Counts a connection on its way to adopt().
-    void expect_one() { live_.fetch_add(1); }
-    void forget_one();
+    void count_connection() { live_.fetch_add(1); }
+    void uncount_connection();
     /// False when connections are left at the deadline.
     bool wait_until_empty(Deadline deadline);
 
     // For sessions.
-    using Place = std::list<Session*>::iterator;
-    Place enroll(Session* session);
+    using Registration = std::list<Session*>::iterator;
+    Registration register_session(Session* session);
     /// Also once the worker has ended, from any thread.
-    void leave(Place place);
+    void leave(Registration place);
     /// Checks periodically for disconnected clients, for as long as any request is being handled.
     void watch_clients();
     [[nodiscard]] const Options& options() const { return services_.options; }
     [[nodiscard]] const Services& services() const { return services_; }
     [[nodiscard]] const Router& router() const { return router_; }
     [[nodiscard]] bool draining() const { return draining_; }
-    [[nodiscard]] bool parting() const { return parting_ || draining_; }
+    [[nodiscard]] bool keep_alive_disabled() const { return keep_alive_disabled_ || draining_; }
     BodyBudget& budget() { return *budget_; }
-    const std::shared_ptr<BodyBudget>& share_budget() { return budget_; }
-    Decoder& decoder() { return decoder_; }
+    const std::shared_ptr<BodyBudget>& shared_budget() { return budget_; }
+    DecodePool& decoder() { return decoder_; }
     /// For what blocks on the disk.
     Executor& files() { return files_; }
     JsonParser& parser() { return parser_; }
@@ -104,11 +104,11 @@ class Worker : public std::enable_shared_from_this<Worker> {
     const Router& router_;
     /// Outlives the server for the sake of late replies, unlike services and router.
     const std::shared_ptr<BodyBudget> budget_;
-    Decoder& decoder_;
+    DecodePool& decoder_;
     Executor& files_;
     JsonParser parser_;
     std::atomic<std::size_t> live_{0};
-    bool parting_ = false;
+    bool keep_alive_disabled_ = false;
     bool draining_ = false;
     std::mutex mutex_;
     std::condition_variable emptied_;  // live_ came down to 0

@@ -11,12 +11,12 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(backup_fuzz) {
-    if (const auto call = decode_backup_call(input); call.ok()) {
-        const auto again = decode_backup_call(encode(*call));
+    if (const auto call = decode_backup_request(input); call.ok()) {
+        const auto again = decode_backup_request(encode(*call));
         QD_HOLDS(again.ok() && *again == *call);
     }
-    if (const auto answer = decode_backup_answer(input); answer.ok()) {
-        const auto again = decode_backup_answer(encode(*answer));
+    if (const auto answer = decode_backup_response(input); answer.ok()) {
+        const auto again = decode_backup_response(encode(*answer));
         QD_HOLDS(again.ok() && *again == *answer);
     }
     if (const auto manifest = decode_manifest(input); manifest.ok()) {
@@ -24,18 +24,18 @@ QD_FUZZ_TARGET(backup_fuzz) {
         const auto again = decode_manifest(bytes);
         QD_HOLDS(again.ok() && encode(*again) == bytes);
     }
-    static_cast<void>(decode_verdict(input));
+    static_cast<void>(decode_verification(input));
     static_cast<void>(decode_run(input));
     if (const auto job = decode_job(input)) QD_HOLDS(decode_job(encode(*job)).has_value());
     if (const auto restore = decode_restore_record(input))
         QD_HOLDS(decode_restore_record(encode(*restore)) == restore);
-    if (const auto list = read_s3_list(input, "backups/"); list.ok()) {
+    if (const auto list = parse_s3_list(input, "backups/"); list.ok()) {
         for (const auto& [key, bytes] : list->sizes)
             QD_HOLDS(key.starts_with("backups/"));
     }
-    QD_HOLDS(s3_error(input).message.size() <= 300);
+    QD_HOLDS(parse_s3_error(input).message.size() <= 300);
     if (const auto schedule = parse_schedule(input); schedule.ok())
-        QD_HOLDS(next_backup(*schedule, 1'700'000'000) > 1'700'000'000);
+        QD_HOLDS(next_backup_time(*schedule, 1'700'000'000) > 1'700'000'000);
 }
 
 }  // namespace qdrantd::cluster

@@ -41,9 +41,9 @@ std::optional<BackupSchedule> interval(std::string_view text) {
     if (text.back() == 'd') unit = kDay;
     const auto count = digits(text.substr(0, text.size() - 1));
     if (unit == 0 || !count || *count > kLongestDays * kDay / unit) return std::nullopt;
-    const std::chrono::seconds every(*count * unit);
-    if (every < kShortest) return std::nullopt;
-    return BackupSchedule{every, {}};
+    const std::chrono::seconds period(*count * unit);
+    if (period < kShortest) return std::nullopt;
+    return BackupSchedule{period, {}};
 }
 
 }  // namespace
@@ -57,8 +57,8 @@ Result<BackupSchedule> parse_schedule(std::string_view text) {
                              kShortest.count(), text)};
 }
 
-std::int64_t next_backup(const BackupSchedule& schedule, std::int64_t last) {
-    if (!schedule.at) return last + schedule.every.count();
+std::int64_t next_backup_time(const BackupSchedule& schedule, std::int64_t last) {
+    if (!schedule.at) return last + schedule.period.count();
     const auto at = schedule.at->count();
     const auto today = last - last % kDay + at;
     return today > last ? today : today + kDay;

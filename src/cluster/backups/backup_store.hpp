@@ -31,10 +31,10 @@ class BackupStore {
     [[nodiscard]] virtual std::string name() const = 0;
 };
 
-/// `keep_going` is asked while the network is waited for; its error ends a call.
+/// `check_cancelled` is asked while the network is waited for; its error ends a call.
 std::unique_ptr<BackupStore> open_store(const BackupOptions& options,
-                                        std::function<Status()> keep_going);
-std::unique_ptr<BackupStore> make_folder_store(std::string folder);
-std::unique_ptr<BackupStore> make_s3_store(S3Target target, std::function<Status()> keep_going);
+                                        std::function<Status()> check_cancelled);
+std::unique_ptr<BackupStore> make_directory_store(std::string directory);
+std::unique_ptr<BackupStore> make_s3_store(S3Target target, std::function<Status()> check_cancelled);
 
 }  // namespace qdrantd::cluster

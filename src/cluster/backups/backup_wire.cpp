@@ -27,7 +27,7 @@ ShardAddress read_shard(ByteReader& in) {
 
 }  // namespace
 
-std::string encode(const BackupCall& call) {
+std::string encode(const BackupRequest& call) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kWireVersion);
@@ -41,15 +41,15 @@ std::string encode(const BackupCall& call) {
     for (const auto& one : call.restored) {
         out.str(one.collection);
         out.u32(one.shard.value);
-        out.str(one.sum);
+        out.str(one.digest);
     }
     return bytes;
 }
 
-Result<BackupCall> decode_backup_call(std::string_view bytes) {
+Result<BackupRequest> decode_backup_request(std::string_view bytes) {
     ByteReader in(bytes);
     if (in.u8() != kWireVersion) return unreadable_call();
-    BackupCall call;
+    BackupRequest call;
     call.step = static_cast<BackupStep>(in.u8());
     call.run = in.u64();
     call.pause_ms = in.u32();
@@ -61,48 +61,48 @@ Result<BackupCall> decode_backup_call(std::string_view bytes) {
         ShardToRestore one;
         one.collection = std::string(in.str());
         one.shard = ShardId(in.u32());
-        one.sum = std::string(in.str());
+        one.digest = std::string(in.str());
         call.restored.push_back(std::move(one));
     }
     if (!in.ok() || !in.at_end()) return unreadable_call();
     return call;
 }
 
-std::string encode(const BackupAnswer& answer) {
+std::string encode(const BackupResponse& answer) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kWireVersion);
-    out.u8(answer.yes ? 1 : 0);
+    out.u8(answer.affirmative ? 1 : 0);
     out.u64(answer.index);
     out.u64(answer.done);
-    out.u64(answer.all);
-    out.u64(answer.fresh);
+    out.u64(answer.total);
+    out.u64(answer.uploaded_bytes);
     out.varint(answer.shards.size());
     for (const auto& one : answer.shards) {
         write_shard(out, one.shard);
         out.u64(one.epoch.value);
         out.u64(one.bytes);
-        out.str(one.sum);
+        out.str(one.digest);
     }
     return bytes;
 }
 
-Result<BackupAnswer> decode_backup_answer(std::string_view bytes) {
+Result<BackupResponse> decode_backup_response(std::string_view bytes) {
     ByteReader in(bytes);
     if (in.u8() != kWireVersion) return unreadable_call();
-    BackupAnswer answer;
-    answer.yes = in.u8() != 0;
+    BackupResponse answer;
+    answer.affirmative = in.u8() != 0;
     answer.index = in.u64();
     answer.done = in.u64();
-    answer.all = in.u64();
-    answer.fresh = in.u64();
+    answer.total = in.u64();
+    answer.uploaded_bytes = in.u64();
     const auto shards = in.varint();
     for (std::uint64_t i = 0; i < shards && in.ok(); ++i) {
-        ShardInBackup one;
+        BackedUpShard one;
         one.shard = read_shard(in);
         one.epoch = Epoch(in.u64());
         one.bytes = in.u64();
-        one.sum = std::string(in.str());
+        one.digest = std::string(in.str());
         answer.shards.push_back(std::move(one));
     }
     if (!in.ok() || !in.at_end()) return unreadable_call();

@@ -14,54 +14,54 @@ namespace qdrantd::cluster {
 
 /// In the order in which they are asked for. Written to the wire: do not renumber.
 enum class BackupStep : std::uint8_t {
-    kReady = 1,               // write out what can be before the cut
+    kPrepare = 1,               // write out what can be before the cut
     kPause = 2,               // hold new writes
     kLink = 3,                // link the files of these shards
-    kGoOn = 4,                // let writes go on
+    kResume = 4,                // let writes go on
     kStore = 5,               // begin to store what was linked
     kRestore = 6,             // begin to restore these shards
     kProgress = 7,            // of the work that was begun
     kEnd = 8,                 // forget the run, and what is left of it
-    kIsLed = 9,               // whether this process leads the run
+    kIsCoordinator = 9,               // whether this process leads the run
     kLinkWithoutQuorum = 10,  // in the place of kLink, where no read barrier is possible
 };
 
 struct ShardToRestore {
     std::string collection;
     ShardId shard;
-    std::string sum;  // of its StoredShard
+    std::string digest;  // of its StoredShard
     bool operator==(const ShardToRestore&) const = default;
 };
 
-struct BackupCall {
-    BackupStep step = BackupStep::kReady;
+struct BackupRequest {
+    BackupStep step = BackupStep::kPrepare;
     std::uint64_t run = 0;
     std::uint32_t pause_ms = 0;  // at most
     std::vector<ShardAddress> shards;
     std::vector<ShardToRestore> restored;
-    bool operator==(const BackupCall&) const = default;
+    bool operator==(const BackupRequest&) const = default;
 };
 
-struct ShardInBackup {
+struct BackedUpShard {
     ShardAddress shard;
     Epoch epoch;  // of the last operation in it
     std::uint64_t bytes = 0;
-    std::string sum;
-    bool operator==(const ShardInBackup&) const = default;
+    std::string digest;
+    bool operator==(const BackedUpShard&) const = default;
 };
 
-struct BackupAnswer {
-    bool yes = false;         // kGoOn: writes were held until now; kIsLed; kProgress: it has ended
+struct BackupResponse {
+    bool affirmative = false;         // kResume: writes were held until now; kIsCoordinator; kProgress: it has ended
     std::uint64_t index = 0;  // kPause: of the metadata
-    std::uint64_t done = 0, all = 0, fresh = 0;  // bytes
-    /// kReady: the replicas of this peer that are unusable. kProgress: what it has stored.
-    std::vector<ShardInBackup> shards;
-    bool operator==(const BackupAnswer&) const = default;
+    std::uint64_t done = 0, total = 0, uploaded_bytes = 0;  // bytes
+    /// kPrepare: the replicas of this peer that are unusable. kProgress: what it has stored.
+    std::vector<BackedUpShard> shards;
+    bool operator==(const BackupResponse&) const = default;
 };
 
-std::string encode(const BackupCall& call);
-Result<BackupCall> decode_backup_call(std::string_view bytes);
-std::string encode(const BackupAnswer& answer);
-Result<BackupAnswer> decode_backup_answer(std::string_view bytes);
+std::string encode(const BackupRequest& call);
+Result<BackupRequest> decode_backup_request(std::string_view bytes);
+std::string encode(const BackupResponse& answer);
+Result<BackupResponse> decode_backup_response(std::string_view bytes);
 
 }  // namespace qdrantd::cluster

@@ -24,33 +24,33 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kDaySec = 24L * 60 * 60;
-const auto kGoOn = [] { return Status(); };
+const auto kResume = [] { return Status(); };
 const std::string kMonday = "2026-01-05-00-00-00-000";
 const std::string kTuesday = "2026-01-06-00-00-00-000";
 
 TEST(BackupScheduleTest, IntervalsAndTimesOfDay) {
-    EXPECT_EQ(next_backup(parse_schedule("6h").value(), 1000), 1000 + 6 * 3600);
-    EXPECT_EQ(next_backup(parse_schedule("30m").value(), 0), 1800);
+    EXPECT_EQ(next_backup_time(parse_schedule("6h").value(), 1000), 1000 + 6 * 3600);
+    EXPECT_EQ(next_backup_time(parse_schedule("30m").value(), 0), 1800);
     const auto nightly = parse_schedule("02:30").value();
     const auto at = 2 * 3600 + 30 * 60;
-    EXPECT_EQ(next_backup(nightly, 10 * kDaySec), 10 * kDaySec + at);
-    EXPECT_EQ(next_backup(nightly, 10 * kDaySec + at), 11 * kDaySec + at);
-    EXPECT_EQ(next_backup(nightly, 10 * kDaySec + at + 5), 11 * kDaySec + at);
+    EXPECT_EQ(next_backup_time(nightly, 10 * kDaySec), 10 * kDaySec + at);
+    EXPECT_EQ(next_backup_time(nightly, 10 * kDaySec + at), 11 * kDaySec + at);
+    EXPECT_EQ(next_backup_time(nightly, 10 * kDaySec + at + 5), 11 * kDaySec + at);
     for (const auto* bad : {"", "h", "6", "6x", "-1h", "1s", "24:00", "02:60", "2:30", "9999999d"})
         EXPECT_FALSE(parse_schedule(bad).ok()) << bad;
 }
 
 TEST(BackupWireTest, CallsAndAnswersComeBack) {
-    BackupCall call{BackupStep::kRestore, 7, 250, {{1, 2, ShardId(3)}}, {{"a", ShardId(0), "sum"}}};
-    EXPECT_EQ(decode_backup_call(encode(call)).value(), call);
-    BackupAnswer answer;
-    answer.yes = true;
+    BackupRequest call{BackupStep::kRestore, 7, 250, {{1, 2, ShardId(3)}}, {{"a", ShardId(0), "sum"}}};
+    EXPECT_EQ(decode_backup_request(encode(call)).value(), call);
+    BackupResponse answer;
+    answer.affirmative = true;
     answer.index = 9;
     answer.shards.push_back({{1, 2, ShardId(3)}, Epoch(4), 5, "sum"});
-    EXPECT_EQ(decode_backup_answer(encode(answer)).value(), answer);
+    EXPECT_EQ(decode_backup_response(encode(answer)).value(), answer);
     const auto bytes = encode(call);
     for (std::size_t cut = 0; cut < bytes.size(); ++cut)
-        EXPECT_FALSE(decode_backup_call(std::string_view(bytes).substr(0, cut)).ok()) << cut;
+        EXPECT_FALSE(decode_backup_request(std::string_view(bytes).substr(0, cut)).ok()) << cut;
 }
 
 TEST(S3AnswersTest, ListsAndErrors) {
@@ -59,13 +59,13 @@ TEST(S3AnswersTest, ListsAndErrors) {
         "version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a&amp;b/c"
         "</Key><Size>12</Size></Contents><Contents><Key>d</Key><Size>0</Size></Contents>"
         "<NextContinuationToken>x+/=</NextContinuationToken></ListBucketResult>";
-    const auto page = read_s3_list(xml, "");
+    const auto page = parse_s3_list(xml, "");
     ASSERT_TRUE(page.ok());
     EXPECT_EQ(page->sizes, (std::map<std::string, std::uint64_t>{{"a&b/c", 12}, {"d", 0}}));
     EXPECT_EQ(page->next, "x+/=");
-    EXPECT_FALSE(read_s3_list(xml, "a&b/").ok()) << "a key lies outside the prefix";
-    EXPECT_FALSE(read_s3_list("<html>", "").ok());
-    const auto error = s3_error(
+    EXPECT_FALSE(parse_s3_list(xml, "a&b/").ok()) << "a key lies outside the prefix";
+    EXPECT_FALSE(parse_s3_list("<html>", "").ok());
+    const auto error = parse_s3_error(
         "<Error><Code>Denied</Code><Message>no</Message><AWSAccessKeyId>K"
         "</AWSAccessKeyId></Error>");
     EXPECT_EQ(error.code + error.message, "Deniedno");
@@ -82,49 +82,49 @@ class BackupTargetTest : public ::testing::Test {
     }
 
     /// Files as list_snapshot() lists them.
-    shard::SnapshotList files(const std::string& folder,
+    shard::SnapshotFileList files(const std::string& directory,
                               const std::map<std::string, std::string>& contents) const {
-        shard::SnapshotList list{Epoch(2), OpSeq(9), {}};
+        shard::SnapshotFileList list{Epoch(2), OpSeq(9), {}};
         for (const auto& [name, bytes] : contents) {
-            const auto path = fmt::format("{}/{}/{}", root_, folder, name);
+            const auto path = fmt::format("{}/{}/{}", root_, directory, name);
             fs::create_directories(fs::path(path).parent_path());
             std::ofstream(path) << bytes;
             list.files.push_back({name, bytes.size(), 0});
         }
         return list;
     }
-    Result<std::string> store(const std::string& folder, const shard::SnapshotList& list,
-                              std::uint64_t& fresh) {
-        Objects objects(*target_);
-        QD_TRY(objects.learn());
-        auto sum = store_shard(root_ + "/" + folder, list, objects, tables_, moving_);
-        tables_.turn();
-        fresh = objects.new_bytes();
-        return sum;
+    Result<std::string> store(const std::string& directory, const shard::SnapshotFileList& list,
+                              std::uint64_t& uploaded_bytes) {
+        ContentStore objects(*target_);
+        QD_TRY(objects.load_index());
+        auto digest = store_shard(root_ + "/" + directory, list, objects, tables_, moving_);
+        tables_.advance_generation();
+        uploaded_bytes = objects.new_bytes();
+        return digest;
     }
-    BackupManifest backup(const std::string& name, const std::string& sum) const {
+    BackupManifest backup(const std::string& name, const std::string& digest) const {
         BackupManifest manifest;
         manifest.name = name;
         manifest.time_sec = 5;
         BackupManifest::Collection collection;
         collection.name = "c";
         collection.head.config.params.shard_number = 1;
-        collection.shards.push_back({ShardId(0), 10, sum});
+        collection.shards.push_back({ShardId(0), 10, digest});
         manifest.collections.push_back(std::move(collection));
         manifest.aliases.emplace("a", "c");
         return manifest;
     }
     void keep(const BackupManifest& manifest) {
-        ASSERT_TRUE(target_->put(kManifests + manifest.name, encode(manifest)).ok());
+        ASSERT_TRUE(target_->put(kManifestPrefix + manifest.name, encode(manifest)).ok());
     }
-    std::size_t parts() { return target_->list(kObjects).value().size(); }
+    std::size_t parts() { return target_->list(kObjectPrefix).value().size(); }
 
     const std::string root_ = ::testing::TempDir() + "/backups_test." + std::to_string(::getpid());
-    const std::unique_ptr<BackupStore> target_ = make_folder_store(root_ + "/target");
+    const std::unique_ptr<BackupStore> target_ = make_directory_store(root_ + "/target");
     ThreadPool pool_{{.name = "move", .threads = 2}};
     std::atomic<std::uint64_t> done_{0};
-    TableMemory tables_;
-    const Moving moving_{&pool_, kGoOn, &done_};
+    TableDigestCache tables_;
+    const TransferContext moving_{&pool_, kResume, &done_};
 };
 
 TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
@@ -132,17 +132,17 @@ TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
     large[3] = 'y';
     const std::map<std::string, std::string> contents{
         {"store/1.sst", "one"}, {"store/CURRENT", ""}, {"segments/1/vectors", large}};
-    std::uint64_t fresh = 0;
-    const auto first = store("a", files("a", contents), fresh);
+    std::uint64_t uploaded_bytes = 0;
+    const auto first = store("a", files("a", contents), uploaded_bytes);
     ASSERT_TRUE(first.ok()) << describe(first.error());
-    EXPECT_GT(fresh, large.size());
+    EXPECT_GT(uploaded_bytes, large.size());
     auto changed = contents;
     changed["segments/1/vectors"] += "more";
-    const auto second = store("b", files("b", changed), fresh);
+    const auto second = store("b", files("b", changed), uploaded_bytes);
     ASSERT_TRUE(second.ok());
-    EXPECT_LT(fresh, 2000U) << "the first part of the large file and the others are there";
+    EXPECT_LT(uploaded_bytes, 2000U) << "the first part of the large file and the others are there";
 
-    Objects objects(*target_);
+    ContentStore objects(*target_);
     const auto list = decode_stored_shard(objects.get(*second).value());
     ASSERT_TRUE(list.ok()) << describe(list.error());
     EXPECT_EQ(list->applied, OpSeq(9));
@@ -157,34 +157,34 @@ TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
 }
 
 TEST_F(BackupTargetTest, TablesAreReadOnce) {
-    std::uint64_t fresh = 0;
+    std::uint64_t uploaded_bytes = 0;
     const auto list = files("a", {{"store/1.sst", "table"}, {"store/2", "other"}});
-    const auto first = store("a", list, fresh).value();
+    const auto first = store("a", list, uploaded_bytes).value();
     // Nobody writes to a table; this shows that it is not read.
     const auto path = root_ + "/a/store/1.sst";
     const auto time = fs::last_write_time(path);
     std::ofstream(path) << "tabel";
     fs::last_write_time(path, time);
-    EXPECT_EQ(store("a", list, fresh).value(), first);
-    EXPECT_EQ(fresh, 0U);
+    EXPECT_EQ(store("a", list, uploaded_bytes).value(), first);
+    EXPECT_EQ(uploaded_bytes, 0U);
     // Gone from the target, it is stored again.
-    ASSERT_TRUE(target_->remove(Objects::key_of(store::sha256_of("table"))).ok());
-    EXPECT_NE(store("a", list, fresh).value(), first);
-    EXPECT_GT(fresh, 0U);
+    ASSERT_TRUE(target_->remove(ContentStore::key_of(store::sha256_of("table"))).ok());
+    EXPECT_NE(store("a", list, uploaded_bytes).value(), first);
+    EXPECT_GT(uploaded_bytes, 0U);
 }
 
 TEST_F(BackupTargetTest, WhatNoBackupNamesGoes) {
-    std::uint64_t fresh = 0;
-    const auto old = store("a", files("a", {{"store/1", "old"}, {"store/2", "both"}}), fresh);
-    const auto now = store("b", files("b", {{"store/1", "new"}, {"store/2", "both"}}), fresh);
+    std::uint64_t uploaded_bytes = 0;
+    const auto old = store("a", files("a", {{"store/1", "old"}, {"store/2", "both"}}), uploaded_bytes);
+    const auto now = store("b", files("b", {{"store/1", "new"}, {"store/2", "both"}}), uploaded_bytes);
     keep(backup(kMonday, old.value()));
     keep(backup(kTuesday, now.value()));
     EXPECT_EQ(parts(), 5U);
-    EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 0U);
-    ASSERT_TRUE(forget_backup(*target_, kMonday).ok());
-    EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 2U);
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 0U);
+    ASSERT_TRUE(remove_manifest(*target_, kMonday).ok());
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 2U);
     EXPECT_EQ(read_manifest(*target_, kMonday).error().code, ErrorCode::kNotFound);
-    EXPECT_EQ(count_damaged(*target_, read_manifest(*target_, kTuesday).value(), moving_).value(),
+    EXPECT_EQ(count_corrupt_parts(*target_, read_manifest(*target_, kTuesday).value(), moving_).value(),
               0U);
 }
 
@@ -195,21 +195,21 @@ TEST_F(BackupTargetTest, KeepsTheFilesOfOtherPrograms) {
     for (const auto& key : foreign)
         ASSERT_TRUE(target_->put(key, "theirs").ok());
     ASSERT_TRUE(adopt_target(*target_).ok());
-    ASSERT_TRUE(Objects(*target_).put("an orphan of ours").ok());
+    ASSERT_TRUE(ContentStore(*target_).put("an orphan of ours").ok());
     ASSERT_TRUE(adopt_target(*target_).ok()) << "the marker vouches for the orphan";
-    EXPECT_EQ(remove_unnamed(*target_, kGoOn).value(), 1U);
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 1U);
     for (const auto& key : foreign)
         EXPECT_TRUE(target_->get(key).ok()) << key;
 }
 
 TEST_F(BackupTargetTest, RejectsAnUnmarkedContentStoreUnlessItHoldsABackup) {
-    std::uint64_t fresh = 0;
-    const auto sum = store("a", files("a", {{"store/1", "one"}}), fresh);
+    std::uint64_t uploaded_bytes = 0;
+    const auto digest = store("a", files("a", {{"store/1", "one"}}), uploaded_bytes);
     const auto rejected = adopt_target(*target_);
     ASSERT_FALSE(rejected.ok());
     EXPECT_EQ(rejected.error().code, ErrorCode::kBadRequest);
     EXPECT_FALSE(target_->get(kTargetMarker).ok());
-    keep(backup(kMonday, sum.value()));
+    keep(backup(kMonday, digest.value()));
     EXPECT_TRUE(adopt_target(*target_).ok());
     EXPECT_TRUE(target_->get(kTargetMarker).ok());
 }
@@ -277,17 +277,17 @@ class FaultyStore final : public BackupStore {
 };
 
 TEST_F(BackupTargetTest, AnArchivedPartCountsAsAbsent) {
-    std::uint64_t fresh = 0;
+    std::uint64_t uploaded_bytes = 0;
     const auto manifest =
-        backup(kMonday, store("a", files("a", {{"store/1", "one"}}), fresh).value());
+        backup(kMonday, store("a", files("a", {{"store/1", "one"}}), uploaded_bytes).value());
     FaultyStore faulty(*target_);
-    faulty.archived = Objects::key_of(store::sha256_of("one"));
+    faulty.archived = ContentStore::key_of(store::sha256_of("one"));
     for (const auto depth : {VerifyDepth::kListing, VerifyDepth::kContent})
-        EXPECT_EQ(count_damaged(faulty, manifest, moving_, depth).value(), 1U);
-    Objects objects(faulty);
-    ASSERT_TRUE(objects.learn().ok());
+        EXPECT_EQ(count_corrupt_parts(faulty, manifest, moving_, depth).value(), 1U);
+    ContentStore objects(faulty);
+    ASSERT_TRUE(objects.load_index().ok());
     ASSERT_TRUE(objects.put("one").ok());
-    EXPECT_EQ(count_damaged(faulty, manifest, moving_).value(), 0U);
+    EXPECT_EQ(count_corrupt_parts(faulty, manifest, moving_).value(), 0U);
 }
 
 TEST_F(BackupTargetTest, AFullTargetAllowsDeletingButStillExcludesOtherWriters) {
@@ -327,7 +327,7 @@ TEST_F(BackupTargetTest, AWriterNoticesThatItsClaimWasTakenOver) {
 
 TEST_F(BackupTargetTest, ARestorePinsItsBackupWithoutExcludingWriters) {
     BackupOptions options;
-    options.folder = target_->name();
+    options.directory = target_->name();
     BackupRun run;
     run.number = 1;
     run.name = kMonday;
@@ -341,17 +341,17 @@ TEST_F(BackupTargetTest, ARestorePinsItsBackupWithoutExcludingWriters) {
 }
 
 TEST_F(BackupTargetTest, ADamagedPartIsFoundAndStoredAnew) {
-    std::uint64_t fresh = 0;
+    std::uint64_t uploaded_bytes = 0;
     const auto list = files("a", {{"store/1", "one"}, {"store/2", "two"}});
-    const auto sum = store("a", list, fresh);
-    const auto manifest = backup("1", sum.value());
-    const auto part = Objects::key_of(store::sha256_of("two"));
+    const auto digest = store("a", list, uploaded_bytes);
+    const auto manifest = backup("1", digest.value());
+    const auto part = ContentStore::key_of(store::sha256_of("two"));
     ASSERT_TRUE(target_->put(part, "twi").ok());
-    EXPECT_EQ(count_damaged(*target_, manifest, moving_).value(), 1U);
-    ASSERT_TRUE(store("a", list, fresh).ok());
-    EXPECT_EQ(fresh, 3U);
-    EXPECT_EQ(count_damaged(*target_, manifest, moving_).value(), 0U);
-    EXPECT_TRUE(target_->list(kDamaged).value().empty());
+    EXPECT_EQ(count_corrupt_parts(*target_, manifest, moving_).value(), 1U);
+    ASSERT_TRUE(store("a", list, uploaded_bytes).ok());
+    EXPECT_EQ(uploaded_bytes, 3U);
+    EXPECT_EQ(count_corrupt_parts(*target_, manifest, moving_).value(), 0U);
+    EXPECT_TRUE(target_->list(kCorruptMarkPrefix).value().empty());
 }
 
 TEST_F(BackupTargetTest, ManifestsComeBackOrAreDamaged) {

@@ -11,10 +11,10 @@
 namespace qdrantd::cluster {
 
 Result<std::vector<std::string>> list_backups(BackupStore& target) {
-    QD_ASSIGN(const auto keys, target.list(kManifests));
+    QD_ASSIGN(const auto keys, target.list(kManifestPrefix));
     std::vector<std::string> names;
     for (const auto& [key, bytes] : keys) {
-        auto name = key.substr(kManifests.size());
+        auto name = key.substr(kManifestPrefix.size());
         if (is_backup_name(name)) names.push_back(std::move(name));
     }
     return names;
@@ -23,7 +23,7 @@ Result<std::vector<std::string>> list_backups(BackupStore& target) {
 Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name) {
     const Error missing{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
     if (!is_backup_name(name)) return missing;
-    const auto bytes = target.get(kManifests + name);
+    const auto bytes = target.get(kManifestPrefix + name);
     if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? missing : bytes.error();
     auto manifest = decode_manifest(*bytes);
     if (!manifest.ok()) {

@@ -31,9 +31,9 @@ constexpr Duration kCatalogRetry = std::chrono::minutes(1);
 constexpr Duration kAdmissionTime = std::chrono::seconds(5);
 constexpr std::int64_t kClockSkewSec = 60;
 
-std::string_view word_of(BackupWork::Kind kind) {
-    if (kind == BackupWork::Kind::kVerify) return "verify";
-    return kind == BackupWork::Kind::kRestore ? "restore" : "make";
+std::string_view word_of(BackupJobStatus::Kind kind) {
+    if (kind == BackupJobStatus::Kind::kVerify) return "verify";
+    return kind == BackupJobStatus::Kind::kRestore ? "restore" : "make";
 }
 
 Error no_target() {
@@ -41,7 +41,7 @@ Error no_target() {
             "backups have no target: set backups.folder or backups.s3.bucket on every peer"};
 }
 
-JobSupervisor::Dependencies supervision_of(const ClusterBackups::Parts& parts,
+JobSupervisor::Dependencies supervision_of(const ClusterBackups::Dependencies& parts,
                                            std::function<bool(const std::string&)> is_published) {
     return {parts.self,   parts.calls,      parts.log,
             parts.leader, parts.cluster_id, std::move(is_published)};
@@ -50,15 +50,15 @@ JobSupervisor::Dependencies supervision_of(const ClusterBackups::Parts& parts,
 /// Rejects every request, because no target is set. It still rolls back abandoned restores.
 class NoBackups final : public ClusterBackups {
   public:
-    explicit NoBackups(const Parts& parts) : supervisor_(supervision_of(parts, nullptr)) {}
+    explicit NoBackups(const Dependencies& parts) : supervisor_(supervision_of(parts, nullptr)) {}
 
-    void serve_in(CallTable& table) override {
+    void register_handlers(CallTable& table) override {
         table.serve(CallKind::kBackup, [](PeerId, const std::string&, Deadline,
                                           Reply<std::string> reply) { reply(no_target()); });
     }
     void start() override { upkeep_.start(); }
     [[nodiscard]] std::vector<Finding> findings() const override { return {}; }
-    void refuse() override {}
+    void begin_shutdown() override {}
     void stop() override { upkeep_.stop(); }
     void make(std::set<std::string>, bool, Reply<BackupDescription> reply) override {
         reply(no_target());
@@ -67,37 +67,37 @@ class NoBackups final : public ClusterBackups {
     void find(std::string, Reply<BackupDescription> reply) override { reply(no_target()); }
     void remove(std::string, Reply<bool> reply) override { reply(no_target()); }
     void verify(std::string, bool, Reply<BackupDescription> reply) override { reply(no_target()); }
-    void restore(std::string, BackupRestore, bool, Reply<BackupDescription> reply) override {
+    void restore(std::string, BackupRestoreOptions, bool, Reply<BackupDescription> reply) override {
         reply(no_target());
     }
 
   private:
     JobSupervisor supervisor_;
-    Ticker upkeep_{"backup-upkeep", kUpkeepPause, [this] { supervisor_.tick(); }};
+    PeriodicTask upkeep_{"backup-upkeep", kUpkeepPause, [this] { supervisor_.tick(); }};
 };
 
 class LeadingBackups final : public ClusterBackups {
-    using Kind = BackupWork::Kind;
-    using State = BackupWork::State;
+    using Kind = BackupJobStatus::Kind;
+    using State = BackupJobStatus::State;
 
   public:
-    explicit LeadingBackups(Parts parts)
-        : parts_(std::move(parts)),
-          target_(open_store(parts_.options, [this] { return keep_going(); })),
+    explicit LeadingBackups(Dependencies parts)
+        : deps_(std::move(parts)),
+          target_(open_store(deps_.options, [this] { return check_cancelled(); })),
           supervisor_(supervision_of(
-              parts_,
+              deps_,
               [this](const std::string& name) { return read_manifest(*target_, name).ok(); })),
-          own_(std::make_shared<PeerPart>(part_of(parts_))),
-          peers_(parts_.self, parts_.calls, *own_, *parts_.log),
+          local_(std::make_shared<BackupParticipant>(part_of(deps_))),
+          peers_(deps_.self, deps_.calls, *local_, *deps_.log),
           work_({.name = "backup-lead", .threads = 1, .queue_capacity = 4, .nice = 10}),
           quick_({.name = "backup-list", .threads = 2, .queue_capacity = 100}) {
-        if (parts_.options.schedule) schedule_.emplace(*parts_.options.schedule, wall_sec());
+        if (deps_.options.schedule) schedule_.emplace(*deps_.options.schedule, wall_clock_sec());
     }
     ~LeadingBackups() override { stop(); }
 
-    void serve_in(CallTable& table) override {
+    void register_handlers(CallTable& table) override {
         table.serve(CallKind::kBackup,
-                    [own = own_](PeerId, std::string body, Deadline, Reply<std::string> reply) {
+                    [own = local_](PeerId, std::string body, Deadline, Reply<std::string> reply) {
                         own->handle(std::move(body), std::move(reply));
                     });
     }
@@ -108,36 +108,36 @@ class LeadingBackups final : public ClusterBackups {
     }
     [[nodiscard]] std::vector<Finding> findings() const override {
         auto finding =
-            find_failing_backups(supervisor_.jobs(), parts_.options.schedule.has_value());
+            find_failing_backups(supervisor_.jobs(), deps_.options.schedule.has_value());
         if (!finding) return {};
         return {*std::move(finding)};
     }
-    void refuse() override {
+    void begin_shutdown() override {
         stopping_.store(true);
-        own_->refuse();
+        local_->begin_shutdown();
     }
     void stop() override {
-        refuse();
+        begin_shutdown();
         scheduling_.stop();
         upkeep_.stop();
         quick_.stop();
         work_.stop();
-        own_->stop();
+        local_->stop();
     }
 
     void make(std::set<std::string> collections, bool wait,
               Reply<BackupDescription> reply) override {
-        const auto now = parts_.log->published();
+        const auto now = deps_.log->published();
         std::set<std::string> chosen;
         for (const auto& name : collections) {
             const auto alias = now->state.aliases().find(name);
             const auto& real = alias == now->state.aliases().end() ? name : alias->second;
             if (!now->state.collection(real) || meta::is_staged(real))
-                return reply(no_collection(name));
+                return reply(collection_not_found(name));
             chosen.insert(real);
         }
         JobRecord record;
-        record.name = name_of_time(SystemClock::instance().wall_micros() / 1000);
+        record.name = backup_name_at(SystemClock::instance().wall_micros() / 1000);
         record.scope = scope_of(chosen);
         begin(std::move(record), wait, std::move(reply),
               [this, chosen](Job& job) { return make_now(job, chosen); });
@@ -148,13 +148,13 @@ class LeadingBackups final : public ClusterBackups {
             [](const BackupManifest&) { return Status(); },
             [this](Job& job) { return verify_now(job); });
     }
-    void restore(std::string name, BackupRestore how, bool wait,
+    void restore(std::string name, BackupRestoreOptions how, bool wait,
                  Reply<BackupDescription> reply) override {
         begin_with(
             Kind::kRestore, std::move(name), wait, std::move(reply),
             [this, how](const BackupManifest& manifest) -> Status {
                 QD_TRY(check_no_restore_elsewhere());
-                return check_restore(manifest, how, parts_.log->published()->state, peers_.alone());
+                return check_restore(manifest, how, deps_.log->published()->state, peers_.is_standalone());
             },
             [this, how](Job& job) { return restore_now(job, how); });
     }
@@ -196,7 +196,7 @@ class LeadingBackups final : public ClusterBackups {
         [[nodiscard]] JobRecord current() const {
             auto now = record;
             now.work.done = done.load();
-            now.work.all = all.load();
+            now.work.total = total.load();
             return now;
         }
 
@@ -205,15 +205,15 @@ class LeadingBackups final : public ClusterBackups {
         bool wait = false;
         std::shared_ptr<Response> response;
         std::atomic<bool> admitted{false};
-        std::atomic<std::uint64_t> done{0}, all{0};
+        std::atomic<std::uint64_t> done{0}, total{0};
     };
     using JobPtr = std::shared_ptr<Job>;
     using JobWork = std::function<Result<BackupDescription>(Job&)>;
 
-    PeerPart::Parts part_of(const Parts& parts) {
-        PeerPart::Parts part;
+    BackupParticipant::Dependencies part_of(const Dependencies& parts) {
+        BackupParticipant::Dependencies part;
         part.self = parts.self;
-        part.folder = parts.storage_path + "/tmp";
+        part.directory = parts.storage_path + "/tmp";
         part.target = target_.get();
         part.registry = parts.registry;
         part.log = parts.log;
@@ -224,7 +224,7 @@ class LeadingBackups final : public ClusterBackups {
         return part;
     }
 
-    [[nodiscard]] Status keep_going() const {
+    [[nodiscard]] Status check_cancelled() const {
         if (!stopping_.load()) return {};
         return Error{ErrorCode::kUnavailable, "the server is stopping"};
     }
@@ -243,9 +243,9 @@ class LeadingBackups final : public ClusterBackups {
         auto job = std::make_shared<Job>(supervisor_);
         job->record = std::move(record);
         job->record.run = job->active.run();
-        job->record.coordinator = parts_.self;
-        job->record.begun_sec = wall_sec();
-        supervisor_.journal().place_last(job->record);
+        job->record.coordinator = deps_.self;
+        job->record.started_sec = wall_clock_sec();
+        supervisor_.journal().assign_order(job->record);
         job->wait = wait;
         job->response = std::make_shared<Response>(std::move(reply));
         auto begun = occupy(job);
@@ -310,7 +310,7 @@ class LeadingBackups final : public ClusterBackups {
         auto record = job.current();
         record.work.state = result.ok() ? State::kDone : State::kFailed;
         if (result.ok()) {
-            if (result->verified) record.damaged = result->verified->damaged;
+            if (result->verified) record.corrupt = result->verified->corrupt;
             log_info("cluster", "backup", "what={} name={} bytes={}", word_of(record.work.kind),
                      record.name, record.work.done);
         } else {
@@ -328,10 +328,10 @@ class LeadingBackups final : public ClusterBackups {
                                     : Result<BackupDescription>(describe(record)));
     }
 
-    Status report_progress(Job& job, std::uint64_t done, std::uint64_t all) const {
+    Status report_progress(Job& job, std::uint64_t done, std::uint64_t total) const {
         job.done.store(done);
-        job.all.store(all);
-        return keep_going();
+        job.total.store(total);
+        return check_cancelled();
     }
 
     // --- claims ---
@@ -339,15 +339,15 @@ class LeadingBackups final : public ClusterBackups {
     [[nodiscard]] BackupRun claim_for(std::uint64_t run, const std::string& name) const {
         BackupRun claim;
         claim.number = run;
-        claim.peer = parts_.self;
-        claim.cluster = parts_.cluster_id();
+        claim.peer = deps_.self;
+        claim.cluster = deps_.cluster_id();
         claim.name = name;
         return claim;
     }
 
     /// Another cluster may use the same peer ids.
     [[nodiscard]] bool may_be_ours(const BackupRun& claim) const {
-        return claim.cluster == 0 || claim.cluster == parts_.cluster_id();
+        return claim.cluster == 0 || claim.cluster == deps_.cluster_id();
     }
 
     Result<std::unique_ptr<RunClaim>> take_claim(std::uint64_t run, const std::string& name) {
@@ -355,14 +355,14 @@ class LeadingBackups final : public ClusterBackups {
             using Liveness = JobSupervisor::Liveness;
             const auto liveness = may_be_ours(other) ? supervisor_.probe(other.peer, other.number)
                                                      : Liveness::kUnknown;
-            return liveness == Liveness::kUnknown ? is_stale(other, wall_sec())
+            return liveness == Liveness::kUnknown ? is_stale(other, wall_clock_sec())
                                                   : liveness == Liveness::kGone;
         });
     }
 
     [[nodiscard]] Status check_no_restore_elsewhere() const {
         for (const auto& job : supervisor_.jobs()) {
-            if (!job.is(Kind::kRestore, State::kRunning) || job.coordinator == parts_.self)
+            if (!job.is(Kind::kRestore, State::kRunning) || job.coordinator == deps_.self)
                 continue;
             return Error{ErrorCode::kAlreadyExists,
                          fmt::format("peer {} is restoring backup {}; try again when it has ended",
@@ -376,36 +376,36 @@ class LeadingBackups final : public ClusterBackups {
     Result<BackupDescription> make_now(Job& job, const std::set<std::string>& collections) {
         QD_ASSIGN(const auto claim, take_claim(job.record.run, job.record.name));
         admit(job);
-        return make_backup({target_.get(), &parts_.options, &peers_, parts_.log, &own_->movers(),
+        return make_backup({target_.get(), &deps_.options, &peers_, deps_.log, &local_->transfer_pool(),
                             claim.get(), job.record, collections,
-                            [&](std::uint64_t done, std::uint64_t all) -> Status {
-                                QD_TRY(report_progress(job, done, all));
-                                return claim->renew(done, all);
+                            [&](std::uint64_t done, std::uint64_t total) -> Status {
+                                QD_TRY(report_progress(job, done, total));
+                                return claim->renew(done, total);
                             }});
     }
 
     Result<BackupDescription> verify_now(Job& job) {
         admit(job);
         QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
-        job.all.store(manifest.bytes());
-        const Moving reading{&own_->movers(), [this] { return keep_going(); }, &job.done};
-        QD_ASSIGN(const auto damaged, count_damaged(*target_, manifest, reading));
+        job.total.store(manifest.bytes());
+        const TransferContext reading{&local_->transfer_pool(), [this] { return check_cancelled(); }, &job.done};
+        QD_ASSIGN(const auto corrupt, count_corrupt_parts(*target_, manifest, reading));
         auto backup = describe_here(manifest);
-        backup.verified = {wall_sec(), damaged};
-        store_verdict(*target_, job.record.name, *backup.verified);
+        backup.verified = {wall_clock_sec(), corrupt};
+        store_verification(*target_, job.record.name, *backup.verified);
         return backup;
     }
 
-    Result<BackupDescription> restore_now(Job& job, const BackupRestore& how) {
+    Result<BackupDescription> restore_now(Job& job, const BackupRestoreOptions& how) {
         admit(job);
-        BackupPin pin(parts_.options, claim_for(job.record.run, job.record.name));
+        BackupPin pin(deps_.options, claim_for(job.record.run, job.record.name));
         QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
-        const auto look = [&](std::uint64_t done, std::uint64_t all) {
+        const auto on_progress = [&](std::uint64_t done, std::uint64_t total) {
             pin.renew();
-            return report_progress(job, done, all);
+            return report_progress(job, done, total);
         };
         QD_TRY(restore_backup(
-            {target_.get(), &peers_, parts_.log, parts_.collections, job.record, look}, manifest,
+            {target_.get(), &peers_, deps_.log, deps_.collections, job.record, on_progress}, manifest,
             how));
         return describe_here(manifest);
     }
@@ -422,10 +422,10 @@ class LeadingBackups final : public ClusterBackups {
                          fmt::format("backup {} is being restored; delete it afterwards", name)};
         }
         QD_TRY(adopt_target(*target_));
-        QD_TRY(forget_backup(*target_, name));
+        QD_TRY(remove_manifest(*target_, name));
         // Gone it is; what stays of it goes with the next one.
-        const auto removed = remove_unnamed(*target_, [&]() -> Status {
-            QD_TRY(keep_going());
+        const auto removed = remove_unreferenced_parts(*target_, [&]() -> Status {
+            QD_TRY(check_cancelled());
             return claim->renew(0, 0);
         });
         if (!removed.ok())
@@ -437,7 +437,7 @@ class LeadingBackups final : public ClusterBackups {
     Status dismiss_failure(const std::string& name) {
         const auto jobs = supervisor_.jobs();
         const auto named = std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
-            return job.name == name && job.is(Kind::kMake, State::kFailed);
+            return job.name == name && job.is(Kind::kCreate, State::kFailed);
         });
         if (named == jobs.end())
             return Error{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
@@ -452,19 +452,19 @@ class LeadingBackups final : public ClusterBackups {
     // --- looking ---
 
     [[nodiscard]] Result<Catalog> catalog() const {
-        return read_catalog(*target_, parts_.cluster_id(), parts_.log->published()->state);
+        return read_catalog(*target_, deps_.cluster_id(), deps_.log->published()->state);
     }
 
     [[nodiscard]] BackupDescription describe_here(const BackupManifest& manifest) const {
         auto backup = describe(manifest, true);
         backup.this_cluster =
-            is_made_by(manifest, parts_.cluster_id(), parts_.log->published()->state);
+            is_made_by(manifest, deps_.cluster_id(), deps_.log->published()->state);
         return backup;
     }
 
     void add_verdict(BackupDescription& backup) const {
-        const auto verdict = target_->get(kVerdicts + backup.name);
-        if (verdict.ok()) backup.verified = decode_verdict(*verdict);
+        const auto verdict = target_->get(kVerificationPrefix + backup.name);
+        if (verdict.ok()) backup.verified = decode_verification(*verdict);
     }
 
     /// The history, in which the job of this process runs until the next one can begin.
@@ -482,23 +482,23 @@ class LeadingBackups final : public ClusterBackups {
     Status add_claims(std::vector<JobRecord>& jobs) const {
         QD_ASSIGN(const auto claims, list_runs(*target_));
         for (const auto& claim : claims) {
-            if (claim.name.empty() || claim.reads_only) continue;
-            const BackupWork work{Kind::kMake, State::kRunning, claim.done, claim.all, {}};
+            if (claim.name.empty() || claim.read_only) continue;
+            const BackupJobStatus work{Kind::kCreate, State::kRunning, claim.done, claim.total, {}};
             const auto known = std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
                 return job.run == claim.number;
             });
             if (known != jobs.end()) {
-                if (known->coordinator != parts_.self && known->work.state == State::kRunning)
+                if (known->coordinator != deps_.self && known->work.state == State::kRunning)
                     known->work = work;
                 continue;
             }
-            if (is_stale(claim, wall_sec()) ||
+            if (is_stale(claim, wall_clock_sec()) ||
                 (may_be_ours(claim) && supervisor_.has_stopped(claim.peer, claim.number)) ||
-                target_->get(kManifests + claim.name).ok())
+                target_->get(kManifestPrefix + claim.name).ok())
                 continue;
             auto& job = jobs.emplace_back();
             job.name = claim.name;
-            job.begun_sec = claim.begun_sec;
+            job.started_sec = claim.started_sec;
             job.work = work;
         }
         return {};
@@ -522,7 +522,7 @@ class LeadingBackups final : public ClusterBackups {
             });
         };
         // A client that waits for a backup polls often, and the target need not see that.
-        if (const auto job = incomplete(); job != jobs.end() && job->coordinator == parts_.self &&
+        if (const auto job = incomplete(); job != jobs.end() && job->coordinator == deps_.self &&
                                            job->work.state == State::kRunning)
             return describe(*job);
         auto manifest = read_manifest(*target_, name);
@@ -545,7 +545,7 @@ class LeadingBackups final : public ClusterBackups {
         const auto jobs = supervisor_.jobs();
         gauge("qdrantd_cluster_backup_failures", "Consecutive failed backups of the cluster.")
             .set(static_cast<std::int64_t>(outstanding_failures(jobs).size()));
-        const auto latest = wall_sec() + kClockSkewSec;
+        const auto latest = wall_clock_sec() + kClockSkewSec;
         const auto recorded = last_success_sec(jobs, latest);
         if (recorded != 0) last_backup_sec_.store(recorded);
         if (const auto last = last_backup_sec_.load(); last != 0) {
@@ -565,7 +565,7 @@ class LeadingBackups final : public ClusterBackups {
             log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
             return;
         }
-        const auto latest = wall_sec() + kClockSkewSec;
+        const auto latest = wall_clock_sec() + kClockSkewSec;
         for (const auto& entry : stored->entries) {
             if (entry.backup.time_sec > latest)
                 log_warn("cluster", "backup_dated_in_future", "name={}", entry.backup.name);
@@ -580,21 +580,21 @@ class LeadingBackups final : public ClusterBackups {
         const auto reachable = peers_.members();
         const bool has_quorum = peers_.is_quorum(reachable);
         const auto responsible =
-            has_quorum ? parts_.leader() : *std::min_element(reachable.begin(), reachable.end());
-        if (responsible != parts_.self) return schedule_->reset();
+            has_quorum ? deps_.leader() : *std::min_element(reachable.begin(), reachable.end());
+        if (responsible != deps_.self) return schedule_->reset();
         const auto last_backup_sec = [&] {
             const auto stored = catalog();
-            if (stored.ok()) return stored->last_full_sec(wall_sec(), has_quorum);
+            if (stored.ok()) return stored->last_full_sec(wall_clock_sec(), has_quorum);
             // The backup is attempted when it is due all the same, so that its failure is reported.
             log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
-            return last_success_sec(supervisor_.jobs(), wall_sec());
+            return last_success_sec(supervisor_.jobs(), wall_clock_sec());
         };
         // The outcome is logged and recorded.
-        if (schedule_->is_due(wall_sec(), last_backup_sec))
+        if (schedule_->is_due(wall_clock_sec(), last_backup_sec))
             make({}, true, [](const Result<BackupDescription>&) {});
     }
 
-    const Parts parts_;
+    const Dependencies deps_;
     std::atomic<bool> stopping_{false};
     const std::unique_ptr<BackupStore> target_;
     JobSupervisor supervisor_;
@@ -604,16 +604,16 @@ class LeadingBackups final : public ClusterBackups {
     // Only scheduling_ uses these two.
     std::optional<ScheduleTimer> schedule_;
     Deadline catalog_due_ = Deadline::after({});
-    const std::shared_ptr<PeerPart> own_;
-    const BackupPeers peers_;
+    const std::shared_ptr<BackupParticipant> local_;
+    const BackupParticipants peers_;
     ThreadPool work_;
     ThreadPool quick_;
-    Ticker upkeep_{"backup-upkeep", kUpkeepPause, [this] {
+    PeriodicTask upkeep_{"backup-upkeep", kUpkeepPause, [this] {
                        update_gauges();
                        supervisor_.tick();
                    }};
     /// Apart from upkeep_, because it waits for the target.
-    Ticker scheduling_{"backup-schedule", kUpkeepPause, [this] {
+    PeriodicTask scheduling_{"backup-schedule", kUpkeepPause, [this] {
                            read_last_backup();
                            if (schedule_) follow_schedule();
                        }};
@@ -621,7 +621,7 @@ class LeadingBackups final : public ClusterBackups {
 
 }  // namespace
 
-std::unique_ptr<ClusterBackups> ClusterBackups::open(Parts parts) {
+std::unique_ptr<ClusterBackups> ClusterBackups::open(Dependencies parts) {
     if (!parts.options.has_target()) return std::make_unique<NoBackups>(parts);
     return std::make_unique<LeadingBackups>(std::move(parts));
 }

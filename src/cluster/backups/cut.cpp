@@ -32,7 +32,7 @@ bool passes_by(const Error& error) {
 /// Writes are held on all of `peers` while this lives, or until end().
 class HeldWrites {
   public:
-    HeldWrites(const BackupPeers& peers, std::vector<PeerId> held, std::uint64_t run)
+    HeldWrites(const BackupParticipants& peers, std::vector<PeerId> held, std::uint64_t run)
         : peers_(peers), held_(std::move(held)), run_(run) {}
     ~HeldWrites() { ignore_result(end(), "the error of the cut says more"); }
     HeldWrites(const HeldWrites&) = delete;
@@ -40,12 +40,12 @@ class HeldWrites {
 
     /// The newest metadata that any of them had.
     Result<std::uint64_t> begin(std::uint32_t most_ms) {
-        BackupCall call;
+        BackupRequest call;
         call.step = BackupStep::kPause;
         call.run = run_;
         call.pause_ms = most_ms;
-        const auto answers = peers_.ask_all(held_, call, kShortCall);
-        QD_TRY(all_agree(answers));
+        const auto answers = peers_.broadcast(held_, call, kShortCall);
+        QD_TRY(first_peer_error(answers));
         std::uint64_t index = 0;
         for (const auto& [peer, answer] : answers)
             index = std::max(index, answer->index);
@@ -54,19 +54,19 @@ class HeldWrites {
     /// An error where one did not hold them until now.
     Status end() {
         if (std::exchange(ended_, true)) return {};
-        BackupCall call;
-        call.step = BackupStep::kGoOn;
+        BackupRequest call;
+        call.step = BackupStep::kResume;
         call.run = run_;
-        const auto answers = peers_.ask_all(held_, call, kShortCall);
-        QD_TRY(all_agree(answers));
-        const bool all = std::all_of(answers.begin(), answers.end(),
-                                     [](const auto& answer) { return answer.second->yes; });
-        if (all) return {};
+        const auto answers = peers_.broadcast(held_, call, kShortCall);
+        QD_TRY(first_peer_error(answers));
+        const bool total = std::all_of(answers.begin(), answers.end(),
+                                     [](const auto& answer) { return answer.second->affirmative; });
+        if (total) return {};
         return Error{ErrorCode::kTimeout, "linking the files took longer than writes may wait"};
     }
 
   private:
-    const BackupPeers& peers_;
+    const BackupParticipants& peers_;
     const std::vector<PeerId> held_;
     const std::uint64_t run_;
     bool ended_ = false;
@@ -91,7 +91,7 @@ PeerId choose_replica(const meta::ShardPlacement& placement, const ShardAddress&
     // With a quorum, a failover is about to replace a primary that is unreachable.
     if (primary == PeerId() ? scope.has_quorum : !is_unusable(scope, primary, shard))
         return primary;
-    for (const auto& copy : placement.set.copies) {
+    for (const auto& copy : placement.set.replicas) {
         if (copy.in_sync && is_reachable(copy.peer) && !is_unusable(scope, copy.peer, shard))
             return copy.peer;
     }
@@ -100,14 +100,14 @@ PeerId choose_replica(const meta::ShardPlacement& placement, const ShardAddress&
 }
 
 /// Has every peer link its replicas while writes go on, and learns which are unusable.
-Status prepare_peers(const BackupPeers& peers, const meta::State& state, std::uint64_t run,
+Status prepare_peers(const BackupParticipants& peers, const meta::State& state, std::uint64_t run,
                      CutScope& scope) {
     QD_ASSIGN(auto chosen, choose_shards(state, scope));
-    std::map<PeerId, BackupCall> calls;
+    std::map<PeerId, BackupRequest> calls;
     for (const auto peer : scope.reachable)
-        calls[peer] = {BackupStep::kReady, run, 0, std::move(chosen[peer]), {}};
-    const auto answers = peers.ask(calls, kReadyTime);
-    QD_TRY(all_agree(answers));
+        calls[peer] = {BackupStep::kPrepare, run, 0, std::move(chosen[peer]), {}};
+    const auto answers = peers.call_each(calls, kReadyTime);
+    QD_TRY(first_peer_error(answers));
     for (const auto& [peer, answer] : answers) {
         for (const auto& one : answer->shards)
             scope.unusable[peer].push_back(one.shard);
@@ -115,7 +115,7 @@ Status prepare_peers(const BackupPeers& peers, const meta::State& state, std::ui
     return {};
 }
 
-Result<Cut> try_cut(const BackupPeers& peers, const consensus::MetaLog& log, std::uint64_t run,
+Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::MetaLog& log, std::uint64_t run,
                     std::uint32_t pause_ms, CutScope& scope) {
     scope.reachable = peers.members();
     scope.has_quorum = peers.is_quorum(scope.reachable);
@@ -125,7 +125,7 @@ Result<Cut> try_cut(const BackupPeers& peers, const consensus::MetaLog& log, std
     const auto deadline = Deadline::after(pause);
     HeldWrites held(peers, scope.reachable, run);
     QD_ASSIGN(const auto index, held.begin(pause_ms));
-    Cut cut;
+    ConsistentCut cut;
     cut.scope = scope;
     for (cut.metadata = log.published(); cut.metadata->index < index;
          cut.metadata = log.published()) {
@@ -135,10 +135,10 @@ Result<Cut> try_cut(const BackupPeers& peers, const consensus::MetaLog& log, std
     }
     QD_ASSIGN(cut.shards, choose_shards(cut.metadata->state, scope));
     const auto step = scope.has_quorum ? BackupStep::kLink : BackupStep::kLinkWithoutQuorum;
-    std::map<PeerId, BackupCall> links;
+    std::map<PeerId, BackupRequest> links;
     for (const auto& [peer, shards] : cut.shards)
         links[peer] = {step, run, 0, shards, {}};
-    auto linked = all_agree(peers.ask(links, pause + kShortCall));
+    auto linked = first_peer_error(peers.call_each(links, pause + kShortCall));
     // A replica that runs out of time reports that it cannot pass the read barrier.
     if (!linked.ok() && passes_by(linked.error()) && deadline.passed())
         linked.error().code = ErrorCode::kTimeout;
@@ -162,13 +162,13 @@ std::vector<ShardId> numbers_with_gaps(const meta::CollectionRecord& record) {
 
 }  // namespace
 
-Result<ShardsOfPeers> choose_shards(const meta::State& state, const CutScope& scope) {
+Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& scope) {
     for (const auto& name : scope.collections) {
         if (state.collection(name)) continue;
         return Error{ErrorCode::kBadRequest,
                      fmt::format("collection `{}` was deleted during the backup", name)};
     }
-    ShardsOfPeers chosen;
+    ShardsByPeer chosen;
     for (const auto& [name, record] : state.collections()) {
         if (!scope.covers(name)) continue;
         if (record->resharding && !record->resharding->over()) {
@@ -192,13 +192,13 @@ Result<ShardsOfPeers> choose_shards(const meta::State& state, const CutScope& sc
     return chosen;
 }
 
-Result<Cut> make_cut(const BackupPeers& peers, PeerId self, const consensus::MetaLog& log,
+Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self, const consensus::MetaLog& log,
                      std::uint64_t run, const std::set<std::string>& collections,
-                     const std::function<Status()>& keep_going) {
-    CutScope scope{collections, peers.alone() ? self : PeerId()};
+                     const std::function<Status()>& check_cancelled) {
+    CutScope scope{collections, peers.is_standalone() ? self : PeerId()};
     auto pause_ms = kFirstPauseMs;
     for (int tries = 1;; ++tries) {
-        QD_TRY(keep_going());
+        QD_TRY(check_cancelled());
         auto cut = try_cut(peers, log, run, pause_ms, scope);
         if (cut.ok() || tries == kCutTries || !passes_by(cut.error())) return cut;
         if (cut.error().code == ErrorCode::kTimeout) {
@@ -211,7 +211,7 @@ Result<Cut> make_cut(const BackupPeers& peers, PeerId self, const consensus::Met
 }
 
 Result<std::vector<BackupManifest::Collection>> check_shards(
-    const Cut& cut, const std::vector<ShardInBackup>& stored) {
+    const ConsistentCut& cut, const std::vector<BackedUpShard>& stored) {
     // A degraded primary writes in an epoch that the metadata does not know yet.
     const bool epochs_known = cut.scope.standalone == PeerId() && cut.scope.has_quorum;
     std::vector<BackupManifest::Collection> collections;
@@ -230,7 +230,7 @@ Result<std::vector<BackupManifest::Collection>> check_shards(
                                          "the backup was made",
                                          placement.shard.value, name)};
             }
-            collection.shards.push_back({placement.shard, found->bytes, found->sum});
+            collection.shards.push_back({placement.shard, found->bytes, found->digest});
         }
         collections.push_back(std::move(collection));
     }

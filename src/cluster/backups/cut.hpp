@@ -2,8 +2,8 @@
 // The moment of a backup: all shards of all collections as of one moment, so that a write is in it
 // only with every write that was acknowledged before that one began (docs/backups.md). New writes
 // are held on all peers; from then on, what was acknowledged is in the files of the primaries,
-// which are linked; then writes go on. How to use: make_cut(); have the peers store what they
-// linked; check_shards() of what they stored. Thread safety: pure functions, but make_cut(), which
+// which are linked; then writes go on. How to use: make_consistent_cut(); have the peers store what they
+// linked; check_shards() of what they stored. Thread safety: pure functions, but make_consistent_cut(), which
 // blocks. Errors: kUnavailable where shards have no primary that can be reached for long; those of
 // the target as the peers see it.
 #pragma once
@@ -21,8 +21,8 @@
 
 namespace qdrantd::cluster {
 
-using MetadataPtr = std::shared_ptr<const consensus::Published>;
-using ShardsOfPeers = std::map<PeerId, std::vector<ShardAddress>>;
+using MetadataPtr = std::shared_ptr<const consensus::MetaSnapshot>;
+using ShardsByPeer = std::map<PeerId, std::vector<ShardAddress>>;
 
 /// What a cut covers, and which replicas it may read.
 struct CutScope {
@@ -30,7 +30,7 @@ struct CutScope {
     PeerId standalone = {};                  // the id of a single node, otherwise 0
     std::vector<PeerId> reachable = {};
     bool has_quorum = true;
-    ShardsOfPeers unusable = {};  // replicas that are corrupt or have failed
+    ShardsByPeer unusable = {};  // replicas that are corrupt or have failed
 
     [[nodiscard]] bool covers(const std::string& collection) const {
         return collections.empty() ? !meta::is_staged(collection)
@@ -40,21 +40,21 @@ struct CutScope {
 
 /// Which peer links which shard. That is the primary, or another in-sync replica if the primary is
 /// unusable, or is unreachable while no failover can happen. kUnavailable if there is none.
-Result<ShardsOfPeers> choose_shards(const meta::State& state, const CutScope& scope);
+Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& scope);
 
-struct Cut {
+struct ConsistentCut {
     MetadataPtr metadata;
     CutScope scope;
-    ShardsOfPeers shards;
+    ShardsByPeer shards;
     std::uint64_t pause_ms = 0;
 };
-Result<Cut> make_cut(const BackupPeers& peers, PeerId self, const consensus::MetaLog& log,
+Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self, const consensus::MetaLog& log,
                      std::uint64_t run, const std::set<std::string>& collections,
-                     const std::function<Status()>& keep_going);
+                     const std::function<Status()>& check_cancelled);
 
 /// What the backup has, by collection. kUnavailable where a shard is missing, or another copy
 /// became its primary during the cut: that one may have taken writes.
 Result<std::vector<BackupManifest::Collection>> check_shards(
-    const Cut& cut, const std::vector<ShardInBackup>& stored);
+    const ConsistentCut& cut, const std::vector<BackedUpShard>& stored);
 
 }  // namespace qdrantd::cluster

@@ -26,11 +26,11 @@ Status write_new(const std::string& path, std::string_view bytes) {
 
 class FolderStore final : public BackupStore {
   public:
-    explicit FolderStore(std::string folder) : folder_(std::move(folder)) {}
+    explicit FolderStore(std::string directory) : directory_(std::move(directory)) {}
 
     Status put(const std::string& key, std::string_view bytes) override {
         const auto path = path_of(key);
-        QD_TRY(store::make_folder(std::filesystem::path(path).parent_path().string()));
+        QD_TRY(store::create_directories_durably(std::filesystem::path(path).parent_path().string()));
         // Other peers may write the same value at the same time.
         const auto beside = fmt::format("{}{}{:016x}", path, kUnfinished, Random::entropy());
         auto written = write_new(beside, bytes);
@@ -56,7 +56,7 @@ class FolderStore final : public BackupStore {
             std::error_code gone;  // others may remove or rename it just now
             if (!entries->is_regular_file(gone) || gone) continue;
             const auto bytes = entries->file_size(gone);
-            const auto name = entries->path().lexically_relative(folder_).string();
+            const auto name = entries->path().lexically_relative(directory_).string();
             if (!gone && name.find(kUnfinished) == std::string::npos) found.emplace(name, bytes);
         }
         if (error)
@@ -64,26 +64,26 @@ class FolderStore final : public BackupStore {
         return found;
     }
 
-    std::string name() const override { return folder_; }
+    std::string name() const override { return directory_; }
 
   private:
-    [[nodiscard]] std::string path_of(const std::string& key) const { return folder_ + "/" + key; }
+    [[nodiscard]] std::string path_of(const std::string& key) const { return directory_ + "/" + key; }
 
-    const std::string folder_;
+    const std::string directory_;
 };
 
 }  // namespace
 
-std::unique_ptr<BackupStore> make_folder_store(std::string folder) {
-    while (folder.size() > 1 && folder.back() == '/')
-        folder.pop_back();
-    return std::make_unique<FolderStore>(std::move(folder));
+std::unique_ptr<BackupStore> make_directory_store(std::string directory) {
+    while (directory.size() > 1 && directory.back() == '/')
+        directory.pop_back();
+    return std::make_unique<FolderStore>(std::move(directory));
 }
 
 std::unique_ptr<BackupStore> open_store(const BackupOptions& options,
-                                        std::function<Status()> keep_going) {
-    if (options.s3) return make_s3_store(*options.s3, std::move(keep_going));
-    return make_folder_store(options.folder);
+                                        std::function<Status()> check_cancelled) {
+    if (options.s3) return make_s3_store(*options.s3, std::move(check_cancelled));
+    return make_directory_store(options.directory);
 }
 
 }  // namespace qdrantd::cluster

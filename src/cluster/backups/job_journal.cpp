@@ -19,13 +19,13 @@ bool began_before(const JobRecord& a, const JobRecord& b) {
 /// A restore may have committed although its coordinator saw only a timeout.
 bool is_done_in(const std::map<std::uint64_t, JobRecord>& records, std::uint64_t run) {
     const auto found = records.find(run);
-    return found != records.end() && found->second.work.state == BackupWork::State::kDone;
+    return found != records.end() && found->second.work.state == BackupJobStatus::State::kDone;
 }
 
 }  // namespace
 
 Result<bool> propose_and_wait(consensus::MetaLog& log, meta::Change change, Duration time) {
-    return answer_of<bool>([&](Reply<bool> reply) {
+    return await_reply<bool>([&](Reply<bool> reply) {
         log.propose(std::move(change), Deadline::after(time), std::move(reply));
     });
 }
@@ -36,8 +36,8 @@ std::shared_ptr<const JobJournal::Records> JobJournal::committed() const {
     const std::lock_guard lock(mutex_);
     if (decoded_from_ && &decoded_from_->state.cluster_keys() == &keys) return decoded_;
     auto decoded = std::make_shared<Records>();
-    for (auto at = keys.lower_bound(std::string(kJobKeys));
-         at != keys.end() && at->first.starts_with(kJobKeys); ++at) {
+    for (auto at = keys.lower_bound(std::string(kJobKeyPrefix));
+         at != keys.end() && at->first.starts_with(kJobKeyPrefix); ++at) {
         if (const auto job = decode_job(at->second)) decoded->emplace(job->run, *job);
     }
     decoded_from_ = now;
@@ -45,7 +45,7 @@ std::shared_ptr<const JobJournal::Records> JobJournal::committed() const {
     return decoded_;
 }
 
-void JobJournal::place_last(JobRecord& job) const {
+void JobJournal::assign_order(JobRecord& job) const {
     job.cluster = cluster_id_();
     job.index = log_.published()->index;
     for (const auto& earlier : records())
@@ -91,7 +91,7 @@ Status JobJournal::flush() {
     lock.unlock();
     for (const auto& [run, job] : waiting) {
         // The outcome of a restore is open until it has been committed or rolled back.
-        if (job.work.state == BackupWork::State::kFailed &&
+        if (job.work.state == BackupJobStatus::State::kFailed &&
             log_.published()->state.cluster_keys().contains(meta::restore_key(run)))
             continue;
         const auto json = encode(job);

@@ -29,7 +29,7 @@ class JobJournal {
         : log_(log), cluster_id_(std::move(cluster_id)) {}
 
     /// Gives a new job its place after all known jobs.
-    void place_last(JobRecord& job) const;
+    void assign_order(JobRecord& job) const;
     /// Adds or replaces the record of a job. It shows in records() at once.
     void record(const JobRecord& job);
     /// The oldest first.
@@ -51,7 +51,7 @@ class JobJournal {
     std::mutex proposing_;      // keeps the proposals for one job in order
     mutable std::mutex mutex_;  // guards what follows
     Records pending_;
-    mutable std::shared_ptr<const consensus::Published> decoded_from_;
+    mutable std::shared_ptr<const consensus::MetaSnapshot> decoded_from_;
     mutable std::shared_ptr<const Records> decoded_;
 };
 

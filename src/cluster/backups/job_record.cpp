@@ -20,7 +20,7 @@ std::string dump_record(const nlohmann::json& json) {
 
 }  // namespace
 
-std::string key_of_job(std::uint64_t run) { return fmt::format("{}{:016x}", kJobKeys, run); }
+std::string key_of_job(std::uint64_t run) { return fmt::format("{}{:016x}", kJobKeyPrefix, run); }
 
 std::string encode(const JobRecord& job) {
     return dump_record({{"run", job.run},
@@ -29,19 +29,19 @@ std::string encode(const JobRecord& job) {
                         {"index", job.index},
                         {"counter", job.counter},
                         {"name", job.name},
-                        {"begun", static_cast<std::uint64_t>(job.begun_sec)},
+                        {"begun", static_cast<std::uint64_t>(job.started_sec)},
                         {"scope", job.scope},
-                        {"damaged", job.damaged},
+                        {"damaged", job.corrupt},
                         {"kind", static_cast<std::uint64_t>(job.work.kind)},
                         {"state", static_cast<std::uint64_t>(job.work.state)},
                         {"done", job.work.done},
-                        {"all", job.work.all},
+                        {"all", job.work.total},
                         {"error", job.work.error.substr(0, kJobErrorBytesMax)}});
 }
 
 std::optional<JobRecord> decode_job(std::string_view json) {
-    const auto object = parsed(json);
-    Members in;
+    const auto object = parse_json_or_discard(json);
+    JsonReader in;
     JobRecord job;
     job.run = in.number(object, "run");
     job.cluster = in.number(object, "cluster");
@@ -49,15 +49,15 @@ std::optional<JobRecord> decode_job(std::string_view json) {
     job.index = in.number(object, "index");
     job.counter = in.number(object, "counter");
     job.name = in.text(object, "name");
-    job.begun_sec = static_cast<std::int64_t>(in.number(object, "begun"));
+    job.started_sec = static_cast<std::int64_t>(in.number(object, "begun"));
     job.scope = in.number(object, "scope");
-    job.damaged = in.number(object, "damaged");
+    job.corrupt = in.number(object, "damaged");
     const auto kind = in.number(object, "kind");
     const auto state = in.number(object, "state");
-    job.work = {static_cast<BackupWork::Kind>(kind), static_cast<BackupWork::State>(state),
+    job.work = {static_cast<BackupJobStatus::Kind>(kind), static_cast<BackupJobStatus::State>(state),
                 in.number(object, "done"), in.number(object, "all"), in.text(object, "error")};
-    if (!in.ok() || kind > static_cast<std::uint64_t>(BackupWork::Kind::kRestore) ||
-        state > static_cast<std::uint64_t>(BackupWork::State::kFailed))
+    if (!in.ok() || kind > static_cast<std::uint64_t>(BackupJobStatus::Kind::kRestore) ||
+        state > static_cast<std::uint64_t>(BackupJobStatus::State::kFailed))
         return std::nullopt;
     return job;
 }
@@ -65,8 +65,8 @@ std::optional<JobRecord> decode_job(std::string_view json) {
 std::vector<JobRecord> outstanding_failures(const std::vector<JobRecord>& jobs) {
     std::vector<JobRecord> failures;
     for (const auto& job : jobs) {
-        if (job.is(BackupWork::Kind::kMake, BackupWork::State::kFailed)) failures.push_back(job);
-        if (!job.is(BackupWork::Kind::kMake, BackupWork::State::kDone)) continue;
+        if (job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kFailed)) failures.push_back(job);
+        if (!job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kDone)) continue;
         std::erase_if(failures, [&job](const JobRecord& failed) {
             return job.scope == 0 || job.scope == failed.scope;
         });
@@ -76,10 +76,10 @@ std::vector<JobRecord> outstanding_failures(const std::vector<JobRecord>& jobs) 
 
 std::int64_t last_success_sec(const std::vector<JobRecord>& jobs, std::int64_t now_sec) {
     const auto found = std::find_if(jobs.rbegin(), jobs.rend(), [now_sec](const JobRecord& job) {
-        return job.is(BackupWork::Kind::kMake, BackupWork::State::kDone) && job.scope == 0 &&
-               job.begun_sec <= now_sec;
+        return job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kDone) && job.scope == 0 &&
+               job.started_sec <= now_sec;
     });
-    return found == jobs.rend() ? 0 : found->begun_sec;
+    return found == jobs.rend() ? 0 : found->started_sec;
 }
 
 std::string encode(const RestoreRecord& restore) {
@@ -93,8 +93,8 @@ std::string encode(const RestoreRecord& restore) {
 }
 
 std::optional<RestoreRecord> decode_restore_record(std::string_view json) {
-    const auto object = parsed(json);
-    Members in;
+    const auto object = parse_json_or_discard(json);
+    JsonReader in;
     RestoreRecord restore;
     restore.run = in.number(object, "run");
     restore.coordinator = PeerId(in.number(object, "peer"));

@@ -15,7 +15,7 @@
 
 namespace qdrantd::cluster {
 
-inline constexpr std::string_view kJobKeys = "qdrantd:backup-job/";
+inline constexpr std::string_view kJobKeyPrefix = "qdrantd:backup-job/";
 
 struct JobRecord {
     std::uint64_t run = 0;  // drawn at random
@@ -25,12 +25,12 @@ struct JobRecord {
     /// counter, because the index stands still without a quorum.
     std::uint64_t index = 0, counter = 0;
     std::string name;  // of the backup
-    std::int64_t begun_sec = 0;
+    std::int64_t started_sec = 0;
     std::uint64_t scope = 0;    // of a backup, see scope_of()
-    std::uint64_t damaged = 0;  // the parts that a verification found corrupt
-    BackupWork work;
+    std::uint64_t corrupt = 0;  // the parts that a verification found corrupt
+    BackupJobStatus work;
 
-    [[nodiscard]] bool is(BackupWork::Kind kind, BackupWork::State state) const {
+    [[nodiscard]] bool is(BackupJobStatus::Kind kind, BackupJobStatus::State state) const {
         return work.kind == kind && work.state == state;
     }
 };

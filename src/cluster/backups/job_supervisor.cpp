@@ -20,7 +20,7 @@ constexpr Duration kGoneGrace = std::chrono::seconds(2);
 constexpr Duration kUnresponsiveGrace = std::chrono::seconds(30);
 
 void mark_interrupted(JobRecord& job) {
-    job.work.state = BackupWork::State::kFailed;
+    job.work.state = BackupJobStatus::State::kFailed;
     job.work.error =
         fmt::format("peer {}, which coordinated it, stopped or became unreachable; start it again",
                     job.coordinator.value);
@@ -34,9 +34,9 @@ JobSupervisor::Active::Active(JobSupervisor& supervisor)
 }
 
 bool JobSupervisor::has_stopped(PeerId coordinator, std::uint64_t run) const {
-    if (coordinator == with_.self) return !active_.read()->contains(run);
-    return with_.calls != nullptr && with_.log->published()->state.peers().contains(coordinator) &&
-           with_.calls->refuses(coordinator);
+    if (coordinator == deps_.self) return !active_.read()->contains(run);
+    return deps_.calls != nullptr && deps_.log->published()->state.peers().contains(coordinator) &&
+           deps_.calls->connection_refused(coordinator);
 }
 
 bool JobSupervisor::is_responsible_for(std::uint64_t run) const {
@@ -45,24 +45,24 @@ bool JobSupervisor::is_responsible_for(std::uint64_t run) const {
 }
 
 JobSupervisor::Liveness JobSupervisor::probe(PeerId coordinator, std::uint64_t run) const {
-    if (coordinator == with_.self)
+    if (coordinator == deps_.self)
         return has_stopped(coordinator, run) ? Liveness::kGone : Liveness::kAlive;
-    if (with_.calls == nullptr || !with_.log->published()->state.peers().contains(coordinator))
+    if (deps_.calls == nullptr || !deps_.log->published()->state.peers().contains(coordinator))
         return Liveness::kUnknown;
-    BackupCall call;
-    call.step = BackupStep::kIsLed;
+    BackupRequest call;
+    call.step = BackupStep::kIsCoordinator;
     call.run = run;
-    const auto bytes = answer_of<std::string>([&](Reply<std::string> reply) {
-        with_.calls->call(coordinator, CallKind::kBackup, encode(call), Deadline::after(kProbeTime),
+    const auto bytes = await_reply<std::string>([&](Reply<std::string> reply) {
+        deps_.calls->call(coordinator, CallKind::kBackup, encode(call), Deadline::after(kProbeTime),
                           std::move(reply));
     });
     const auto response =
-        bytes.ok() ? decode_backup_answer(*bytes) : Result<BackupAnswer>(bytes.error());
-    if (response.ok()) return response->yes ? Liveness::kAlive : Liveness::kGone;
+        bytes.ok() ? decode_backup_response(*bytes) : Result<BackupResponse>(bytes.error());
+    if (response.ok()) return response->affirmative ? Liveness::kAlive : Liveness::kGone;
     return has_stopped(coordinator, run) ? Liveness::kGone : Liveness::kUnknown;
 }
 
-bool JobSupervisor::can_propose() const { return with_.leader() != PeerId(); }
+bool JobSupervisor::can_propose() const { return deps_.leader() != PeerId(); }
 
 void JobSupervisor::publish(const JobRecord& job) {
     journal_.record(job);
@@ -75,7 +75,7 @@ std::vector<JobRecord> JobSupervisor::jobs() const {
     const auto active_before = *active_.read();
     auto jobs = journal_.records();
     for (auto& job : jobs) {
-        if (job.work.state == BackupWork::State::kRunning && !active_before.contains(job.run) &&
+        if (job.work.state == BackupJobStatus::State::kRunning && !active_before.contains(job.run) &&
             has_stopped(job.coordinator, job.run))
             mark_interrupted(job);
     }
@@ -84,8 +84,8 @@ std::vector<JobRecord> JobSupervisor::jobs() const {
 
 bool JobSupervisor::is_abandoned(PeerId coordinator, std::uint64_t run,
                                  std::map<std::uint64_t, TimePoint>& suspects) const {
-    if (coordinator == with_.self) return has_stopped(coordinator, run);
-    if (with_.leader() != with_.self) return false;
+    if (coordinator == deps_.self) return has_stopped(coordinator, run);
+    if (deps_.leader() != deps_.self) return false;
     const auto liveness = probe(coordinator, run);
     if (liveness == Liveness::kAlive) return false;
     const auto now = SystemClock::instance().now();
@@ -98,10 +98,10 @@ bool JobSupervisor::is_abandoned(PeerId coordinator, std::uint64_t run,
 void JobSupervisor::fail_abandoned_job(std::uint64_t run) {
     // The job may have ended while its coordinator was probed.
     for (auto job : journal_.records()) {
-        if (job.run != run || job.work.state != BackupWork::State::kRunning) continue;
-        if (job.work.kind == BackupWork::Kind::kMake && with_.is_published &&
-            with_.is_published(job.name)) {
-            job.work.state = BackupWork::State::kDone;
+        if (job.run != run || job.work.state != BackupJobStatus::State::kRunning) continue;
+        if (job.work.kind == BackupJobStatus::Kind::kCreate && deps_.is_published &&
+            deps_.is_published(job.name)) {
+            job.work.state = BackupJobStatus::State::kDone;
         } else {
             mark_interrupted(job);
             log_warn("cluster", "backup_job_abandoned", "name={} peer={}", job.name,
@@ -117,9 +117,9 @@ void JobSupervisor::tick() {
         suspected_since_.clear();
         return;
     }
-    for (const auto& restore : open_restores(with_.log->published()->state)) {
+    for (const auto& restore : open_restores(deps_.log->published()->state)) {
         if (!is_abandoned(restore.coordinator, restore.run, suspects)) continue;
-        const auto undone = roll_back_restore(*with_.log, restore);
+        const auto undone = roll_back_restore(*deps_.log, restore);
         if (undone.ok()) {
             log_warn("cluster", "restore_rolled_back", "run={:016x} peer={}", restore.run,
                      restore.coordinator.value);
@@ -129,13 +129,13 @@ void JobSupervisor::tick() {
         }
     }
     for (const auto& job : journal_.records()) {
-        if (job.work.state == BackupWork::State::kRunning &&
+        if (job.work.state == BackupJobStatus::State::kRunning &&
             is_abandoned(job.coordinator, job.run, suspects))
             fail_abandoned_job(job.run);
     }
     suspected_since_ = std::move(suspects);
     ignore_result(journal_.flush(), "the next tick proposes it again");
-    if (with_.leader() == with_.self) ignore_result(journal_.prune(), "the next tick prunes again");
+    if (deps_.leader() == deps_.self) ignore_result(journal_.prune(), "the next tick prunes again");
 }
 
 }  // namespace qdrantd::cluster

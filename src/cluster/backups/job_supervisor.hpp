@@ -31,7 +31,7 @@ class JobSupervisor {
         std::function<bool(const std::string& name)> is_published = nullptr;
     };
     explicit JobSupervisor(Dependencies dependencies)
-        : with_(std::move(dependencies)), journal_(*with_.log, with_.cluster_id) {}
+        : deps_(std::move(dependencies)), journal_(*deps_.log, deps_.cluster_id) {}
 
     /// This process coordinates the run for as long as the object lives.
     class Active {
@@ -71,7 +71,7 @@ class JobSupervisor {
                       std::map<std::uint64_t, TimePoint>& suspects) const;
     void fail_abandoned_job(std::uint64_t run);
 
-    const Dependencies with_;
+    const Dependencies deps_;
     JobJournal journal_;
     Guarded<std::set<std::uint64_t>> active_;
     std::map<std::uint64_t, TimePoint> suspected_since_;  // by run; used by tick() only

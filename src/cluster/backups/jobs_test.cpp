@@ -104,7 +104,7 @@ TEST_F(ChooseShardsTest, WaitsForAFailoverOnlyIfThereIsAQuorum) {
     EXPECT_EQ(chosen(), follower_);
 }
 
-JobRecord backup_job(std::string name, BackupWork::State state, std::uint64_t scope = 0) {
+JobRecord backup_job(std::string name, BackupJobStatus::State state, std::uint64_t scope = 0) {
     JobRecord job;
     job.name = std::move(name);
     job.work.state = state;
@@ -113,7 +113,7 @@ JobRecord backup_job(std::string name, BackupWork::State state, std::uint64_t sc
 }
 
 TEST(BackupHistoryTest, OnlyABackupThatCoversAFailedOneMakesUpForIt) {
-    using State = BackupWork::State;
+    using State = BackupJobStatus::State;
     std::vector jobs{backup_job("a", State::kFailed), backup_job("b", State::kFailed, 5)};
     EXPECT_EQ(outstanding_failures(jobs).size(), 2U);
     jobs.push_back(backup_job("c", State::kDone, 5));
@@ -125,7 +125,7 @@ TEST(BackupHistoryTest, OnlyABackupThatCoversAFailedOneMakesUpForIt) {
 }
 
 TEST(BackupHistoryTest, ListsFailedAndRunningBackupsInTheOrderInWhichTheyBegan) {
-    using State = BackupWork::State;
+    using State = BackupJobStatus::State;
     Catalog catalog;
     catalog.entries = {entry_named("z", 1), entry_named("x", 2)};
     const auto listed =
@@ -139,7 +139,7 @@ TEST(BackupHistoryTest, ListsFailedAndRunningBackupsInTheOrderInWhichTheyBegan) 
 }
 
 TEST(BackupHistoryTest, RecordsSurviveEncoding) {
-    auto job = backup_job("a", BackupWork::State::kFailed, 5);
+    auto job = backup_job("a", BackupJobStatus::State::kFailed, 5);
     job.work.error = "a path that is not UTF-8: \xff";
     const auto decoded = decode_job(encode(job));
     ASSERT_TRUE(decoded);

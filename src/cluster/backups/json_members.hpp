@@ -13,7 +13,7 @@
 namespace qdrantd::cluster {
 
 /// Reads members of objects; one that is missing or of another kind makes ok() false for good.
-class Members {
+class JsonReader {
   public:
     [[nodiscard]] bool ok() const { return ok_; }
     void fail() { ok_ = false; }
@@ -56,8 +56,8 @@ class Members {
     bool ok_ = true;
 };
 
-inline nlohmann::json parsed(std::string_view text) {
-    if (!model::nests_within(text)) return nlohmann::json::value_t::discarded;
+inline nlohmann::json parse_json_or_discard(std::string_view text) {
+    if (!model::is_depth_within(text)) return nlohmann::json::value_t::discarded;
     return nlohmann::json::parse(text, nullptr, false);
 }
 

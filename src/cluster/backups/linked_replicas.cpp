@@ -23,17 +23,17 @@ Error not_on_peer(const ShardAddress& shard, PeerId peer) {
 /// Such entries may be acknowledged writes whose commit the replica has not heard of.
 bool has_unapplied_entries(collection::ShardReplica* replica) {
     const auto report = replica != nullptr ? replica->report() : std::nullopt;
-    return report && (report->branch || report->logged.seq > report->applied);
+    return report && (report->divergence || report->appended.seq > report->applied);
 }
 
 }  // namespace
 
-std::optional<ShardFacts> facts_of_shard(const meta::State& state, const ShardAddress& shard) {
+std::optional<ShardMetadata> shard_metadata_of(const meta::State& state, const ShardAddress& shard) {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid != shard.uid || record->incarnation != shard.incarnation) continue;
         for (const auto& placement : record->shards) {
             if (placement.shard == shard.shard)
-                return ShardFacts{name, record->config_version, placement.set};
+                return ShardMetadata{name, record->config_version, placement.set};
         }
     }
     return std::nullopt;
@@ -41,18 +41,18 @@ std::optional<ShardFacts> facts_of_shard(const meta::State& state, const ShardAd
 
 LinkedReplicas::Links& LinkedReplicas::links_of(const ShardAddress& shard) {
     auto& links = links_[{shard.uid, shard.shard}];
-    links.folder = fmt::format("{}/{}-{}", folder_, shard.uid, shard.shard.value);
+    links.directory = fmt::format("{}/{}-{}", directory_, shard.uid, shard.shard.value);
     return links;
 }
 
 Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<ShardAddress>& shards) {
     const std::lock_guard lock(mutex_);
-    QD_TRY(store::make_folder(folder_));
+    QD_TRY(store::create_directories_durably(directory_));
     Guarded<std::vector<ShardAddress>> unusable;
-    Window window(*with_.pool, kThreads);
+    TaskWindow window(*deps_.pool, kThreads);
     for (const auto& shard : shards) {
         QD_TRY(window.run([this, shard, &links = links_of(shard), &unusable]() -> Status {
-            QD_TRY(with_.keep_going());
+            QD_TRY(deps_.check_cancelled());
             const auto prepared = prepare_one(shard, links);
             if (prepared.ok()) return {};
             log_warn("cluster", "backup_replica_unusable", "uid={} shard={} error={:?}", shard.uid,
@@ -66,21 +66,21 @@ Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<Shar
 }
 
 Status LinkedReplicas::prepare_one(const ShardAddress& shard, Links& links) const {
-    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     const auto replica = collection ? collection->replica(shard.shard) : nullptr;
-    if (!replica) return not_on_peer(shard, with_.self);
-    if (const auto corruption = replica->damage()) return corruption->reason;
+    if (!replica) return not_on_peer(shard, deps_.self);
+    if (const auto corruption = replica->corruption()) return corruption->reason;
     const auto router = collection->shard(shard.shard);
     if (router && has_unapplied_entries(replica.get())) {
         // Without a quorum, a routed read makes the replica a degraded primary that applies them.
         collection::ReadOptions read;
         read.deadline = Deadline::after(kApplyLogTime);
-        const auto counted = answer_of<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+        const auto counted = await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
             router->count({std::nullopt, false}, read, std::move(reply));
         });
         ignore_result(counted, "the cut fails if entries are still unapplied");
     }
-    QD_TRY(collection->ready_snapshot(shard.shard));
+    QD_TRY(collection->checkpoint_for_snapshot(shard.shard));
     return link_if_changed(shard, links, {});
 }
 
@@ -88,12 +88,12 @@ Status LinkedReplicas::cut(const std::vector<ShardAddress>& shards, Deadline dea
                            bool has_quorum) {
     const std::lock_guard lock(mutex_);
     cut_.clear();
-    QD_TRY(store::make_folder(folder_));
+    QD_TRY(store::create_directories_durably(directory_));
     std::vector<LinkedReplica> linked;
-    Window window(*with_.pool, kThreads);
+    TaskWindow window(*deps_.pool, kThreads);
     for (const auto& shard : shards) {
         auto& links = links_of(shard);
-        linked.push_back({shard, links.folder});
+        linked.push_back({shard, links.directory});
         QD_TRY(window.run([this, shard, &links, deadline, has_quorum] {
             return cut_one(shard, links, deadline, has_quorum);
         }));
@@ -105,46 +105,46 @@ Status LinkedReplicas::cut(const std::vector<ShardAddress>& shards, Deadline dea
 
 Status LinkedReplicas::cut_one(const ShardAddress& shard, Links& links, Deadline deadline,
                                bool has_quorum) const {
-    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     const auto replica = collection ? collection->replica(shard.shard) : nullptr;
     collection::ReadOptions read;
     read.deadline = deadline;
     // A read barrier needs a lease, which takes a quorum, or a degraded primary.
-    read.stale_allowed = !has_quorum && !(replica && replica->stands_in());
+    read.stale_allowed = !has_quorum && !(replica && replica->degraded_mode());
     if (read.stale_allowed && has_unapplied_entries(replica.get())) {
         return Error{ErrorCode::kUnavailable,
                      fmt::format("the replica of shard {} on peer {} has writes that it cannot "
                                  "apply without a quorum; start the missing peers",
-                                 shard.shard.value, with_.self.value)};
+                                 shard.shard.value, deps_.self.value)};
     }
     return link_if_changed(shard, links, read);
 }
 
 Status LinkedReplicas::link_if_changed(const ShardAddress& shard, Links& links,
                                        const collection::ReadOptions& read) const {
-    const auto collection = with_.registry->find(shard.uid, shard.incarnation);
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     const auto here = collection ? collection->here(shard.shard) : nullptr;
-    const auto facts = facts_of_shard(with_.log->published()->state, shard);
-    if (!here || !facts) return not_on_peer(shard, with_.self);
-    QD_ASSIGN(const auto info, answer_of<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
+    const auto facts = shard_metadata_of(deps_.log->published()->state, shard);
+    if (!here || !facts) return not_on_peer(shard, deps_.self);
+    QD_ASSIGN(const auto info, await_reply<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
                   here->info(read, std::move(reply));
               }));
     if (!info.failure.empty()) {
         // This call gives the typed error of a shard that is closed or has failed.
-        QD_TRY(answer_of<model::StoredSizes>(
+        QD_TRY(await_reply<model::StoredSizes>(
             [&](Reply<model::StoredSizes> reply) { here->sizes(read, std::move(reply)); }));
     }
     // The version is read before linking, so the links are at least as new as it says.
     const Version version{info.applied, facts->set.epoch, facts->config_version};
     if (links.version == version) return {};
     links.version.reset();
-    QD_TRY(store::remove_tree(links.folder));
-    QD_TRY(collection->link_snapshot(shard.shard, links.folder, read.deadline));
+    QD_TRY(store::remove_tree(links.directory));
+    QD_TRY(collection->link_snapshot(shard.shard, links.directory, read.deadline));
     links.version = version;
     return {};
 }
 
-std::vector<LinkedReplica> LinkedReplicas::of_cut() {
+std::vector<LinkedReplica> LinkedReplicas::cut_replicas() {
     const std::lock_guard lock(mutex_);
     return cut_;
 }

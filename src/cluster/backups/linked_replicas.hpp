@@ -24,29 +24,29 @@ namespace qdrantd::cluster {
 
 struct LinkedReplica {
     ShardAddress shard;
-    std::string folder;
+    std::string directory;
 };
 
 /// A shard as the metadata describes it.
-struct ShardFacts {
+struct ShardMetadata {
     std::string collection;
     std::uint64_t config_version = 0;
     replication::ReplicaSet set;
 };
-std::optional<ShardFacts> facts_of_shard(const meta::State& state, const ShardAddress& shard);
+std::optional<ShardMetadata> shard_metadata_of(const meta::State& state, const ShardAddress& shard);
 
 class LinkedReplicas {
   public:
     static constexpr std::size_t kThreads = 8;
     struct Dependencies {
         PeerId self;
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         const consensus::MetaLog* log = nullptr;
         Executor* pool = nullptr;  // with kThreads threads
-        std::function<Status()> keep_going;
+        std::function<Status()> check_cancelled;
     };
-    LinkedReplicas(Dependencies dependencies, std::string folder)
-        : with_(std::move(dependencies)), folder_(std::move(folder)) {}
+    LinkedReplicas(Dependencies dependencies, std::string directory)
+        : deps_(std::move(dependencies)), directory_(std::move(directory)) {}
 
     /// Checkpoints and links the replicas while writes go on. Returns those that are unusable.
     Result<std::vector<ShardAddress>> prepare(const std::vector<ShardAddress>& shards);
@@ -54,13 +54,13 @@ class LinkedReplicas {
     /// they hold every write that the replica knows of. REQUIRES: writes are paused.
     Status cut(const std::vector<ShardAddress>& shards, Deadline deadline, bool has_quorum);
     /// The replicas of the last successful cut().
-    [[nodiscard]] std::vector<LinkedReplica> of_cut();
+    [[nodiscard]] std::vector<LinkedReplica> cut_replicas();
 
   private:
     /// The last applied operation, the epoch and the version of the configuration.
     using Version = std::tuple<OpSeq, Epoch, std::uint64_t>;
     struct Links {
-        std::string folder;
+        std::string directory;
         std::optional<Version> version;  // nothing while the directory is incomplete
     };
     Links& links_of(const ShardAddress& shard);
@@ -70,8 +70,8 @@ class LinkedReplicas {
     Status link_if_changed(const ShardAddress& shard, Links& links,
                            const collection::ReadOptions& read) const;
 
-    const Dependencies with_;
-    const std::string folder_;
+    const Dependencies deps_;
+    const std::string directory_;
     std::mutex mutex_;  // a call of a failed attempt may still run when the next one arrives
     std::map<std::pair<std::uint64_t, ShardId>, Links> links_;  // by uid and shard
     std::vector<LinkedReplica> cut_;

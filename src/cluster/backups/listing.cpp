@@ -11,33 +11,33 @@ namespace qdrantd::cluster {
 BackupDescription describe(const JobRecord& job) {
     BackupDescription backup;
     backup.name = job.name;
-    backup.time_sec = job.begun_sec;
+    backup.time_sec = job.started_sec;
     backup.partial = job.scope != 0;
-    backup.complete = job.work.kind != BackupWork::Kind::kMake;
+    backup.complete = job.work.kind != BackupJobStatus::Kind::kCreate;
     backup.work = job.work;
     return backup;
 }
 
 void add_newest_job(BackupDescription& backup, const std::vector<JobRecord>& jobs) {
-    using Kind = BackupWork::Kind;
-    using State = BackupWork::State;
+    using Kind = BackupJobStatus::Kind;
+    using State = BackupJobStatus::State;
     for (const auto& job : jobs) {
         if (job.name != backup.name) continue;
         backup.work = job.work;
         // Until retention has run, the target would reject the next request.
-        backup.complete = !job.is(Kind::kMake, State::kRunning);
+        backup.complete = !job.is(Kind::kCreate, State::kRunning);
         // The manifest exists, so the coordinator stopped only after the backup was complete.
-        if (job.is(Kind::kMake, State::kFailed))
-            backup.work = BackupWork{Kind::kMake, State::kDone, backup.bytes, backup.bytes, {}};
+        if (job.is(Kind::kCreate, State::kFailed))
+            backup.work = BackupJobStatus{Kind::kCreate, State::kDone, backup.bytes, backup.bytes, {}};
         // A read-only target keeps an older verdict, or none.
         if (job.is(Kind::kVerify, State::kDone) &&
-            (!backup.verified || backup.verified->time_sec < job.begun_sec))
-            backup.verified = {job.begun_sec, job.damaged};
+            (!backup.verified || backup.verified->time_sec < job.started_sec))
+            backup.verified = {job.started_sec, job.corrupt};
     }
 }
 
 bool is_incomplete_backup(const JobRecord& job) {
-    return job.work.kind == BackupWork::Kind::kMake && job.work.state != BackupWork::State::kDone;
+    return job.work.kind == BackupJobStatus::Kind::kCreate && job.work.state != BackupJobStatus::State::kDone;
 }
 
 std::vector<BackupDescription> merge_listing(const Catalog& catalog,
@@ -48,7 +48,7 @@ std::vector<BackupDescription> merge_listing(const Catalog& catalog,
         auto& backup = entries.emplace_back().backup;
         backup.name = name;
         backup.work =
-            BackupWork{BackupWork::Kind::kVerify, BackupWork::State::kFailed, 0, 0, error.message};
+            BackupJobStatus{BackupJobStatus::Kind::kVerify, BackupJobStatus::State::kFailed, 0, 0, error.message};
         sequences.emplace(name, 0);
     }
     for (const auto& entry : catalog.entries) {
@@ -58,11 +58,11 @@ std::vector<BackupDescription> merge_listing(const Catalog& catalog,
     // A failed backup is listed just after the backup that was made before it.
     std::uint64_t previous = 0;
     for (const auto& job : jobs) {
-        if (job.work.kind != BackupWork::Kind::kMake) continue;
+        if (job.work.kind != BackupJobStatus::Kind::kCreate) continue;
         if (const auto stored = sequences.find(job.name); stored != sequences.end()) {
             previous = std::max(previous, stored->second);
         } else if (is_incomplete_backup(job)) {
-            const bool running = job.work.state == BackupWork::State::kRunning;
+            const bool running = job.work.state == BackupJobStatus::State::kRunning;
             entries.push_back({describe(job), running ? UINT64_MAX : previous, job.scope});
         }
     }

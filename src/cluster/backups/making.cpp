@@ -24,7 +24,7 @@ bool is_worth_another_try(const Error& error) {
 
 class BackupMaker {
   public:
-    explicit BackupMaker(const Making& with) : with_(with), target_(*with.target) {}
+    explicit BackupMaker(const BackupJobContext& with) : with_(with), target_(*with.target) {}
 
     Result<BackupDescription> run() {
         QD_TRY(adopt_target(target_));
@@ -32,7 +32,7 @@ class BackupMaker {
                   read_catalog(target_, with_.job.cluster, with_.log->published()->state));
         auto made = attempt();
         for (int tries = 1; !made.ok() && tries < kMakeTries; ++tries) {
-            if (!is_worth_another_try(made.error()) || !keep_going().ok()) break;
+            if (!is_worth_another_try(made.error()) || !check_cancelled().ok()) break;
             log_warn("cluster", "backup_again", "name={} error={:?}", with_.job.name,
                      describe(made.error()));
             made = attempt();
@@ -44,11 +44,11 @@ class BackupMaker {
         }
         // The backup exists from here on.
         QD_TRY(with_.claim->confirm());
-        QD_TRY(target_.put(kManifests + made->manifest.name, encode(made->manifest)));
+        QD_TRY(target_.put(kManifestPrefix + made->manifest.name, encode(made->manifest)));
         auto backup = describe(made->manifest, true);
         if (made->depth == VerifyDepth::kContent) {
-            backup.verified = {wall_sec(), 0};
-            store_verdict(target_, backup.name, *backup.verified);
+            backup.verified = {wall_clock_sec(), 0};
+            store_verification(target_, backup.name, *backup.verified);
         }
         clean_up(made->expired);
         return backup;
@@ -61,7 +61,7 @@ class BackupMaker {
         std::vector<std::string> expired;  // the backups that it supersedes
     };
 
-    Status keep_going() const { return with_.look(done_, all_); }
+    Status check_cancelled() const { return with_.on_progress(done_, all_); }
 
     Result<Verified> attempt() {
         auto uploaded = upload();
@@ -73,8 +73,8 @@ class BackupMaker {
         made.expired = expired_backups(entries, with_.options->keep);
         if (!with_.options->verify && made.expired.empty()) made.depth = VerifyDepth::kListing;
         std::atomic<std::uint64_t> read{0};
-        const Moving reading{with_.readers, [this] { return keep_going(); }, &read};
-        QD_ASSIGN(const auto corrupt, count_damaged(target_, made.manifest, reading, made.depth));
+        const TransferContext reading{with_.readers, [this] { return check_cancelled(); }, &read};
+        QD_ASSIGN(const auto corrupt, count_corrupt_parts(target_, made.manifest, reading, made.depth));
         if (corrupt == 0) return made;
         // The corrupt parts are marked now, so another attempt uploads them again.
         return Error{ErrorCode::kUnavailable,
@@ -87,31 +87,31 @@ class BackupMaker {
     Result<BackupManifest> upload() {
         const auto& peers = *with_.peers;
         const auto run = with_.job.run;
-        QD_ASSIGN(const auto cut, make_cut(peers, with_.job.coordinator, *with_.log, run,
-                                           with_.collections, [this] { return keep_going(); }));
+        QD_ASSIGN(const auto cut, make_consistent_cut(peers, with_.job.coordinator, *with_.log, run,
+                                           with_.collections, [this] { return check_cancelled(); }));
         std::vector<PeerId> storing;
         for (const auto& [peer, shards] : cut.shards)
             storing.push_back(peer);
-        QD_TRY(all_agree(
-            peers.ask_all(storing, {BackupStep::kStore, run, 0, {}, {}}, kStartUploadTime)));
-        const auto note_progress = [this](const BackupAnswer& sums) {
+        QD_TRY(first_peer_error(
+            peers.broadcast(storing, {BackupStep::kStore, run, 0, {}, {}}, kStartUploadTime)));
+        const auto note_progress = [this](const BackupResponse& sums) {
             done_ = sums.done;
-            all_ = sums.all;
-            return keep_going();
+            all_ = sums.total;
+            return check_cancelled();
         };
         QD_ASSIGN(const auto answers, peers.wait_for_work(storing, run, note_progress));
         BackupManifest manifest;
-        std::vector<ShardInBackup> stored;
+        std::vector<BackedUpShard> stored;
         for (const auto& [peer, answer] : answers) {
             stored.insert(stored.end(), answer.shards.begin(), answer.shards.end());
-            new_bytes_ += answer.fresh;
+            new_bytes_ += answer.uploaded_bytes;
         }
         QD_ASSIGN(manifest.collections, check_shards(cut, stored));
         for (const auto& [alias, collection] : cut.metadata->state.aliases()) {
             if (cut.scope.covers(collection)) manifest.aliases.emplace(alias, collection);
         }
         manifest.name = with_.job.name;
-        manifest.time_sec = with_.job.begun_sec;
+        manifest.time_sec = with_.job.started_sec;
         manifest.cluster = with_.job.cluster;
         manifest.sequence = catalog_.next_sequence();
         manifest.partial = !with_.collections.empty();
@@ -127,18 +127,18 @@ class BackupMaker {
             QD_ASSIGN(const auto pinned, with_.claim->pinned_backups());
             for (const auto& name : expired) {
                 if (pinned.contains(name)) continue;
-                QD_TRY(keep_going());
-                QD_TRY(forget_backup(target_, name));
+                QD_TRY(check_cancelled());
+                QD_TRY(remove_manifest(target_, name));
                 log_info("cluster", "backup_removed", "name={}", name);
             }
-            QD_TRY(remove_unnamed(target_, [this] { return keep_going(); }));
+            QD_TRY(remove_unreferenced_parts(target_, [this] { return check_cancelled(); }));
             return {};
         }();
         if (!cleaned.ok())
             log_warn("cluster", "backups_not_tidied", "error={:?}", describe(cleaned.error()));
     }
 
-    const Making& with_;
+    const BackupJobContext& with_;
     BackupStore& target_;
     Catalog catalog_;
     std::uint64_t done_ = 0, all_ = 0, new_bytes_ = 0;
@@ -146,11 +146,11 @@ class BackupMaker {
 
 }  // namespace
 
-Result<BackupDescription> make_backup(const Making& with) { return BackupMaker(with).run(); }
+Result<BackupDescription> make_backup(const BackupJobContext& with) { return BackupMaker(with).run(); }
 
-void store_verdict(BackupStore& target, const std::string& name,
+void store_verification(BackupStore& target, const std::string& name,
                    const BackupDescription::Verified& verdict) {
-    const auto stored = target.put(kVerdicts + name, encode(verdict));
+    const auto stored = target.put(kVerificationPrefix + name, encode(verdict));
     if (!stored.ok()) {
         log_warn("cluster", "backup_verdict_not_stored", "name={} error={:?}", name,
                  describe(stored.error()));

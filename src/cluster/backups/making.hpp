@@ -17,22 +17,22 @@
 
 namespace qdrantd::cluster {
 
-struct Making {
+struct BackupJobContext {
     BackupStore* target = nullptr;
     const BackupOptions* options = nullptr;
-    const BackupPeers* peers = nullptr;
+    const BackupParticipants* peers = nullptr;
     const consensus::MetaLog* log = nullptr;
     ThreadPool* readers = nullptr;
     RunClaim* claim = nullptr;
     JobRecord job;
     std::set<std::string> collections;  // empty: all
     /// Receives the bytes done and to do, often. Its error ends the backup.
-    std::function<Status(std::uint64_t done, std::uint64_t all)> look;
+    std::function<Status(std::uint64_t done, std::uint64_t total)> on_progress;
 };
-Result<BackupDescription> make_backup(const Making& with);
+Result<BackupDescription> make_backup(const BackupJobContext& with);
 
 /// Stores the result of a verification beside the backup, if the target accepts it.
-void store_verdict(BackupStore& target, const std::string& name,
+void store_verification(BackupStore& target, const std::string& name,
                    const BackupDescription::Verified& verdict);
 
 }  // namespace qdrantd::cluster

@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint64_t kManifestVersion = 1;
 constexpr std::size_t kSumDigits = 64;
 
-Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, Members& in) {
+Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, JsonReader& in) {
     BackupManifest::Collection collection;
     collection.name = in.text(json, "name");
     for (const auto& shard : in.list(json, "shards")) {
@@ -31,19 +31,19 @@ Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, M
         in.fail();
         return collection;
     }
-    QD_ASSIGN(collection.head, decode_head(head->dump()));
+    QD_ASSIGN(collection.head, decode_archive_header(head->dump()));
     return collection;
 }
 
 }  // namespace
 
 std::uint64_t BackupManifest::bytes() const {
-    std::uint64_t sum = 0;
+    std::uint64_t digest = 0;
     for (const auto& collection : collections) {
         for (const auto& shard : collection.shards)
-            sum += shard.bytes;
+            digest += shard.bytes;
     }
-    return sum;
+    return digest;
 }
 
 std::string encode(const BackupManifest& manifest) {
@@ -52,9 +52,9 @@ std::string encode(const BackupManifest& manifest) {
         auto shards = nlohmann::json::array();
         for (const auto& shard : collection.shards)
             shards.push_back(
-                {{"id", shard.id.value}, {"bytes", shard.bytes}, {"files", shard.sum}});
+                {{"id", shard.id.value}, {"bytes", shard.bytes}, {"files", shard.digest}});
         collections.push_back({{"name", collection.name},
-                               {"head", parsed(encode_head(collection.head))},
+                               {"head", parse_json_or_discard(encode_archive_header(collection.head))},
                                {"shards", std::move(shards)}});
     }
     const auto body = nlohmann::json{{"version", kManifestVersion},
@@ -73,13 +73,13 @@ std::string encode(const BackupManifest& manifest) {
 }
 
 Result<BackupManifest> decode_manifest(std::string_view bytes) {
-    const Error damaged{ErrorCode::kChecksum, "the manifest of the backup is damaged"};
+    const Error corrupt{ErrorCode::kChecksum, "the manifest of the backup is damaged"};
     if (bytes.size() < kSumDigits + 2 || bytes[kSumDigits] != '\n' || bytes.back() != '\n')
-        return damaged;
+        return corrupt;
     const auto body = bytes.substr(kSumDigits + 1, bytes.size() - kSumDigits - 2);
-    if (store::sha256_of(body) != bytes.substr(0, kSumDigits)) return damaged;
-    const auto json = parsed(body);
-    Members in;
+    if (store::sha256_of(body) != bytes.substr(0, kSumDigits)) return corrupt;
+    const auto json = parse_json_or_discard(body);
+    JsonReader in;
     const auto version = in.number(json, "version");
     if (in.ok() && version != kManifestVersion) {
         return Error{ErrorCode::kFormat,
@@ -100,9 +100,9 @@ Result<BackupManifest> decode_manifest(std::string_view bytes) {
         manifest.collections.push_back(std::move(collection));
     }
     const auto aliases = json.is_object() ? json.find("aliases") : json.end();
-    if (!in.ok() || aliases == json.end() || !aliases->is_object()) return damaged;
+    if (!in.ok() || aliases == json.end() || !aliases->is_object()) return corrupt;
     for (const auto& [alias, collection] : aliases->items()) {
-        if (!collection.is_string()) return damaged;
+        if (!collection.is_string()) return corrupt;
         manifest.aliases.emplace(alias, collection.get<std::string>());
     }
     return manifest;
@@ -132,13 +132,13 @@ BackupDescription describe(const BackupManifest& manifest, bool contents) {
 
 std::string encode(const BackupDescription::Verified& verdict) {
     return nlohmann::json{{"time", static_cast<std::uint64_t>(verdict.time_sec)},
-                          {"damaged", verdict.damaged}}
+                          {"damaged", verdict.corrupt}}
         .dump();
 }
 
-std::optional<BackupDescription::Verified> decode_verdict(std::string_view bytes) {
-    const auto json = parsed(bytes);
-    Members in;
+std::optional<BackupDescription::Verified> decode_verification(std::string_view bytes) {
+    const auto json = parse_json_or_discard(bytes);
+    JsonReader in;
     const auto time = static_cast<std::int64_t>(in.number(json, "time"));
     const auto bad = in.number(json, "damaged");
     if (!in.ok()) return std::nullopt;
@@ -149,35 +149,35 @@ std::string encode(const BackupRun& run) {
     return nlohmann::json{{"number", run.number},
                           {"peer", run.peer.value},
                           {"cluster", run.cluster},
-                          {"reads_only", run.reads_only},
+                          {"reads_only", run.read_only},
                           {"name", run.name},
-                          {"begun", static_cast<std::uint64_t>(run.begun_sec)},
+                          {"begun", static_cast<std::uint64_t>(run.started_sec)},
                           {"renewed", static_cast<std::uint64_t>(run.renewed_sec)},
                           {"done", run.done},
-                          {"all", run.all}}
+                          {"all", run.total}}
         .dump();
 }
 
 std::optional<BackupRun> decode_run(std::string_view bytes) {
-    const auto json = parsed(bytes);
-    Members in;
+    const auto json = parse_json_or_discard(bytes);
+    JsonReader in;
     BackupRun run;
     run.number = in.number(json, "number");
     run.peer = PeerId(in.number(json, "peer"));
     run.cluster = in.optional_number(json, "cluster");
-    run.reads_only = in.flag(json, "reads_only");
+    run.read_only = in.flag(json, "reads_only");
     run.name = in.text(json, "name");
-    run.begun_sec = static_cast<std::int64_t>(in.number(json, "begun"));
+    run.started_sec = static_cast<std::int64_t>(in.number(json, "begun"));
     run.renewed_sec = static_cast<std::int64_t>(in.number(json, "renewed"));
     run.done = in.number(json, "done");
-    run.all = in.number(json, "all");
+    run.total = in.number(json, "all");
     if (!in.ok()) return std::nullopt;
     return run;
 }
 
-std::string key_of_run(std::uint64_t number) { return fmt::format("{}{:016x}", kRuns, number); }
+std::string key_of_run(std::uint64_t number) { return fmt::format("{}{:016x}", kRunPrefix, number); }
 
-std::string name_of_time(std::int64_t milliseconds) {
+std::string backup_name_at(std::int64_t milliseconds) {
     const auto time = static_cast<std::time_t>(milliseconds / 1000);
     std::tm parts{};
     ::gmtime_r(&time, &parts);
@@ -194,6 +194,6 @@ bool is_backup_name(std::string_view name) {
                       });
 }
 
-std::int64_t wall_sec() { return SystemClock::instance().wall_micros() / 1'000'000; }
+std::int64_t wall_clock_sec() { return SystemClock::instance().wall_micros() / 1'000'000; }
 
 }  // namespace qdrantd::cluster

@@ -16,20 +16,20 @@
 
 namespace qdrantd::cluster {
 
-inline const std::string kManifests = "backups/";
-inline const std::string kVerdicts = "verified/";
-inline const std::string kRuns = "running/";
+inline const std::string kManifestPrefix = "backups/";
+inline const std::string kVerificationPrefix = "verified/";
+inline const std::string kRunPrefix = "running/";
 
 struct BackupManifest {
     struct Shard {
         ShardId id;
         std::uint64_t bytes = 0;
-        std::string sum;  // of its list of files, a StoredShard
+        std::string digest;  // of its list of files, a StoredShard
         bool operator==(const Shard&) const = default;
     };
     struct Collection {
         std::string name;
-        ArchiveHead head;
+        ArchiveHeader head;
         std::vector<Shard> shards;
     };
     std::string name;
@@ -53,27 +53,27 @@ Result<BackupManifest> decode_manifest(std::string_view bytes);
 BackupDescription describe(const BackupManifest& manifest, bool contents);
 
 std::string encode(const BackupDescription::Verified& verdict);
-std::optional<BackupDescription::Verified> decode_verdict(std::string_view bytes);
+std::optional<BackupDescription::Verified> decode_verification(std::string_view bytes);
 
 /// Who works on the target just now, kept there and renewed while that lasts.
 struct BackupRun {
     std::uint64_t number = 0;   // drawn
     PeerId peer;                // where it is led
     std::uint64_t cluster = 0;  // of that peer; 0 if an older version wrote the claim
-    bool reads_only = false;    // a restore, which only keeps its backup from being removed
+    bool read_only = false;    // a restore, which only keeps its backup from being removed
     std::string name;           // of the backup; empty: backups are removed
-    std::int64_t begun_sec = 0, renewed_sec = 0;
-    std::uint64_t done = 0, all = 0;  // bytes
+    std::int64_t started_sec = 0, renewed_sec = 0;
+    std::uint64_t done = 0, total = 0;  // bytes
 };
 std::string encode(const BackupRun& run);
 std::optional<BackupRun> decode_run(std::string_view bytes);
 std::string key_of_run(std::uint64_t number);
 
 /// `2026-01-02-03-04-05-678`, UTC.
-std::string name_of_time(std::int64_t milliseconds);
-/// Whether name_of_time() can give that name. Other keys below kManifests are not ours.
+std::string backup_name_at(std::int64_t milliseconds);
+/// Whether backup_name_at() can give that name. Other keys below kManifestPrefix are not ours.
 bool is_backup_name(std::string_view name);
 /// The wall clock, in seconds since 1970. It may jump in either direction.
-std::int64_t wall_sec();
+std::int64_t wall_clock_sec();
 
 }  // namespace qdrantd::cluster

@@ -26,17 +26,17 @@ class OpenFile {
         return OpenFile(number, path);
     }
     OpenFile(OpenFile&& other) noexcept
-        : number_(std::exchange(other.number_, -1)), path_(std::move(other.path_)) {}
+        : fd_(std::exchange(other.fd_, -1)), path_(std::move(other.path_)) {}
     OpenFile& operator=(OpenFile&&) = delete;
     ~OpenFile() {
-        if (number_ >= 0) ::close(number_);
+        if (fd_ >= 0) ::close(fd_);
     }
 
     /// All of `bytes`; kChecksum where the file ends before.
     [[nodiscard]] Result<std::string> read(std::uint64_t bytes) const {
         std::string out(static_cast<std::size_t>(bytes), '\0');
         for (std::size_t done = 0; done < out.size();) {
-            const auto n = ::read(number_, out.data() + done, out.size() - done);
+            const auto n = ::read(fd_, out.data() + done, out.size() - done);
             if (n < 0 && errno == EINTR) continue;
             if (n < 0) return store::file_error(errno, "read", path_);
             if (n == 0) return Error{ErrorCode::kChecksum, path_ + " is shorter than it was"};
@@ -46,7 +46,7 @@ class OpenFile {
     }
     [[nodiscard]] Status write(std::string_view bytes, std::uint64_t offset) const {
         for (std::size_t done = 0; done < bytes.size();) {
-            const auto n = ::pwrite(number_, bytes.data() + done, bytes.size() - done,
+            const auto n = ::pwrite(fd_, bytes.data() + done, bytes.size() - done,
                                     static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
             if (n < 0) return store::file_error(errno, "write", path_);
@@ -56,14 +56,14 @@ class OpenFile {
     }
     [[nodiscard]] Result<struct ::stat> stat() const {
         struct ::stat found {};
-        if (::fstat(number_, &found) != 0) return store::file_error(errno, "stat", path_);
+        if (::fstat(fd_, &found) != 0) return store::file_error(errno, "stat", path_);
         return found;
     }
-    [[nodiscard]] Status sync() const { return store::sync_file(number_, path_); }
+    [[nodiscard]] Status sync() const { return store::sync_file(fd_, path_); }
 
   private:
-    OpenFile(int number, std::string path) : number_(number), path_(std::move(path)) {}
-    int number_;
+    OpenFile(int number, std::string path) : fd_(number), path_(std::move(path)) {}
+    int fd_;
     std::string path_;
 };
 

@@ -32,40 +32,40 @@ TimePoint this_moment() { return SystemClock::instance().now(); }
 
 }  // namespace
 
-PeerPart::PeerPart(Parts parts)
-    : parts_(std::move(parts)),
+BackupParticipant::BackupParticipant(Dependencies parts)
+    : deps_(std::move(parts)),
       calls_({.name = "backup-call", .threads = 3, .queue_capacity = 100}),
-      linkers_({.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
-      movers_({.name = "backup-move", .threads = 4, .queue_capacity = 100, .nice = 10}),
+      link_pool_({.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
+      transfer_pool_({.name = "backup-move", .threads = 4, .queue_capacity = 100, .nice = 10}),
       work_({.name = "backup", .threads = 1, .queue_capacity = 10, .nice = 10}) {}
 
-void PeerPart::stop() {
-    refuse();
+void BackupParticipant::stop() {
+    begin_shutdown();
     calls_.stop();
     work_.stop();
-    linkers_.stop();
-    movers_.stop();
+    link_pool_.stop();
+    transfer_pool_.stop();
     std::map<std::uint64_t, SessionPtr> left;
     {
         const std::lock_guard lock(mutex_);
         left.swap(sessions_);
     }
     for (const auto& [run, session] : left) {
-        parts_.pause->end(session->pause.exchange(0));
-        ignore_result(store::remove_tree(session->folder), "the next start removes it");
+        deps_.pause->end(session->pause.exchange(0));
+        ignore_result(store::remove_tree(session->directory), "the next start removes it");
     }
 }
 
-void PeerPart::handle(std::string body, Reply<std::string> reply) {
+void BackupParticipant::handle(std::string body, Reply<std::string> reply) {
     auto told = std::make_shared<Reply<std::string>>(std::move(reply));
     const auto posted = calls_.post([this, body = std::move(body), told] {
-        const auto call = decode_backup_call(body);
-        (*told)(call.ok() ? answer(*call) : Result<std::string>(call.error()));
+        const auto call = decode_backup_request(body);
+        (*told)(call.ok() ? dispatch(*call) : Result<std::string>(call.error()));
     });
     if (!posted.ok()) (*told)(posted.error());
 }
 
-PeerPart::SessionPtr PeerPart::session(std::uint64_t run, bool make) {
+BackupParticipant::SessionPtr BackupParticipant::session(std::uint64_t run, bool make) {
     SessionPtr found;
     bool made = false;
     {
@@ -74,15 +74,15 @@ PeerPart::SessionPtr PeerPart::session(std::uint64_t run, bool make) {
         if (at != sessions_.end()) found = at->second;
         if (!found && make && !stopping_.load()) {
             found = std::make_shared<Session>();
-            found->folder = fmt::format("{}/backup-{:016x}", parts_.folder, Random::entropy());
+            found->directory = fmt::format("{}/backup-{:016x}", deps_.directory, Random::entropy());
             const auto not_stopping = [this]() -> Status {
                 if (!stopping_.load()) return {};
                 return Error{ErrorCode::kUnavailable, "the server is stopping"};
             };
             found->replicas = std::make_unique<LinkedReplicas>(
-                LinkedReplicas::Dependencies{parts_.self, parts_.registry, parts_.log, &linkers_,
+                LinkedReplicas::Dependencies{deps_.self, deps_.registry, deps_.log, &link_pool_,
                                              not_stopping},
-                found->folder);
+                found->directory);
             sessions_.emplace(run, found);
             made = true;
         }
@@ -90,14 +90,14 @@ PeerPart::SessionPtr PeerPart::session(std::uint64_t run, bool make) {
     if (!found) return found;
     {
         const std::lock_guard lock(found->mutex);
-        found->asked = this_moment();
+        found->last_request_at = this_moment();
     }
-    if (made) look_after(run);
+    if (made) schedule_session_expiry(run);
     return found;
 }
 
 /// Forgets it once who leads is gone.
-void PeerPart::look_after(std::uint64_t run) {
+void BackupParticipant::schedule_session_expiry(std::uint64_t run) {
     Timer::instance().after(kLookAgain, [held = weak_from_this(), run] {
         const auto self = held.lock();
         if (!self || self->stopping_.load()) return;
@@ -110,20 +110,20 @@ void PeerPart::look_after(std::uint64_t run) {
                 session = at->second;
             }
             std::unique_lock lock(session->mutex);
-            const bool old = this_moment() - session->asked > kForgottenAfter;
+            const bool old = this_moment() - session->last_request_at > kForgottenAfter;
             lock.unlock();
             if (old) {
                 log_warn("cluster", "backup_forgotten", "run={:016x}", run);
                 part->forget(run);
             } else {
-                part->look_after(run);
+                part->schedule_session_expiry(run);
             }
         }),
                       "it is stopping");
     });
 }
 
-void PeerPart::forget(std::uint64_t run) {
+void BackupParticipant::forget(std::uint64_t run) {
     SessionPtr session;
     {
         const std::lock_guard lock(mutex_);
@@ -132,48 +132,48 @@ void PeerPart::forget(std::uint64_t run) {
         session = at->second;
         sessions_.erase(at);
     }
-    parts_.pause->end(session->pause.exchange(0));
+    deps_.pause->end(session->pause.exchange(0));
     {
         // Its work sees that, and ends.
         const std::lock_guard lock(session->mutex);
-        session->asked = TimePoint{};
+        session->last_request_at = TimePoint{};
         if (session->working) return;
     }
-    const auto removed = store::remove_tree(session->folder);
+    const auto removed = store::remove_tree(session->directory);
     if (!removed.ok())
         log_warn("cluster", "backup_leftover", "error={:?}", describe(removed.error()));
 }
 
-Status PeerPart::keep_going(Session& session) const {
+Status BackupParticipant::check_cancelled(Session& session) const {
     if (stopping_.load()) return Error{ErrorCode::kUnavailable, "the server is stopping"};
     // Linked files keep the room of what the shards have replaced since.
-    if (store::free_bytes(parts_.folder) < kFreeBytesMin) {
+    if (store::free_bytes(deps_.directory) < kFreeBytesMin) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("less than {} bytes are free on the disk of {}", kFreeBytesMin,
-                                 parts_.folder)};
+                                 deps_.directory)};
     }
     const std::lock_guard lock(session.mutex);
-    if (this_moment() - session.asked <= kForgottenAfter) return {};
+    if (this_moment() - session.last_request_at <= kForgottenAfter) return {};
     return Error{ErrorCode::kCancelled, "nobody leads this backup any more"};
 }
 
-Result<std::string> PeerPart::answer(const BackupCall& call) {
-    BackupAnswer said;
-    if (call.step == BackupStep::kIsLed) {
-        said.yes = parts_.leads(call.run);
+Result<std::string> BackupParticipant::dispatch(const BackupRequest& call) {
+    BackupResponse said;
+    if (call.step == BackupStep::kIsCoordinator) {
+        said.affirmative = deps_.leads(call.run);
         return encode(said);
     }
     if (call.step == BackupStep::kEnd) {
         forget(call.run);
         return encode(said);
     }
-    if (call.step == BackupStep::kReady) QD_TRY(check_same_target(call.run));
-    const bool begins = call.step == BackupStep::kReady || call.step == BackupStep::kRestore;
+    if (call.step == BackupStep::kPrepare) QD_TRY(check_same_target(call.run));
+    const bool begins = call.step == BackupStep::kPrepare || call.step == BackupStep::kRestore;
     const auto session = this->session(call.run, begins);
     if (!session)
         return Error{ErrorCode::kNotFound, "this peer knows nothing of that backup; it restarted"};
     switch (call.step) {
-        case BackupStep::kReady: {
+        case BackupStep::kPrepare: {
             QD_ASSIGN(said.shards, ready(call, *session));
             break;
         }
@@ -185,8 +185,8 @@ Result<std::string> PeerPart::answer(const BackupCall& call) {
         case BackupStep::kLinkWithoutQuorum:
             QD_TRY(link(call, *session));
             break;
-        case BackupStep::kGoOn:
-            said.yes = parts_.pause->end(session->pause.exchange(0));
+        case BackupStep::kResume:
+            said.affirmative = deps_.pause->end(session->pause.exchange(0));
             break;
         case BackupStep::kStore:
             QD_TRY(
@@ -200,11 +200,11 @@ Result<std::string> PeerPart::answer(const BackupCall& call) {
         case BackupStep::kProgress: {
             const std::lock_guard lock(session->mutex);
             QD_TRY(session->status);
-            said.yes = !session->working;
+            said.affirmative = !session->working;
             said.done = session->done.load();
-            said.all = session->all.load();
-            said.fresh = session->fresh.load();
-            if (said.yes) said.shards = session->stored;
+            said.total = session->total.load();
+            said.uploaded_bytes = session->uploaded_bytes.load();
+            if (said.affirmative) said.shards = session->stored;
             break;
         }
         default:
@@ -215,23 +215,23 @@ Result<std::string> PeerPart::answer(const BackupCall& call) {
 
 // --- the cut ---
 
-Status PeerPart::check_same_target(std::uint64_t run) const {
-    const auto seen = parts_.target->get(key_of_run(run));
+Status BackupParticipant::check_same_target(std::uint64_t run) const {
+    const auto seen = deps_.target->get(key_of_run(run));
     if (!seen.ok() && seen.error().code == ErrorCode::kNotFound) {
         return Error{ErrorCode::kBadInput,
                      fmt::format("peer {} does not see in {} what the peer that leads wrote there: "
                                  "do all peers see the same target?",
-                                 parts_.self.value, parts_.target->name())};
+                                 deps_.self.value, deps_.target->name())};
     }
     QD_TRY(seen);
     return {};
 }
 
 /// Does before the pause all that can be done before it. Returns the unusable replicas.
-Result<std::vector<ShardInBackup>> PeerPart::ready(const BackupCall& call, Session& session) {
+Result<std::vector<BackedUpShard>> BackupParticipant::ready(const BackupRequest& call, Session& session) {
     const auto keep_session_from = [&session](TimePoint moment) {
         const std::lock_guard lock(session.mutex);
-        session.asked = moment;
+        session.last_request_at = moment;
     };
     // Preparing may take longer than an idle session is kept.
     keep_session_from(this_moment() + kPrepareTimeMax);
@@ -243,26 +243,26 @@ Result<std::vector<ShardInBackup>> PeerPart::ready(const BackupCall& call, Sessi
         if (corrupt_run_ == call.run)
             unusable.insert(unusable.end(), corrupt_.begin(), corrupt_.end());
     }
-    std::vector<ShardInBackup> shards;
+    std::vector<BackedUpShard> shards;
     shards.reserve(unusable.size());
     for (const auto& shard : unusable)
         shards.push_back({shard, Epoch(), 0, {}});
     return shards;
 }
 
-Result<std::uint64_t> PeerPart::pause(const BackupCall& call, Session& session) {
+Result<std::uint64_t> BackupParticipant::pause(const BackupRequest& call, Session& session) {
     constexpr std::uint32_t kPauseMaxMs = 20'000;
     const std::chrono::milliseconds most(std::min(call.pause_ms, kPauseMaxMs));
     {
         const std::lock_guard lock(session.mutex);
         session.pause_end = Deadline::after(most);
     }
-    QD_ASSIGN(const auto begun, parts_.pause->begin(most));
+    QD_ASSIGN(const auto begun, deps_.pause->begin(most));
     session.pause.store(begun);
-    return parts_.log->published()->index;
+    return deps_.log->published()->index;
 }
 
-Status PeerPart::link(const BackupCall& call, Session& session) {
+Status BackupParticipant::link(const BackupRequest& call, Session& session) {
     std::unique_lock lock(session.mutex);
     const auto deadline = session.pause_end;
     lock.unlock();
@@ -271,7 +271,7 @@ Status PeerPart::link(const BackupCall& call, Session& session) {
 
 // --- what takes long ---
 
-Status PeerPart::begin(const SessionPtr& session, std::function<Status()> work) {
+Status BackupParticipant::begin(const SessionPtr& session, std::function<Status()> work) {
     {
         const std::lock_guard lock(session->mutex);
         if (session->working) return {};
@@ -279,7 +279,7 @@ Status PeerPart::begin(const SessionPtr& session, std::function<Status()> work) 
     }
     auto posted = work_.post([this, session, work = std::move(work)] {
         const auto status = work();
-        ignore_result(store::remove_tree(session->folder), "the next start removes it");
+        ignore_result(store::remove_tree(session->directory), "the next start removes it");
         const std::lock_guard lock(session->mutex);
         session->status = status;
         session->working = false;
@@ -290,27 +290,27 @@ Status PeerPart::begin(const SessionPtr& session, std::function<Status()> work) 
     return posted;
 }
 
-Status PeerPart::store(std::uint64_t run, Session& session) {
-    Objects objects(*parts_.target);
-    QD_TRY(objects.learn());
-    const Moving moving{&movers_, [&] { return keep_going(session); }, &session.done};
-    const auto replicas = session.replicas->of_cut();
-    std::vector<Result<shard::SnapshotList>> lists;
+Status BackupParticipant::store(std::uint64_t run, Session& session) {
+    ContentStore objects(*deps_.target);
+    QD_TRY(objects.load_index());
+    const TransferContext moving{&transfer_pool_, [&] { return check_cancelled(session); }, &session.done};
+    const auto replicas = session.replicas->cut_replicas();
+    std::vector<Result<shard::SnapshotFileList>> lists;
     for (const auto& linked : replicas) {
-        QD_TRY(keep_going(session));
-        lists.push_back(shard::list_snapshot(linked.folder, *parts_.shared));
-        if (lists.back().ok()) session.all += lists.back()->bytes();
+        QD_TRY(check_cancelled(session));
+        lists.push_back(shard::list_snapshot(linked.directory, *deps_.shared));
+        if (lists.back().ok()) session.total += lists.back()->bytes();
     }
     const auto store_one = [&](const LinkedReplica& linked,
-                               const shard::SnapshotList& list) -> Status {
-        QD_ASSIGN(auto sum, store_shard(linked.folder, list, objects, tables_, moving));
+                               const shard::SnapshotFileList& list) -> Status {
+        QD_ASSIGN(auto digest, store_shard(linked.directory, list, objects, tables_, moving));
         // Checking after the upload also finds corruption that arose during it.
-        QD_TRY(shard::check_linked_snapshot(linked.folder, moving.keep_going));
+        QD_TRY(shard::check_linked_snapshot(linked.directory, moving.check_cancelled));
         // The space of what the shard has given up meanwhile is free again.
-        QD_TRY(store::remove_tree(linked.folder));
-        session.fresh.store(objects.new_bytes());
+        QD_TRY(store::remove_tree(linked.directory));
+        session.uploaded_bytes.store(objects.new_bytes());
         const std::lock_guard lock(session.mutex);
-        session.stored.push_back({linked.shard, list.epoch, list.bytes(), std::move(sum)});
+        session.stored.push_back({linked.shard, list.epoch, list.bytes(), std::move(digest)});
         return {};
     };
     // All corrupt replicas are found in one pass, so that the next attempt avoids all of them.
@@ -323,66 +323,66 @@ Status PeerPart::store(std::uint64_t run, Session& session) {
         if (outcome.error().code == ErrorCode::kChecksum) break;
     }
     if (!outcome.ok()) tables_ = {};
-    tables_.turn();
+    tables_.advance_generation();
     return outcome;
 }
 
 /// Starts the repair of the replica if another one is in sync. The error is then
 /// kPreconditionFailed, upon which the coordinator tries again; otherwise it is kChecksum.
-Error PeerPart::reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason) {
-    const auto facts = facts_of_shard(parts_.log->published()->state, shard).value_or(ShardFacts());
+Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason) {
+    const auto facts = shard_metadata_of(deps_.log->published()->state, shard).value_or(ShardMetadata());
     log_error("cluster", "backup_replica_corrupt", "collection={:?} shard={} peer={} error={:?}",
-              facts.collection, shard.shard.value, parts_.self.value, describe(reason));
+              facts.collection, shard.shard.value, deps_.self.value, describe(reason));
     const auto what = fmt::format("the replica of shard {} of collection `{}` is corrupt: {}",
                                   shard.shard.value, facts.collection, reason.message);
     if (facts.set.in_sync_count() < 2) {
         return {ErrorCode::kChecksum,
                 what + ". No other replica is in sync; restore the collection from a backup"};
     }
-    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     if (const auto replica = collection ? collection->replica(shard.shard) : nullptr)
-        replica->note_damage(reason);
+        replica->report_corruption(reason);
     const std::lock_guard lock(mutex_);
     if (std::exchange(corrupt_run_, run) != run) corrupt_.clear();
     corrupt_.push_back(shard);
     return {ErrorCode::kPreconditionFailed, what};
 }
 
-Status PeerPart::restore(Session& session, const std::vector<ShardToRestore>& shards) {
+Status BackupParticipant::restore(Session& session, const std::vector<ShardToRestore>& shards) {
     for (std::size_t i = 0; i < shards.size(); ++i)
-        QD_TRY(restore_one(session, shards[i], fmt::format("{}/{}", session.folder, i)));
+        QD_TRY(restore_one(session, shards[i], fmt::format("{}/{}", session.directory, i)));
     return {};
 }
 
-Status PeerPart::restore_one(Session& session, const ShardToRestore& shard,
-                             const std::string& folder) {
-    Objects objects(*parts_.target);
-    QD_ASSIGN(const auto bytes, objects.get(shard.sum));
+Status BackupParticipant::restore_one(Session& session, const ShardToRestore& shard,
+                             const std::string& directory) {
+    ContentStore objects(*deps_.target);
+    QD_ASSIGN(const auto bytes, objects.get(shard.digest));
     QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
     const auto wanted = stored.list().bytes();
-    const auto free = store::free_bytes(parts_.folder);
+    const auto free = store::free_bytes(deps_.directory);
     if (free < wanted + wanted / 16) {
         return Error{
             ErrorCode::kInsufficientStorage,
             fmt::format("shard {} of {} needs {} bytes on peer {}, which has {}", shard.shard.value,
-                        shard.collection, wanted, parts_.self.value, free)};
+                        shard.collection, wanted, deps_.self.value, free)};
     }
-    const Moving moving{&movers_, [&] { return keep_going(session); }, &session.done};
-    const Leftover fetched(folder);
-    QD_TRY(fetch_shard(stored, folder, objects, moving));
+    const TransferContext moving{&transfer_pool_, [&] { return check_cancelled(session); }, &session.done};
+    const TempPathGuard fetched(directory);
+    QD_TRY(fetch_shard(stored, directory, objects, moving));
     // The collection is new, and may not be open here yet.
     for (const auto deadline = Deadline::after(kOpenTime);;
          std::this_thread::sleep_for(kOpenLook)) {
-        QD_TRY(keep_going(session));
-        const auto collection = parts_.registry->find(shard.collection);
-        if (collection.ok() && (*collection)->shards_here().contains(shard.shard)) break;
+        QD_TRY(check_cancelled(session));
+        const auto collection = deps_.registry->find(shard.collection);
+        if (collection.ok() && (*collection)->local_shards().contains(shard.shard)) break;
         if (!deadline.passed()) continue;
         return Error{ErrorCode::kTimeout,
                      fmt::format("shard {} of {} did not open on peer {}", shard.shard.value,
-                                 shard.collection, parts_.self.value)};
+                                 shard.collection, deps_.self.value)};
     }
-    QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-        parts_.snapshots->recover_shard(shard.collection, shard.shard, folder, std::move(reply));
+    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+        deps_.snapshots->recover_shard(shard.collection, shard.shard, directory, std::move(reply));
     }));
     return {};
 }

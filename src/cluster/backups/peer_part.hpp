@@ -2,7 +2,7 @@
 // What one peer does for a backup that any peer leads: holds its writes, links the files of the
 // shards over which it reigns, stores them, and restores shards. How to use: the door gives calls
 // of kind kBackup to handle(); who leads asks its own part the same way. Thread safety: all
-// methods; refuse() and stop() in this order. Ownership: borrows what Parts names until stop()
+// methods; begin_shutdown() and stop() in this order. Ownership: borrows what Parts names until stop()
 // returned; owns the folders of linked files. Errors: those of the shards and of the target.
 // Limits: a run that nobody asks for is forgotten with its files; the pause ends by itself.
 #pragma once
@@ -30,13 +30,13 @@
 
 namespace qdrantd::cluster {
 
-class PeerPart : public std::enable_shared_from_this<PeerPart> {
+class BackupParticipant : public std::enable_shared_from_this<BackupParticipant> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
-        std::string folder;  // for unfinished work, on the file system of the shards
+        std::string directory;  // for unfinished work, on the file system of the shards
         BackupStore* target = nullptr;
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         LocalSnapshots* snapshots = nullptr;
         store::SharedResources* shared = nullptr;
@@ -44,61 +44,61 @@ class PeerPart : public std::enable_shared_from_this<PeerPart> {
         /// Whether this process leads that run.
         std::function<bool(std::uint64_t run)> leads;
     };
-    explicit PeerPart(Parts parts);
-    ~PeerPart() { stop(); }
-    PeerPart(const PeerPart&) = delete;
-    PeerPart& operator=(const PeerPart&) = delete;
+    explicit BackupParticipant(Dependencies parts);
+    ~BackupParticipant() { stop(); }
+    BackupParticipant(const BackupParticipant&) = delete;
+    BackupParticipant& operator=(const BackupParticipant&) = delete;
 
     void handle(std::string body, Reply<std::string> reply);
     /// Ends what runs, soon.
-    void refuse() { stopping_.store(true); }
+    void begin_shutdown() { stopping_.store(true); }
     void stop();
 
     /// For others that move much, too.
-    [[nodiscard]] ThreadPool& movers() { return movers_; }
+    [[nodiscard]] ThreadPool& transfer_pool() { return transfer_pool_; }
 
   private:
     /// What is done here of one run.
     struct Session {
-        std::string folder;
+        std::string directory;
         std::atomic<std::uint64_t> pause{0};  // its number; 0: none
         std::unique_ptr<LinkedReplicas> replicas;
-        std::atomic<std::uint64_t> done{0}, all{0}, fresh{0};
+        std::atomic<std::uint64_t> done{0}, total{0}, uploaded_bytes{0};
         std::mutex mutex;  // guards the rest
-        TimePoint asked{};
+        TimePoint last_request_at{};
         Deadline pause_end = Deadline::never();
         bool working = false;
         Status status;
-        std::vector<ShardInBackup> stored;
+        std::vector<BackedUpShard> stored;
     };
     using SessionPtr = std::shared_ptr<Session>;
 
-    Result<std::string> answer(const BackupCall& call);
+    Result<std::string> dispatch(const BackupRequest& call);
     [[nodiscard]] SessionPtr session(std::uint64_t run, bool make);
     void forget(std::uint64_t run);
-    void look_after(std::uint64_t run);
+    void schedule_session_expiry(std::uint64_t run);
     Status check_same_target(std::uint64_t run) const;
-    Result<std::vector<ShardInBackup>> ready(const BackupCall& call, Session& session);
-    Result<std::uint64_t> pause(const BackupCall& call, Session& session);
-    Status link(const BackupCall& call, Session& session);
+    Result<std::vector<BackedUpShard>> ready(const BackupRequest& call, Session& session);
+    Result<std::uint64_t> pause(const BackupRequest& call, Session& session);
+    Status link(const BackupRequest& call, Session& session);
     Status begin(const SessionPtr& session, std::function<Status()> work);
     Status store(std::uint64_t run, Session& session);
     Error reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason);
     Status restore(Session& session, const std::vector<ShardToRestore>& shards);
-    Status restore_one(Session& session, const ShardToRestore& shard, const std::string& folder);
-    [[nodiscard]] Status keep_going(Session& session) const;
+    Status restore_one(Session& session, const ShardToRestore& shard, const std::string& directory);
+    [[nodiscard]] Status check_cancelled(Session& session) const;
 
-    const Parts parts_;
+    const Dependencies deps_;
     std::atomic<bool> stopping_{false};
     std::mutex mutex_;
     std::map<std::uint64_t, SessionPtr> sessions_;
     /// The replicas that the newest run found corrupt. Its next attempt reads others.
     std::uint64_t corrupt_run_ = 0;
     std::vector<ShardAddress> corrupt_;
-    TableMemory tables_;  // of the thread of work_
+    TableDigestCache tables_;  // of the thread of work_
     ThreadPool calls_;    // answers
-    ThreadPool linkers_;  // short work on many shards
-    ThreadPool movers_;   // parts of files
+    ThreadPool link_pool_;  // short work on many shards
+    ThreadPool transfer_pool_;   // parts of files
     ThreadPool work_;     // what takes long
 };
 

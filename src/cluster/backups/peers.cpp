@@ -23,7 +23,7 @@ constexpr Duration kSilenceMax = std::chrono::seconds(30);
 struct AnswerInbox {
     std::mutex mutex;
     std::condition_variable came;
-    BackupPeers::Answers answers;
+    BackupParticipants::Responses answers;
 };
 
 Error of_peer(PeerId peer, Error error) {
@@ -35,28 +35,28 @@ Error of_peer(PeerId peer, Error error) {
 
 }  // namespace
 
-std::vector<PeerId> BackupPeers::members() const {
+std::vector<PeerId> BackupParticipants::members() const {
     std::vector<PeerId> peers{self_};
     if (calls_ == nullptr) return peers;
     for (const auto& [peer, uri] : log_.published()->state.peers()) {
-        if (peer != self_ && !calls_->refuses(peer) && !calls_->silent(peer)) peers.push_back(peer);
+        if (peer != self_ && !calls_->connection_refused(peer) && !calls_->unresponsive(peer)) peers.push_back(peer);
     }
     return peers;
 }
 
-BackupPeers::Answers BackupPeers::ask(const std::map<PeerId, BackupCall>& calls,
+BackupParticipants::Responses BackupParticipants::call_each(const std::map<PeerId, BackupRequest>& calls,
                                       Duration time) const {
     const auto inbox = std::make_shared<AnswerInbox>();
     for (const auto& [peer, call] : calls) {
         Reply<std::string> reply = [inbox, peer = peer](const Result<std::string>& bytes) {
             const std::lock_guard lock(inbox->mutex);
             inbox->answers.emplace(peer, bytes.ok()
-                                             ? decode_backup_answer(*bytes)
-                                             : Result<BackupAnswer>(of_peer(peer, bytes.error())));
+                                             ? decode_backup_response(*bytes)
+                                             : Result<BackupResponse>(of_peer(peer, bytes.error())));
             inbox->came.notify_one();
         };
         if (peer == self_) {
-            own_.handle(encode(call), std::move(reply));
+            local_.handle(encode(call), std::move(reply));
         } else {
             calls_->call(peer, CallKind::kBackup, encode(call), Deadline::after(time),
                          std::move(reply));
@@ -67,35 +67,35 @@ BackupPeers::Answers BackupPeers::ask(const std::map<PeerId, BackupCall>& calls,
     return std::move(inbox->answers);
 }
 
-BackupPeers::Answers BackupPeers::ask_all(const std::vector<PeerId>& peers, const BackupCall& call,
+BackupParticipants::Responses BackupParticipants::broadcast(const std::vector<PeerId>& peers, const BackupRequest& call,
                                           Duration time) const {
-    std::map<PeerId, BackupCall> calls;
+    std::map<PeerId, BackupRequest> calls;
     for (const auto peer : peers)
         calls.emplace(peer, call);
-    return ask(calls, time);
+    return call_each(calls, time);
 }
 
-void BackupPeers::end(const std::vector<PeerId>& peers, std::uint64_t run) const {
-    BackupCall call;
+void BackupParticipants::end(const std::vector<PeerId>& peers, std::uint64_t run) const {
+    BackupRequest call;
     call.step = BackupStep::kEnd;
     call.run = run;
-    static_cast<void>(ask_all(peers, call, kEndTime));
+    static_cast<void>(broadcast(peers, call, kEndTime));
 }
 
-Result<std::map<PeerId, BackupAnswer>> BackupPeers::wait_for_work(
+Result<std::map<PeerId, BackupResponse>> BackupParticipants::wait_for_work(
     const std::vector<PeerId>& peers, std::uint64_t run,
-    const std::function<Status(const BackupAnswer& sums)>& look) const {
-    std::map<PeerId, BackupAnswer> last;
+    const std::function<Status(const BackupResponse& sums)>& on_progress) const {
+    std::map<PeerId, BackupResponse> last;
     std::map<PeerId, Deadline> silent_until;
-    BackupCall call;
+    BackupRequest call;
     call.step = BackupStep::kProgress;
     call.run = run;
     for (auto pause = kFirstLook;; pause = std::min(2 * pause, kLastLook)) {
         std::vector<PeerId> open;
         for (const auto peer : peers) {
-            if (!last[peer].yes) open.push_back(peer);
+            if (!last[peer].affirmative) open.push_back(peer);
         }
-        for (auto& [peer, answer] : ask_all(open, call, kProgressTime)) {
+        for (auto& [peer, answer] : broadcast(open, call, kProgressTime)) {
             if (answer.ok()) {
                 silent_until.erase(peer);
                 last[peer] = *std::move(answer);
@@ -107,21 +107,21 @@ Result<std::map<PeerId, BackupAnswer>> BackupPeers::wait_for_work(
             if (!may_pass || is_gone(peer) || until->second.passed())
                 return std::move(answer).error();
         }
-        BackupAnswer sums;
+        BackupResponse sums;
         bool ended = true;
         for (const auto& [peer, answer] : last) {
-            ended = ended && answer.yes;
+            ended = ended && answer.affirmative;
             sums.done += answer.done;
-            sums.all += answer.all;
-            sums.fresh += answer.fresh;
+            sums.total += answer.total;
+            sums.uploaded_bytes += answer.uploaded_bytes;
         }
-        QD_TRY(look(sums));
+        QD_TRY(on_progress(sums));
         if (ended) return last;
         std::this_thread::sleep_for(pause);
     }
 }
 
-Status all_agree(const BackupPeers::Answers& answers) {
+Status first_peer_error(const BackupParticipants::Responses& answers) {
     for (const auto& [peer, answer] : answers)
         QD_TRY(answer);
     return {};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of all peers in a backup, as the peer that leads it asks them. How to use: ask()
+// The parts of all peers in a backup, as the peer that leads it asks them. How to use: call_each()
 // several at once; wait_for_work() after a step that begins what takes long. Thread safety: all
 // methods; they block. Ownership: borrows what the constructor names. Errors: those of each peer.
 #pragma once
@@ -16,44 +16,44 @@
 
 namespace qdrantd::cluster {
 
-class BackupPeers {
+class BackupParticipants {
   public:
-    using Answers = std::map<PeerId, Result<BackupAnswer>>;
+    using Responses = std::map<PeerId, Result<BackupResponse>>;
 
     /// `calls`: null in a process that stands alone.
-    BackupPeers(PeerId self, PeerCalls* calls, PeerPart& own, const consensus::MetaLog& log)
-        : self_(self), calls_(calls), own_(own), log_(log) {}
+    BackupParticipants(PeerId self, PeerCalls* calls, BackupParticipant& own, const consensus::MetaLog& log)
+        : self_(self), calls_(calls), local_(own), log_(log) {}
 
-    [[nodiscard]] bool alone() const { return calls_ == nullptr; }
+    [[nodiscard]] bool is_standalone() const { return calls_ == nullptr; }
     /// Those that are not known to be away.
     [[nodiscard]] std::vector<PeerId> members() const;
     /// Whether `reachable`, a result of members(), is a majority of the cluster.
     [[nodiscard]] bool is_quorum(const std::vector<PeerId>& reachable) const {
-        return alone() || 2 * reachable.size() > log_.published()->state.peers().size();
+        return is_standalone() || 2 * reachable.size() > log_.published()->state.peers().size();
     }
     /// Its process is gone.
     [[nodiscard]] bool is_gone(PeerId peer) const {
-        return peer != self_ && calls_ != nullptr && calls_->refuses(peer);
+        return peer != self_ && calls_ != nullptr && calls_->connection_refused(peer);
     }
 
-    [[nodiscard]] Answers ask(const std::map<PeerId, BackupCall>& calls, Duration time) const;
-    [[nodiscard]] Answers ask_all(const std::vector<PeerId>& peers, const BackupCall& call,
+    [[nodiscard]] Responses call_each(const std::map<PeerId, BackupRequest>& calls, Duration time) const;
+    [[nodiscard]] Responses broadcast(const std::vector<PeerId>& peers, const BackupRequest& call,
                                   Duration time) const;
     /// They forget the run. One that does not hear it does so in time.
     void end(const std::vector<PeerId>& peers, std::uint64_t run) const;
-    /// Until the work of each has ended. `look` is told the sums so far, often, and may end it.
-    [[nodiscard]] Result<std::map<PeerId, BackupAnswer>> wait_for_work(
+    /// Until the work of each has ended. `on_progress` is told the sums so far, often, and may end it.
+    [[nodiscard]] Result<std::map<PeerId, BackupResponse>> wait_for_work(
         const std::vector<PeerId>& peers, std::uint64_t run,
-        const std::function<Status(const BackupAnswer& sums)>& look) const;
+        const std::function<Status(const BackupResponse& sums)>& on_progress) const;
 
   private:
     const PeerId self_;
     PeerCalls* const calls_;
-    PeerPart& own_;
+    BackupParticipant& local_;
     const consensus::MetaLog& log_;
 };
 
 /// The first error, with the peer in front.
-Status all_agree(const BackupPeers::Answers& answers);
+Status first_peer_error(const BackupParticipants::Responses& answers);
 
 }  // namespace qdrantd::cluster

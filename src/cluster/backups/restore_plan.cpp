@@ -27,7 +27,7 @@ Error not_in_backup(const BackupManifest& manifest, const std::string& name) {
 }  // namespace
 
 Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest& manifest,
-                                                            const BackupRestore& how,
+                                                            const BackupRestoreOptions& how,
                                                             const meta::State& now) {
     for (const auto& name : how.collections) {
         if (find_stored(manifest, name) == nullptr) return not_in_backup(manifest, name);
@@ -68,7 +68,7 @@ Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest
 
 std::map<std::string, std::string> aliases_to_restore(
     const BackupManifest& manifest, const std::vector<CollectionToRestore>& chosen,
-    const BackupRestore& how, const meta::State& now) {
+    const BackupRestoreOptions& how, const meta::State& now) {
     std::map<std::string, std::string> aliases;
     for (const auto& [alias, collection] : manifest.aliases) {
         const bool restored =

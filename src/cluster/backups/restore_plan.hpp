@@ -21,12 +21,12 @@ struct CollectionToRestore {
 };
 
 Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest& manifest,
-                                                            const BackupRestore& how,
+                                                            const BackupRestoreOptions& how,
                                                             const meta::State& now);
 /// The aliases of the backup, with their collections, for what is restored under its own name. An
 /// alias that leads elsewhere by now is left alone, unless `how` overwrites.
 std::map<std::string, std::string> aliases_to_restore(
     const BackupManifest& manifest, const std::vector<CollectionToRestore>& chosen,
-    const BackupRestore& how, const meta::State& now);
+    const BackupRestoreOptions& how, const meta::State& now);
 
 }  // namespace qdrantd::cluster

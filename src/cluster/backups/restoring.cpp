@@ -27,7 +27,7 @@ constexpr std::uint64_t kSlowTransferBytesPerSec = 5U << 20;
 constexpr Duration kReplicationPoll = std::chrono::milliseconds(50);
 
 bool can_stage(const meta::State& state, bool standalone) {
-    return standalone || state.level() >= meta::kLevelOfSafeOperations;
+    return standalone || state.feature_version() >= meta::kFeatureVersionStagedRestore;
 }
 
 Error rolled_back() {
@@ -43,14 +43,14 @@ Status remove_created(consensus::MetaLog& log, const RestoreRecord& restore) {
 
 class RestoreRun {
   public:
-    RestoreRun(const Restoring& with, const BackupManifest& manifest, const BackupRestore& how,
+    RestoreRun(const RestoreJobContext& with, const BackupManifest& manifest, const BackupRestoreOptions& how,
                std::vector<CollectionToRestore> chosen)
         : with_(with),
           manifest_(manifest),
           how_(how),
           chosen_(std::move(chosen)),
           record_{with.job.run, with.job.coordinator,
-                  can_stage(with.log->published()->state, with.peers->alone())} {
+                  can_stage(with.log->published()->state, with.peers->is_standalone())} {
         for (const auto& one : chosen_) {
             for (const auto& shard : one.stored->shards)
                 bytes_ += shard.bytes;
@@ -66,10 +66,10 @@ class RestoreRun {
             if (!is_committed()) return status;
         }
         // A change of aliases returns once the other peers have applied it, and with it the commit.
-        const auto shown = answer_of<bool>([&](Reply<bool> reply) {
+        const auto shown = await_reply<bool>([&](Reply<bool> reply) {
             with_.collections->update_aliases(
                 record_.staged ? std::vector<AliasAction>() : aliases(),
-                Deadline::after(kChangeTime), std::move(reply));
+                Deadline::after(kMetadataChangeTimeout), std::move(reply));
         });
         if (!record_.staged) QD_TRY(shown);
         return {};
@@ -90,12 +90,12 @@ class RestoreRun {
 
     /// Fails early if a part is absent. The checksums are compared while the parts are downloaded.
     [[nodiscard]] Status check_parts() const {
-        Objects objects(*with_.target);
-        QD_TRY(objects.learn());
+        ContentStore objects(*with_.target);
+        QD_TRY(objects.load_index());
         for (const auto& one : chosen_) {
             for (const auto& shard : one.stored->shards) {
-                QD_TRY(with_.look(0, bytes_));
-                QD_ASSIGN(const auto list, objects.get(shard.sum));
+                QD_TRY(with_.on_progress(0, bytes_));
+                QD_ASSIGN(const auto list, objects.get(shard.digest));
                 QD_ASSIGN(const auto stored, decode_stored_shard(list));
                 for (const auto& [file, parts] : stored.files) {
                     for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -116,35 +116,35 @@ class RestoreRun {
             QD_TRY(create(one));
         QD_TRY(fill());
         QD_TRY(wait_for_replicas());
-        QD_ASSIGN(const bool committed, propose_and_wait(*with_.log, commit(), kChangeTime));
+        QD_ASSIGN(const bool committed, propose_and_wait(*with_.log, commit(), kMetadataChangeTimeout));
         return committed ? Status() : Status(rolled_back());
     }
 
     [[nodiscard]] Status save_record() const {
         QD_TRY(propose_and_wait(
             *with_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)},
-            kChangeTime));
+            kMetadataChangeTimeout));
         return {};
     }
 
     Status create(const CollectionToRestore& one) {
-        QD_TRY(with_.look(0, bytes_));
+        QD_TRY(with_.on_progress(0, bytes_));
         const auto name = working_name(one);
         const auto& head = one.stored->head;
-        QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-            with_.collections->create(name, request_of(head), Deadline::after(kChangeTime),
+        QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+            with_.collections->create(name, create_request_of(head), Deadline::after(kMetadataChangeTimeout),
                                       std::move(reply));
         }));
         if (!record_.staged) {
             const auto created = with_.log->published()->state.collection(name);
-            if (!created) return no_collection(name);
+            if (!created) return collection_not_found(name);
             record_.created.emplace(name, created->incarnation);
             QD_TRY(save_record());
         }
         for (const auto& index : head.schema) {
-            QD_TRY(answer_of<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
+            QD_TRY(await_reply<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
                 with_.collections->create_field_index(name, index.first, index.second, false,
-                                                      Deadline::after(kChangeTime),
+                                                      Deadline::after(kMetadataChangeTimeout),
                                                       std::move(reply));
             }));
         }
@@ -152,9 +152,9 @@ class RestoreRun {
     }
 
     /// Assigns each shard to the peer of its primary.
-    [[nodiscard]] Result<std::map<PeerId, BackupCall>> share_out() const {
+    [[nodiscard]] Result<std::map<PeerId, BackupRequest>> share_out() const {
         const auto now = with_.log->published();
-        std::map<PeerId, BackupCall> calls;
+        std::map<PeerId, BackupRequest> calls;
         for (const auto& one : chosen_) {
             const auto name = working_name(one);
             const auto collection = now->state.collection(name);
@@ -162,7 +162,7 @@ class RestoreRun {
             std::map<ShardId, PeerId> primaries;
             for (const auto& placement : collection->shards) {
                 primaries[placement.shard] =
-                    with_.peers->alone() ? record_.coordinator : placement.set.primary;
+                    with_.peers->is_standalone() ? record_.coordinator : placement.set.primary;
             }
             for (const auto& shard : one.stored->shards) {
                 const auto primary = primaries.find(shard.id);
@@ -174,7 +174,7 @@ class RestoreRun {
                 auto& call = calls[primary->second];
                 call.step = BackupStep::kRestore;
                 call.run = record_.run;
-                call.restored.push_back({name, shard.id, shard.sum});
+                call.restored.push_back({name, shard.id, shard.digest});
             }
         }
         return calls;
@@ -186,11 +186,11 @@ class RestoreRun {
         std::vector<PeerId> peers;
         for (const auto& [peer, call] : calls)
             peers.push_back(peer);
-        auto filled = all_agree(with_.peers->ask(calls, kBeginTime));
+        auto filled = first_peer_error(with_.peers->call_each(calls, kBeginTime));
         if (filled.ok()) {
             const auto done = with_.peers->wait_for_work(
                 peers, record_.run,
-                [this](const BackupAnswer& sums) { return with_.look(sums.done, bytes_); });
+                [this](const BackupResponse& sums) { return with_.on_progress(sums.done, bytes_); });
             if (!done.ok()) filled = done.error();
         }
         with_.peers->end(peers, record_.run);
@@ -200,7 +200,7 @@ class RestoreRun {
     /// Whether every collection that replaces a live one is in sync on all reachable peers that
     /// hold it. An error if some shard has no reachable replica with the data.
     [[nodiscard]] Result<bool> is_replicated() const {
-        using replication::CopyState;
+        using replication::ReplicaState;
         const auto now = with_.log->published();
         const auto reachable = with_.peers->members();
         bool replicated = true;
@@ -209,12 +209,12 @@ class RestoreRun {
             if (!collection) return rolled_back();
             for (const auto& placement : collection->shards) {
                 bool available = false;
-                for (const auto& copy : placement.set.copies) {
+                for (const auto& copy : placement.set.replicas) {
                     if (std::find(reachable.begin(), reachable.end(), copy.peer) == reachable.end())
                         continue;
                     available = available || copy.in_sync;
                     const bool recovers =
-                        copy.state == CopyState::kDead || copy.state == CopyState::kCatchingUp;
+                        copy.state == ReplicaState::kDead || copy.state == ReplicaState::kCatchingUp;
                     if (one.replaces && !copy.in_sync && recovers) replicated = false;
                 }
                 if (available) continue;
@@ -229,15 +229,15 @@ class RestoreRun {
 
     /// Replicated live data should not be exchanged for data that exists on one peer only.
     [[nodiscard]] Status wait_for_replicas() const {
-        if (with_.peers->alone()) return {};
-        QD_TRY(answer_of<std::uint64_t>([&](Reply<std::uint64_t> reply) {
-            with_.log->barrier(Deadline::after(kChangeTime), std::move(reply));
+        if (with_.peers->is_standalone()) return {};
+        QD_TRY(await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+            with_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
         const auto deadline = Deadline::after(
             kReplicationTime +
             std::chrono::seconds(static_cast<std::int64_t>(bytes_ / kSlowTransferBytesPerSec)));
         for (; !deadline.passed(); std::this_thread::sleep_for(kReplicationPoll)) {
-            QD_TRY(with_.look(bytes_, bytes_));
+            QD_TRY(with_.on_progress(bytes_, bytes_));
             QD_ASSIGN(const bool replicated, is_replicated());
             if (replicated) return {};
         }
@@ -250,7 +250,7 @@ class RestoreRun {
         if (!record_.staged)
             return meta::SetClusterKey{meta::restore_key(record_.run), std::nullopt};
         auto done = with_.job;
-        done.work = {BackupWork::Kind::kRestore, BackupWork::State::kDone, bytes_, bytes_, {}};
+        done.work = {BackupJobStatus::Kind::kRestore, BackupJobStatus::State::kDone, bytes_, bytes_, {}};
         return meta::FinishRestore{
             record_.run,
             true,
@@ -265,7 +265,7 @@ class RestoreRun {
         const auto recorded = now->state.cluster_keys().find(key_of_job(record_.run));
         if (recorded == now->state.cluster_keys().end()) return false;
         const auto job = decode_job(recorded->second);
-        return job && job->work.state == BackupWork::State::kDone;
+        return job && job->work.state == BackupJobStatus::State::kDone;
     }
 
     /// If this fails, the supervisor finishes it.
@@ -278,9 +278,9 @@ class RestoreRun {
         }
     }
 
-    const Restoring& with_;
+    const RestoreJobContext& with_;
     const BackupManifest& manifest_;
-    const BackupRestore& how_;
+    const BackupRestoreOptions& how_;
     const std::vector<CollectionToRestore> chosen_;
     RestoreRecord record_;
     std::uint64_t bytes_ = 0;
@@ -288,7 +288,7 @@ class RestoreRun {
 
 }  // namespace
 
-Status check_restore(const BackupManifest& manifest, const BackupRestore& how,
+Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& how,
                      const meta::State& state, bool standalone) {
     QD_ASSIGN(const auto chosen, choose_collections(manifest, how, state));
     for (const auto& one : chosen) {
@@ -303,10 +303,10 @@ Status check_restore(const BackupManifest& manifest, const BackupRestore& how,
     return {};
 }
 
-Status restore_backup(const Restoring& with, const BackupManifest& manifest,
-                      const BackupRestore& how) {
+Status restore_backup(const RestoreJobContext& with, const BackupManifest& manifest,
+                      const BackupRestoreOptions& how) {
     const auto before = with.log->published();
-    QD_TRY(check_restore(manifest, how, before->state, with.peers->alone()));
+    QD_TRY(check_restore(manifest, how, before->state, with.peers->is_standalone()));
     QD_ASSIGN(auto chosen, choose_collections(manifest, how, before->state));
     return RestoreRun(with, manifest, how, std::move(chosen)).run();
 }

@@ -20,20 +20,20 @@
 namespace qdrantd::cluster {
 
 /// Rejects a request that cannot succeed. `standalone`: this process has no peers.
-Status check_restore(const BackupManifest& manifest, const BackupRestore& how,
+Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& how,
                      const meta::State& state, bool standalone);
 
-struct Restoring {
+struct RestoreJobContext {
     BackupStore* target = nullptr;
-    const BackupPeers* peers = nullptr;
+    const BackupParticipants* peers = nullptr;
     consensus::MetaLog* log = nullptr;
     CollectionService* collections = nullptr;
     JobRecord job;
     /// Receives the bytes done and to do, often. Its error ends the restore.
-    std::function<Status(std::uint64_t done, std::uint64_t all)> look;
+    std::function<Status(std::uint64_t done, std::uint64_t total)> on_progress;
 };
-Status restore_backup(const Restoring& with, const BackupManifest& manifest,
-                      const BackupRestore& how);
+Status restore_backup(const RestoreJobContext& with, const BackupManifest& manifest,
+                      const BackupRestoreOptions& how);
 
 /// The restores that have neither been committed nor rolled back.
 std::vector<RestoreRecord> open_restores(const meta::State& state);

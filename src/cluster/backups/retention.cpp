@@ -34,9 +34,9 @@ Result<bool> has_any_backup(BackupStore& target) {
 }
 
 Status check_no_foreign_parts(BackupStore& target) {
-    QD_ASSIGN(const auto keys, target.list(kObjects));
+    QD_ASSIGN(const auto keys, target.list(kObjectPrefix));
     for (const auto& [key, bytes] : keys) {
-        if (!Objects::sum_of_key(key)) continue;
+        if (!ContentStore::digest_of_key(key)) continue;
         return Error{ErrorCode::kBadRequest,
                      fmt::format("the backup target {} has no backup, but it holds {}, which may "
                                  "belong to another program. Choose an empty directory or prefix. "
@@ -70,22 +70,22 @@ std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entrie
     return expired;
 }
 
-Status forget_backup(BackupStore& target, const std::string& name) {
-    QD_TRY(target.remove(kManifests + name));
-    return target.remove(kVerdicts + name);
+Status remove_manifest(BackupStore& target, const std::string& name) {
+    QD_TRY(target.remove(kManifestPrefix + name));
+    return target.remove(kVerificationPrefix + name);
 }
 
-Result<std::size_t> remove_unnamed(BackupStore& target, const std::function<Status()>& keep_going) {
+Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::function<Status()>& check_cancelled) {
     std::unordered_set<std::string> named;
-    Objects objects(target);
+    ContentStore objects(target);
     QD_ASSIGN(const auto names, list_backups(target));
     for (const auto& name : names) {
         QD_ASSIGN(const auto manifest, read_manifest(target, name));
         for (const auto& collection : manifest.collections) {
             for (const auto& shard : collection.shards) {
-                QD_TRY(keep_going());
-                if (!named.insert(shard.sum).second) continue;  // as in an earlier backup
-                QD_ASSIGN(const auto bytes, objects.get(shard.sum));
+                QD_TRY(check_cancelled());
+                if (!named.insert(shard.digest).second) continue;  // as in an earlier backup
+                QD_ASSIGN(const auto bytes, objects.get(shard.digest));
                 QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
                 for (const auto& file : stored.files)
                     named.insert(file.parts.begin(), file.parts.end());
@@ -93,18 +93,18 @@ Result<std::size_t> remove_unnamed(BackupStore& target, const std::function<Stat
         }
     }
     std::size_t removed = 0;
-    QD_ASSIGN(const auto there, target.list(kObjects));
+    QD_ASSIGN(const auto there, target.list(kObjectPrefix));
     for (const auto& [key, bytes] : there) {
-        const auto sum = Objects::sum_of_key(key);
-        if (!sum || named.contains(*sum)) continue;
-        QD_TRY(keep_going());
+        const auto digest = ContentStore::digest_of_key(key);
+        if (!digest || named.contains(*digest)) continue;
+        QD_TRY(check_cancelled());
         QD_TRY(target.remove(key));
         ++removed;
     }
-    QD_ASSIGN(const auto damaged, target.list(kDamaged));
-    for (const auto& [key, bytes] : damaged) {
-        const auto sum = key.substr(kDamaged.size());
-        if (is_sum(sum) && !named.contains(sum)) QD_TRY(target.remove(key));
+    QD_ASSIGN(const auto corrupt, target.list(kCorruptMarkPrefix));
+    for (const auto& [key, bytes] : corrupt) {
+        const auto digest = key.substr(kCorruptMarkPrefix.size());
+        if (is_sha256_hex(digest) && !named.contains(digest)) QD_TRY(target.remove(key));
     }
     if (removed > 0) log_info("cluster", "backup_parts_removed", "count={}", removed);
     return removed;

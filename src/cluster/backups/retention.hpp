@@ -29,9 +29,9 @@ Status adopt_target(BackupStore& target);
 /// not. `entries` is ordered as in a Catalog.
 std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entries,
                                          std::size_t keep);
-/// The backup is no more; its parts stay until remove_unnamed().
-Status forget_backup(BackupStore& target, const std::string& name);
+/// The backup is no more; its parts stay until remove_unreferenced_parts().
+Status remove_manifest(BackupStore& target, const std::string& name);
 /// Removes parts that no backup names, and returns their number.
-Result<std::size_t> remove_unnamed(BackupStore& target, const std::function<Status()>& keep_going);
+Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::cluster

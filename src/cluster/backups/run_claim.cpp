@@ -30,7 +30,7 @@ bool is_stale(const BackupRun& run, std::int64_t now_sec) {
 }
 
 Result<std::vector<BackupRun>> list_runs(BackupStore& target) {
-    QD_ASSIGN(const auto keys, target.list(kRuns));
+    QD_ASSIGN(const auto keys, target.list(kRunPrefix));
     std::vector<BackupRun> runs;
     for (const auto& [key, bytes] : keys) {
         if (key.size() != key_of_run(0).size()) continue;
@@ -44,7 +44,7 @@ Result<std::vector<BackupRun>> list_runs(BackupStore& target) {
 
 Result<std::unique_ptr<RunClaim>> RunClaim::take(BackupStore& target, BackupRun run,
                                                  IsGone is_gone) {
-    run.begun_sec = wall_sec();
+    run.started_sec = wall_clock_sec();
     const bool deletes = run.name.empty();
     auto claim =
         std::unique_ptr<RunClaim>(new RunClaim(target, std::move(run), std::move(is_gone)));
@@ -59,7 +59,7 @@ RunClaim::~RunClaim() {
 }
 
 Status RunClaim::write() {
-    run_.renewed_sec = wall_sec();
+    run_.renewed_sec = wall_clock_sec();
     auto written = target_.put(key_of_run(run_.number), encode(run_));
     stored_ = stored_ || written.ok();
     next_write_ = Deadline::after(kRenewEvery);
@@ -72,7 +72,7 @@ Status RunClaim::check_no_other_writer() {
         if (other.number == run_.number) continue;
         if (is_gone_(other)) {
             QD_TRY(target_.remove(key_of_run(other.number)));
-        } else if (!other.reads_only) {
+        } else if (!other.read_only) {
             return Error{ErrorCode::kAlreadyExists,
                          other.name.empty()
                              ? fmt::format("peer {} removes backups just now", other.peer.value)
@@ -83,9 +83,9 @@ Status RunClaim::check_no_other_writer() {
     return {};
 }
 
-Status RunClaim::renew(std::uint64_t done, std::uint64_t all) {
+Status RunClaim::renew(std::uint64_t done, std::uint64_t total) {
     run_.done = done;
-    run_.all = all;
+    run_.total = total;
     if (next_write_.passed()) return confirm();
     return stored_ ? Status() : check_no_other_writer();
 }
@@ -111,30 +111,30 @@ Result<std::set<std::string>> RunClaim::pinned_backups() {
     QD_ASSIGN(const auto runs, list_runs(target_));
     std::set<std::string> names;
     for (const auto& other : runs) {
-        if (other.reads_only && !is_gone_(other)) names.insert(other.name);
+        if (other.read_only && !is_gone_(other)) names.insert(other.name);
     }
     return names;
 }
 
 BackupPin::BackupPin(const BackupOptions& options, BackupRun run)
     : run_(std::move(run)), target_(open_store(options, [this]() -> Status {
-          if (!call_ends_.passed()) return {};
+          if (!call_deadline_.passed()) return {};
           return Error{ErrorCode::kCancelled, "the target did not accept the claim in time"};
       })) {
-    run_.reads_only = true;
-    run_.begun_sec = wall_sec();
+    run_.read_only = true;
+    run_.started_sec = wall_clock_sec();
     renew();
 }
 
 BackupPin::~BackupPin() {
-    call_ends_ = Deadline::after(kPinCallTime);
+    call_deadline_ = Deadline::after(kPinCallTime);
     if (stored_) release_claim(*target_, run_);
 }
 
 void BackupPin::renew() {
     if (!next_write_.passed()) return;
-    run_.renewed_sec = wall_sec();
-    call_ends_ = Deadline::after(kPinCallTime);
+    run_.renewed_sec = wall_clock_sec();
+    call_deadline_ = Deadline::after(kPinCallTime);
     const auto written = target_->put(key_of_run(run_.number), encode(run_));
     stored_ = stored_ || written.ok();
     next_write_ = stored_ ? Deadline::after(kRenewEvery) : Deadline::never();

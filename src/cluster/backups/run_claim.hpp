@@ -32,7 +32,7 @@ class RunClaim {
     RunClaim& operator=(const RunClaim&) = delete;
 
     /// Calls confirm() every few seconds.
-    Status renew(std::uint64_t done, std::uint64_t all);
+    Status renew(std::uint64_t done, std::uint64_t total);
     /// Checks that the claim is still held, and stores it again.
     Status confirm();
     /// The backups that restores are reading.
@@ -64,7 +64,7 @@ class BackupPin {
 
   private:
     BackupRun run_;
-    Deadline call_ends_ = Deadline::never();
+    Deadline call_deadline_ = Deadline::never();
     Deadline next_write_ = Deadline::after({});
     bool stored_ = false;
     const std::unique_ptr<BackupStore> target_;

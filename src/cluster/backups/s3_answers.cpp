@@ -96,11 +96,11 @@ std::optional<std::string> xml_text(std::string_view xml, std::string_view name)
     return text ? std::optional(plain(*text)) : std::nullopt;
 }
 
-Result<S3List> read_s3_list(std::string_view xml, std::string_view prefix) {
+Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix) {
     const Error unreadable{ErrorCode::kFormat, "the object store's list does not read"};
     const auto cut = find_element(xml, "IsTruncated");
     if (!cut) return unreadable;
-    S3List list;
+    S3ListPage list;
     if (*cut == "true") {
         const auto next = find_element(xml, "NextContinuationToken");
         if (!next || next->empty()) return unreadable;
@@ -131,7 +131,7 @@ Result<S3List> read_s3_list(std::string_view xml, std::string_view prefix) {
     return list;
 }
 
-S3Error s3_error(std::string_view xml) {
+S3Error parse_s3_error(std::string_view xml) {
     constexpr std::size_t kTextMax = 300;
     S3Error error;
     if (const auto code = find_element(xml, "Code")) error.code = plain(code->substr(0, kTextMax));

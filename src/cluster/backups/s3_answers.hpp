@@ -14,19 +14,19 @@
 
 namespace qdrantd::cluster {
 
-struct S3List {
+struct S3ListPage {
     std::map<std::string, std::uint64_t> sizes;  // by key; without archived objects
     std::uint64_t archived = 0;  // objects that cannot be read until they are restored
     std::string next;            // what asks for the rest; empty: that was all
 };
 /// A key outside `prefix` is an error, because skipping it could hide stored backups.
-Result<S3List> read_s3_list(std::string_view xml, std::string_view prefix);
+Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix);
 
 struct S3Error {
     std::string code, message;
 };
 /// Nothing else of the answer, which may tell keys.
-S3Error s3_error(std::string_view xml);
+S3Error parse_s3_error(std::string_view xml);
 /// For example `status 403, AccessDenied: Access Denied`.
 std::string s3_failure_text(long status, const S3Error& error);
 

@@ -63,7 +63,7 @@ std::optional<S3Credentials> parse_aws_profile(std::string_view text, std::strin
 }
 
 Result<std::string> assume_role_with_web_identity(const S3Target& target,
-                                                  const std::function<Status()>& keep_going) {
+                                                  const std::function<Status()>& check_cancelled) {
     const auto& identity = target.web_identity;
     QD_ASSIGN(const auto token, read_secret_file("web identity token", identity.token_file));
     auto form = fmt::format(
@@ -71,11 +71,11 @@ Result<std::string> assume_role_with_web_identity(const S3Target& target,
         "WebIdentityToken={}",
         percent_encoded(strip_whitespace(token), false));
     if (!identity.role_arn.empty()) form += "&RoleArn=" + percent_encoded(identity.role_arn, false);
-    net::PostOptions options;
+    net::HttpRequestOptions options;
     options.trust = target.trust;
     options.timeout = kStsTimeout;
-    options.answer_bytes_max = kStsResponseBytesMax;
-    options.keep_going = keep_going;
+    options.response_bytes_max = kStsResponseBytesMax;
+    options.check_cancelled = check_cancelled;
     auto response = net::HttpSession().send(
         {"POST", identity.sts_endpoint, form, "application/x-www-form-urlencoded"}, options);
     if (!response.ok()) {
@@ -85,12 +85,12 @@ Result<std::string> assume_role_with_web_identity(const S3Target& target,
         return error;
     }
     if (response->status == 200) return std::move(response->body);
-    const auto error = s3_error(response->body);
+    const auto error = parse_s3_error(response->body);
     const bool transient =
         classify_s3_response(response->status, error.code) == S3Outcome::kTransient;
     return Error{transient ? ErrorCode::kUnavailable : ErrorCode::kInternal,
                  fmt::format("{} rejected the web identity token in {}: {}",
-                             without_passwords(identity.sts_endpoint), identity.token_file,
+                             redact_credentials(identity.sts_endpoint), identity.token_file,
                              s3_failure_text(response->status, error))};
 }
 
@@ -147,7 +147,7 @@ Result<S3CredentialsProvider::Session> S3CredentialsProvider::new_session() cons
             ErrorCode::kInternal,
             fmt::format(
                 "the response of {} contains no credentials; check that it is an STS endpoint",
-                without_passwords(target_.web_identity.sts_endpoint))};
+                redact_credentials(target_.web_identity.sts_endpoint))};
     }
     const auto lifetime =
         std::clamp(std::chrono::microseconds(*expiry_micros - clock_.wall_micros()),

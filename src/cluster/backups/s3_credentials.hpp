@@ -27,7 +27,7 @@ std::optional<S3Credentials> parse_aws_profile(std::string_view text, std::strin
 using AssumeRole = std::function<Result<std::string>()>;
 /// Reads the token file and calls the target's STS endpoint.
 Result<std::string> assume_role_with_web_identity(const S3Target& target,
-                                                  const std::function<Status()>& keep_going);
+                                                  const std::function<Status()>& check_cancelled);
 
 class S3CredentialsProvider {
   public:

@@ -28,9 +28,9 @@ constexpr Duration kPauseStep = std::chrono::milliseconds(50);
 
 class S3Store final : public BackupStore {
   public:
-    S3Store(S3Target target, std::function<Status()> keep_going)
+    S3Store(S3Target target, std::function<Status()> check_cancelled)
         : target_(std::move(target)),
-          keep_going_(std::move(keep_going)),
+          keep_going_(std::move(check_cancelled)),
           url_(s3_bucket_url(target_)),
           prefix_(s3_key_prefix(target_.prefix)),
           credentials_(
@@ -39,13 +39,13 @@ class S3Store final : public BackupStore {
 
     Status put(const std::string& key, std::string_view bytes) override {
         QD_ASSIGN(const auto answer, ask("PUT", key, {}, bytes));
-        return answer.status == 200 ? Status() : Status(refusal(answer, "write"));
+        return answer.status == 200 ? Status() : Status(rejection(answer, "write"));
     }
 
     Result<std::string> get(const std::string& key) override {
         QD_ASSIGN(auto answer, ask("GET", key, {}, {}));
         if (answer.status == 200) return std::move(answer.body);
-        const auto code = s3_error(answer.body).code;
+        const auto code = parse_s3_error(answer.body).code;
         if (answer.status == 404 && code != "NoSuchBucket")
             return Error{ErrorCode::kNotFound, fmt::format("no {} in {}", key, name())};
         if (code == "InvalidObjectState") {
@@ -56,14 +56,14 @@ class S3Store final : public BackupStore {
                             "the prefix from lifecycle rules",
                             name(), key)};
         }
-        return refusal(answer, "read");
+        return rejection(answer, "read");
     }
 
     Status remove(const std::string& key) override {
         QD_ASSIGN(const auto answer, ask("DELETE", key, {}, {}));
         const bool gone = answer.status == 200 || answer.status == 204 ||
-                          (answer.status == 404 && s3_error(answer.body).code != "NoSuchBucket");
-        return gone ? Status() : Status(refusal(answer, "remove"));
+                          (answer.status == 404 && parse_s3_error(answer.body).code != "NoSuchBucket");
+        return gone ? Status() : Status(rejection(answer, "remove"));
     }
 
     Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
@@ -88,15 +88,15 @@ class S3Store final : public BackupStore {
     std::string name() const override { return fmt::format("s3://{}/{}", target_.bucket, prefix_); }
 
   private:
-    Result<S3List> list_page(const std::string& query, const std::string& prefix,
+    Result<S3ListPage> list_page(const std::string& query, const std::string& prefix,
                              std::vector<std::string> headers) {
         QD_ASSIGN(const auto response, ask("GET", {}, query, {}, std::move(headers)));
-        if (response.status != 200) return refusal(response, "list");
-        return read_s3_list(response.body, prefix);
+        if (response.status != 200) return rejection(response, "list");
+        return parse_s3_list(response.body, prefix);
     }
 
     /// One page of a listing. Archived objects count as absent, so that they are uploaded again.
-    Result<S3List> readable_objects(const std::string& query, const std::string& prefix) {
+    Result<S3ListPage> readable_objects(const std::string& query, const std::string& prefix) {
         QD_ASSIGN(auto page, list_page(query, prefix, {}));
         if (page.archived == 0) return page;
         // A restored object keeps its storage class. Only Amazon knows the header that reveals it,
@@ -114,7 +114,7 @@ class S3Store final : public BackupStore {
     }
 
     /// Sends a request, with retries. An empty key addresses the bucket itself.
-    Result<net::HttpAnswer> ask(const std::string& method, const std::string& key,
+    Result<net::HttpResponse> ask(const std::string& method, const std::string& key,
                                 const std::string& query, std::string_view body,
                                 std::vector<std::string> headers = {}) {
         net::SignedRequest request;
@@ -144,18 +144,18 @@ class S3Store final : public BackupStore {
         }
     }
 
-    Result<net::HttpAnswer> attempt(net::SignedRequest& request) {
+    Result<net::HttpResponse> attempt(net::SignedRequest& request) {
         QD_ASSIGN(auto credentials, credentials_.current());
         request.access_key = std::move(credentials.access_key);
         request.secret_key = std::move(credentials.secret_key);
         request.session_token = std::move(credentials.session_token);
-        net::SignedOptions options;
+        net::SignedRequestOptions options;
         options.trust = target_.trust;
-        options.keep_going = keep_going_;
+        options.check_cancelled = keep_going_;
         return session_.send(request, options);
     }
 
-    static S3Outcome outcome_of(const Result<net::HttpAnswer>& response) {
+    static S3Outcome outcome_of(const Result<net::HttpResponse>& response) {
         if (!response.ok()) {
             const auto code = response.error().code;
             const bool transient = code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout;
@@ -163,7 +163,7 @@ class S3Store final : public BackupStore {
         }
         // The body of a successful response is user data, not an error document.
         if (response->status < 400) return S3Outcome::kFinal;
-        return classify_s3_response(response->status, s3_error(response->body).code);
+        return classify_s3_response(response->status, parse_s3_error(response->body).code);
     }
 
     Status wait(Duration time) const {
@@ -174,11 +174,11 @@ class S3Store final : public BackupStore {
         return {};
     }
 
-    [[nodiscard]] Error refusal(const net::HttpAnswer& answer, std::string_view what) const {
+    [[nodiscard]] Error rejection(const net::HttpResponse& answer, std::string_view what) const {
         const bool full = answer.status == 507;
         return {full ? ErrorCode::kInsufficientStorage : ErrorCode::kInternal,
                 fmt::format("{} refuses to {}: {}", name(), what,
-                            s3_failure_text(answer.status, s3_error(answer.body)))};
+                            s3_failure_text(answer.status, parse_s3_error(answer.body)))};
     }
 
     const S3Target target_;
@@ -192,8 +192,8 @@ class S3Store final : public BackupStore {
 
 }  // namespace
 
-std::unique_ptr<BackupStore> make_s3_store(S3Target target, std::function<Status()> keep_going) {
-    return std::make_unique<S3Store>(std::move(target), std::move(keep_going));
+std::unique_ptr<BackupStore> make_s3_store(S3Target target, std::function<Status()> check_cancelled) {
+    return std::make_unique<S3Store>(std::move(target), std::move(check_cancelled));
 }
 
 }  // namespace qdrantd::cluster

@@ -24,7 +24,7 @@ TEST(S3Xml, ListingOmitsArchivedObjectsUnlessTheyAreRestored) {
             "<RestoreStatus>{}</RestoreStatus></Contents>",
             key, storage_class, restore);
     };
-    const auto page = read_s3_list(
+    const auto page = parse_s3_list(
         "<IsTruncated>false</IsTruncated>" + entry("a", "STANDARD") + entry("b", "GLACIER_IR") +
             entry("c", "GLACIER") +
             entry("d", "DEEP_ARCHIVE", "<IsRestoreInProgress>true</IsRestoreInProgress>") +

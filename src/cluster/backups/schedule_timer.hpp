@@ -25,9 +25,9 @@ class ScheduleTimer {
         if (now_sec < due_sec_) return false;
         const auto last = last_backup_sec();
         // The first backup is due at once for an interval, and at its time for a time of day.
-        due_sec_ = next_backup(schedule_, last == 0 && schedule_.at ? started_sec_ : last);
+        due_sec_ = next_backup_time(schedule_, last == 0 && schedule_.at ? started_sec_ : last);
         if (now_sec < due_sec_) return false;
-        due_sec_ = now_sec + std::min<std::int64_t>(kRetrySec, schedule_.every.count());
+        due_sec_ = now_sec + std::min<std::int64_t>(kRetrySec, schedule_.period.count());
         return true;
     }
     /// Forgets the plan, for example while another peer follows the schedule.

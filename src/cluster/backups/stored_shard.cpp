@@ -27,10 +27,10 @@ constexpr std::uint8_t kStoredVersion = 1;
 constexpr std::size_t kSumBlock = std::size_t{1} << 20;
 static_assert(kPartBytes % kSumBlock == 0);
 
-std::uint64_t checksum_on(std::string_view bytes, std::uint64_t sum) {
+std::uint64_t checksum_on(std::string_view bytes, std::uint64_t digest) {
     for (; !bytes.empty(); bytes.remove_prefix(std::min(kSumBlock, bytes.size())))
-        sum = checksum64(bytes.substr(0, kSumBlock), sum);
-    return sum;
+        digest = checksum64(bytes.substr(0, kSumBlock), digest);
+    return digest;
 }
 
 std::size_t parts_of(std::uint64_t file_bytes) {
@@ -39,7 +39,7 @@ std::size_t parts_of(std::uint64_t file_bytes) {
 
 }  // namespace
 
-bool is_sum(std::string_view text) {
+bool is_sha256_hex(std::string_view text) {
     return text.size() == 64 &&
            text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
@@ -48,8 +48,8 @@ std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index) {
     return std::min(kPartBytes, file_bytes - index * kPartBytes);
 }
 
-shard::SnapshotList StoredShard::list() const {
-    shard::SnapshotList list{epoch, applied, {}};
+shard::SnapshotFileList StoredShard::list() const {
+    shard::SnapshotFileList list{epoch, applied, {}};
     for (const auto& one : files)
         list.files.push_back(one.file);
     return list;
@@ -68,107 +68,107 @@ std::string encode(const StoredShard& shard) {
 }
 
 Result<StoredShard> decode_stored_shard(std::string_view bytes) {
-    const Error damaged{ErrorCode::kChecksum, "a shard's list of files does not read"};
+    const Error corrupt{ErrorCode::kChecksum, "a shard's list of files does not read"};
     ByteReader reader(bytes);
-    if (reader.u8() != kStoredVersion) return damaged;
+    if (reader.u8() != kStoredVersion) return corrupt;
     // Names that lead out of a folder are refused there.
-    QD_ASSIGN(const auto list, shard::SnapshotList::decode(reader.str()));
+    QD_ASSIGN(const auto list, shard::SnapshotFileList::decode(reader.str()));
     StoredShard shard{list.epoch, list.applied, {}};
     for (const auto& file : list.files) {
         StoredShard::File stored{file, {}};
         for (std::size_t i = 0; i < parts_of(file.bytes); ++i) {
-            const auto sum = reader.str();
-            if (!reader.ok() || !is_sum(sum)) return damaged;
-            stored.parts.emplace_back(sum);
+            const auto digest = reader.str();
+            if (!reader.ok() || !is_sha256_hex(digest)) return corrupt;
+            stored.parts.emplace_back(digest);
         }
         shard.files.push_back(std::move(stored));
     }
-    if (!reader.ok() || !reader.at_end()) return damaged;
+    if (!reader.ok() || !reader.at_end()) return corrupt;
     return shard;
 }
 
 // --- parts by their content ---
 
-std::string Objects::key_of(const std::string& sum) {
-    return fmt::format("{}{}/{}", kObjects, sum.substr(0, 2), sum.substr(2));
+std::string ContentStore::key_of(const std::string& digest) {
+    return fmt::format("{}{}/{}", kObjectPrefix, digest.substr(0, 2), digest.substr(2));
 }
 
-std::optional<std::string> Objects::sum_of_key(std::string_view key) {
-    if (!key.starts_with(kObjects)) return std::nullopt;
-    std::string sum(key.substr(kObjects.size()));
-    if (sum.find('/') != 2) return std::nullopt;
-    sum.erase(2, 1);
-    if (!is_sum(sum)) return std::nullopt;
-    return sum;
+std::optional<std::string> ContentStore::digest_of_key(std::string_view key) {
+    if (!key.starts_with(kObjectPrefix)) return std::nullopt;
+    std::string digest(key.substr(kObjectPrefix.size()));
+    if (digest.find('/') != 2) return std::nullopt;
+    digest.erase(2, 1);
+    if (!is_sha256_hex(digest)) return std::nullopt;
+    return digest;
 }
 
-Status Objects::learn() {
-    QD_ASSIGN(const auto objects, store_.list(kObjects));
-    QD_ASSIGN(const auto damaged, store_.list(kDamaged));
+Status ContentStore::load_index() {
+    QD_ASSIGN(const auto objects, store_.list(kObjectPrefix));
+    QD_ASSIGN(const auto corrupt, store_.list(kCorruptMarkPrefix));
     const std::lock_guard lock(mutex_);
-    there_.clear();
-    damaged_.clear();
+    sizes_.clear();
+    corrupt_marks_.clear();
     for (const auto& [key, bytes] : objects) {
-        if (auto sum = sum_of_key(key)) there_.emplace(*std::move(sum), bytes);
+        if (auto digest = digest_of_key(key)) sizes_.emplace(*std::move(digest), bytes);
     }
-    for (const auto& [key, bytes] : damaged)
-        damaged_.emplace(key.substr(kDamaged.size()), bytes);
+    for (const auto& [key, bytes] : corrupt)
+        corrupt_marks_.emplace(key.substr(kCorruptMarkPrefix.size()), bytes);
     return {};
 }
 
-bool Objects::has(const std::string& sum, std::uint64_t bytes) const {
+bool ContentStore::has(const std::string& digest, std::uint64_t bytes) const {
     const std::lock_guard lock(mutex_);
-    const auto found = there_.find(sum);
-    return found != there_.end() && found->second == bytes && !damaged_.contains(sum);
+    const auto found = sizes_.find(digest);
+    return found != sizes_.end() && found->second == bytes && !corrupt_marks_.contains(digest);
 }
 
-std::optional<std::uint64_t> Objects::listed_size(const std::string& sum) const {
+std::optional<std::uint64_t> ContentStore::listed_size(const std::string& digest) const {
     const std::lock_guard lock(mutex_);
-    const auto found = there_.find(sum);
-    if (found == there_.end()) return std::nullopt;
+    const auto found = sizes_.find(digest);
+    if (found == sizes_.end()) return std::nullopt;
     return found->second;
 }
 
-Result<std::string> Objects::put(std::string_view bytes) {
-    auto sum = store::sha256_of(bytes);
-    if (has(sum, bytes.size())) return sum;
-    QD_TRY(store_.put(key_of(sum), bytes));
+Result<std::string> ContentStore::put(std::string_view bytes) {
+    auto digest = store::sha256_of(bytes);
+    if (has(digest, bytes.size())) return digest;
+    QD_TRY(store_.put(key_of(digest), bytes));
     bool was_damaged = false;
     {
         const std::lock_guard lock(mutex_);
-        there_[sum] = bytes.size();
-        was_damaged = damaged_.erase(sum) > 0;
+        sizes_[digest] = bytes.size();
+        was_damaged = corrupt_marks_.erase(digest) > 0;
     }
-    if (was_damaged) QD_TRY(store_.remove(kDamaged + sum));
+    if (was_damaged) QD_TRY(store_.remove(kCorruptMarkPrefix + digest));
     new_bytes_ += bytes.size();
-    return sum;
+    return digest;
 }
 
-Result<std::string> Objects::get(const std::string& sum) {
-    auto bytes = store_.get(key_of(sum));
+Result<std::string> ContentStore::get(const std::string& digest) {
+    auto bytes = store_.get(key_of(digest));
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound)
-        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is missing", sum)};
-    if (bytes.ok() && store::sha256_of(*bytes) != sum)
-        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is damaged", sum)};
+        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is missing", digest)};
+    if (bytes.ok() && store::sha256_of(*bytes) != digest)
+        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is damaged", digest)};
     return bytes;
 }
 
 // --- whole shards ---
 
-const StoredShard::File* TableMemory::find(const Id& id) const {
-    const auto found = known_.find(id);
-    return found == known_.end() ? nullptr : &found->second;
+const StoredShard::File* TableDigestCache::find(const Id& id) const {
+    const auto found = previous_.find(id);
+    return found == previous_.end() ? nullptr : &found->second;
 }
 
-void TableMemory::turn() {
-    known_ = std::move(now_);
-    now_.clear();
+void TableDigestCache::advance_generation() {
+    previous_ = std::move(current_);
+    current_.clear();
 }
 
 namespace {
 
 /// Takes over what is known of the file, where all of it is still there.
-bool take_known(StoredShard::File& file, const StoredShard::File* known, const Objects& objects) {
+bool take_known(StoredShard::File& file, const StoredShard::File* known, const ContentStore& objects) {
     if (known == nullptr || known->file.bytes != file.file.bytes) return false;
     for (std::size_t i = 0; i < known->parts.size(); ++i) {
         if (!objects.has(known->parts[i], part_bytes(file.file.bytes, i))) return false;
@@ -180,19 +180,19 @@ bool take_known(StoredShard::File& file, const StoredShard::File* known, const O
 
 }  // namespace
 
-Result<std::string> store_shard(const std::string& folder, const shard::SnapshotList& list,
-                                Objects& objects, TableMemory& memory, const Moving& moving) {
+Result<std::string> store_shard(const std::string& directory, const shard::SnapshotFileList& list,
+                                ContentStore& objects, TableDigestCache& memory, const TransferContext& moving) {
     StoredShard stored{list.epoch, list.applied, {}};
     for (const auto& file : list.files)
         stored.files.push_back({file, std::vector<std::string>(parts_of(file.bytes))});
-    std::vector<std::pair<TableMemory::Id, const StoredShard::File*>> tables;
-    Window window(*moving.pool);
+    std::vector<std::pair<TableDigestCache::Id, const StoredShard::File*>> tables;
+    TaskWindow window(*moving.pool);
     for (auto& one : stored.files) {
         auto& [file, parts] = one;
-        QD_ASSIGN(const auto input, OpenFile::open(folder + "/" + file.name, O_RDONLY));
+        QD_ASSIGN(const auto input, OpenFile::open(directory + "/" + file.name, O_RDONLY));
         if (file.name.ends_with(".sst")) {
             QD_ASSIGN(const auto found, input.stat());
-            const TableMemory::Id id{found.st_ino, static_cast<std::uint64_t>(found.st_size),
+            const TableDigestCache::Id id{found.st_ino, static_cast<std::uint64_t>(found.st_size),
                                      found.st_mtim.tv_sec * 1'000'000'000 + found.st_mtim.tv_nsec};
             tables.emplace_back(id, &one);
             if (take_known(one, memory.find(id), objects)) {
@@ -202,13 +202,13 @@ Result<std::string> store_shard(const std::string& folder, const shard::Snapshot
         }
         file.checksum = 0;
         for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(moving.keep_going());
+            QD_TRY(moving.check_cancelled());
             QD_ASSIGN(auto bytes, input.read(part_bytes(file.bytes, i)));
             file.checksum = checksum_on(bytes, file.checksum);
             const auto begun = window.run(
-                [&objects, &moving, &sum = parts[i],
+                [&objects, &moving, &digest = parts[i],
                  part = std::make_shared<const std::string>(std::move(bytes))]() -> Status {
-                    QD_ASSIGN(sum, objects.put(*part));
+                    QD_ASSIGN(digest, objects.put(*part));
                     *moving.done += part->size();
                     return {};
                 });
@@ -221,24 +221,24 @@ Result<std::string> store_shard(const std::string& folder, const shard::Snapshot
     return objects.put(encode(stored));
 }
 
-Status fetch_shard(const StoredShard& shard, const std::string& folder, Objects& objects,
-                   const Moving& moving) {
-    QD_TRY(store::make_folder(folder));
-    std::set<std::string> folders{folder};
-    Window window(*moving.pool);
+Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
+                   const TransferContext& moving) {
+    QD_TRY(store::create_directories_durably(directory));
+    std::set<std::string> directories{directory};
+    TaskWindow window(*moving.pool);
     for (const auto& [file, parts] : shard.files) {
-        const auto path = folder + "/" + file.name;
+        const auto path = directory + "/" + file.name;
         auto parent = std::filesystem::path(path).parent_path().string();
-        if (folders.insert(parent).second) QD_TRY(store::make_folder(parent));
+        if (directories.insert(parent).second) QD_TRY(store::create_directories_durably(parent));
         QD_ASSIGN(auto made, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
         const auto output = std::make_shared<const OpenFile>(std::move(made));
         const auto left = std::make_shared<std::atomic<std::size_t>>(parts.size());
         if (parts.empty()) QD_TRY(output->sync());
         for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(moving.keep_going());
+            QD_TRY(moving.check_cancelled());
             const auto begun =
-                window.run([&objects, &moving, output, left, i, &sum = parts[i]]() -> Status {
-                    QD_ASSIGN(const auto bytes, objects.get(sum));
+                window.run([&objects, &moving, output, left, i, &digest = parts[i]]() -> Status {
+                    QD_ASSIGN(const auto bytes, objects.get(digest));
                     QD_TRY(output->write(bytes, i * kPartBytes));
                     *moving.done += bytes.size();
                     return left->fetch_sub(1) == 1 ? output->sync() : Status();
@@ -247,10 +247,10 @@ Status fetch_shard(const StoredShard& shard, const std::string& folder, Objects&
         }
     }
     QD_TRY(window.finish());
-    QD_TRY(store::write_file_durably(fmt::format("{}/{}", folder, shard::kSnapshotListFile),
+    QD_TRY(store::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
                                      shard.list().encode()));
-    for (const auto& one : folders)
-        QD_TRY(store::sync_folder(one));
+    for (const auto& one : directories)
+        QD_TRY(store::sync_directory(one));
     return {};
 }
 

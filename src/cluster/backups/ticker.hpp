@@ -12,16 +12,16 @@
 
 namespace qdrantd::cluster {
 
-class Ticker {
+class PeriodicTask {
   public:
-    Ticker(std::string name, Duration pause, std::function<void()> task)
+    PeriodicTask(std::string name, Duration pause, std::function<void()> task)
         : pause_(pause),
           task_(std::move(task)),
           pool_(std::make_shared<ThreadPool>(
               ThreadPool::Options{.name = std::move(name), .threads = 1, .queue_capacity = 1})) {}
-    ~Ticker() { stop(); }
-    Ticker(const Ticker&) = delete;
-    Ticker& operator=(const Ticker&) = delete;
+    ~PeriodicTask() { stop(); }
+    PeriodicTask(const PeriodicTask&) = delete;
+    PeriodicTask& operator=(const PeriodicTask&) = delete;
 
     void start() { run_after({}); }
     void stop() { pool_->stop(); }

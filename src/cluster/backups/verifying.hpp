@@ -16,8 +16,8 @@ enum class VerifyDepth : std::uint8_t {
     kContent,  // every part is also read and has the right checksum
 };
 
-Result<std::uint64_t> count_damaged(BackupStore& target, const BackupManifest& manifest,
-                                    const Moving& moving,
+Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManifest& manifest,
+                                    const TransferContext& moving,
                                     VerifyDepth depth = VerifyDepth::kContent);
 
 }  // namespace qdrantd::cluster

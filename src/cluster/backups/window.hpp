@@ -13,18 +13,18 @@
 
 namespace qdrantd::cluster {
 
-class Window {
+class TaskWindow {
   public:
-    explicit Window(Executor& pool, std::size_t most = 4) : pool_(pool), most_(most) {}
-    ~Window() { ignore_result(finish(), "told to who asked"); }
-    Window(const Window&) = delete;
-    Window& operator=(const Window&) = delete;
+    explicit TaskWindow(Executor& pool, std::size_t most = 4) : pool_(pool), concurrency_(most) {}
+    ~TaskWindow() { ignore_result(finish(), "told to who asked"); }
+    TaskWindow(const TaskWindow&) = delete;
+    TaskWindow& operator=(const TaskWindow&) = delete;
 
     /// Waits for a place. An error: of earlier work; this one does not run.
     Status run(std::function<Status()> work) {
         {
             std::unique_lock lock(mutex_);
-            changed_.wait(lock, [this] { return running_ < most_; });
+            changed_.wait(lock, [this] { return running_ < concurrency_; });
             if (!status_.ok()) return status_;
             ++running_;
         }
@@ -47,7 +47,7 @@ class Window {
     }
 
     Executor& pool_;
-    const std::size_t most_;
+    const std::size_t concurrency_;
     std::mutex mutex_;
     std::condition_variable changed_;
     std::size_t running_ = 0;

@@ -5,7 +5,7 @@
 
 namespace qdrantd::cluster {
 
-Result<Registry::CollectionPtr> Registry::find(std::string_view name) const {
+Result<CollectionRegistry::CollectionPtr> CollectionRegistry::find(std::string_view name) const {
     const auto current = table();
     auto found = current->collections.find(name);
     if (found == current->collections.end()) {
@@ -21,13 +21,13 @@ Result<Registry::CollectionPtr> Registry::find(std::string_view name) const {
     return found->second;
 }
 
-Registry::CollectionPtr Registry::find(std::uint64_t uid, std::uint64_t incarnation) const {
+CollectionRegistry::CollectionPtr CollectionRegistry::find(std::uint64_t uid, std::uint64_t incarnation) const {
     const auto current = table();
-    const auto found = current->lives.find({uid, incarnation});
-    return found == current->lives.end() ? nullptr : found->second;
+    const auto found = current->by_incarnation.find({uid, incarnation});
+    return found == current->by_incarnation.end() ? nullptr : found->second;
 }
 
-std::string Registry::resolve(std::string_view name) const {
+std::string CollectionRegistry::resolve(std::string_view name) const {
     const auto current = table();
     if (current->collections.contains(name) || current->staged.contains(name))
         return std::string(name);

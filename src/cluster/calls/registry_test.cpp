@@ -6,10 +6,10 @@
 namespace qdrantd::cluster {
 namespace {
 
-TEST(Registry, FindsByNameThenByAlias) {
-    Registry registry;
+TEST(CollectionRegistry, FindsByNameThenByAlias) {
+    CollectionRegistry registry;
     EXPECT_EQ(registry.find("c").error().message, "Collection `c` doesn't exist!");
-    Registry::Table table;
+    CollectionRegistry::Table table;
     table.collections.emplace("c", nullptr);
     table.aliases.emplace("a", "c");
     registry.publish(std::move(table));

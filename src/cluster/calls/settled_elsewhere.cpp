@@ -18,12 +18,12 @@ constexpr Duration kSettledWait = std::chrono::seconds(5);
 
 }  // namespace
 
-void wait_settled_elsewhere(PeerCalls* calls, PeerId self, const consensus::Published& now,
+void wait_reconciled_on_peers(PeerCalls* calls, PeerId self, const consensus::MetaSnapshot& now,
                             std::uint64_t uid, Deadline deadline, UniqueFunction<void()> done) {
     std::vector<PeerId> peers;
     if (calls != nullptr) {
         for (const auto& [peer, uri] : now.state.peers()) {
-            if (peer != self && !calls->refuses(peer) && !calls->silent(peer))
+            if (peer != self && !calls->connection_refused(peer) && !calls->unresponsive(peer))
                 peers.push_back(peer);
         }
     }
@@ -39,7 +39,7 @@ void wait_settled_elsewhere(PeerCalls* calls, PeerId self, const consensus::Publ
         Deadline::at(std::min(deadline.when(), Deadline::after(kSettledWait).when()));
     for (std::size_t i = 0; i < peers.size(); ++i) {
         calls->call(
-            peers[i], CallKind::kSettled, question, until,
+            peers[i], CallKind::kWaitReconciled, question, until,
             [peer = peers[i], part = gather->part(i)](const Result<std::string>& settled) mutable {
                 if (!settled.ok()) {
                     log_warn("cluster", "peer_not_settled", "peer={} error={:?}", peer.value,
@@ -50,9 +50,9 @@ void wait_settled_elsewhere(PeerCalls* calls, PeerId self, const consensus::Publ
     }
 }
 
-Result<SettledQuestion> read_settled_question(std::string_view bytes) {
+Result<WaitReconciledRequest> decode_wait_reconciled_request(std::string_view bytes) {
     ByteReader in(bytes);
-    SettledQuestion question;
+    WaitReconciledRequest question;
     const bool known = in.u8() == kQuestionVersion;
     question.uid = in.varint();
     question.index = in.varint();

@@ -20,11 +20,11 @@ constexpr std::uint8_t kReportInFront = 2;
 // What may follow the state of a shard:
 constexpr std::uint8_t kHiddenPoints = 1;
 
-Error damaged() { return {ErrorCode::kFormat, "a call of another peer is damaged"}; }
+Error corrupt() { return {ErrorCode::kFormat, "a call of another peer is damaged"}; }
 
 /// `in` was read from the front of `bytes`.
 Status keep_rest(const ByteReader& in, std::string_view& bytes) {
-    if (!in.ok()) return damaged();
+    if (!in.ok()) return corrupt();
     bytes.remove_prefix(bytes.size() - in.left());
     return {};
 }
@@ -43,7 +43,7 @@ Status take_table(std::map<model::JsonPath, Value>& table, ByteReader& in, Take 
     const auto count = in.varint();
     for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
         const auto path = model::JsonPath::parse(in.str());
-        if (!path.ok()) return damaged();
+        if (!path.ok()) return corrupt();
         table[*path] = take();
     }
     return {};
@@ -59,39 +59,39 @@ void append_address(const ShardAddress& address, std::string& out) {
     writer.varint(address.shard.value);
 }
 
-Result<ShardAddress> take_address(std::string_view& bytes) {
+Result<ShardAddress> consume_address(std::string_view& bytes) {
     ByteReader in(bytes);
     const auto version = in.u8();
     ShardAddress address;
     address.uid = in.varint();
     address.incarnation = in.u64();
     const auto shard = in.varint();
-    if (version != kVersion || shard > UINT32_MAX) return damaged();
+    if (version != kVersion || shard > UINT32_MAX) return corrupt();
     address.shard = ShardId(static_cast<std::uint32_t>(shard));
     QD_TRY(keep_rest(in, bytes));
     return address;
 }
 
-void append_write(const collection::WriteOptions& options, std::string& out) {
+void append_write_options(const collection::WriteOptions& options, std::string& out) {
     ByteWriter writer(out);
     writer.u8(options.wait ? 1 : 0);
     writer.u64(options.id.origin);
     writer.varint(options.id.counter);
-    writer.varint(options.routed_by);
+    writer.varint(options.routing_version);
     writer.u8(options.deadline.is_never() ? 0 : 1);
     if (options.deadline.is_never()) return;
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(options.deadline.left());
     writer.varint(static_cast<std::uint64_t>(left.count()));
 }
 
-Result<collection::WriteOptions> take_write(std::string_view& bytes, Deadline call) {
+Result<collection::WriteOptions> consume_write_options(std::string_view& bytes, Deadline call) {
     constexpr std::uint64_t kLongestMs = 365ULL * 24 * 3600 * 1000;
     ByteReader in(bytes);
     collection::WriteOptions options;
     options.wait = in.u8() != 0;
     options.id.origin = in.u64();
     options.id.counter = in.varint();
-    options.routed_by = in.varint();
+    options.routing_version = in.varint();
     if (in.u8() != 0) {
         const auto left = std::min(in.varint(), kLongestMs);
         options.deadline =
@@ -105,13 +105,13 @@ Result<collection::WriteOptions> take_write(std::string_view& bytes, Deadline ca
     return options;
 }
 
-void append_read(const collection::ReadOptions& options, std::string& out) {
-    int flags = (options.stale_allowed ? kStaleAllowed : 0) | (options.hidden_too ? kHiddenToo : 0);
+void append_read_options(const collection::ReadOptions& options, std::string& out) {
+    int flags = (options.stale_allowed ? kStaleAllowed : 0) | (options.include_deferred ? kHiddenToo : 0);
     if (options.report) flags |= kReported | (options.report->detailed() ? kDetailed : 0);
     ByteWriter(out).u8(static_cast<std::uint8_t>(flags));
 }
 
-Result<collection::ReadOptions> take_read(std::string_view& bytes, Deadline deadline) {
+Result<collection::ReadOptions> consume_read_options(std::string_view& bytes, Deadline deadline) {
     ByteReader in(bytes);
     const auto flags = in.u8();
     collection::ReadOptions options{deadline, (flags & kStaleAllowed) != 0,
@@ -124,7 +124,7 @@ Result<collection::ReadOptions> take_read(std::string_view& bytes, Deadline dead
     return options;
 }
 
-std::string with_report(const model::ReadReport& report, std::string_view answer) {
+std::string prepend_read_report(const model::ReadReport& report, std::string_view answer) {
     std::string told;
     model::append_report(report, told);
     std::string out;
@@ -136,56 +136,56 @@ std::string with_report(const model::ReadReport& report, std::string_view answer
     return out;
 }
 
-Result<std::optional<model::ReadReport>> take_report(std::string& answer) {
+Result<std::optional<model::ReadReport>> consume_read_report(std::string& answer) {
     ByteReader in(answer);
     if (in.u8() != kReportInFront) return std::optional<model::ReadReport>();
     const auto told = in.str();
-    if (!in.ok()) return damaged();
+    if (!in.ok()) return corrupt();
     QD_ASSIGN(auto report, model::read_report(told));
     answer.erase(0, answer.size() - in.left());
     return std::optional(std::move(report));
 }
 
-void append_index(const AwaitedIndex& index, std::string& out) {
+void append_wait_indexed_request(const WaitIndexedRequest& index, std::string& out) {
     ByteWriter writer(out);
     writer.varint(index.applied);
     writer.str(index.path.to_string());
     writer.str(model::encode_field_schema(index.schema));
 }
 
-Result<AwaitedIndex> read_index(std::string_view bytes) {
+Result<WaitIndexedRequest> decode_wait_indexed_request(std::string_view bytes) {
     ByteReader in(bytes);
-    AwaitedIndex index;
+    WaitIndexedRequest index;
     index.applied = in.varint();
     QD_ASSIGN(index.path, model::JsonPath::parse(in.str()));
     QD_ASSIGN(index.schema, model::decode_field_schema(in.str()));
-    if (!in.ok() || !in.at_end()) return damaged();
+    if (!in.ok() || !in.at_end()) return corrupt();
     return index;
 }
 
-void append_fence(const FenceAsked& asked, std::string& out) {
+void append_writes_drained_request(const WritesDrainedRequest& asked, std::string& out) {
     ByteWriter writer(out);
     writer.varint(asked.applied);
     writer.varint(asked.keys_version);
 }
 
-Result<FenceAsked> read_fence(std::string_view bytes) {
+Result<WritesDrainedRequest> decode_writes_drained_request(std::string_view bytes) {
     ByteReader in(bytes);
-    FenceAsked asked;
+    WritesDrainedRequest asked;
     asked.applied = in.varint();
     asked.keys_version = in.varint();
-    if (!in.ok() || !in.at_end()) return damaged();
+    if (!in.ok() || !in.at_end()) return corrupt();
     return asked;
 }
 
-std::string changed_bytes(const shard::ChangedPoints& changed) {
+std::string encode_changed_points(const shard::ChangedPoints& changed) {
     std::string out;
     ByteWriter(out).varint(changed.until.value);
     model::append_wire(model::RetrieveRequest{changed.ids, {}, {}}, out);
     return out;
 }
 
-Result<shard::ChangedPoints> read_changed(std::string_view bytes) {
+Result<shard::ChangedPoints> decode_changed_points(std::string_view bytes) {
     ByteReader in(bytes);
     shard::ChangedPoints changed;
     changed.until = OpSeq(in.varint());
@@ -195,7 +195,7 @@ Result<shard::ChangedPoints> read_changed(std::string_view bytes) {
     return changed;
 }
 
-std::string keys_in_use_bytes(const collection::Collection::KeysInUse& keys) {
+std::string encode_routing_versions(const collection::Collection::RoutingVersions& keys) {
     std::string out;
     ByteWriter writer(out);
     writer.u8(kVersion);
@@ -204,17 +204,17 @@ std::string keys_in_use_bytes(const collection::Collection::KeysInUse& keys) {
     return out;
 }
 
-Result<collection::Collection::KeysInUse> read_keys_in_use(std::string_view bytes) {
+Result<collection::Collection::RoutingVersions> decode_routing_versions(std::string_view bytes) {
     ByteReader in(bytes);
     const auto version = in.u8();
-    collection::Collection::KeysInUse keys;
+    collection::Collection::RoutingVersions keys;
     keys.newest = in.varint();
     keys.oldest = in.varint();
-    if (!in.ok() || !in.at_end() || version != kVersion) return damaged();
+    if (!in.ok() || !in.at_end() || version != kVersion) return corrupt();
     return keys;
 }
 
-std::string number_bytes(std::uint64_t number) {
+std::string encode_number_response(std::uint64_t number) {
     std::string out;
     ByteWriter writer(out);
     writer.u8(kVersion);
@@ -222,15 +222,15 @@ std::string number_bytes(std::uint64_t number) {
     return out;
 }
 
-Result<std::uint64_t> read_number(std::string_view bytes) {
+Result<std::uint64_t> decode_number_response(std::string_view bytes) {
     ByteReader in(bytes);
     const auto version = in.u8();
     const auto number = in.u64();
-    if (!in.ok() || !in.at_end() || version != kVersion) return damaged();
+    if (!in.ok() || !in.at_end() || version != kVersion) return corrupt();
     return number;
 }
 
-std::string info_bytes(const shard::ShardInfo& info) {
+std::string encode_shard_info(const shard::ShardInfo& info) {
     std::string out;
     ByteWriter writer(out);
     writer.u8(kVersion);
@@ -243,16 +243,16 @@ std::string info_bytes(const shard::ShardInfo& info) {
     put_table(info.indexed_payloads, writer, [&](auto points) { writer.varint(points); });
     put_table(info.failed_indexes, writer, [&](const auto& why) { writer.str(why); });
     // Peers that do not know it have no collections that hide points.
-    if (info.hidden_points > 0) {
+    if (info.deferred_points > 0) {
         writer.u8(kHiddenPoints);
-        writer.varint(info.hidden_points);
+        writer.varint(info.deferred_points);
     }
     return out;
 }
 
-Result<shard::ShardInfo> read_info(std::string_view bytes) {
+Result<shard::ShardInfo> decode_shard_info(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kVersion) return damaged();
+    if (in.u8() != kVersion) return corrupt();
     shard::ShardInfo info;
     for (auto* number :
          {&info.points, &info.slots, &info.indexed_vectors, &info.pending_vectors, &info.segments,
@@ -263,10 +263,10 @@ Result<shard::ShardInfo> read_info(std::string_view bytes) {
     QD_TRY(take_table(info.indexed_payloads, in, [&] { return in.varint(); }));
     QD_TRY(take_table(info.failed_indexes, in, [&] { return std::string(in.str()); }));
     if (in.ok() && !in.at_end()) {
-        if (in.u8() != kHiddenPoints) return damaged();
-        info.hidden_points = in.varint();
+        if (in.u8() != kHiddenPoints) return corrupt();
+        info.deferred_points = in.varint();
     }
-    if (!in.ok() || !in.at_end()) return damaged();
+    if (!in.ok() || !in.at_end()) return corrupt();
     return info;
 }
 

@@ -7,32 +7,32 @@ namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(shard_call_fuzz) {
     auto left = input;
-    if (const auto address = take_address(left); address.ok()) {
+    if (const auto address = consume_address(left); address.ok()) {
         std::string bytes;
         append_address(*address, bytes);
         std::string_view written = bytes;
-        const auto again = take_address(written);
+        const auto again = consume_address(written);
         QD_HOLDS(again.ok() && *again == *address && written.empty());
     }
-    static_cast<void>(take_write(left, Deadline::never()));
-    static_cast<void>(take_read(left, Deadline::never()));
-    static_cast<void>(read_fence(input));
-    static_cast<void>(read_keys_in_use(input));
-    static_cast<void>(read_number(input));
-    if (const auto index = read_index(input); index.ok()) {
+    static_cast<void>(consume_write_options(left, Deadline::never()));
+    static_cast<void>(consume_read_options(left, Deadline::never()));
+    static_cast<void>(decode_writes_drained_request(input));
+    static_cast<void>(decode_routing_versions(input));
+    static_cast<void>(decode_number_response(input));
+    if (const auto index = decode_wait_indexed_request(input); index.ok()) {
         std::string bytes;
-        append_index(*index, bytes);
-        const auto again = read_index(bytes);
+        append_wait_indexed_request(*index, bytes);
+        const auto again = decode_wait_indexed_request(bytes);
         QD_HOLDS(again.ok() && again->path == index->path && again->schema == index->schema);
     }
-    if (const auto changed = read_changed(input); changed.ok()) {
-        const auto again = read_changed(changed_bytes(*changed));
+    if (const auto changed = decode_changed_points(input); changed.ok()) {
+        const auto again = decode_changed_points(encode_changed_points(*changed));
         QD_HOLDS(again.ok() && again->ids == changed->ids && again->until == changed->until);
     }
-    if (const auto info = read_info(input); info.ok()) {
-        const auto bytes = info_bytes(*info);
-        const auto again = read_info(bytes);
-        QD_HOLDS(again.ok() && info_bytes(*again) == bytes);
+    if (const auto info = decode_shard_info(input); info.ok()) {
+        const auto bytes = encode_shard_info(*info);
+        const auto again = decode_shard_info(bytes);
+        QD_HOLDS(again.ok() && encode_shard_info(*again) == bytes);
     }
 }
 

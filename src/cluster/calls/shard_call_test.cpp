@@ -10,24 +10,24 @@ TEST(ShardCall, HeadsComeBackAndLeaveTheRequest) {
     const ShardAddress address{70, UINT64_MAX, ShardId(3)};
     std::string body;
     append_address(address, body);
-    append_write({false, Deadline::after(std::chrono::seconds(60)), {9, 300}, 70}, body);
-    append_write({}, body);
-    append_read({Deadline::never(), false}, body);
+    append_write_options({false, Deadline::after(std::chrono::seconds(60)), {9, 300}, 70}, body);
+    append_write_options({}, body);
+    append_read_options({Deadline::never(), false}, body);
     body += "request";
     std::string_view rest = body;
-    EXPECT_EQ(*take_address(rest), address);
-    const auto write = take_write(rest, Deadline::never());
+    EXPECT_EQ(*consume_address(rest), address);
+    const auto write = consume_write_options(rest, Deadline::never());
     ASSERT_TRUE(write.ok());
     EXPECT_FALSE(write->wait);
     EXPECT_EQ(write->id, (OperationId{9, 300}));
-    EXPECT_EQ(write->routed_by, 70U);
+    EXPECT_EQ(write->routing_version, 70U);
     EXPECT_LE(write->deadline.left(), std::chrono::seconds(61));
     EXPECT_GT(write->deadline.left(), std::chrono::seconds(30));
-    const auto plain = take_write(rest, Deadline::never());
+    const auto plain = consume_write_options(rest, Deadline::never());
     ASSERT_TRUE(plain.ok());
     EXPECT_TRUE(plain->wait);
     EXPECT_TRUE(plain->deadline.is_never());
-    const auto read = take_read(rest, Deadline::never());
+    const auto read = consume_read_options(rest, Deadline::never());
     ASSERT_TRUE(read.ok());
     EXPECT_FALSE(read->stale_allowed);
     EXPECT_EQ(rest, "request");
@@ -35,13 +35,13 @@ TEST(ShardCall, HeadsComeBackAndLeaveTheRequest) {
 
 TEST(ShardCall, AWriteDoesNotOutliveItsCall) {
     std::string body;
-    append_write({true, Deadline::after(std::chrono::seconds(60)), {}}, body);
+    append_write_options({true, Deadline::after(std::chrono::seconds(60)), {}}, body);
     const auto call = Deadline::after(std::chrono::seconds(20));
     std::string_view rest = body;
-    EXPECT_EQ(take_write(rest, call)->deadline.when(), call.when() - kWriteGrace);
+    EXPECT_EQ(consume_write_options(rest, call)->deadline.when(), call.when() - kWriteGrace);
     rest = body;
     const auto later = Deadline::after(std::chrono::seconds(3600));
-    EXPECT_LE(take_write(rest, later)->deadline.left(), std::chrono::seconds(60));
+    EXPECT_LE(consume_write_options(rest, later)->deadline.left(), std::chrono::seconds(60));
 }
 
 TEST(ShardCall, AnswersComeBack) {
@@ -59,66 +59,66 @@ TEST(ShardCall, AnswersComeBack) {
     info.failure = "why";
     info.indexed_payloads[model::JsonPath::key("a")] = 10;
     info.failed_indexes[model::JsonPath::key("b")] = "because";
-    const auto plain = info_bytes(info);
-    info.hidden_points = 400;
-    EXPECT_TRUE(info_bytes(info).starts_with(plain));
-    const auto back = read_info(info_bytes(info));
+    const auto plain = encode_shard_info(info);
+    info.deferred_points = 400;
+    EXPECT_TRUE(encode_shard_info(info).starts_with(plain));
+    const auto back = decode_shard_info(encode_shard_info(info));
     ASSERT_TRUE(back.ok());
-    EXPECT_EQ(back->hidden_points, 400U);
-    EXPECT_EQ(info_bytes(*back), info_bytes(info));
+    EXPECT_EQ(back->deferred_points, 400U);
+    EXPECT_EQ(encode_shard_info(*back), encode_shard_info(info));
     EXPECT_EQ(back->applied, OpSeq(7));
     EXPECT_EQ(back->indexed_payloads, info.indexed_payloads);
     EXPECT_EQ(back->failed_indexes, info.failed_indexes);
-    EXPECT_EQ(*read_number(number_bytes(UINT64_MAX)), UINT64_MAX);
+    EXPECT_EQ(*decode_number_response(encode_number_response(UINT64_MAX)), UINT64_MAX);
     std::string index;
     const model::FieldSchema schema{model::FieldType::kFloat, true};
-    append_index({300, model::JsonPath::key("k"), schema}, index);
-    EXPECT_EQ(read_index(index)->schema, schema);
-    EXPECT_EQ(read_index(index)->applied, 300U);
+    append_wait_indexed_request({300, model::JsonPath::key("k"), schema}, index);
+    EXPECT_EQ(decode_wait_indexed_request(index)->schema, schema);
+    EXPECT_EQ(decode_wait_indexed_request(index)->applied, 300U);
 }
 
 TEST(ShardCall, CutBytesAreRefused) {
-    const auto info = info_bytes({});
+    const auto info = encode_shard_info({});
     for (std::size_t size = 0; size < info.size(); ++size)
-        EXPECT_FALSE(read_info(std::string_view(info).substr(0, size)).ok());
-    EXPECT_FALSE(read_info(info + "x").ok());
-    EXPECT_FALSE(read_number("").ok());
+        EXPECT_FALSE(decode_shard_info(std::string_view(info).substr(0, size)).ok());
+    EXPECT_FALSE(decode_shard_info(info + "x").ok());
+    EXPECT_FALSE(decode_number_response("").ok());
     std::string_view none;
-    EXPECT_FALSE(take_address(none).ok());
-    EXPECT_FALSE(take_write(none, Deadline::never()).ok());
-    EXPECT_FALSE(take_read(none, Deadline::never()).ok());
-    EXPECT_FALSE(read_index("").ok());
+    EXPECT_FALSE(consume_address(none).ok());
+    EXPECT_FALSE(consume_write_options(none, Deadline::never()).ok());
+    EXPECT_FALSE(consume_read_options(none, Deadline::never()).ok());
+    EXPECT_FALSE(decode_wait_indexed_request("").ok());
 }
 
 TEST(ShardCall, WhatReshardingAsksForKeepsItsMeaning) {
     const shard::ChangedPoints changed{{model::PointId(3), model::PointId(7)}, OpSeq(900)};
-    const auto read = read_changed(changed_bytes(changed)).value();
+    const auto read = decode_changed_points(encode_changed_points(changed)).value();
     EXPECT_EQ(read.ids, changed.ids);
     EXPECT_EQ(read.until, changed.until);
-    EXPECT_FALSE(read_changed("").ok());
-    const auto keys = read_keys_in_use(keys_in_use_bytes({300, 4})).value();
+    EXPECT_FALSE(decode_changed_points("").ok());
+    const auto keys = decode_routing_versions(encode_routing_versions({300, 4})).value();
     EXPECT_EQ(keys.newest, 300U);
     EXPECT_EQ(keys.oldest, 4U);
-    EXPECT_FALSE(read_keys_in_use("x").ok());
+    EXPECT_FALSE(decode_routing_versions("x").ok());
 }
 
 TEST(ShardCall, ReportsAreAskedForAndStandInFrontOfTheAnswer) {
     collection::ReadOptions options;
     std::string plain;
-    append_read(options, plain);
+    append_read_options(options, plain);
     options.report = std::make_shared<model::StageReport>("query", 0, true);
     std::string body;
-    append_read(options, body);
+    append_read_options(options, body);
     EXPECT_EQ(plain.size(), body.size());  // older peers read the same
     std::string_view bytes = body;
-    const auto taken = take_read(bytes, Deadline::never());
+    const auto taken = consume_read_options(bytes, Deadline::never());
     ASSERT_TRUE(taken.ok());
     ASSERT_NE(taken->report, nullptr);
     EXPECT_TRUE(taken->report->detailed());
     model::ReadReport report;
     report.payloads_read = 5;
-    auto answer = with_report(report, "\x01the answer");
-    const auto told = take_report(answer);
+    auto answer = prepend_read_report(report, "\x01the answer");
+    const auto told = consume_read_report(answer);
     ASSERT_TRUE(told.ok());
     ASSERT_TRUE(told->has_value());
     EXPECT_EQ((*told)->payloads_read, 5U);
@@ -127,12 +127,12 @@ TEST(ShardCall, ReportsAreAskedForAndStandInFrontOfTheAnswer) {
 
 TEST(ShardCall, AnswersOfOlderPeersTellNothing) {
     std::string answer("\x01 an answer");
-    const auto told = take_report(answer);
+    const auto told = consume_read_report(answer);
     ASSERT_TRUE(told.ok());
     EXPECT_FALSE(told->has_value());
     EXPECT_EQ(answer, "\x01 an answer");
     std::string cut("\x02\x7f", 2);
-    EXPECT_FALSE(take_report(cut).ok());
+    EXPECT_FALSE(consume_read_report(cut).ok());
 }
 
 }  // namespace

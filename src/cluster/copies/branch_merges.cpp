@@ -29,7 +29,7 @@ Error damaged_call() { return {ErrorCode::kChecksum, "a merge is cut short or to
 
 }  // namespace
 
-std::string encode(const MergeCall& call) {
+std::string encode(const MergeRequest& call) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kMergeVersion);
@@ -40,9 +40,9 @@ std::string encode(const MergeCall& call) {
     return bytes + encode(carried, true);
 }
 
-Result<MergeCall> decode_merge_call(std::string_view bytes) {
+Result<MergeRequest> decode_merge_request(std::string_view bytes) {
     ByteReader in(bytes);
-    MergeCall call;
+    MergeRequest call;
     if (const auto version = in.u8(); version != kMergeVersion)
         return Error{ErrorCode::kFormat, fmt::format("a merge of version {}", version)};
     call.id.origin = in.u64();
@@ -76,29 +76,29 @@ Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes) {
     return outcome;
 }
 
-void BranchMerges::serve_in(CallTable& table) {
+void DivergentLogMerger::register_handlers(CallTable& table) {
     table.serve(CallKind::kMerge, [this](PeerId from, const std::string& body, Deadline deadline,
                                          Reply<std::string> reply) {
-        auto call = decode_merge_call(body);
+        auto call = decode_merge_request(body);
         if (!call.ok()) return reply(std::move(call).error());
         receive(from, std::move(*call), deadline, std::move(reply));
     });
 }
 
-void BranchMerges::receive(PeerId from, MergeCall call, Deadline deadline,
+void DivergentLogMerger::receive(PeerId from, MergeRequest call, Deadline deadline,
                            Reply<std::string> reply) {
-    const auto copy = parts_.directory->copy_here(call.shard);
+    const auto copy = deps_.directory->local_replica(call.shard);
     if (!copy) return reply(Error{ErrorCode::kUnavailable, "the shard is not open on this peer"});
     copy->merge(std::move(call.entries), call.id, deadline,
                 [held = weak_from_this(), from, name = call.shard,
                  reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
                     if (!outcome.ok()) return reply(outcome.error());
-                    if (const auto self = held.lock()) self->note(name, from, *outcome);
+                    if (const auto self = held.lock()) self->record_outcome(name, from, *outcome);
                     reply(encode(*outcome));
                 });
 }
 
-void BranchMerges::stop() {
+void DivergentLogMerger::stop() {
     gate_.close();
     // Quarantined replicas must close before the resources of their stores are destroyed.
     const std::lock_guard lock(mutex_);
@@ -106,7 +106,7 @@ void BranchMerges::stop() {
 }
 
 /// At the primary, which decided.
-void BranchMerges::note(const ShardName& shard, PeerId from, const shard::MergeOutcome& outcome) {
+void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from, const shard::MergeOutcome& outcome) {
     counter("qdrantd_cluster_merged_operations_total",
             "Operations taken without a majority that were merged into another line of a shard.")
         .add(outcome.operations);
@@ -115,7 +115,7 @@ void BranchMerges::note(const ShardName& shard, PeerId from, const shard::MergeO
         .add(outcome.overruled);
     for (const auto& id : outcome.named) {
         log_warn("cluster", "write_overruled", "collection={:?} shard={} peer={} point={}",
-                 parts_.directory->collection_of(shard), shard.shard.value, from.value,
+                 deps_.directory->collection_of(shard), shard.shard.value, from.value,
                  id.to_string());
     }
     const std::lock_guard lock(mutex_);
@@ -128,51 +128,51 @@ void BranchMerges::note(const ShardName& shard, PeerId from, const shard::MergeO
 
 /// A mark that goes without a merge was given up: another copy was promoted by force, or a snapshot
 /// restored.
-void BranchMerges::note_mark(const ShardName& shard, collection::ShardReplica* copy) {
+void DivergentLogMerger::track_divergence(const GlobalShardId& shard, collection::ShardReplica* copy) {
     const auto report = copy != nullptr ? copy->report() : std::nullopt;
     if (copy != nullptr && !report) return;  // its files are being opened
     const std::lock_guard lock(mutex_);
-    if (report && report->branch) {
-        marked_.insert(shard);
+    if (report && report->divergence) {
+        diverged_.insert(shard);
         return;
     }
-    const bool marked = marked_.erase(shard) > 0;
-    const bool merged = ended_.erase(shard) > 0;
+    const bool marked = diverged_.erase(shard) > 0;
+    const bool merged = finished_.erase(shard) > 0;
     if (copy == nullptr || !marked || merged) return;
     counter("qdrantd_cluster_branches_given_up_total",
             "Copies whose writes without a majority were given up for another state of the shard.")
         .add();
     log_warn("cluster", "writes_given_up", "collection={:?} shard={}",
-             parts_.directory->collection_of(shard), shard.shard.value);
+             deps_.directory->collection_of(shard), shard.shard.value);
 }
 
-void BranchMerges::turn() {
+void DivergentLogMerger::tick() {
     const auto now = SystemClock::instance().now();
     {
         const std::lock_guard lock(mutex_);
-        if (runs_.empty() && now - looked_ < kLookForMerges) return;
+        if (runs_.empty() && now - last_poll_ < kLookForMerges) return;
     }
-    looked_ = now;
+    last_poll_ = now;
     std::set<Source> sources;
-    for (const auto& [shard, set] : parts_.directory->own_shards()) {
-        const auto copy = set->in_sync(parts_.self) ? nullptr : parts_.directory->copy_here(shard);
-        note_mark(shard, copy.get());
-        if (copy && copy->branch())
-            sources.insert({shard, parts_.tracker->directory_of(shard), false});
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
+        const auto copy = set->in_sync(deps_.self) ? nullptr : deps_.directory->local_replica(shard);
+        track_divergence(shard, copy.get());
+        if (copy && copy->divergence())
+            sources.insert({shard, deps_.tracker->directory_of(shard), false});
     }
-    for (const auto& one : parts_.tracker->quarantined()) {
+    for (const auto& one : deps_.tracker->quarantined()) {
         if (!one.superseded) sources.insert({one.shard, one.directory, true});
     }
     std::vector<Source> due;
     {
         const std::lock_guard lock(mutex_);
         std::erase_if(runs_, [&](const auto& one) {
-            return !one.second.under_way && !sources.contains(one.first);
+            return !one.second.in_progress && !sources.contains(one.first);
         });
         for (const auto& source : sources) {
             auto& run = runs_[source];
-            if (run.under_way || now < run.again) continue;
-            run.under_way = true;
+            if (run.in_progress || now < run.retry_at) continue;
+            run.in_progress = true;
             due.push_back(source);
         }
     }
@@ -180,38 +180,38 @@ void BranchMerges::turn() {
         post(source);
 }
 
-void BranchMerges::post(const Source& source) {
-    const auto posted = parts_.readers->post([held = weak_from_this(), source] {
+void DivergentLogMerger::post(const Source& source) {
+    const auto posted = deps_.readers->post([held = weak_from_this(), source] {
         if (const auto self = held.lock()) self->step(source);
     });
     if (!posted.ok()) pause(source, kMergeAgain);
 }
 
-void BranchMerges::pause(const Source& source, Duration time) {
+void DivergentLogMerger::pause(const Source& source, Duration time) {
     const std::lock_guard lock(mutex_);
     auto& run = runs_[source];
-    run.under_way = false;
-    run.again = SystemClock::instance().now() + time;
+    run.in_progress = false;
+    run.retry_at = SystemClock::instance().now() + time;
 }
 
 /// The reference stays valid while the run is under way and the gate is entered.
-BranchMerges::Run& BranchMerges::run_of(const Source& source) {
+DivergentLogMerger::Run& DivergentLogMerger::run_of(const Source& source) {
     const std::lock_guard lock(mutex_);
     return runs_[source];
 }
 
-void BranchMerges::step(const Source& source) {
+void DivergentLogMerger::step(const Source& source) {
     const auto pass = gate_.enter();
     if (!pass) return;
     auto& run = run_of(source);
-    if (!parts_.metadata_is_current()) return pause(source, kMergeAgain);
-    const auto record = find_collection(parts_.log->published()->state, source.shard);
+    if (!deps_.metadata_is_current()) return pause(source, kMergeAgain);
+    const auto record = find_collection(deps_.log->published()->state, source.shard);
     if (!record) return end(source, run, Progress::kObsolete);
     if (run.keys_version != record->keys_version) run.calls.clear();
     if (run.calls.empty()) {
         const auto progress = prepare(source, run, *record);
         if (!progress.ok()) return fail(source, progress.error());
-        parts_.tracker->set_failure(source.directory, {});
+        deps_.tracker->set_failure(source.directory, {});
         if (*progress != Progress::kMore) return end(source, run, *progress);
         if (run.calls.empty()) return post(source);
     }
@@ -222,18 +222,18 @@ void BranchMerges::step(const Source& source) {
     send(source, call, target->set.primary);
 }
 
-Result<std::optional<replication::Branch>> BranchMerges::open_source(
+Result<std::optional<replication::DivergentRange>> DivergentLogMerger::open_source(
     const Source& source, Run& run, const meta::CollectionRecord& record) {
-    using Found = std::optional<replication::Branch>;
+    using Found = std::optional<replication::DivergentRange>;
     if (!source.quarantined) {
-        const auto copy = parts_.directory->copy_here(source.shard);
-        const auto branch = copy ? copy->branch() : std::nullopt;
-        if (!branch) return Error{ErrorCode::kUnavailable, "the replica is not ready to merge"};
-        return branch;
+        const auto copy = deps_.directory->local_replica(source.shard);
+        const auto divergence = copy ? copy->divergence() : std::nullopt;
+        if (!divergence) return Error{ErrorCode::kUnavailable, "the replica is not ready to merge"};
+        return divergence;
     }
     if (!run.detached) {
         QD_ASSIGN(run.detached,
-                  shard::DetachedReplica::open(source.directory, record.config, *parts_.shared));
+                  shard::DetachedReplica::open(source.directory, record.config, *deps_.shared));
     }
     auto mark = run.detached->mark();
     const bool unmerged = mark.has_value();
@@ -248,11 +248,11 @@ Result<std::optional<replication::Branch>> BranchMerges::open_source(
                      "a forced promotion or a snapshot recovery superseded the writes"};
     }
     if (!unmerged) return Found();
-    return Found(replication::Branch{mark->applied, run.detached->last(), replication::kNoPeer});
+    return Found(replication::DivergentRange{mark->applied, run.detached->last(), replication::kNoPeer});
 }
 
 /// Reads the next page and turns it into one call for each shard that owns some of its points.
-Result<BranchMerges::Progress> BranchMerges::prepare(const Source& source, Run& run,
+Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(const Source& source, Run& run,
                                                      const meta::CollectionRecord& record) {
     // The tracker's list is a little older than the disk.
     if (source.quarantined && !store::file_exists(source.directory)) return Progress::kObsolete;
@@ -262,19 +262,19 @@ Result<BranchMerges::Progress> BranchMerges::prepare(const Source& source, Run& 
                                        marker.ok() ? marker->ring : std::vector<ShardId>());
     if (!router.ok() && router.error().code == ErrorCode::kNotFound) return Progress::kObsolete;
     if (!router.ok()) return router.error();
-    QD_ASSIGN(const auto branch, open_source(source, run, record));
-    if (!branch) return Progress::kMerged;
-    if (run.merged.after < branch->after) run.merged = {branch->after, 0};
-    if (run.merged.after >= branch->last) return Progress::kMerged;
-    const auto copy = run.detached ? nullptr : parts_.directory->copy_here(source.shard);
+    QD_ASSIGN(const auto divergence, open_source(source, run, record));
+    if (!divergence) return Progress::kMerged;
+    if (run.merged.after < divergence->after) run.merged = {divergence->after, 0};
+    if (run.merged.after >= divergence->last) return Progress::kMerged;
+    const auto copy = run.detached ? nullptr : deps_.directory->local_replica(source.shard);
     if (!run.detached && !copy) return Error{ErrorCode::kUnavailable, "the replica was closed"};
-    QD_ASSIGN(const auto page, copy ? copy->read_branch(run.merged, kCallBytes)
+    QD_ASSIGN(const auto page, copy ? copy->read_divergent_log(run.merged, kCallBytes)
                                     : run.detached->read(run.merged, kCallBytes));
     if (page.next == run.merged) return Error{ErrorCode::kChecksum, "the log ends too early"};
     QD_ASSIGN(auto routed, shard::route_entries(page.entries, source.shard.shard, *router));
     for (auto& [target, entries] : routed) {
         run.calls.push_back(
-            {{record.uid, record.incarnation, target}, parts_.next_id(), std::move(entries)});
+            {{record.uid, record.incarnation, target}, deps_.next_id(), std::move(entries)});
     }
     run.keys_version = record.keys_version;
     run.read = page.next;
@@ -282,25 +282,25 @@ Result<BranchMerges::Progress> BranchMerges::prepare(const Source& source, Run& 
     return Progress::kMore;
 }
 
-void BranchMerges::send(const Source& source, const MergeCall& call, PeerId primary) {
+void DivergentLogMerger::send(const Source& source, const MergeRequest& call, PeerId primary) {
     Reply<std::string> reply = [held = weak_from_this(),
                                 source](const Result<std::string>& answer) {
         const auto self = held.lock();
         if (!self) return;
-        self->answered(source, answer.ok() ? decode_merge_outcome(*answer)
+        self->on_response(source, answer.ok() ? decode_merge_outcome(*answer)
                                            : Result<shard::MergeOutcome>(answer.error()));
     };
     const auto deadline = Deadline::after(kMergeWithin);
-    if (primary == parts_.self) return receive(parts_.self, call, deadline, std::move(reply));
-    parts_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
+    if (primary == deps_.self) return receive(deps_.self, call, deadline, std::move(reply));
+    deps_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
 }
 
-void BranchMerges::answered(const Source& source, const Result<shard::MergeOutcome>& outcome) {
+void DivergentLogMerger::on_response(const Source& source, const Result<shard::MergeOutcome>& outcome) {
     const auto pass = gate_.enter();
     if (!pass) return;
     if (!outcome.ok()) {
         log_info("cluster", "merge_is_repeated", "collection={:?} shard={} error={:?}",
-                 parts_.directory->collection_of(source.shard), source.shard.shard.value,
+                 deps_.directory->collection_of(source.shard), source.shard.shard.value,
                  outcome.error().message);
         return pause(source, kMergeAgain);
     }
@@ -312,11 +312,11 @@ void BranchMerges::answered(const Source& source, const Result<shard::MergeOutco
     post(source);
 }
 
-void BranchMerges::fail(const Source& source, const Error& error) {
+void DivergentLogMerger::fail(const Source& source, const Error& error) {
     if (error.code == ErrorCode::kUnavailable) return pause(source, kMergeAgain);
-    if (parts_.tracker->set_failure(source.directory, error.message)) {
+    if (deps_.tracker->set_failure(source.directory, error.message)) {
         log_warn("cluster", "branch_not_read", "collection={:?} shard={} directory={} error={:?}",
-                 parts_.directory->collection_of(source.shard), source.shard.shard.value,
+                 deps_.directory->collection_of(source.shard), source.shard.shard.value,
                  source.directory, error.message);
     }
     // The operator may repair or delete the files meanwhile.
@@ -324,42 +324,42 @@ void BranchMerges::fail(const Source& source, const Error& error) {
     pause(source, source.quarantined ? kMergeAfterFailure : kMergeAgain);
 }
 
-void BranchMerges::end(const Source& source, Run& run, Progress progress) {
+void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) {
     const auto& shard = source.shard;
     if (source.quarantined) {
         run.detached.reset();
-        if (const auto removed = parts_.tracker->remove(source.directory); !removed.ok())
+        if (const auto removed = deps_.tracker->remove(source.directory); !removed.ok())
             return fail(source, removed.error());
     }
     if (progress == Progress::kMerged) {
         auto sum = run.sum;
-        sum.peer = parts_.self;
+        sum.peer = deps_.self;
         sum.at = SystemClock::instance().now();
         {
             const std::lock_guard lock(mutex_);
             merged_[shard] = sum;
-            if (!source.quarantined) ended_.insert(shard);
+            if (!source.quarantined) finished_.insert(shard);
         }
-        const auto copy = source.quarantined ? nullptr : parts_.directory->copy_here(shard);
-        if (copy) copy->branch_merged();
+        const auto copy = source.quarantined ? nullptr : deps_.directory->local_replica(shard);
+        if (copy) copy->divergence_merged();
         log_info("cluster", "branch_merged", "collection={:?} shard={} operations={} overruled={}",
-                 parts_.directory->collection_of(shard), shard.shard.value, sum.operations,
+                 deps_.directory->collection_of(shard), shard.shard.value, sum.operations,
                  sum.overruled);
     }
     // The run is forgotten once its source is no longer listed.
     pause(source, kMergeAgain);
 }
 
-std::vector<std::string> BranchMerges::texts_of(std::uint64_t uid) const {
-    auto texts = parts_.tracker->warnings_of(uid);
+std::vector<std::string> DivergentLogMerger::status_messages(std::uint64_t uid) const {
+    auto texts = deps_.tracker->warnings_of(uid);
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
-    for (const auto& [shard, branch] : merged_) {
-        if (shard.uid != uid || now - branch.at >= kMergeTold) continue;
+    for (const auto& [shard, divergence] : merged_) {
+        if (shard.uid != uid || now - divergence.at >= kMergeTold) continue;
         texts.push_back(
             fmt::format("Shard {}: {} operations that peer {} took while no majority of "
                         "peers was there were merged, {} points kept a later write.",
-                        shard.shard.value, branch.operations, branch.peer.value, branch.overruled));
+                        shard.shard.value, divergence.operations, divergence.peer.value, divergence.overruled));
     }
     return texts;
 }

@@ -8,8 +8,8 @@ namespace {
 
 constexpr TimePoint kStart{std::chrono::hours(1)};
 
-TEST(ByteRate, LetsBytesOutAsFastAsItSays) {
-    ByteRate rate(1000);
+TEST(ByteRateLimiter, LetsBytesOutAsFastAsItSays) {
+    ByteRateLimiter rate(1000);
     EXPECT_EQ(rate.reserve(500, kStart), Duration::zero());
     EXPECT_EQ(rate.reserve(500, kStart), std::chrono::milliseconds(500));
     EXPECT_EQ(rate.reserve(1000, kStart), std::chrono::seconds(1));
@@ -19,11 +19,11 @@ TEST(ByteRate, LetsBytesOutAsFastAsItSays) {
     EXPECT_EQ(rate.reserve(1, later), std::chrono::seconds(1));
 }
 
-TEST(ByteRate, MakesPartsSmallWhereItIsSlow) {
-    EXPECT_EQ(ByteRate(0).part_bytes(1U << 20), 1U << 20);
-    EXPECT_EQ(ByteRate(1U << 20).part_bytes(1U << 20), 1U << 17);
-    EXPECT_EQ(ByteRate(1000).part_bytes(1U << 20), 4096U);
-    EXPECT_EQ(ByteRate(0).reserve(UINT64_MAX, kStart), Duration::zero());
+TEST(ByteRateLimiter, MakesPartsSmallWhereItIsSlow) {
+    EXPECT_EQ(ByteRateLimiter(0).part_bytes(1U << 20), 1U << 20);
+    EXPECT_EQ(ByteRateLimiter(1U << 20).part_bytes(1U << 20), 1U << 17);
+    EXPECT_EQ(ByteRateLimiter(1000).part_bytes(1U << 20), 4096U);
+    EXPECT_EQ(ByteRateLimiter(0).reserve(UINT64_MAX, kStart), Duration::zero());
 }
 
 }  // namespace

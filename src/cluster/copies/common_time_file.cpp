@@ -26,18 +26,18 @@ std::int64_t monotonic_micros(TimePoint time) {
 
 }  // namespace
 
-CommonTimeFile::Clocks CommonTimeFile::Clocks::read() {
+ClusterClockFile::Clocks ClusterClockFile::Clocks::read() {
     return {SystemClock::boot_now(), SystemClock::instance().wall_micros()};
 }
 
-CommonTimeFile::CommonTimeFile(const std::string& storage_path, std::string boot_id,
-                               PeersTime& time, Executor& writer)
+ClusterClockFile::ClusterClockFile(const std::string& storage_path, std::string boot_id,
+                               ClusterClock& time, Executor& writer)
     : path_(storage_path + "/common-time"),
       boot_id_(std::move(boot_id)),
       time_(time),
       writer_(writer) {}
 
-void CommonTimeFile::load(Clocks now) {
+void ClusterClockFile::load(Clocks now) {
     const auto bytes = store::read_file(path_);
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) return;
     const std::string_view all = bytes.ok() ? std::string_view(*bytes) : std::string_view();
@@ -61,7 +61,7 @@ void CommonTimeFile::load(Clocks now) {
     time_.restore(replication::WriteTime(restored), now.monotonic);
 }
 
-void CommonTimeFile::turn(Clocks now) {
+void ClusterClockFile::tick(Clocks now) {
     const auto common = static_cast<std::int64_t>(time_.now(now.monotonic, now.wall).value);
     const Offsets offsets{common - monotonic_micros(now.monotonic), common - now.wall};
     gauge("qdrantd_cluster_clock_offset_seconds",
@@ -87,7 +87,7 @@ void CommonTimeFile::turn(Clocks now) {
     saving_ = false;
 }
 
-void CommonTimeFile::save(Offsets offsets) {
+void ClusterClockFile::save(Offsets offsets) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kTimeFileVersion);

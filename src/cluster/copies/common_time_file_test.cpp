@@ -17,30 +17,30 @@ class CommonTimeFileTest : public ::testing::Test {
     static constexpr std::int64_t kMicros = 1'000'000;
 
     CommonTimeFileTest() {
-        EXPECT_TRUE(store::make_folder(directory_).ok());
-        PeersTime time;
-        CommonTimeFile file(directory_, "first boot", time, writer_);
-        time.heard(replication::WriteTime(9000 * kMicros), clocks(50, 0).monotonic);
-        file.turn(clocks(50, 9000));
+        EXPECT_TRUE(store::create_directories_durably(directory_).ok());
+        ClusterClock time;
+        ClusterClockFile file(directory_, "first boot", time, writer_);
+        time.observe(replication::WriteTime(9000 * kMicros), clocks(50, 0).monotonic);
+        file.tick(clocks(50, 9000));
         EXPECT_EQ(writer_.run_all(), 1U);
-        file.turn(clocks(51, 9001));
+        file.tick(clocks(51, 9001));
         EXPECT_EQ(writer_.run_all(), 0U) << "unchanged offsets are not saved again";
-        file.turn(clocks(52, 10'002));
+        file.tick(clocks(52, 10'002));
         EXPECT_EQ(writer_.run_all(), 1U) << "the wall clock was corrected";
     }
     ~CommonTimeFileTest() override { EXPECT_TRUE(store::remove_tree(directory_).ok()); }
 
-    static CommonTimeFile::Clocks clocks(int monotonic_sec, std::int64_t wall_sec) {
+    static ClusterClockFile::Clocks clocks(int monotonic_sec, std::int64_t wall_sec) {
         return {TimePoint(std::chrono::seconds(monotonic_sec)), wall_sec * kMicros};
     }
-    std::int64_t seconds_after_restart(const std::string& boot_id, CommonTimeFile::Clocks now) {
-        CommonTimeFile(directory_, boot_id, restarted_, writer_).load(now);
+    std::int64_t seconds_after_restart(const std::string& boot_id, ClusterClockFile::Clocks now) {
+        ClusterClockFile(directory_, boot_id, restarted_, writer_).load(now);
         return static_cast<std::int64_t>(restarted_.now(now.monotonic, now.wall).value) / kMicros;
     }
 
     const std::string directory_ = fmt::format("{}common_time_{}", ::testing::TempDir(), getpid());
     ManualExecutor writer_;
-    PeersTime restarted_;
+    ClusterClock restarted_;
 };
 
 TEST_F(CommonTimeFileTest, ARestartedProcessIgnoresTheWallClock) {
@@ -54,8 +54,8 @@ TEST_F(CommonTimeFileTest, ARebootedMachineAppliesTheOffsetToItsWallClock) {
 TEST_F(CommonTimeFileTest, ARestoredTimeYieldsToTheFirstPeerThatIsHeard) {
     const auto now = clocks(60, 0);
     seconds_after_restart("first boot", now);
-    EXPECT_EQ(restarted_.told(now.monotonic), replication::WriteTime());
-    restarted_.heard(replication::WriteTime(5), now.monotonic);
+    EXPECT_EQ(restarted_.advertised(now.monotonic), replication::WriteTime());
+    restarted_.observe(replication::WriteTime(5), now.monotonic);
     EXPECT_EQ(restarted_.now(now.monotonic, now.wall), replication::WriteTime(5));
 }
 

@@ -12,10 +12,10 @@ constexpr Duration kRateOver = std::chrono::seconds(1);
 
 }  // namespace
 
-void ComparisonPlan::look(const std::map<ShardName, State>& shards, TimePoint now) {
-    std::erase_if(watched_, [&](const auto& one) { return !shards.contains(one.first); });
+void ScrubSchedule::poll(const std::map<GlobalShardId, State>& shards, TimePoint now) {
+    std::erase_if(shards_, [&](const auto& one) { return !shards.contains(one.first); });
     for (const auto& [shard, state] : shards) {
-        const auto [at, is_new] = watched_.try_emplace(shard);
+        const auto [at, is_new] = shards_.try_emplace(shard);
         auto& one = at->second;
         one.state = state;
         if (is_new) {
@@ -31,53 +31,53 @@ void ComparisonPlan::look(const std::map<ShardName, State>& shards, TimePoint no
     }
 }
 
-TimePoint ComparisonPlan::due(const Watched& one) const {
+TimePoint ScrubSchedule::due(const ShardEntry& one) const {
     if (!one.last) return one.since + options_.first;
-    if (*one.last == CopyVerdict::Kind::kDifferent) return one.since + options_.again;
-    if (*one.last == CopyVerdict::Kind::kNone) {
-        auto rest = options_.again;
-        for (std::uint32_t i = 1; i < one.vain && rest < options_.again_max; ++i)
+    if (*one.last == ScrubVerdict::Kind::kDifferent) return one.since + options_.retry_interval;
+    if (*one.last == ScrubVerdict::Kind::kNone) {
+        auto rest = options_.retry_interval;
+        for (std::uint32_t i = 1; i < one.inconclusive_count && rest < options_.retry_interval_max; ++i)
             rest *= 2;
-        return one.since + std::min(rest, options_.again_max);
+        return one.since + std::min(rest, options_.retry_interval_max);
     }
     const auto share = [&](std::uint32_t times) {
         // In seconds, for the product may be long.
-        const auto rest = std::chrono::duration<double>(one.took).count() *
-                          static_cast<double>(times * watched_.size());
-        const auto most = std::chrono::duration<double>(options_.rest_max).count();
+        const auto rest = std::chrono::duration<double>(one.duration).count() *
+                          static_cast<double>(times * shards_.size());
+        const auto most = std::chrono::duration<double>(options_.interval_max).count();
         return std::chrono::duration_cast<Duration>(
             std::chrono::duration<double>(std::min(rest, most)));
     };
-    const auto least = share(options_.changed_times);
-    if (one.state != one.equal) return one.since + std::max(options_.changed_rest, least);
-    const auto seldom = std::min(share(options_.quiet_times), options_.quiet_max);
-    return one.since + std::max({options_.quiet_rest, seldom, least});
+    const auto least = share(options_.changed_cost_factor);
+    if (one.state != one.equal) return one.since + std::max(options_.changed_interval, least);
+    const auto seldom = std::min(share(options_.idle_cost_factor), options_.idle_interval_max);
+    return one.since + std::max({options_.idle_interval, seldom, least});
 }
 
-std::optional<ComparisonPlan::Chosen> ComparisonPlan::next(TimePoint now) const {
-    const std::pair<const ShardName, Watched>* chosen = nullptr;
-    for (const auto& one : watched_) {
+std::optional<ScrubSchedule::ScrubTarget> ScrubSchedule::next(TimePoint now) const {
+    const std::pair<const GlobalShardId, ShardEntry>* chosen = nullptr;
+    for (const auto& one : shards_) {
         const auto at = due(one.second);
         if (at <= now && (chosen == nullptr || at < due(chosen->second))) chosen = &one;
     }
     if (chosen == nullptr) return std::nullopt;
     const auto& one = chosen->second;
-    const auto lead =
-        std::ceil(one.per_second * std::chrono::duration<double>(options_.lead).count());
-    const OpSeq at(one.state.applied.value + static_cast<std::uint64_t>(lead));
-    return Chosen{chosen->first, {one.state.set, at}};
+    const auto lead_time =
+        std::ceil(one.per_second * std::chrono::duration<double>(options_.lead_time).count());
+    const OpSeq at(one.state.applied.value + static_cast<std::uint64_t>(lead_time));
+    return ScrubTarget{chosen->first, {one.state.set, at}};
 }
 
-void ComparisonPlan::ended(const Chosen& chosen, CopyVerdict::Kind kind, Duration took,
+void ScrubSchedule::on_finished(const ScrubTarget& chosen, ScrubVerdict::Kind kind, Duration duration,
                            TimePoint now) {
-    const auto at = watched_.find(chosen.shard);
-    if (at == watched_.end()) return;
+    const auto at = shards_.find(chosen.shard);
+    if (at == shards_.end()) return;
     auto& one = at->second;
     one.since = now;
-    one.took = std::max(took, Duration::zero());
+    one.duration = std::max(duration, Duration::zero());
     one.last = kind;
-    one.vain = kind == CopyVerdict::Kind::kNone ? one.vain + 1 : 0;
-    if (kind == CopyVerdict::Kind::kEqual) one.equal = chosen.at;
+    one.inconclusive_count = kind == ScrubVerdict::Kind::kNone ? one.inconclusive_count + 1 : 0;
+    if (kind == ScrubVerdict::Kind::kEqual) one.equal = chosen.at;
 }
 
 }  // namespace qdrantd::cluster

@@ -8,9 +8,9 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using Kind = CopyVerdict::Kind;
+using Kind = ScrubVerdict::Kind;
 
-constexpr ShardName kShard{1, 1, ShardId(0)};
+constexpr GlobalShardId kShard{1, 1, ShardId(0)};
 
 class ComparisonPlanTest : public ::testing::Test {
   protected:
@@ -19,28 +19,28 @@ class ComparisonPlanTest : public ::testing::Test {
         const auto begin = now_;
         for (; now_ - begin <= most; now_ += seconds(1)) {
             applied_ += written_per_second;
-            plan_.look(shards(), now_);
+            plan_.poll(shards(), now_);
             chosen_ = plan_.next(now_);
             if (chosen_) return now_ - begin;
         }
         return Duration::max();
     }
-    void end(Kind kind, Duration took = milliseconds(5)) {
-        plan_.ended(chosen_.value(), kind, took, now_);
+    void end(Kind kind, Duration duration = milliseconds(5)) {
+        plan_.on_finished(chosen_.value(), kind, duration, now_);
     }
-    std::map<ShardName, ComparisonPlan::State> shards() {
-        std::map<ShardName, ComparisonPlan::State> all;
+    std::map<GlobalShardId, ScrubSchedule::State> shards() {
+        std::map<GlobalShardId, ScrubSchedule::State> all;
         for (std::uint32_t i = 0; i < count_; ++i)
             all[{1, 1, ShardId(i)}] = {version_, OpSeq(applied_)};
         return all;
     }
 
-    ComparisonPlan plan_;
+    ScrubSchedule plan_;
     TimePoint now_{seconds(100)};
     std::uint32_t count_ = 1;
     replication::SetVersion version_{1};
     std::uint64_t applied_ = 10;
-    std::optional<ComparisonPlan::Chosen> chosen_;
+    std::optional<ScrubSchedule::ScrubTarget> chosen_;
 };
 
 TEST_F(ComparisonPlanTest, AQuietShardIsComparedSeldomAndAChangedOneSooner) {
@@ -114,7 +114,7 @@ TEST_F(ComparisonPlanTest, UnderWritesAnOperationToComeIsNamed) {
 TEST_F(ComparisonPlanTest, WhatReignsElsewhereIsForgotten) {
     until_next();
     count_ = 0;
-    plan_.look(shards(), now_);
+    plan_.poll(shards(), now_);
     end(Kind::kEqual);
     EXPECT_EQ(until_next(0, seconds(100)), Duration::max());
 }

@@ -9,7 +9,7 @@ namespace qdrantd::cluster {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::ProcessStart;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -17,7 +17,7 @@ using std::chrono::seconds;
 constexpr PeerId kBack{1};
 constexpr PeerId kSurvivor{2};
 constexpr Epoch kOfStandIn{1UL << 40U};
-const ShardName kShard{1, 9, ShardId(0)};
+const GlobalShardId kShard{1, 9, ShardId(0)};
 
 class ReturnTest : public ::testing::Test {
   protected:
@@ -27,20 +27,20 @@ class ReturnTest : public ::testing::Test {
         set.primary = kBack;
         set.primary_start = start_of(kBack);
         for (const auto peer : {kBack, kSurvivor})
-            set.copies.push_back({.peer = peer, .in_sync = true, .state = CopyState::kActive});
+            set.replicas.push_back({.peer = peer, .in_sync = true, .state = ReplicaState::kActive});
     }
     static ProcessStart start_of(PeerId peer) { return ProcessStart(peer.value * 100); }
 
-    void report(PeerId peer, bool branch) {
-        PeerStanding standing;
+    void report(PeerId peer, bool divergence) {
+        PeerHeartbeat standing;
         standing.lease.peer = peer;
         standing.start = start_of(peer);
-        standing.whole = true;
+        standing.is_full_report = true;
         ShardReport one{kShard, {}};
         one.report.start = standing.start;
-        one.report.epoch = branch ? kOfStandIn : Epoch(1);
-        one.report.logged = {one.report.epoch, OpSeq(branch ? 20 : 10)};
-        one.report.branch = branch;
+        one.report.epoch = divergence ? kOfStandIn : Epoch(1);
+        one.report.appended = {one.report.epoch, OpSeq(divergence ? 20 : 10)};
+        one.report.divergence = divergence;
         standing.shards.push_back(one);
         controller_.on_report(peer, standing, table_, now_);
     }
@@ -53,8 +53,8 @@ class ReturnTest : public ::testing::Test {
     }
 
     TimePoint now_{seconds(500)};
-    Controller controller_{now_, {}, true};
-    SetTable table_;
+    FailoverController controller_{now_, {}, true};
+    ReplicaSetTable table_;
     PeerId refusing_;
     std::uint64_t number_ = 0;
 };
@@ -73,7 +73,7 @@ TEST_F(ReturnTest, NobodyWaitsForOneThatIsGoneNorLongForASilentOne) {
     refusing_ = kSurvivor;
     next();
     EXPECT_TRUE(grants(kBack));
-    Controller another(now_, {}, true);
+    FailoverController another(now_, {}, true);
     const auto nobody = [](PeerId) { return false; };
     EXPECT_TRUE(another.next(table_, nobody, now_ + milliseconds(2900)).empty());
     EXPECT_FALSE(another.grant({kBack, 1, table_.index}, table_.index, now_));
@@ -89,22 +89,22 @@ TEST_F(ReturnTest, AMemberThatTookWritesAloneIsAdoptedBeforeAnyLease) {
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kForcePromote);
     EXPECT_EQ(changes[0].change.peer, kSurvivor);
-    EXPECT_EQ(changes[0].change.above, kOfStandIn);
+    EXPECT_EQ(changes[0].change.epoch_floor, kOfStandIn);
     EXPECT_FALSE(grants(kSurvivor)) << "not applied yet";
     auto& set = table_.sets[kShard];
     ++table_.index;
     ASSERT_TRUE(replication::apply(set, changes[0].change));
-    controller_.settled(changes, table_);
+    controller_.on_applied(changes, table_);
     EXPECT_EQ(set.in_sync_count(), 1U);
     EXPECT_EQ(set.forced_promotions, 0U);
     EXPECT_TRUE(grants(kSurvivor));
     // The other one is fed at once, and not after the rest of dead copies.
     report(kSurvivor, false);
-    const auto fed = next();
-    ASSERT_EQ(fed.size(), 1U);
-    EXPECT_EQ(fed[0].change.kind, ChangeKind::kSetState);
-    EXPECT_EQ(fed[0].change.peer, kBack);
-    EXPECT_EQ(fed[0].change.state, CopyState::kCatchingUp);
+    const auto catching_up_replicas = next();
+    ASSERT_EQ(catching_up_replicas.size(), 1U);
+    EXPECT_EQ(catching_up_replicas[0].change.kind, ChangeKind::kSetState);
+    EXPECT_EQ(catching_up_replicas[0].change.peer, kBack);
+    EXPECT_EQ(catching_up_replicas[0].change.state, ReplicaState::kCatchingUp);
 }
 
 TEST_F(ReturnTest, OneThatIsAwayAgainHoldsNobodyUp) {

@@ -11,8 +11,8 @@ namespace qdrantd::cluster {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
-using replication::kLeaseOutside;
+using replication::ReplicaState;
+using replication::kLeaseDurationWithDrift;
 using replication::ProcessStart;
 using replication::ReplicaSet;
 using replication::SetChange;
@@ -24,18 +24,18 @@ constexpr PeerId kTwo{2};
 constexpr PeerId kThree{3};
 
 ProcessStart start_of(PeerId peer) { return ProcessStart(peer.value * 100); }
-ShardName shard(std::uint32_t number) { return {1, 9, ShardId(number)}; }
+GlobalShardId shard(std::uint32_t number) { return {1, 9, ShardId(number)}; }
 
 ReplicaSet set_of(PeerId primary, const std::vector<PeerId>& members) {
     ReplicaSet set;
     set.primary = primary;
     set.primary_start = start_of(primary);
     for (const auto peer : members) {
-        replication::CopyRecord copy;
+        replication::ReplicaRecord copy;
         copy.peer = peer;
         copy.in_sync = true;
-        copy.state = CopyState::kActive;
-        set.copies.push_back(copy);
+        copy.state = ReplicaState::kActive;
+        set.replicas.push_back(copy);
     }
     return set;
 }
@@ -47,18 +47,18 @@ class ControllerTest : public ::testing::Test {
         table_.sets[shard(0)] = set_of(kOne, {kOne, kTwo, kThree});
     }
 
-    bool report(PeerId peer, OpSeq logged = OpSeq(10), bool opened = true) {
-        PeerStanding standing;
-        standing.leaves = leaving.contains(peer);
+    bool report(PeerId peer, OpSeq appended = OpSeq(10), bool opened = true) {
+        PeerHeartbeat standing;
+        standing.shutting_down = leaving.contains(peer);
         standing.lease.peer = peer;
         standing.start = started.contains(peer) ? started.at(peer) : start_of(peer);
-        standing.whole = true;
+        standing.is_full_report = true;
         for (const auto& [name, set] : table_.sets) {
             if (!opened || set.find(peer) == nullptr) continue;
             ShardReport one{name, {}};
             one.report.start = standing.start;
             one.report.epoch = Epoch(1);
-            one.report.logged = {Epoch(1), logged};
+            one.report.appended = {Epoch(1), appended};
             one.report.full = full.contains(peer);
             standing.shards.push_back(one);
         }
@@ -88,7 +88,7 @@ class ControllerTest : public ::testing::Test {
         bool all = true;
         for (const auto& [name, change] : changes)
             all = replication::apply(table_.sets.at(name), change) && all;
-        controller_.settled(changes, table_);
+        controller_.on_applied(changes, table_);
         return all;
     }
     bool grants(PeerId peer, std::uint64_t applied) {
@@ -106,8 +106,8 @@ class ControllerTest : public ::testing::Test {
     }
 
     TimePoint now_;
-    Controller controller_;
-    SetTable table_;
+    FailoverController controller_;
+    ReplicaSetTable table_;
     std::set<PeerId> refusing;
     std::set<PeerId> leaving;
     std::set<PeerId> full;
@@ -132,7 +132,7 @@ TEST_F(ControllerTest, AFullReplicaRecoversOnlyAfterARestartAndOnlyIfItLacksLitt
     const auto changes = next();
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.peer, kThree);
-    EXPECT_EQ(changes[0].change.state, CopyState::kCatchingUp);
+    EXPECT_EQ(changes[0].change.state, ReplicaState::kCatchingUp);
 }
 
 TEST_F(ControllerTest, ASilentPrimaryIsReplacedAfterThreeSeconds) {
@@ -184,7 +184,7 @@ TEST_F(ControllerTest, NothingIsProposedTwiceWhileItsOutcomeIsOpen) {
     const auto first = next();
     ASSERT_EQ(first.size(), 1U);
     EXPECT_TRUE(next().empty());
-    controller_.in_doubt(first);
+    controller_.outcome_unknown(first);
     EXPECT_TRUE(next().empty());
     // Unknown for long: the same again, and the hold on the lease stays through both.
     const auto again = pass(seconds(6), {kTwo, kThree});
@@ -206,20 +206,20 @@ TEST_F(ControllerTest, AnEntryThatNeverCameFreesTheLease) {
     controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     const auto lost = next();
     ASSERT_EQ(lost.size(), 1U);
-    EXPECT_TRUE(controller_.doubtful().empty());
-    controller_.in_doubt(lost);
+    EXPECT_TRUE(controller_.unresolved_holds().empty());
+    controller_.outcome_unknown(lost);
     // It is back, and nobody wants it out any more.
     EXPECT_TRUE(pass(seconds(20), {kOne, kTwo, kThree}).empty());
     EXPECT_FALSE(grants(kTwo, 10)) << "the entry may still come";
-    const auto doubtful = controller_.doubtful();
-    ASSERT_EQ(doubtful.size(), 1U);
+    const auto unresolved_holds = controller_.unresolved_holds();
+    ASSERT_EQ(unresolved_holds.size(), 1U);
     // An equal change of later is another matter.
     controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     ASSERT_EQ(next(), lost);
-    controller_.passed(doubtful, table_);
+    controller_.resolve_holds(unresolved_holds, table_);
     EXPECT_FALSE(grants(kTwo, 10));
-    controller_.in_doubt(lost);
-    controller_.passed(controller_.doubtful(), table_);
+    controller_.outcome_unknown(lost);
+    controller_.resolve_holds(controller_.unresolved_holds(), table_);
     EXPECT_TRUE(grants(kTwo, 10));
 }
 
@@ -229,7 +229,7 @@ TEST_F(ControllerTest, AVoidChangeFreesTheLease) {
     const auto changes = next();
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_FALSE(grants(kTwo, 10));
-    controller_.settled(changes, table_);  // applied, and moved nothing
+    controller_.on_applied(changes, table_);  // applied, and moved nothing
     EXPECT_TRUE(grants(kTwo, table_.index));
 }
 
@@ -272,7 +272,7 @@ TEST_F(ControllerTest, APrimaryWhoseShardIsGoneInALivingProcessIsReplaced) {
 TEST_F(ControllerTest, APrimaryThatIsOpenedAnewInTimeStays) {
     report_all();
     for (int i = 0; i < 4; ++i) {
-        for (int turn = 0; turn < 10; ++turn) {
+        for (int tick = 0; tick < 10; ++tick) {
             now_ += milliseconds(250);
             report(kOne, OpSeq(0), false);
             report_all({kTwo, kThree});
@@ -355,7 +355,7 @@ TEST_F(ControllerTest, ADeadCopyCatchesUpAfterItsRest) {
     const auto changes = pass(seconds(1), {kOne, kTwo, kThree});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kSetState);
-    EXPECT_EQ(changes[0].change.state, CopyState::kCatchingUp);
+    EXPECT_EQ(changes[0].change.state, ReplicaState::kCatchingUp);
     EXPECT_TRUE(carry_out(changes));
     // The primary admits it.
     controller_.on_proposals({{shard(0), change(ChangeKind::kAdmit, kThree)}}, table_);
@@ -368,11 +368,11 @@ TEST_F(ControllerTest, ACatchingUpThatGoesSilentIsGivenUp) {
     ASSERT_TRUE(replication::apply(set, change(ChangeKind::kRemove, kThree)));
     report_all();
     auto catching = change(ChangeKind::kSetState, kThree);
-    catching.state = CopyState::kCatchingUp;
+    catching.state = ReplicaState::kCatchingUp;
     ASSERT_TRUE(replication::apply(set, catching));
     const auto changes = pass(seconds(6), {kOne, kTwo});
     ASSERT_EQ(changes.size(), 1U);
-    EXPECT_EQ(changes[0].change.state, CopyState::kDead);
+    EXPECT_EQ(changes[0].change.state, ReplicaState::kDead);
     EXPECT_TRUE(carry_out(changes));
     EXPECT_TRUE(pass(seconds(30), {kOne, kTwo}).empty());
 }
@@ -382,7 +382,7 @@ TEST_F(ControllerTest, TransfersKeepTheirLimits) {
     for (std::uint32_t i = 0; i < 4; ++i) {
         auto& set = table_.sets[shard(i)] = set_of(kOne, {kOne, kThree});
         set.find(kThree)->in_sync = false;
-        set.find(kThree)->state = CopyState::kDead;
+        set.find(kThree)->state = ReplicaState::kDead;
     }
     report_all();
     const auto changes = pass(seconds(2), {kOne, kThree});
@@ -391,9 +391,9 @@ TEST_F(ControllerTest, TransfersKeepTheirLimits) {
     EXPECT_TRUE(pass(seconds(3), {kOne, kThree}).empty());
     for (auto& [name, set] : table_.sets) {
         auto* copy = set.find(kThree);
-        if (copy->state == CopyState::kCatchingUp) {
+        if (copy->state == ReplicaState::kCatchingUp) {
             copy->in_sync = true;
-            copy->state = CopyState::kActive;
+            copy->state = ReplicaState::kActive;
         }
     }
     EXPECT_EQ(next().size(), 1U);
@@ -404,27 +404,27 @@ TEST_F(ControllerTest, ACopyThatDoesNotMoveLeavesRoomForOthersAndIsGivenUp) {
     for (std::uint32_t i = 0; i < 2; ++i) {
         auto& set = table_.sets[shard(i)] = set_of(kOne, {kOne, kThree});
         set.find(kThree)->in_sync = false;
-        set.find(kThree)->state = CopyState::kDead;
+        set.find(kThree)->state = ReplicaState::kDead;
     }
     const auto state_of = [&](std::uint32_t i) {
         return table_.sets.at(shard(i)).find(kThree)->state;
     };
     EXPECT_TRUE(carry_out(pass(seconds(2), {kOne, kThree})));
-    ASSERT_EQ(state_of(0), CopyState::kCatchingUp);
+    ASSERT_EQ(state_of(0), ReplicaState::kCatchingUp);
     EXPECT_TRUE(pass(milliseconds(4500), {kOne, kThree}).empty());
     // Its log stands still, so the other one may begin.
     EXPECT_TRUE(carry_out(pass(seconds(1), {kOne, kThree})));
-    ASSERT_EQ(state_of(1), CopyState::kCatchingUp);
+    ASSERT_EQ(state_of(1), ReplicaState::kCatchingUp);
     table_.sets.at(shard(1)).find(kThree)->in_sync = true;
-    table_.sets.at(shard(1)).find(kThree)->state = CopyState::kActive;
+    table_.sets.at(shard(1)).find(kThree)->state = ReplicaState::kActive;
     auto rest = Duration::zero();
     for (int round = 0; round < 4; ++round) {
         auto begin = now_;
         EXPECT_TRUE(carry_out(pass(seconds(31), {kOne, kThree})));
-        ASSERT_EQ(state_of(0), CopyState::kDead);
+        ASSERT_EQ(state_of(0), ReplicaState::kDead);
         begin = now_;
         EXPECT_TRUE(carry_out(pass(seconds(20), {kOne, kThree})));
-        ASSERT_EQ(state_of(0), CopyState::kCatchingUp);
+        ASSERT_EQ(state_of(0), ReplicaState::kCatchingUp);
         EXPECT_GT(now_ - begin, rest + rest / 2) << "it rests longer each time";
         rest = now_ - begin;
     }
@@ -433,19 +433,19 @@ TEST_F(ControllerTest, ACopyThatDoesNotMoveLeavesRoomForOthersAndIsGivenUp) {
 TEST_F(ControllerTest, ACopyThatGrowsOrIsFilledIsNotGivenUp) {
     auto& set = table_.sets.at(shard(0)) = set_of(kOne, {kOne, kThree});
     set.find(kThree)->in_sync = false;
-    set.find(kThree)->state = CopyState::kCatchingUp;
-    const auto standing = [&](std::uint64_t logged, bool filling) {
-        PeerStanding one;
+    set.find(kThree)->state = ReplicaState::kCatchingUp;
+    const auto standing = [&](std::uint64_t appended, bool filling) {
+        PeerHeartbeat one;
         one.start = start_of(kThree);
         ShardReport told{shard(0), {}};
         told.report.start = one.start;
-        told.report.logged = {Epoch(1), OpSeq(logged)};
+        told.report.appended = {Epoch(1), OpSeq(appended)};
         told.report.filling = filling;
         one.shards.push_back(told);
         controller_.on_report(kThree, one, table_, now_);
     };
     for (std::uint64_t i = 1; i <= 20; ++i) {
-        for (int turn = 0; turn < 20; ++turn) {
+        for (int tick = 0; tick < 20; ++tick) {
             now_ += milliseconds(250);
             report(kOne);
             standing(std::min<std::uint64_t>(i, 10), i > 10);
@@ -458,7 +458,7 @@ class LinkingTest : public ControllerTest {
   protected:
     LinkingTest() {
         auto& set = table_.sets.at(shard(0)) = set_of(kOne, {kOne, kTwo, kThree});
-        set.find(kThree)->state = CopyState::kCatchingUp;
+        set.find(kThree)->state = ReplicaState::kCatchingUp;
     }
     /// Turns until the copy on kThree is to be active; `tail(i)`: what it lacks in turn i.
     Duration turns(const std::function<std::optional<std::uint64_t>(std::uint64_t)>& tail,
@@ -467,23 +467,23 @@ class LinkingTest : public ControllerTest {
         for (std::uint64_t i = 0; i < 10'000; ++i) {
             now_ += milliseconds(250);
             for (const auto peer : {kOne, kTwo, kThree}) {
-                PeerStanding one;
+                PeerHeartbeat one;
                 one.start = start_of(peer);
                 ShardReport told{shard(0), {}};
                 told.report.start = one.start;
-                told.report.logged = {Epoch(1), OpSeq(10)};
-                told.report.unlinked = peer == kThree ? tail(i) : std::optional(elsewhere);
+                told.report.appended = {Epoch(1), OpSeq(10)};
+                told.report.unindexed_vectors = peer == kThree ? tail(i) : std::optional(elsewhere);
                 one.shards.push_back(told);
                 controller_.on_report(peer, one, table_, now_);
             }
             const auto changes = next();
             if (changes.empty()) continue;
             EXPECT_EQ(changes.front().change.kind, ChangeKind::kSetState);
-            EXPECT_EQ(changes.front().change.state, CopyState::kActive);
+            EXPECT_EQ(changes.front().change.state, ReplicaState::kActive);
             EXPECT_TRUE(carry_out(changes));
             break;
         }
-        EXPECT_EQ(table_.sets.at(shard(0)).find(kThree)->state, CopyState::kActive);
+        EXPECT_EQ(table_.sets.at(shard(0)).find(kThree)->state, ReplicaState::kActive);
         return now_ - began;
     }
 };
@@ -561,7 +561,7 @@ TEST_F(ControllerTest, WhoLeavesIsOutOfAllSetsWithOneEntryAndGetsNothingBack) {
     started[kOne] = replication::ProcessStart(777);
     const auto back = pass(milliseconds(250), {kOne, kTwo, kThree});
     ASSERT_FALSE(back.empty());
-    EXPECT_EQ(back.front().change.state, CopyState::kCatchingUp);
+    EXPECT_EQ(back.front().change.state, ReplicaState::kCatchingUp);
 }
 
 TEST_F(ControllerTest, ManyShardsShareAnEntry) {
@@ -573,7 +573,7 @@ TEST_F(ControllerTest, ManyShardsShareAnEntry) {
     EXPECT_EQ(first.size(), 256U);
     const auto second = next();
     EXPECT_EQ(second.size(), 44U);
-    std::set<ShardName> named;
+    std::set<GlobalShardId> named;
     for (const auto& one : first)
         named.insert(one.shard);
     for (const auto& one : second)

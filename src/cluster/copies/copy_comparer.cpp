@@ -36,16 +36,16 @@ Counter& found_different() {
     return found;
 }
 
-void write_shard(ByteWriter& out, const ShardName& shard) {
+void write_shard(ByteWriter& out, const GlobalShardId& shard) {
     out.u8(kVersion);
     out.u64(shard.uid);
     out.u64(shard.incarnation);
     out.u32(shard.shard.value);
 }
 
-std::optional<ShardName> read_shard(ByteReader& in) {
+std::optional<GlobalShardId> read_shard(ByteReader& in) {
     if (in.u8() != kVersion) return std::nullopt;
-    ShardName shard;
+    GlobalShardId shard;
     shard.uid = in.u64();
     shard.incarnation = in.u64();
     shard.shard = ShardId(in.u32());
@@ -77,36 +77,36 @@ Result<shard::StateDigest> decode_digest(std::string_view bytes) {
     return digest;
 }
 
-Reply<shard::StateDigest> as_vote(PeerId peer, Reply<CopyVote> part) {
+Reply<shard::StateDigest> as_vote(PeerId peer, Reply<ReplicaDigest> part) {
     return [peer, part = std::move(part)](const Result<shard::StateDigest>& digest) mutable {
-        part(digest.ok() ? CopyVote{peer, *digest} : CopyVote{peer, std::nullopt});
+        part(digest.ok() ? ReplicaDigest{peer, *digest} : ReplicaDigest{peer, std::nullopt});
     };
 }
 
 }  // namespace
 
-void CopyComparer::serve_in(CallTable& table) {
+void ReplicaScrubber::register_handlers(CallTable& table) {
     table.serve(CallKind::kDigest,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    answer_digest(body, std::move(reply));
+                    handle_digest_request(body, std::move(reply));
                 });
-    table.serve(CallKind::kCompared,
+    table.serve(CallKind::kScrubResult,
                 [this](PeerId from, const std::string& body, Deadline, Reply<std::string> reply) {
-                    auto heard = hear_outcome(from, body);
+                    auto heard = handle_outcome(from, body);
                     if (!heard.ok()) return reply(std::move(heard).error());
                     reply(std::string());
                 });
 }
 
-std::optional<CopyComparison> CopyComparer::last_of(const ShardName& shard) const {
+std::optional<ScrubResult> ReplicaScrubber::last_of(const GlobalShardId& shard) const {
     const std::lock_guard lock(mutex_);
     const auto found = last_.find(shard);
     return found == last_.end() ? std::nullopt : std::optional(found->second);
 }
 
-void CopyComparer::turn() {
+void ReplicaScrubber::tick() {
     if (round_) {
-        std::optional<std::vector<CopyVote>> votes;
+        std::optional<std::vector<ReplicaDigest>> votes;
         {
             const std::lock_guard lock(inbox_->mutex);
             votes = std::exchange(inbox_->votes, std::nullopt);
@@ -114,48 +114,48 @@ void CopyComparer::turn() {
         if (!votes) return;
         end(*std::exchange(round_, std::nullopt), *votes);
     }
-    const auto now = parts_.clock->now();
-    if (now - looked_ < kLookEvery) return;
-    looked_ = now;
-    look();
+    const auto now = deps_.clock->now();
+    if (now - last_poll_ < kLookEvery) return;
+    last_poll_ = now;
+    poll();
     if (const auto chosen = plan_.next(now)) begin(*chosen);
 }
 
-void CopyComparer::look() {
-    std::map<ShardName, ComparisonPlan::State> shards;
-    std::set<ShardName> own;
-    for (const auto& [shard, set] : parts_.directory->own_shards()) {
+void ReplicaScrubber::poll() {
+    std::map<GlobalShardId, ScrubSchedule::State> shards;
+    std::set<GlobalShardId> own;
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
         own.insert(shard);
-        if (set->primary != parts_.self || set->in_sync_count() < 2) continue;
-        const auto copy = parts_.directory->copy_here(shard);
+        if (set->primary != deps_.self || set->in_sync_count() < 2) continue;
+        const auto copy = deps_.directory->local_replica(shard);
         const auto report = copy ? copy->report() : std::nullopt;
-        if (!report || copy->damage()) continue;
-        shards.emplace(shard, ComparisonPlan::State{set->version, report->applied});
+        if (!report || copy->corruption()) continue;
+        shards.emplace(shard, ScrubSchedule::State{set->version, report->applied});
     }
-    plan_.look(shards, looked_);
-    std::erase_if(suspicions_, [&](const auto& one) { return !shards.contains(one.first); });
+    plan_.poll(shards, last_poll_);
+    std::erase_if(suspected_mismatches_, [&](const auto& one) { return !shards.contains(one.first); });
     const std::lock_guard lock(mutex_);
     std::erase_if(last_, [&](const auto& one) { return !own.contains(one.first); });
 }
 
-void CopyComparer::begin(const ComparisonPlan::Chosen& chosen) {
-    const auto set = parts_.directory->find_set(chosen.shard);
+void ReplicaScrubber::begin(const ScrubSchedule::ScrubTarget& chosen) {
+    const auto set = deps_.directory->find_set(chosen.shard);
     if (!set || set->version != chosen.at.set) return;
     Round round{chosen, set->primary, {}};
-    for (const auto& copy : set->copies) {
-        if (copy.in_sync) round.copies.push_back({copy.peer, copy.incarnation});
+    for (const auto& copy : set->replicas) {
+        if (copy.in_sync) round.replicas.push_back({copy.peer, copy.incarnation});
     }
     inbox_ = std::make_shared<Inbox>();
-    auto gather = Gather<CopyVote>::make(
-        round.copies.size(), [inbox = inbox_](Result<std::vector<CopyVote>> votes) {
+    auto gather = Gather<ReplicaDigest>::make(
+        round.replicas.size(), [inbox = inbox_](Result<std::vector<ReplicaDigest>> votes) {
             const std::lock_guard lock(inbox->mutex);
-            inbox->votes = votes.ok() ? *std::move(votes) : std::vector<CopyVote>();
+            inbox->votes = votes.ok() ? *std::move(votes) : std::vector<ReplicaDigest>();
         });
     round_ = round;
-    for (std::size_t i = 0; i < round.copies.size(); ++i) {
-        const auto peer = round.copies[i].peer;
+    for (std::size_t i = 0; i < round.replicas.size(); ++i) {
+        const auto peer = round.replicas[i].peer;
         auto vote = as_vote(peer, gather->part(i));
-        if (peer == parts_.self) {
+        if (peer == deps_.self) {
             digest(chosen.shard, chosen.at.applied, std::move(vote));
             continue;
         }
@@ -163,7 +163,7 @@ void CopyComparer::begin(const ComparisonPlan::Chosen& chosen) {
         ByteWriter writer(body);
         write_shard(writer, chosen.shard);
         writer.u64(chosen.at.applied.value);
-        parts_.calls->call(peer, CallKind::kDigest, std::move(body), Deadline::after(kDigestTime),
+        deps_.calls->call(peer, CallKind::kDigest, std::move(body), Deadline::after(kDigestTime),
                            [vote = std::move(vote)](const Result<std::string>& answer) mutable {
                                vote(answer.ok() ? decode_digest(*answer)
                                                 : Result<shard::StateDigest>(answer.error()));
@@ -171,25 +171,25 @@ void CopyComparer::begin(const ComparisonPlan::Chosen& chosen) {
     }
 }
 
-void CopyComparer::end(const Round& round, const std::vector<CopyVote>& votes) {
-    using Kind = CopyVerdict::Kind;
+void ReplicaScrubber::end(const Round& round, const std::vector<ReplicaDigest>& votes) {
+    using Kind = ScrubVerdict::Kind;
     const auto& chosen = round.chosen;
-    const auto set = parts_.directory->find_set(chosen.shard);
+    const auto set = deps_.directory->find_set(chosen.shard);
     const bool same_set = set && set->version == chosen.at.set;
-    const auto verdict = same_set ? judge(votes, round.primary) : CopyVerdict();
+    const auto verdict = same_set ? compare_digests(votes, round.primary) : ScrubVerdict();
     Duration took{};
     for (const auto& vote : votes) {
         if (vote.digest) took = std::max<Duration>(took, vote.digest->took);
     }
-    plan_.ended(chosen, verdict.kind, took, parts_.clock->now());
+    plan_.on_finished(chosen, verdict.kind, took, deps_.clock->now());
     if (verdict.kind == Kind::kNone) return;
     compared().add();
     if (verdict.kind == Kind::kEqual) {
-        suspicions_.erase(chosen.shard);
-        return tell(round, {});
+        suspected_mismatches_.erase(chosen.shard);
+        return send_outcome(round, {});
     }
-    const Suspicion suspicion{chosen.at.set, verdict.different};
-    auto& before = suspicions_[chosen.shard];
+    const SuspectedMismatch suspicion{chosen.at.set, verdict.different};
+    auto& before = suspected_mismatches_[chosen.shard];
     const bool confirmed = before == suspicion;
     std::string peers;
     for (const auto peer : verdict.different)
@@ -199,18 +199,18 @@ void CopyComparer::end(const Round& round, const std::vector<CopyVote>& votes) {
               confirmed);
     before = suspicion;
     if (!confirmed) return;
-    suspicions_.erase(chosen.shard);
+    suspected_mismatches_.erase(chosen.shard);
     found_different().add(verdict.different.size());
-    tell(round, verdict.different);
+    send_outcome(round, verdict.different);
 }
 
-void CopyComparer::tell(const Round& round, const std::vector<PeerId>& different) {
+void ReplicaScrubber::send_outcome(const Round& round, const std::vector<PeerId>& different) {
     const auto& chosen = round.chosen;
-    for (const auto& copy : round.copies) {
+    for (const auto& copy : round.replicas) {
         const bool equal =
             std::find(different.begin(), different.end(), copy.peer) == different.end();
-        if (copy.peer == parts_.self) {
-            take_outcome(chosen.shard, chosen.at.applied, equal);
+        if (copy.peer == deps_.self) {
+            record_outcome(chosen.shard, chosen.at.applied, equal);
             continue;
         }
         std::string body;
@@ -219,40 +219,40 @@ void CopyComparer::tell(const Round& round, const std::vector<PeerId>& different
         writer.u64(copy.incarnation.value);
         writer.u64(chosen.at.applied.value);
         writer.u8(equal ? 1 : 0);
-        parts_.calls->call(copy.peer, CallKind::kCompared, std::move(body),
+        deps_.calls->call(copy.peer, CallKind::kScrubResult, std::move(body),
                            Deadline::after(kTellTime), [](const Result<std::string>& heard) {
                                ignore_result(heard, "the next comparison finds it again");
                            });
     }
 }
 
-void CopyComparer::take_outcome(const ShardName& shard, OpSeq at, bool equal) {
+void ReplicaScrubber::record_outcome(const GlobalShardId& shard, OpSeq at, bool equal) {
     {
         const std::lock_guard lock(mutex_);
-        last_[shard] = {at, equal, parts_.clock->wall_micros()};
+        last_[shard] = {at, equal, deps_.clock->wall_micros()};
     }
-    const auto copy = equal ? nullptr : parts_.directory->copy_here(shard);
+    const auto copy = equal ? nullptr : deps_.directory->local_replica(shard);
     if (!copy) return;
-    copy->note_damage(
+    copy->report_corruption(
         {ErrorCode::kChecksum,
          fmt::format("the copy differs from the others after operation {}", at.value)});
 }
 
-void CopyComparer::digest(const ShardName& shard, OpSeq at, Reply<shard::StateDigest> reply) {
-    const auto copy = parts_.directory->copy_here(shard);
+void ReplicaScrubber::digest(const GlobalShardId& shard, OpSeq at, Reply<shard::StateDigest> reply) {
+    const auto copy = deps_.directory->local_replica(shard);
     if (!copy) return reply(Error{ErrorCode::kNotFound, "the shard is not on this peer"});
-    if (digesting_->fetch_add(1) >= kDigestsMax) {
-        digesting_->fetch_sub(1);
+    if (digests_running_->fetch_add(1) >= kDigestsMax) {
+        digests_running_->fetch_sub(1);
         return reply(Error{ErrorCode::kUnavailable, "other digests are being made", 1});
     }
-    copy->digest_at(at, [digesting = digesting_,
+    copy->digest_at(at, [digesting = digests_running_,
                          reply = std::move(reply)](Result<shard::StateDigest> digest) mutable {
         digesting->fetch_sub(1);
         reply(std::move(digest));
     });
 }
 
-void CopyComparer::answer_digest(const std::string& body, Reply<std::string> reply) {
+void ReplicaScrubber::handle_digest_request(const std::string& body, Reply<std::string> reply) {
     ByteReader reader(body);
     const auto shard = read_shard(reader);
     const OpSeq at(reader.u64());
@@ -265,19 +265,19 @@ void CopyComparer::answer_digest(const std::string& body, Reply<std::string> rep
 }
 
 /// Only who reigns judges, and only the copy that it asked.
-Status CopyComparer::hear_outcome(PeerId from, const std::string& body) {
+Status ReplicaScrubber::handle_outcome(PeerId from, const std::string& body) {
     ByteReader reader(body);
     const auto shard = read_shard(reader);
     const replication::Incarnation incarnation(reader.u64());
     const OpSeq at(reader.u64());
     const bool equal = reader.u8() != 0;
     if (!shard || !reader.ok() || !reader.at_end()) return malformed();
-    const auto set = parts_.directory->find_set(*shard);
-    const auto* copy = set ? set->find(parts_.self) : nullptr;
+    const auto set = deps_.directory->find_set(*shard);
+    const auto* copy = set ? set->find(deps_.self) : nullptr;
     if (copy == nullptr || !copy->in_sync || copy->incarnation != incarnation ||
         set->primary != from)
         return Error{ErrorCode::kPreconditionFailed, "the set has changed"};
-    take_outcome(*shard, at, equal);
+    record_outcome(*shard, at, equal);
     return {};
 }
 

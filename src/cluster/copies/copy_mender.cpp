@@ -32,98 +32,98 @@ Counter& mended_copies() {
 
 }  // namespace
 
-MendStep mend_step(const replication::ReplicaSet& set, PeerId self,
-                   const shard::CopyDamage& damage) {
-    using replication::CopyState;
+RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
+                   const shard::ReplicaCorruption& corruption) {
+    using replication::ReplicaState;
     const auto* copy = set.find(self);
-    if (copy == nullptr || copy->state == CopyState::kGone) return MendStep::kWait;
+    if (copy == nullptr || copy->state == ReplicaState::kDropped) return RepairStep::kWait;
     if (copy->in_sync) {
-        if (set.in_sync_count() == 1) return MendStep::kWait;
-        return set.primary == self && damage.open ? MendStep::kHandOver : MendStep::kLeave;
+        if (set.in_sync_count() == 1) return RepairStep::kWait;
+        return set.primary == self && corruption.open ? RepairStep::kTransferLeadership : RepairStep::kLeave;
     }
     // Until it is closed it may promise something.
-    if (damage.open) return MendStep::kWait;
-    if (copy->cleared != damage.start) return MendStep::kLeave;
-    return copy->is_fed() && set.primary != self ? MendStep::kFetch : MendStep::kWait;
+    if (corruption.open) return RepairStep::kWait;
+    if (copy->unfenced_start != corruption.start) return RepairStep::kLeave;
+    return copy->is_catching_up() && set.primary != self ? RepairStep::kFetch : RepairStep::kWait;
 }
 
-void CopyMender::turn() {
-    const auto now = parts_.clock->now();
-    if (cases_.empty() && now - looked_ < kStepEvery) return;
-    looked_ = now;
-    std::int64_t damaged = 0;
-    std::map<ShardName, Case> known;
-    known.swap(cases_);
-    for (const auto& [shard, set] : parts_.directory->own_shards()) {
-        const auto copy = parts_.directory->copy_here(shard);
-        const auto damage = copy ? copy->damage() : std::nullopt;
+void ReplicaRepairer::tick() {
+    const auto now = deps_.clock->now();
+    if (shards_.empty() && now - last_poll_ < kStepEvery) return;
+    last_poll_ = now;
+    std::int64_t corrupt = 0;
+    std::map<GlobalShardId, RepairState> known;
+    known.swap(shards_);
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
+        const auto copy = deps_.directory->local_replica(shard);
+        const auto corruption = copy ? copy->corruption() : std::nullopt;
         if (const auto at = known.find(shard); at != known.end()) {
             // A copy that is being closed or replaced tells nothing for a moment.
-            if (damage || !copy || !copy->report()) {
-                cases_.insert(*at);
+            if (corruption || !copy || !copy->report()) {
+                shards_.insert(*at);
             } else {
-                end_case(shard);
+                finish_repair(shard);
             }
         }
-        if (!damage) continue;
-        ++damaged;
-        mend(shard, *set, *copy, *damage);
+        if (!corruption) continue;
+        ++corrupt;
+        repair(shard, *set, *copy, *corruption);
     }
-    damaged_copies().set(damaged);
+    damaged_copies().set(corrupt);
 }
 
-void CopyMender::end_case(const ShardName& shard) {
+void ReplicaRepairer::finish_repair(const GlobalShardId& shard) {
     log_info("cluster", "copy_mended", "uid={} shard={}", shard.uid, shard.shard.value);
     mended_copies().add();
-    const auto now = parts_.clock->now();
-    std::erase_if(past_, [&](const auto& one) { return now - one.second.last > 2 * kRestMax; });
-    auto& past = past_[shard];
-    ++past.mended;
+    const auto now = deps_.clock->now();
+    std::erase_if(history_, [&](const auto& one) { return now - one.second.last > 2 * kRestMax; });
+    auto& past = history_[shard];
+    ++past.repair_count;
     past.last = now;
 }
 
-Duration CopyMender::rest_of(const ShardName& shard) const {
-    const auto past = past_.find(shard);
-    if (past == past_.end() || past->second.mended < kMendedAtOnce) return {};
+Duration ReplicaRepairer::backoff_of(const GlobalShardId& shard) const {
+    const auto past = history_.find(shard);
+    if (past == history_.end() || past->second.repair_count < kMendedAtOnce) return {};
     auto rest = kRestMin;
-    for (auto i = kMendedAtOnce; i < past->second.mended && rest < kRestMax; ++i)
+    for (auto i = kMendedAtOnce; i < past->second.repair_count && rest < kRestMax; ++i)
         rest *= 2;
     return std::min(rest, kRestMax);
 }
 
-void CopyMender::mend(const ShardName& shard, const replication::ReplicaSet& set,
-                      collection::ShardReplica& copy, const shard::CopyDamage& damage) {
-    const auto now = parts_.clock->now();
-    auto& known = cases_[shard];
-    if (known.start != damage.start) {
-        known = {damage.start, now, now + rest_of(shard)};
+void ReplicaRepairer::repair(const GlobalShardId& shard, const replication::ReplicaSet& set,
+                      collection::ShardReplica& copy, const shard::ReplicaCorruption& corruption) {
+    const auto now = deps_.clock->now();
+    auto& known = shards_[shard];
+    if (known.start != corruption.start) {
+        known = {corruption.start, now, now + backoff_of(shard)};
         log_warn("cluster", "copy_damaged", "uid={} shard={} rest_sec={} reason={:?}", shard.uid,
                  shard.shard.value,
-                 std::chrono::duration_cast<std::chrono::seconds>(known.again - now).count(),
-                 damage.reason.message);
+                 std::chrono::duration_cast<std::chrono::seconds>(known.retry_at - now).count(),
+                 corruption.reason.message);
     }
-    if (now < known.again) return;
-    auto step = mend_step(set, parts_.self, damage);
-    if (step == MendStep::kWait) return;
-    if (step == MendStep::kHandOver && now - known.since >= kHandOverMax + rest_of(shard))
-        step = MendStep::kLeave;
-    known.again = now + kStepEvery;
-    if (step == MendStep::kHandOver) {
-        copy.hand_over(replication::kNoPeer, [](const Status& begun) {
+    if (now < known.retry_at) return;
+    auto step = next_repair_step(set, deps_.self, corruption);
+    if (step == RepairStep::kWait) return;
+    if (step == RepairStep::kTransferLeadership && now - known.since >= kHandOverMax + backoff_of(shard))
+        step = RepairStep::kLeave;
+    known.retry_at = now + kStepEvery;
+    if (step == RepairStep::kTransferLeadership) {
+        copy.transfer_leadership(replication::kNoPeer, [](const Status& begun) {
             ignore_result(begun, "done again, or left without it");
         });
         return;
     }
-    const auto& record = *set.find(parts_.self);
-    if (step == MendStep::kFetch) return parts_.fetch(shard, record.incarnation, set.primary);
+    const auto& record = *set.find(deps_.self);
+    if (step == RepairStep::kFetch) return deps_.fetch(shard, record.incarnation, set.primary);
     replication::SetChange change;
     change.kind = replication::ChangeKind::kRemove;
     change.epoch = set.epoch;
     change.version = set.version;
-    change.peer = parts_.self;
+    change.peer = deps_.self;
     change.incarnation = record.incarnation;
-    change.start = damage.start;
-    parts_.propose({shard, change});
+    change.start = corruption.start;
+    deps_.propose({shard, change});
 }
 
 }  // namespace qdrantd::cluster

@@ -7,7 +7,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::ProcessStart;
 
 constexpr PeerId kSelf{2};
@@ -17,16 +17,16 @@ class MendStepTest : public ::testing::Test {
   protected:
     MendStepTest() {
         for (const auto peer : {kOther, kSelf}) {
-            replication::CopyRecord copy;
+            replication::ReplicaRecord copy;
             copy.peer = peer;
             copy.in_sync = true;
-            copy.state = CopyState::kActive;
-            set_.copies.push_back(copy);
+            copy.state = ReplicaState::kActive;
+            set_.replicas.push_back(copy);
         }
         set_.primary = kOther;
     }
-    [[nodiscard]] MendStep step() const { return mend_step(set_, kSelf, damage_); }
-    replication::CopyRecord& self() { return *set_.find(kSelf); }
+    [[nodiscard]] RepairStep step() const { return next_repair_step(set_, kSelf, corruption_); }
+    replication::ReplicaRecord& self() { return *set_.find(kSelf); }
     /// As consensus does it.
     void leave() {
         replication::SetChange change;
@@ -34,59 +34,59 @@ class MendStepTest : public ::testing::Test {
         change.epoch = set_.epoch;
         change.version = set_.version;
         change.peer = kSelf;
-        change.start = damage_.start;
+        change.start = corruption_.start;
         ASSERT_TRUE(replication::apply(set_, change));
     }
 
     replication::ReplicaSet set_;
-    shard::CopyDamage damage_{{ErrorCode::kChecksum, "damaged"}, ProcessStart(7), false};
+    shard::ReplicaCorruption corruption_{{ErrorCode::kChecksum, "damaged"}, ProcessStart(7), false};
 };
 
 TEST_F(MendStepTest, ADamagedMemberLeavesAndIsFilled) {
-    EXPECT_EQ(step(), MendStep::kLeave);
+    EXPECT_EQ(step(), RepairStep::kLeave);
     leave();
-    EXPECT_EQ(step(), MendStep::kWait);  // the controller lets it rest
-    self().state = CopyState::kCatchingUp;
-    EXPECT_EQ(step(), MendStep::kFetch);
+    EXPECT_EQ(step(), RepairStep::kWait);  // the controller lets it rest
+    self().state = ReplicaState::kCatchingUp;
+    EXPECT_EQ(step(), RepairStep::kFetch);
 }
 
 TEST_F(MendStepTest, TheLastCopyStays) {
     set_.find(kOther)->in_sync = false;
-    EXPECT_EQ(step(), MendStep::kWait);
-    damage_.open = true;
+    EXPECT_EQ(step(), RepairStep::kWait);
+    corruption_.open = true;
     set_.primary = kSelf;
-    EXPECT_EQ(step(), MendStep::kWait);
+    EXPECT_EQ(step(), RepairStep::kWait);
 }
 
 TEST_F(MendStepTest, WhoReignsAndWorksHandsOverFirst) {
     set_.primary = kSelf;
-    EXPECT_EQ(step(), MendStep::kLeave);  // closed, it cannot
-    damage_.open = true;
-    EXPECT_EQ(step(), MendStep::kHandOver);
+    EXPECT_EQ(step(), RepairStep::kLeave);  // closed, it cannot
+    corruption_.open = true;
+    EXPECT_EQ(step(), RepairStep::kTransferLeadership);
     set_.primary = kOther;
-    EXPECT_EQ(step(), MendStep::kLeave);
+    EXPECT_EQ(step(), RepairStep::kLeave);
 }
 
 TEST_F(MendStepTest, NothingIsFetchedBeforeAllPromisesAreVoid) {
     self().in_sync = false;
-    self().state = CopyState::kCatchingUp;
-    EXPECT_EQ(step(), MendStep::kLeave);
+    self().state = ReplicaState::kCatchingUp;
+    EXPECT_EQ(step(), RepairStep::kLeave);
     const auto before = self().incarnation;
     leave();
     EXPECT_GT(self().incarnation, before);
-    damage_.open = true;
-    EXPECT_EQ(step(), MendStep::kWait);
-    damage_.open = false;
-    EXPECT_EQ(step(), MendStep::kFetch);
+    corruption_.open = true;
+    EXPECT_EQ(step(), RepairStep::kWait);
+    corruption_.open = false;
+    EXPECT_EQ(step(), RepairStep::kFetch);
     // It was removed for an earlier damage.
-    damage_.start = ProcessStart(8);
-    EXPECT_EQ(step(), MendStep::kLeave);
+    corruption_.start = ProcessStart(8);
+    EXPECT_EQ(step(), RepairStep::kLeave);
 }
 
 TEST_F(MendStepTest, ADroppedCopyIsLeftAlone) {
     self().in_sync = false;
-    self().state = CopyState::kGone;
-    EXPECT_EQ(step(), MendStep::kWait);
+    self().state = ReplicaState::kDropped;
+    EXPECT_EQ(step(), RepairStep::kWait);
 }
 
 }  // namespace

@@ -14,9 +14,9 @@ using MaybeReport = std::optional<replication::ReplicaReport>;
 
 constexpr auto kAnswerTime = std::chrono::seconds(2);
 
-MaybeReport report_in(const Result<std::string>& answer, const ShardName& shard) {
+MaybeReport report_in(const Result<std::string>& answer, const GlobalShardId& shard) {
     if (!answer.ok()) return std::nullopt;
-    const auto standing = decode_standing(*answer);
+    const auto standing = decode_peer_heartbeat(*answer);
     if (!standing.ok() || standing->shards.size() != 1 || standing->shards.front().shard != shard)
         return std::nullopt;
     return standing->shards.front().report;
@@ -24,27 +24,27 @@ MaybeReport report_in(const Result<std::string>& answer, const ShardName& shard)
 
 }  // namespace
 
-void CopyReports::serve_in(CallTable& table) {
-    table.serve(CallKind::kCopyReport,
+void ReplicaReportCollector::register_handlers(CallTable& table) {
+    table.serve(CallKind::kReplicaReport,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
                     std::string_view bytes = body;
-                    const auto address = take_address(bytes);
+                    const auto address = consume_address(bytes);
                     if (!address.ok()) return reply(address.error());
-                    const ShardName shard{address->uid, address->incarnation, address->shard};
-                    PeerStanding standing;
-                    if (const auto report = parts_.here(shard))
+                    const GlobalShardId shard{address->uid, address->incarnation, address->shard};
+                    PeerHeartbeat standing;
+                    if (const auto report = deps_.here(shard))
                         standing.shards.push_back({shard, *report});
                     reply(encode(standing));
                 });
 }
 
-void CopyReports::ask(const ShardName& shard, const std::vector<PeerId>& peers, Deadline deadline,
-                      Reply<CopyReportMap> reply) const {
+void ReplicaReportCollector::ask(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
+                      Reply<ReplicaReportMap> reply) const {
     auto gather = Gather<MaybeReport>::make(
         peers.size(),
         [peers, reply = std::move(reply)](Result<std::vector<MaybeReport>> answers) mutable {
             if (!answers.ok()) return reply(std::move(answers).error());
-            CopyReportMap reports;
+            ReplicaReportMap reports;
             for (std::size_t i = 0; i < peers.size(); ++i) {
                 if (const auto& report = (*answers)[i]) reports[peers[i]] = *report;
             }
@@ -57,12 +57,12 @@ void CopyReports::ask(const ShardName& shard, const std::vector<PeerId>& peers, 
     std::size_t number = 0;
     for (const auto peer : peers) {
         auto part = gather->part(number++);
-        if (peer == parts_.self) {
-            part(parts_.here(shard));
+        if (peer == deps_.self) {
+            part(deps_.here(shard));
             continue;
         }
-        parts_.calls->call(
-            peer, CallKind::kCopyReport, body, within,
+        deps_.calls->call(
+            peer, CallKind::kReplicaReport, body, within,
             [shard, part = std::move(part)](const Result<std::string>& answer) mutable {
                 part(report_in(answer, shard));
             });

@@ -6,13 +6,13 @@
 namespace qdrantd::cluster {
 namespace {
 
-using Kind = CopyVerdict::Kind;
+using Kind = ScrubVerdict::Kind;
 
 /// Votes of peers 1, 2, … at operation 7; 0: none.
-std::vector<CopyVote> votes(const std::vector<std::uint64_t>& contents) {
-    std::vector<CopyVote> all;
+std::vector<ReplicaDigest> votes(const std::vector<std::uint64_t>& contents) {
+    std::vector<ReplicaDigest> all;
     for (const auto content : contents) {
-        CopyVote vote{PeerId(all.size() + 1), std::nullopt};
+        ReplicaDigest vote{PeerId(all.size() + 1), std::nullopt};
         if (content != 0) vote.digest = shard::StateDigest{OpSeq(7), 3, {content, 1}};
         all.push_back(vote);
     }
@@ -21,7 +21,7 @@ std::vector<CopyVote> votes(const std::vector<std::uint64_t>& contents) {
 
 std::vector<std::uint64_t> different(const std::vector<std::uint64_t>& contents,
                                      std::uint64_t primary) {
-    const auto verdict = judge(votes(contents), PeerId(primary));
+    const auto verdict = compare_digests(votes(contents), PeerId(primary));
     EXPECT_EQ(verdict.kind, Kind::kDifferent);
     std::vector<std::uint64_t> peers;
     for (const auto peer : verdict.different)
@@ -31,20 +31,20 @@ std::vector<std::uint64_t> different(const std::vector<std::uint64_t>& contents,
 
 using Peers = std::vector<std::uint64_t>;
 
-TEST(CopyVerdict, EqualCopiesAreEqual) {
-    EXPECT_EQ(judge(votes({5, 5}), PeerId(1)).kind, Kind::kEqual);
+TEST(ScrubVerdict, EqualCopiesAreEqual) {
+    EXPECT_EQ(compare_digests(votes({5, 5}), PeerId(1)).kind, Kind::kEqual);
     auto three = votes({5, 5, 5});
     // How long a walk took says nothing.
     three[1].digest->took = std::chrono::seconds(9);
-    EXPECT_EQ(judge(three, PeerId(3)), (CopyVerdict{Kind::kEqual, {}}));
+    EXPECT_EQ(compare_digests(three, PeerId(3)), (ScrubVerdict{Kind::kEqual, {}}));
 }
 
-TEST(CopyVerdict, OfTwoWhoReignsCounts) {
+TEST(ScrubVerdict, OfTwoWhoReignsCounts) {
     EXPECT_EQ(different({5, 6}, 1), Peers{2});
     EXPECT_EQ(different({5, 6}, 2), Peers{1});
 }
 
-TEST(CopyVerdict, OfMoreMostCount) {
+TEST(ScrubVerdict, OfMoreMostCount) {
     EXPECT_EQ(different({5, 6, 5}, 1), Peers{2});
     EXPECT_EQ(different({6, 5, 5}, 1), Peers{1});
     EXPECT_EQ(different({6, 5, 5, 6, 5}, 1), (Peers{1, 4}));
@@ -52,15 +52,15 @@ TEST(CopyVerdict, OfMoreMostCount) {
     EXPECT_EQ(different({5, 5, 6, 6}, 3), (Peers{1, 2}));
 }
 
-TEST(CopyVerdict, UnequalOperationsSayNothing) {
+TEST(ScrubVerdict, UnequalOperationsSayNothing) {
     auto two = votes({5, 6});
     two[1].digest->applied = OpSeq(8);
-    EXPECT_EQ(judge(two, PeerId(1)), CopyVerdict());
-    EXPECT_EQ(judge(votes({5, 6, 0}), PeerId(1)), CopyVerdict());
-    EXPECT_EQ(judge(votes({0, 6}), PeerId(2)), CopyVerdict());
-    EXPECT_EQ(judge(votes({5}), PeerId(1)), CopyVerdict());
-    EXPECT_EQ(judge({}, PeerId(1)), CopyVerdict());
-    EXPECT_EQ(judge(votes({5, 6}), PeerId(9)), CopyVerdict());
+    EXPECT_EQ(compare_digests(two, PeerId(1)), ScrubVerdict());
+    EXPECT_EQ(compare_digests(votes({5, 6, 0}), PeerId(1)), ScrubVerdict());
+    EXPECT_EQ(compare_digests(votes({0, 6}), PeerId(2)), ScrubVerdict());
+    EXPECT_EQ(compare_digests(votes({5}), PeerId(1)), ScrubVerdict());
+    EXPECT_EQ(compare_digests({}, PeerId(1)), ScrubVerdict());
+    EXPECT_EQ(compare_digests(votes({5, 6}), PeerId(9)), ScrubVerdict());
 }
 
 }  // namespace

@@ -6,33 +6,33 @@
 namespace qdrantd::cluster {
 namespace {
 
-bool after(CutOff& alone, std::uint32_t turns, bool led, bool most_gone) {
+bool after(QuorumLossDetector& alone, std::uint32_t turns, bool leader_known, bool most_gone) {
     bool last = false;
     for (std::uint32_t i = 0; i < turns; ++i)
-        last = alone.turn(led, most_gone);
+        last = alone.tick(leader_known, most_gone);
     return last;
 }
 
-TEST(CutOff, AnElectionIsNotEnough) {
-    CutOff alone;
-    EXPECT_FALSE(alone.turn(true, false));
-    EXPECT_FALSE(after(alone, CutOff::kTurns - 1, false, false));
-    EXPECT_TRUE(alone.turn(false, false));
-    EXPECT_FALSE(alone.turn(true, false));
-    EXPECT_FALSE(after(alone, CutOff::kTurns - 1, false, false)) << "counted anew";
+TEST(QuorumLossDetector, AnElectionIsNotEnough) {
+    QuorumLossDetector alone;
+    EXPECT_FALSE(alone.tick(true, false));
+    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader - 1, false, false));
+    EXPECT_TRUE(alone.tick(false, false));
+    EXPECT_FALSE(alone.tick(true, false));
+    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader - 1, false, false)) << "counted anew";
 }
 
-TEST(CutOff, WhereMostProcessesAreGoneItIsKnownSooner) {
-    CutOff alone;
-    EXPECT_FALSE(after(alone, CutOff::kTurnsOfGone - 1, false, true));
-    EXPECT_FALSE(alone.turn(false, false)) << "one came back";
-    EXPECT_FALSE(after(alone, CutOff::kTurnsOfGone - 1, false, true));
-    EXPECT_TRUE(alone.turn(false, true));
+TEST(QuorumLossDetector, WhereMostProcessesAreGoneItIsKnownSooner) {
+    QuorumLossDetector alone;
+    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
+    EXPECT_FALSE(alone.tick(false, false)) << "one came back";
+    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
+    EXPECT_TRUE(alone.tick(false, true));
 }
 
-TEST(CutOff, WhoIsAnsweredByALeaderIsNot) {
-    CutOff alone;
-    EXPECT_FALSE(after(alone, CutOff::kTurns, true, true));
+TEST(QuorumLossDetector, WhoIsAnsweredByALeaderIsNot) {
+    QuorumLossDetector alone;
+    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader, true, true));
 }
 
 }  // namespace

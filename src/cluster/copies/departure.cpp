@@ -17,13 +17,13 @@ constexpr auto kHandOverEvery = std::chrono::milliseconds(50);
 
 }  // namespace
 
-Ties ties_of(PeerId self, const std::vector<std::pair<ShardName, ReplicaDirectory::SetPtr>>& shards,
+InSyncShardCounts count_in_sync_shards(PeerId self, const std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>>& shards,
              const std::function<bool(PeerId)>& is_away) {
-    Ties ties;
+    InSyncShardCounts ties;
     for (const auto& [shard, set] : shards) {
         if (!set->in_sync(self)) continue;
         const bool shared =
-            std::any_of(set->copies.begin(), set->copies.end(), [&](const auto& copy) {
+            std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& copy) {
                 return copy.in_sync && copy.peer != self && !is_away(copy.peer);
             });
         ++(shared ? ties.shared : ties.alone);
@@ -31,11 +31,11 @@ Ties ties_of(PeerId self, const std::vector<std::pair<ShardName, ReplicaDirector
     return ties;
 }
 
-void depart(const DepartureParts& parts, Duration time) {
+void leave_replica_sets(const ShutdownDependencies& parts, Duration time) {
     const auto now = [] { return SystemClock::instance().now(); };
     const auto look = [&] {
-        return ties_of(parts.self, parts.directory->own_shards(), [&](PeerId peer) {
-            return parts.calls->refuses(peer) || parts.calls->silent(peer);
+        return count_in_sync_shards(parts.self, parts.directory->local_shards(), [&](PeerId peer) {
+            return parts.calls->connection_refused(peer) || parts.calls->unresponsive(peer);
         });
     };
     const auto deadline = Deadline::after(time);
@@ -43,9 +43,9 @@ void depart(const DepartureParts& parts, Duration time) {
     auto ties = look();
     log_info("cluster", "leaving", "shards={} only_copies={}", ties.shared, ties.alone);
     while (ties.shared > 0 && !deadline.passed()) {
-        parts.lane->leave();
+        parts.lane->begin_shutdown();
         if (now() >= hand_over_at) {
-            parts.directory->hand_over();
+            parts.directory->transfer_leadership();
             hand_over_at = now() + kHandOverEvery;
         }
         std::this_thread::sleep_for(kLookAtLeave);

@@ -10,31 +10,31 @@ namespace {
 
 constexpr PeerId kSelf{1};
 
-std::pair<ShardName, ReplicaDirectory::SetPtr> shard_on(const std::vector<PeerId>& in_sync,
+std::pair<GlobalShardId, ReplicaDirectory::SetPtr> shard_on(const std::vector<PeerId>& in_sync,
                                                         const std::vector<PeerId>& others = {}) {
     replication::ReplicaSet set;
     for (const auto peer : in_sync) {
-        set.copies.push_back({.peer = peer});
-        set.copies.back().in_sync = true;
+        set.replicas.push_back({.peer = peer});
+        set.replicas.back().in_sync = true;
     }
     for (const auto peer : others)
-        set.copies.push_back({.peer = peer});
-    return {ShardName{}, std::make_shared<const replication::ReplicaSet>(std::move(set))};
+        set.replicas.push_back({.peer = peer});
+    return {GlobalShardId{}, std::make_shared<const replication::ReplicaSet>(std::move(set))};
 }
 
 TEST(Departure, CountsTheShardsThatAnotherPeerCouldServe) {
     std::set<PeerId> away;
     const auto ties = [&](const auto&... shards) {
-        return ties_of(kSelf, {shards...}, [&](PeerId peer) { return away.contains(peer); });
+        return count_in_sync_shards(kSelf, {shards...}, [&](PeerId peer) { return away.contains(peer); });
     };
     const auto copied = shard_on({kSelf, PeerId(2)});
     const auto left = shard_on({PeerId(2), PeerId(3)}, {kSelf});
     const auto single = shard_on({kSelf});
     const auto behind = shard_on({kSelf}, {PeerId(2)});
-    EXPECT_EQ(ties(copied, left, single, behind), (Ties{1, 2}));
+    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{1, 2}));
     away = {PeerId(2)};
-    EXPECT_EQ(ties(copied, left, single, behind), (Ties{0, 3}));
-    EXPECT_EQ(ties(left), Ties());
+    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{0, 3}));
+    EXPECT_EQ(ties(left), InSyncShardCounts());
 }
 
 }  // namespace

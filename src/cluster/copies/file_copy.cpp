@@ -33,8 +33,8 @@ Error malformed() { return {ErrorCode::kFormat, "a call for files does not read"
 /// Positions `reader` behind the version.
 bool is_readable(ByteReader& reader) { return reader.u8() == kVersion && reader.ok(); }
 
-void write_mark(ByteWriter& out, const replication::InstallMark& mark) {
-    out.u64(mark.reign.value);
+void write_mark(ByteWriter& out, const replication::SnapshotPosition& mark) {
+    out.u64(mark.primary_term.value);
     out.u64(mark.at.epoch.value);
     out.u64(mark.at.seq.value);
     out.varint(mark.history.size());
@@ -44,9 +44,9 @@ void write_mark(ByteWriter& out, const replication::InstallMark& mark) {
     }
 }
 
-replication::InstallMark read_mark(ByteReader& in) {
-    replication::InstallMark mark;
-    mark.reign = Epoch(in.u64());
+replication::SnapshotPosition read_mark(ByteReader& in) {
+    replication::SnapshotPosition mark;
+    mark.primary_term = Epoch(in.u64());
     mark.at.epoch = Epoch(in.u64());
     mark.at.seq = OpSeq(in.u64());
     const auto count = in.varint();
@@ -75,20 +75,20 @@ class File {
 
 }  // namespace
 
-FileCopySource::FileCopySource(Options options)
+FileTransferSource::FileTransferSource(Options options)
     : options_(std::move(options)),
       rate_(options_.bytes_per_sec),
       // One for each that is being made, and others for those that are read meanwhile.
       pool_({.name = "file-copy",
-             .threads = options_.copies_max + 2,
+             .threads = options_.sessions_max + 2,
              .queue_capacity = 256,
              .nice = 10}) {
-    drop(options_.folder);
+    drop(options_.directory);
 }
 
-FileCopySource::~FileCopySource() { stop(); }
+FileTransferSource::~FileTransferSource() { stop(); }
 
-void FileCopySource::stop() {
+void FileTransferSource::stop() {
     {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
@@ -96,31 +96,31 @@ void FileCopySource::stop() {
     stopped_.notify_all();
     pool_.stop();
     const std::lock_guard lock(mutex_);
-    copies_.clear();
-    drop(options_.folder);
+    sessions_.clear();
+    drop(options_.directory);
 }
 
 /// REQUIRES: the lock is held.
-std::size_t FileCopySource::count_open() const {
+std::size_t FileTransferSource::count_open() const {
     return static_cast<std::size_t>(std::count_if(
-        copies_.begin(), copies_.end(), [](const auto& copy) { return !copy.second.sent; }));
+        sessions_.begin(), sessions_.end(), [](const auto& copy) { return !copy.second.sent; }));
 }
 
-std::size_t FileCopySource::open_copies() const {
+std::size_t FileTransferSource::open_sessions() const {
     const std::lock_guard lock(mutex_);
     return count_open();
 }
 
-std::optional<CopyStage> FileCopySource::stage_of(const ShardName& shard, PeerId reader) const {
-    std::optional<CopyStage> stage;
+std::optional<TransferStage> FileTransferSource::stage_of(const GlobalShardId& shard, PeerId reader) const {
+    std::optional<TransferStage> stage;
     const std::lock_guard lock(mutex_);
-    for (const auto& [number, copy] : copies_) {
+    for (const auto& [number, copy] : sessions_) {
         if (!(copy.shard == shard) || copy.reader != reader) continue;
         if (stage && stage->since > copy.since) continue;
-        using Kind = CopyStage::Kind;
-        stage = CopyStage{copy.sent    ? Kind::kSent
+        using Kind = TransferStage::Kind;
+        stage = TransferStage{copy.sent    ? Kind::kSent
                           : copy.state ? Kind::kSending
-                                       : Kind::kMaking,
+                                       : Kind::kPreparing,
                           copy.since, copy.read, copy.state ? copy.state->list.bytes() : 0};
     }
     return stage;
@@ -128,38 +128,38 @@ std::optional<CopyStage> FileCopySource::stage_of(const ShardName& shard, PeerId
 
 /// It is in the table no more. The log is kept on where the reader has begun anew: whoever begins
 /// is in the table before the log is kept for it.
-void FileCopySource::end(const Copy& copy) {
-    drop(copy.folder);
+void FileTransferSource::end(const Session& copy) {
+    drop(copy.directory);
     const std::lock_guard lock(mutex_);
-    const bool has_newer = std::any_of(copies_.begin(), copies_.end(), [&](const auto& other) {
+    const bool has_newer = std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& other) {
         return other.second.shard == copy.shard && other.second.reader == copy.reader;
     });
     if (options_.release && !has_newer) options_.release(copy.shard, copy.reader);
 }
 
-void FileCopySource::drop(const std::string& folder) const {
-    const auto removed = store::remove_tree(folder);
+void FileTransferSource::drop(const std::string& directory) const {
+    const auto removed = store::remove_tree(directory);
     if (!removed.ok())
         log_warn("cluster", "copy_not_removed", "error={:?}", describe(removed.error()));
 }
 
-void FileCopySource::handle(PeerId from, CallKind kind, std::string body,
+void FileTransferSource::handle(PeerId from, CallKind kind, std::string body,
                             Reply<std::string> reply) {
     // Shared, for the pool destroys a task that it refuses.
     auto told = std::make_shared<Reply<std::string>>(std::move(reply));
     const auto posted = pool_.post([this, from, kind, body = std::move(body), told] {
         sweep();
-        (*told)(answer(from, kind, body));
+        (*told)(dispatch(from, kind, body));
     });
     if (!posted.ok()) (*told)(posted.error());
 }
 
-void FileCopySource::sweep() {
+void FileTransferSource::sweep() {
     const auto now = options_.clock->now();
-    std::vector<Copy> old;
+    std::vector<Session> old;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(copies_, [&](auto& copy) {
+        std::erase_if(sessions_, [&](auto& copy) {
             const auto most = copy.second.sent ? options_.installing_max : options_.idle_max;
             // One that is being made has no reader yet that could go away.
             const bool is_wanted =
@@ -170,31 +170,31 @@ void FileCopySource::sweep() {
         });
     }
     for (const auto& copy : old) {
-        log_info("cluster", "copy_forgotten", "folder={}", copy.folder);
+        log_info("cluster", "copy_forgotten", "folder={}", copy.directory);
         end(copy);
     }
 }
 
-void FileCopySource::sweep_later() {
+void FileTransferSource::sweep_later() {
     ignore_result(pool_.post([this] { sweep(); }), "who fills the pool sweeps as well");
 }
 
-Result<std::string> FileCopySource::answer(PeerId from, CallKind kind, std::string_view body) {
+Result<std::string> FileTransferSource::dispatch(PeerId from, CallKind kind, std::string_view body) {
     switch (kind) {
-        case CallKind::kFilesOpen:
+        case CallKind::kFileTransferOpen:
             return open(from, body);
-        case CallKind::kFilesRead:
+        case CallKind::kFileTransferRead:
             return read(from, body);
-        case CallKind::kFilesClose:
+        case CallKind::kFileTransferClose:
             return close(from, body);
         default:
             return malformed();
     }
 }
 
-Result<std::string> FileCopySource::open(PeerId from, std::string_view body) {
+Result<std::string> FileTransferSource::open(PeerId from, std::string_view body) {
     ByteReader reader(body);
-    Copy copy;
+    Session copy;
     const bool readable = is_readable(reader);
     copy.shard.uid = reader.u64();
     copy.shard.incarnation = reader.u64();
@@ -202,45 +202,45 @@ Result<std::string> FileCopySource::open(PeerId from, std::string_view body) {
     if (!readable || !reader.ok() || !reader.at_end()) return malformed();
     const auto number = Random::entropy();
     copy.reader = from;
-    copy.folder = fmt::format("{}/{:016x}", options_.folder, number);
+    copy.directory = fmt::format("{}/{:016x}", options_.directory, number);
     copy.since = copy.used = options_.clock->now();
     std::vector<std::string> given_up;
     {
         const std::lock_guard lock(mutex_);
         bool is_making = false;
         // A reader asks anew when it has given up what it asked for before.
-        std::erase_if(copies_, [&](auto& other) {
+        std::erase_if(sessions_, [&](auto& other) {
             if (!(other.second.shard == copy.shard) || other.second.reader != from) return false;
             is_making = is_making || !other.second.state;
-            if (other.second.state) given_up.push_back(other.second.folder);
+            if (other.second.state) given_up.push_back(other.second.directory);
             return other.second.state.has_value();
         });
-        if (is_making || count_open() >= options_.copies_max)
+        if (is_making || count_open() >= options_.sessions_max)
             return Error{ErrorCode::kUnavailable, "too many copies of shards are under way", 5};
-        copies_.emplace(number, copy);
+        sessions_.emplace(number, copy);
     }
-    for (const auto& folder : given_up)
-        drop(folder);
-    auto made = store::make_folder(options_.folder);
-    auto state = made.ok() ? options_.snapshot(copy.shard, from, copy.folder)
-                           : Result<CopiedState>(made.error());
+    for (const auto& directory : given_up)
+        drop(directory);
+    auto made = store::create_directories_durably(options_.directory);
+    auto state = made.ok() ? options_.snapshot(copy.shard, from, copy.directory)
+                           : Result<TransferredSnapshot>(made.error());
     std::string out;
     ByteWriter writer(out);
     writer.u64(number);
     if (state.ok()) write_mark(writer, state->mark);
     const std::lock_guard lock(mutex_);
     if (!state.ok()) {
-        copies_.erase(number);
+        sessions_.erase(number);
         return state.error();
     }
     out += state->list.encode();
-    auto& kept = copies_.at(number);
+    auto& kept = sessions_.at(number);
     kept.state = *std::move(state);
     kept.since = kept.used = options_.clock->now();
     return out;
 }
 
-Result<std::string> FileCopySource::read(PeerId from, std::string_view body) {
+Result<std::string> FileTransferSource::read(PeerId from, std::string_view body) {
     ByteReader reader(body);
     const bool readable = is_readable(reader);
     const auto number = reader.u64();
@@ -252,14 +252,14 @@ Result<std::string> FileCopySource::read(PeerId from, std::string_view body) {
     std::uint64_t bytes = 0;
     {
         const std::lock_guard lock(mutex_);
-        const auto copy = copies_.find(number);
-        if (copy == copies_.end() || copy->second.reader != from || copy->second.sent ||
+        const auto copy = sessions_.find(number);
+        if (copy == sessions_.end() || copy->second.reader != from || copy->second.sent ||
             !copy->second.state)
             return Error{ErrorCode::kNotFound, "this copy of a shard was forgotten"};
         copy->second.used = options_.clock->now();
         const auto& files = copy->second.state->list.files;
         if (index >= files.size() || offset > files[index].bytes) return malformed();
-        path = copy->second.folder + "/" + files[index].name;
+        path = copy->second.directory + "/" + files[index].name;
         bytes = std::min(
             {wanted, files[index].bytes - offset, rate_.part_bytes(options_.part_bytes_max)});
         copy->second.read += bytes;
@@ -280,7 +280,7 @@ Result<std::string> FileCopySource::read(PeerId from, std::string_view body) {
 }
 
 /// Short, for parts are small where the rate is: the reader asks for the rest by itself.
-Status FileCopySource::wait_for_rate(std::uint64_t bytes) {
+Status FileTransferSource::wait_for_rate(std::uint64_t bytes) {
     const auto wait = rate_.reserve(bytes, SystemClock::instance().now());
     if (wait == Duration::zero()) return {};
     std::unique_lock lock(mutex_);
@@ -288,28 +288,28 @@ Status FileCopySource::wait_for_rate(std::uint64_t bytes) {
     return Error{ErrorCode::kUnavailable, "the server is stopping"};
 }
 
-Result<std::string> FileCopySource::close(PeerId from, std::string_view body) {
+Result<std::string> FileTransferSource::close(PeerId from, std::string_view body) {
     ByteReader reader(body);
     const bool readable = is_readable(reader);
     const auto number = reader.u64();
     const bool has_all = reader.u8() != 0;
     if (!readable || !reader.ok() || !reader.at_end()) return malformed();
-    Copy closed;
+    Session closed;
     {
         const std::lock_guard lock(mutex_);
-        const auto copy = copies_.find(number);
-        if (copy == copies_.end() || copy->second.reader != from || !copy->second.state)
+        const auto copy = sessions_.find(number);
+        if (copy == sessions_.end() || copy->second.reader != from || !copy->second.state)
             return std::string();
         closed = copy->second;
         if (has_all) {
             copy->second.sent = true;
             copy->second.since = copy->second.used = options_.clock->now();
         } else {
-            copies_.erase(copy);
+            sessions_.erase(copy);
         }
     }
     if (has_all) {
-        drop(closed.folder);
+        drop(closed.directory);
     } else {
         end(closed);
     }
@@ -324,12 +324,12 @@ class Fetch {
     Fetch(PeerCalls& calls, PeerId from, const FetchOptions& options)
         : calls_(calls), from_(from), options_(options), inbox_(std::make_shared<Inbox>()) {}
 
-    Result<CopiedState> run(const ShardName& address, const std::string& folder) {
+    Result<TransferredSnapshot> run(const GlobalShardId& address, const std::string& directory) {
         QD_TRY(open(address));
-        auto status = fetch(folder);
+        auto status = fetch(directory);
         close(status.ok());
         if (!status.ok()) return status.error();
-        return CopiedState{mark_, list_};
+        return TransferredSnapshot{mark_, list_};
     }
 
   private:
@@ -350,21 +350,21 @@ class Fetch {
         std::deque<Arrived> arrived;
     };
 
-    Status open(const ShardName& address) {
+    Status open(const GlobalShardId& address) {
         std::string body;
         ByteWriter writer(body);
         writer.u8(kVersion);
         writer.u64(address.uid);
         writer.u64(address.incarnation);
         writer.u32(address.shard.value);
-        call({}, CallKind::kFilesOpen, std::move(body), options_.open_time);
+        call({}, CallKind::kFileTransferOpen, std::move(body), options_.open_timeout);
         QD_ASSIGN(auto arrived, wait());
         if (!arrived.bytes.ok()) return arrived.bytes.error();
         ByteReader reader(*arrived.bytes);
         copy_ = reader.u64();
         mark_ = read_mark(reader);
         if (!reader.ok()) return malformed();
-        auto list = shard::SnapshotList::decode(reader.take(reader.left()));
+        auto list = shard::SnapshotFileList::decode(reader.take(reader.left()));
         if (!list.ok()) return list.error();
         list_ = *std::move(list);
         if (options_.progress != nullptr) options_.progress->all = list_.bytes();
@@ -378,13 +378,13 @@ class Fetch {
         writer.u64(copy_);
         writer.u8(has_all ? 1 : 0);
         // Where it does not arrive the copy is forgotten in time.
-        calls_.call(from_, CallKind::kFilesClose, std::move(body),
-                    Deadline::after(options_.part_time), [](const Result<std::string>&) {});
+        calls_.call(from_, CallKind::kFileTransferClose, std::move(body),
+                    Deadline::after(options_.part_timeout), [](const Result<std::string>&) {});
     }
 
-    Status fetch(const std::string& folder) {
-        QD_TRY(check_room(folder));
-        QD_TRY(make_files(folder));
+    Status fetch(const std::string& directory) {
+        QD_TRY(check_room(directory));
+        QD_TRY(make_files(directory));
         const auto begin = SystemClock::instance().now();
         std::uint64_t asked = 0;
         for (;;) {
@@ -402,28 +402,28 @@ class Fetch {
             QD_ASSIGN(auto arrived, wait());
             QD_TRY(take(std::move(arrived)));
         }
-        return finish(folder);
+        return finish(directory);
     }
 
-    Status check_room(const std::string& folder) const {
+    Status check_room(const std::string& directory) const {
         const auto all = list_.bytes();
         const auto wanted = all + all / 16 + options_.spare_bytes;
-        const auto free = store::free_bytes(std::filesystem::path(folder).parent_path().string());
+        const auto free = store::free_bytes(std::filesystem::path(directory).parent_path().string());
         if (free >= wanted) return {};
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("a copy of {} bytes needs {} free ones, and there are {}", all,
                                  wanted, free)};
     }
 
-    Status make_files(const std::string& folder) {
-        QD_TRY(store::make_folder(folder));
-        folders_.insert(folder);
+    Status make_files(const std::string& directory) {
+        QD_TRY(store::create_directories_durably(directory));
+        directories_.insert(directory);
         for (const auto& file : list_.files) {
-            const auto path = folder + "/" + file.name;
+            const auto path = directory + "/" + file.name;
             auto parent = std::filesystem::path(path).parent_path().string();
-            if (!folders_.contains(parent)) {
-                QD_TRY(store::make_folder(parent));
-                folders_.insert(std::move(parent));
+            if (!directories_.contains(parent)) {
+                QD_TRY(store::create_directories_durably(parent));
+                directories_.insert(std::move(parent));
             }
             const File made(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
             if (made.get() < 0) return store::file_error(errno, "open", path);
@@ -458,7 +458,7 @@ class Fetch {
 
     /// Until the rate may allow the next part.
     Status pause() {
-        if (options_.keep_going) QD_TRY(options_.keep_going());
+        if (options_.check_cancelled) QD_TRY(options_.check_cancelled());
         std::unique_lock lock(inbox_->mutex);
         inbox_->changed.wait_for(lock, kRatePause);
         return {};
@@ -478,7 +478,7 @@ class Fetch {
         writer.u32(part.file);
         writer.u64(part.offset);
         writer.u32(part.bytes);
-        call(part, CallKind::kFilesRead, std::move(body), options_.part_time);
+        call(part, CallKind::kFileTransferRead, std::move(body), options_.part_timeout);
     }
 
     void call(Part part, CallKind kind, std::string body, Duration time) {
@@ -495,9 +495,9 @@ class Fetch {
     Result<Arrived> wait() {
         std::unique_lock lock(inbox_->mutex);
         while (inbox_->arrived.empty()) {
-            if (options_.keep_going) {
+            if (options_.check_cancelled) {
                 lock.unlock();
-                QD_TRY(options_.keep_going());
+                QD_TRY(options_.check_cancelled());
                 lock.lock();
             }
             inbox_->changed.wait_for(lock, kLookAround,
@@ -513,11 +513,11 @@ class Fetch {
         auto& part = arrived.part;
         if (!arrived.bytes.ok()) {
             const auto code = arrived.bytes.error().code;
-            const bool may_pass = code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout;
-            if (!may_pass || ++part.tries >= options_.tries) return arrived.bytes.error();
+            const bool is_transient = code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout;
+            if (!is_transient || ++part.tries >= options_.tries) return arrived.bytes.error();
             again_.push_back(part);
             // A connection that broke refuses at once until it is there again.
-            const bool refused = arrived.bytes.error().reason == ErrorReason::kNotSent;
+            const bool refused = arrived.bytes.error().reason == ErrorReason::kNotSentText;
             return refused ? pause_for(kBrokenPause) : Status();
         }
         const auto& bytes = *arrived.bytes;
@@ -547,16 +547,16 @@ class Fetch {
         return {};
     }
 
-    Status finish(const std::string& folder) {
+    Status finish(const std::string& directory) {
         for (const auto& path : paths_) {
             const File file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
             if (file.get() < 0) return store::file_error(errno, "open", path);
             QD_TRY(store::sync_file(file.get(), path));
         }
-        QD_TRY(store::write_file_durably(fmt::format("{}/{}", folder, shard::kSnapshotListFile),
+        QD_TRY(store::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
                                          list_.encode()));
-        for (const auto& one : folders_)
-            QD_TRY(store::sync_folder(one));
+        for (const auto& one : directories_)
+            QD_TRY(store::sync_directory(one));
         return {};
     }
 
@@ -565,10 +565,10 @@ class Fetch {
     const FetchOptions& options_;
     const std::shared_ptr<Inbox> inbox_;
     std::uint64_t copy_ = 0;
-    replication::InstallMark mark_;
-    shard::SnapshotList list_;
+    replication::SnapshotPosition mark_;
+    shard::SnapshotFileList list_;
     std::vector<std::string> paths_;
-    std::set<std::string> folders_;
+    std::set<std::string> directories_;
     std::deque<Part> again_;
     std::size_t under_way_ = 0;
     std::size_t file_ = 0;
@@ -577,11 +577,11 @@ class Fetch {
 
 }  // namespace
 
-Result<CopiedState> fetch_snapshot(PeerCalls& calls, PeerId from, const ShardName& address,
-                                   const std::string& folder, const FetchOptions& options) {
+Result<TransferredSnapshot> fetch_snapshot(PeerCalls& calls, PeerId from, const GlobalShardId& address,
+                                   const std::string& directory, const FetchOptions& options) {
     Fetch fetch(calls, from, options);
-    auto state = fetch.run(address, folder);
-    if (!state.ok()) ignore_result(store::remove_tree(folder), "why it failed says more");
+    auto state = fetch.run(address, directory);
+    if (!state.ok()) ignore_result(store::remove_tree(directory), "why it failed says more");
     return state;
 }
 

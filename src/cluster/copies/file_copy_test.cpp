@@ -19,31 +19,31 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr PeerId kReader{7};
-constexpr ShardName kShard{3, 99, ShardId(2)};
+constexpr GlobalShardId kShard{3, 99, ShardId(2)};
 
 /// Hands calls to the source; those for parts may be lost.
 class Line final : public PeerCalls {
   public:
-    explicit Line(FileCopySource& source) : source_(source) {}
+    explicit Line(FileTransferSource& source) : source_(source) {}
     void call(PeerId /*to*/, CallKind kind, std::string body, Deadline /*deadline*/,
               Reply<std::string> reply) override {
         const auto number = ++calls_;
-        if (loses && kind == CallKind::kFilesRead && loses(body)) {
+        if (loses && kind == CallKind::kFileTransferRead && loses(body)) {
             reply(Error{ErrorCode::kUnavailable, "the stream broke"});
             return;
         }
         if (on_call) on_call(number);
         source_.handle(reader, kind, std::move(body), std::move(reply));
     }
-    void tell(PeerId, std::string) override {}
-    [[nodiscard]] bool refuses(PeerId) const override { return false; }
+    void send_message(PeerId, std::string) override {}
+    [[nodiscard]] bool connection_refused(PeerId) const override { return false; }
 
     std::function<bool(const std::string& body)> loses;
     PeerId reader = kReader;
     std::function<void(std::uint64_t)> on_call;
 
   private:
-    FileCopySource& source_;
+    FileTransferSource& source_;
     std::atomic<std::uint64_t> calls_{0};
 };
 
@@ -65,37 +65,37 @@ class FileCopyTest : public ::testing::Test {
     }
     ~FileCopyTest() override { fs::remove_all(root_); }
 
-    FileCopySource::Options options() {
-        FileCopySource::Options options;
-        options.folder = root_ + "/work";
+    FileTransferSource::Options options() {
+        FileTransferSource::Options options;
+        options.directory = root_ + "/work";
         options.part_bytes_max = 10'000;
         options.clock = &clock_;
-        options.snapshot = [this](const ShardName& address, PeerId,
-                                  const std::string& folder) -> Result<CopiedState> {
+        options.snapshot = [this](const GlobalShardId& address, PeerId,
+                                  const std::string& directory) -> Result<TransferredSnapshot> {
             if (!(address == kShard)) return Error{ErrorCode::kNotFound, "no such shard"};
             for (std::size_t i = 0; i < list_.files.size(); ++i) {
-                const auto path = folder + "/" + list_.files[i].name;
-                QD_TRY(store::make_folder(fs::path(path).parent_path().string()));
+                const auto path = directory + "/" + list_.files[i].name;
+                QD_TRY(store::create_directories_durably(fs::path(path).parent_path().string()));
                 // Linked files may go on growing.
                 QD_TRY(store::write_file_durably(path, contents_[i] + "more"));
             }
-            return CopiedState{mark_, list_};
+            return TransferredSnapshot{mark_, list_};
         };
-        options.release = [this](const ShardName&, PeerId) { ++released_; };
+        options.release = [this](const GlobalShardId&, PeerId) { ++released_; };
         return options;
     }
-    void expect_copy(const std::string& folder) {
+    void expect_copy(const std::string& directory) {
         for (std::size_t i = 0; i < list_.files.size(); ++i)
-            EXPECT_EQ(store::read_file(folder + "/" + list_.files[i].name).value(), contents_[i]);
-        EXPECT_EQ(shard::read_snapshot_list(folder).value(), list_);
+            EXPECT_EQ(store::read_file(directory + "/" + list_.files[i].name).value(), contents_[i]);
+        EXPECT_EQ(shard::read_snapshot_list(directory).value(), list_);
     }
 
     const std::string root_ =
         ::testing::TempDir() + "/file_copy_test." + std::to_string(::getpid());
     const std::string target_ = root_ + "/target";
     ManualClock clock_;
-    shard::SnapshotList list_;
-    const replication::InstallMark mark_{
+    shard::SnapshotFileList list_;
+    const replication::SnapshotPosition mark_{
         Epoch(4), {Epoch(4), OpSeq(5)}, {{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(3)}}};
     std::atomic<int> released_{0};
     std::vector<std::string> contents_;
@@ -104,7 +104,7 @@ class FileCopyTest : public ::testing::Test {
 TEST_F(FileCopyTest, IsNoFasterThanTheRate) {
     auto slow = options();
     slow.bytes_per_sec = 1'000'000;
-    FileCopySource source(std::move(slow));
+    FileTransferSource source(std::move(slow));
     Line line(source);
     const auto begin = SystemClock::instance().now();
     ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
@@ -114,15 +114,15 @@ TEST_F(FileCopyTest, IsNoFasterThanTheRate) {
 }
 
 TEST_F(FileCopyTest, BringsEveryFileAndForgetsTheCopy) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
-    CopyProgress progress;
+    TransferProgress progress;
     FetchOptions fetch;
     fetch.progress = &progress;
     const auto state = fetch_snapshot(line, PeerId(1), kShard, target_, fetch);
     ASSERT_TRUE(state.ok()) << describe(state.error());
     EXPECT_EQ(state->list, list_);
-    EXPECT_EQ(state->mark.reign, mark_.reign);
+    EXPECT_EQ(state->mark.primary_term, mark_.primary_term);
     EXPECT_EQ(state->mark.at, mark_.at);
     EXPECT_EQ(state->mark.history, mark_.history);
     expect_copy(target_);
@@ -134,15 +134,15 @@ TEST_F(FileCopyTest, BringsEveryFileAndForgetsTheCopy) {
 }
 
 TEST_F(FileCopyTest, TheLogIsKeptWhileTheReaderInstalls) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
     ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
     const auto stage = [&] { return source.stage_of(kShard, kReader); };
     // The last call is not waited for.
-    while (!stage() || stage()->kind != CopyStage::Kind::kSent)
+    while (!stage() || stage()->kind != TransferStage::Kind::kSent)
         std::this_thread::yield();
     EXPECT_EQ(stage()->done, list_.bytes());
-    EXPECT_EQ(source.open_copies(), 0U);
+    EXPECT_EQ(source.open_sessions(), 0U);
     clock_.advance(std::chrono::hours(10));
     source.sweep();
     EXPECT_EQ(released_.load(), 0);
@@ -153,7 +153,7 @@ TEST_F(FileCopyTest, TheLogIsKeptWhileTheReaderInstalls) {
 }
 
 TEST_F(FileCopyTest, AReaderThatAsksAgainGaveUpWhatItHad) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
     FetchOptions fetch;
     fetch.parallel = 1;
@@ -169,7 +169,7 @@ TEST_F(FileCopyTest, AReaderThatAsksAgainGaveUpWhatItHad) {
 }
 
 TEST_F(FileCopyTest, AsksAgainForPartsThatWereLost) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
     // Each at its first try.
     std::mutex mutex;
@@ -184,7 +184,7 @@ TEST_F(FileCopyTest, AsksAgainForPartsThatWereLost) {
 }
 
 TEST_F(FileCopyTest, LeavesNothingAfterAnError) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
     line.loses = [](const std::string&) { return true; };
     EXPECT_EQ(fetch_snapshot(line, PeerId(1), kShard, target_, {}).error().code,
@@ -194,15 +194,15 @@ TEST_F(FileCopyTest, LeavesNothingAfterAnError) {
     EXPECT_EQ(fetch_snapshot(line, PeerId(1), {3, 98, ShardId(2)}, target_, {}).error().code,
               ErrorCode::kNotFound);
     FetchOptions fetch;
-    fetch.keep_going = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
+    fetch.check_cancelled = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
     EXPECT_FALSE(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).ok());
     EXPECT_FALSE(fs::exists(target_));
 }
 
 TEST_F(FileCopyTest, OpenCopiesAreBoundedAndForgottenInTime) {
     auto bounded = options();
-    bounded.copies_max = 1;
-    FileCopySource source(std::move(bounded));
+    bounded.sessions_max = 1;
+    FileTransferSource source(std::move(bounded));
     Line line(source);
     std::atomic<bool> second{false};
     line.on_call = [&](std::uint64_t number) {
@@ -219,14 +219,14 @@ TEST_F(FileCopyTest, OpenCopiesAreBoundedAndForgottenInTime) {
     ASSERT_FALSE(list.ok());
     EXPECT_EQ(list.error().code, ErrorCode::kNotFound);
     EXPECT_TRUE(second.load());
-    EXPECT_EQ(source.open_copies(), 0U);
+    EXPECT_EQ(source.open_sessions(), 0U);
     EXPECT_EQ(released_.load(), 1);
 }
 
 TEST_F(FileCopyTest, MalformedCallsAreRefused) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     for (const auto kind :
-         {CallKind::kFilesOpen, CallKind::kFilesRead, CallKind::kFilesClose, CallKind::kQuery}) {
+         {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose, CallKind::kQuery}) {
         for (const std::string body : {"", "\x01", "\x02xxxxxxxxxxxxxxxxxxxxxxxxxxxx"}) {
             std::promise<ErrorCode> told;
             source.handle(kReader, kind, body, [&](const Result<std::string>& answer) {
@@ -238,7 +238,7 @@ TEST_F(FileCopyTest, MalformedCallsAreRefused) {
 }
 
 TEST_F(FileCopyTest, KeepsToItsRate) {
-    FileCopySource source(options());
+    FileTransferSource source(options());
     Line line(source);
     const auto begin = SystemClock::instance().now();
     FetchOptions fetch;

@@ -5,24 +5,24 @@
 
 namespace qdrantd::cluster {
 
-PeerStanding LeaseKeeper::ask(const std::vector<ShardReport>& shards, std::uint64_t term,
+PeerHeartbeat LeaseClient::make_request(const std::vector<ShardReport>& shards, std::uint64_t term,
                               std::uint64_t applied, TimePoint now) {
     const std::lock_guard lock(mutex_);
-    PeerStanding standing;
-    standing.lease = holder_.ask(self_, now, applied);
+    PeerHeartbeat standing;
+    standing.lease = holder_.make_request(self_, now, applied);
     standing.start = start_;
-    standing.leaves = leaves_;
+    standing.shutting_down = shutting_down_;
     // Whole where it leaves: an older leader takes it for that in any case.
-    if (term != term_ || all_ || leaves_ || now - all_at_ >= kAllEvery) {
+    if (term != term_ || full_report_due_ || shutting_down_ || now - last_full_report_ >= kFullReportInterval) {
         term_ = term;
-        all_ = false;
-        all_at_ = now;
-        told_.clear();
-        standing.whole = shards.size() <= kReportsMax;
+        full_report_due_ = false;
+        last_full_report_ = now;
+        last_sent_.clear();
+        standing.is_full_report = shards.size() <= kReportsMax;
     }
     for (const auto& shard : shards) {
-        const auto told = told_.find(shard.shard);
-        if (told == told_.end() || told->second != shard.report) standing.shards.push_back(shard);
+        const auto told = last_sent_.find(shard.shard);
+        if (told == last_sent_.end() || told->second != shard.report) standing.shards.push_back(shard);
     }
     if (standing.shards.size() > kReportsMax) {
         // The others follow: what is left out stays untold.
@@ -34,27 +34,27 @@ PeerStanding LeaseKeeper::ask(const std::vector<ShardReport>& shards, std::uint6
         standing.shards.resize(kReportsMax);
     }
     for (const auto& shard : standing.shards)
-        told_[shard.shard] = shard.report;
+        last_sent_[shard.shard] = shard.report;
     return standing;
 }
 
-void LeaseKeeper::on_grant(const replication::LeaseGrant& grant, TimePoint now) {
+void LeaseClient::on_grant(const replication::LeaseGrant& grant, TimePoint now) {
     const std::lock_guard lock(mutex_);
     if (!holder_.valid(now, UINT64_MAX)) ++lapses_;
     holder_.on_grant(grant, now);
 }
 
-void LeaseKeeper::leave() {
+void LeaseClient::begin_shutdown() {
     const std::lock_guard lock(mutex_);
-    leaves_ = true;
+    shutting_down_ = true;
 }
 
-void LeaseKeeper::lost() {
+void LeaseClient::on_report_lost() {
     const std::lock_guard lock(mutex_);
-    all_ = true;
+    full_report_due_ = true;
 }
 
-bool LeaseKeeper::may_serve(std::uint64_t applied, TimePoint now) const {
+bool LeaseClient::may_serve(std::uint64_t applied, TimePoint now) const {
     const std::lock_guard lock(mutex_);
     return holder_.valid(now, applied);
 }

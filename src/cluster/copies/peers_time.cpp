@@ -22,32 +22,32 @@ bool is_valid_time(replication::WriteTime time) {
 
 }  // namespace
 
-void PeersTime::restore(replication::WriteTime time, TimePoint monotonic) {
+void ClusterClock::restore(replication::WriteTime time, TimePoint monotonic) {
     if (!is_valid_time(time)) return;
-    restored_ahead_ = static_cast<std::int64_t>(time.value) - to_micros(monotonic);
+    restored_offset_ = static_cast<std::int64_t>(time.value) - to_micros(monotonic);
 }
 
-void PeersTime::heard(replication::WriteTime theirs, TimePoint monotonic) {
+void ClusterClock::observe(replication::WriteTime theirs, TimePoint monotonic) {
     if (!is_valid_time(theirs)) return;
     const auto ahead = static_cast<std::int64_t>(theirs.value) - to_micros(monotonic);
-    auto known = ahead_.load();
-    while (known < ahead && !ahead_.compare_exchange_weak(known, ahead)) {
+    auto known = offset_.load();
+    while (known < ahead && !offset_.compare_exchange_weak(known, ahead)) {
     }
 }
 
-replication::WriteTime PeersTime::now(TimePoint monotonic, std::int64_t wall) const {
-    auto ahead = ahead_.load();
-    if (ahead == kNobody) ahead = restored_ahead_.load();
-    return to_write_time(ahead == kNobody ? wall : to_micros(monotonic) + ahead);
+replication::WriteTime ClusterClock::now(TimePoint monotonic, std::int64_t wall) const {
+    auto ahead = offset_.load();
+    if (ahead == kUnset) ahead = restored_offset_.load();
+    return to_write_time(ahead == kUnset ? wall : to_micros(monotonic) + ahead);
 }
 
-replication::WriteTime PeersTime::told(TimePoint monotonic) const {
-    const auto ahead = ahead_.load();
-    return ahead == kNobody ? replication::WriteTime()
+replication::WriteTime ClusterClock::advertised(TimePoint monotonic) const {
+    const auto ahead = offset_.load();
+    return ahead == kUnset ? replication::WriteTime()
                             : to_write_time(to_micros(monotonic) + ahead);
 }
 
-replication::WriteTime PeersTime::now() const {
+replication::WriteTime ClusterClock::now() const {
     return now(SystemClock::boot_now(), SystemClock::instance().wall_micros());
 }
 

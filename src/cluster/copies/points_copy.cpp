@@ -36,11 +36,11 @@ Result<std::optional<model::Filter>> filter_of(const meta::Transfer& transfer) {
 }  // namespace
 
 /// The transfer as the newest metadata has it.
-struct PointsCopy::Now {
-    std::shared_ptr<const consensus::Published> published;
+struct PointMigration::CurrentState {
+    std::shared_ptr<const consensus::MetaSnapshot> published;
     std::string name;
     meta::CollectionPtr record;
-    Registry::CollectionPtr collection;
+    CollectionRegistry::CollectionPtr collection;
     meta::ShardPlacement source, target;
     std::optional<model::Filter> filter;
     Client here;  // the copy of the source on this peer
@@ -51,16 +51,16 @@ struct PointsCopy::Now {
     [[nodiscard]] collection::ReadOptions reading() const {
         collection::ReadOptions options;
         options.deadline = Deadline::after(kPart);
-        options.hidden_too = collection->config()->optimizers.prevent_unoptimized.value_or(false);
+        options.include_deferred = collection->config()->optimizers.prevent_unoptimized.value_or(false);
         return options;
     }
 };
 
-Result<PointsCopy::Now> PointsCopy::look() const {
-    QD_TRY(keep_going());
-    Now now;
-    now.published = parts_.log->published();
-    now.collection = parts_.registry->find(shard_.uid, shard_.incarnation);
+Result<PointMigration::CurrentState> PointMigration::current_state() const {
+    QD_TRY(check_cancelled());
+    CurrentState now;
+    now.published = deps_.log->published();
+    now.collection = deps_.registry->find(shard_.uid, shard_.incarnation);
     for (const auto& [name, record] : now.published->state.collections()) {
         if (record->uid != shard_.uid || record->incarnation != shard_.incarnation) continue;
         const auto listed = std::find_if(record->transfers.begin(), record->transfers.end(),
@@ -81,9 +81,9 @@ Result<PointsCopy::Now> PointsCopy::look() const {
     return over();
 }
 
-Status PointsCopy::run() {
+Status PointMigration::run() {
     for (;;) {
-        QD_ASSIGN(const auto now, look());
+        QD_ASSIGN(const auto now, current_state());
         switch (now.target.stage) {
             case ShardStage::kAbandoned:
                 return over();
@@ -93,12 +93,12 @@ Status PointsCopy::run() {
                 break;
             case ShardStage::kPartial:
                 QD_TRY(fill());
-                QD_TRY(hand_over());
+                QD_TRY(cut_over());
                 break;
             case ShardStage::kActiveRead: {
                 // Who reads by older keys finds everything in the source until then.
-                const auto shown = answer_of<bool>([&](Reply<bool> reply) {
-                    parts_.when_shown(*now.published, Deadline::after(kEntryTime),
+                const auto shown = await_reply<bool>([&](Reply<bool> reply) {
+                    deps_.when_applied_on_peers(*now.published, Deadline::after(kEntryTime),
                                       [reply = std::move(reply)]() mutable { reply(true); });
                 });
                 if (!shown.ok()) return shown.error();
@@ -114,8 +114,8 @@ Status PointsCopy::run() {
 }
 
 /// Until the target lacks little, or following the log no longer helps.
-Status PointsCopy::fill() {
-    QD_ASSIGN(const auto now, look());
+Status PointMigration::fill() {
+    QD_ASSIGN(const auto now, current_state());
     QD_TRY(check_source(now));
     if (!copied_) QD_TRY(copy_all(now));
     // Checked before writes are held, too, so that a peer that stays away does not disturb them.
@@ -126,8 +126,8 @@ Status PointsCopy::fill() {
     return merged;
 }
 
-Status PointsCopy::check_source(const Now& now) {
-    const auto* replica = now.source.set.find(parts_.self);
+Status PointMigration::check_source(const CurrentState& now) {
+    const auto* replica = now.source.set.find(deps_.self);
     if (replica == nullptr || !replica->in_sync)
         return Error{ErrorCode::kUnavailable, "the source replica on this peer is not in sync"};
     // A resync may have replaced the log that `covered_` refers to.
@@ -135,14 +135,14 @@ Status PointsCopy::check_source(const Now& now) {
     return {};
 }
 
-Result<std::size_t> PointsCopy::catch_up() {
-    QD_ASSIGN(const auto now, look());
-    QD_ASSIGN(const auto end, answer_of<shard::ShardInfo>([&](auto reply) {
+Result<std::size_t> PointMigration::catch_up() {
+    QD_ASSIGN(const auto now, current_state());
+    QD_ASSIGN(const auto end, await_reply<shard::ShardInfo>([&](auto reply) {
                   now.here->info({Deadline::after(kPart)}, std::move(reply));
               }));
     std::size_t touched = 0;
     while (covered_ < end.applied) {
-        QD_TRY(look());
+        QD_TRY(current_state());
         const auto before = covered_;
         QD_ASSIGN(const auto more, follow(now));
         touched += more;
@@ -151,14 +151,14 @@ Result<std::size_t> PointsCopy::catch_up() {
     return touched;
 }
 
-Status PointsCopy::copy_all(const Now& now) {
+Status PointMigration::copy_all(const CurrentState& now) {
     const auto count = [&](const Client& client, std::optional<model::Filter> filter) {
-        return answer_of<std::uint64_t>([&](auto reply) {
+        return await_reply<std::uint64_t>([&](auto reply) {
             client->count({std::move(filter), true}, now.reading(), std::move(reply));
         });
     };
     QD_ASSIGN(const auto all, count(now.here, now.filter));
-    *stage_.lock() = {CopyStage::Kind::kSending, SystemClock::instance().now(), 0, all};
+    *stage_.lock() = {TransferStage::Kind::kSending, SystemClock::instance().now(), 0, all};
     log_info("cluster", "points_copied", "collection={:?} from={} to={} points={}", now.name,
              key_.shard.value, key_.to_shard->value, all);
     if (now.mirrors()) {
@@ -166,13 +166,13 @@ Status PointsCopy::copy_all(const Now& now) {
         QD_ASSIGN(const auto left, count(now.into, std::nullopt));
         const auto emptied =
             left == 0 ? Result<model::UpdateResult>(model::UpdateResult{})
-                      : answer_of<model::UpdateResult>([&](auto reply) {
+                      : await_reply<model::UpdateResult>([&](auto reply) {
                             now.into->update(model::DeletePoints{model::Filter{}},
                                              {true, Deadline::after(kPart), {}}, std::move(reply));
                         });
         if (!emptied.ok()) return emptied.error();
     }
-    QD_ASSIGN(const auto before, answer_of<shard::ShardInfo>([&](auto reply) {
+    QD_ASSIGN(const auto before, await_reply<shard::ShardInfo>([&](auto reply) {
                   now.here->info({Deadline::after(kPart)}, std::move(reply));
               }));
     model::ScrollRequest request;
@@ -181,7 +181,7 @@ Status PointsCopy::copy_all(const Now& now) {
     request.with_vector = model::VectorSelector::all();
     covered_ = before.applied;
     for (std::size_t pages = 1;; ++pages) {
-        QD_TRY(look());
+        QD_TRY(current_state());
         QD_ASSIGN(auto page, read_page(*now.here, request, now.reading()));
         const auto points = page.points.size();
         QD_TRY(put(now, std::move(page.points)));
@@ -194,16 +194,16 @@ Status PointsCopy::copy_all(const Now& now) {
     return {};
 }
 
-Result<std::size_t> PointsCopy::follow(const Now& now) {
+Result<std::size_t> PointMigration::follow(const CurrentState& now) {
     const auto copy = now.collection->replica(key_.shard);
     if (!copy) return Error{ErrorCode::kUnavailable, "the shard is not here"};
-    auto logged = copy->changed_since(covered_);
+    auto appended = copy->changed_since(covered_);
     // The log was truncated, so the next attempt scans again.
-    if (!logged.ok() && logged.error().code == ErrorCode::kNotFound) copied_ = false;
-    QD_ASSIGN(const auto changed, std::move(logged));
+    if (!appended.ok() && appended.error().code == ErrorCode::kNotFound) copied_ = false;
+    QD_ASSIGN(const auto changed, std::move(appended));
     for (std::size_t at = 0; at < changed.ids.size(); at += kBatch) {
         const auto end = std::min(at + kBatch, changed.ids.size());
-        QD_TRY(renew(now, {changed.ids.begin() + static_cast<std::ptrdiff_t>(at),
+        QD_TRY(recopy_points(now, {changed.ids.begin() + static_cast<std::ptrdiff_t>(at),
                            changed.ids.begin() + static_cast<std::ptrdiff_t>(end)}));
     }
     covered_ = changed.until;
@@ -211,7 +211,7 @@ Result<std::size_t> PointsCopy::follow(const Now& now) {
 }
 
 /// Gives the target the state of now of these points.
-Status PointsCopy::renew(const Now& now, const std::vector<model::PointId>& ids) {
+Status PointMigration::recopy_points(const CurrentState& now, const std::vector<model::PointId>& ids) {
     model::ScrollRequest chosen;
     chosen.limit = ids.size();
     chosen.filter.emplace().must.emplace_back(model::HasIdCondition{ids});
@@ -231,14 +231,14 @@ Status PointsCopy::renew(const Now& now, const std::vector<model::PointId>& ids)
     if (now.mirrors()) {
         std::vector<model::PointId> gone(missing.begin(), missing.end());
         // Most may be of no concern to the target, whose log they would only fill.
-        QD_ASSIGN(const auto left, answer_of<std::vector<model::Record>>([&](auto reply) {
+        QD_ASSIGN(const auto left, await_reply<std::vector<model::Record>>([&](auto reply) {
                       now.into->retrieve({gone, {}, {}}, now.reading(), std::move(reply));
                   }));
         gone.clear();
         for (const auto& point : left)
             gone.push_back(point.id);
         const auto removed = gone.empty() ? Result<model::UpdateResult>(model::UpdateResult{})
-                                          : answer_of<model::UpdateResult>([&](auto reply) {
+                                          : await_reply<model::UpdateResult>([&](auto reply) {
                                                 now.into->update(model::DeletePoints{gone},
                                                                  {true, Deadline::after(kPart), {}},
                                                                  std::move(reply));
@@ -248,10 +248,10 @@ Status PointsCopy::renew(const Now& now, const std::vector<model::PointId>& ids)
     return {};
 }
 
-Status PointsCopy::put(const Now& now, std::vector<model::Record> records) {
+Status PointMigration::put(const CurrentState& now, std::vector<model::Record> records) {
     for (auto& upsert : split_into_upserts(std::move(records))) {
         if (!now.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
-        QD_ASSIGN(const auto done, answer_of<model::UpdateResult>([&](auto reply) {
+        QD_ASSIGN(const auto done, await_reply<model::UpdateResult>([&](auto reply) {
                       now.into->update(std::move(upsert), {true, Deadline::after(kPart), {}},
                                        std::move(reply));
                   }));
@@ -262,28 +262,28 @@ Status PointsCopy::put(const Now& now, std::vector<model::Record> records) {
 }
 
 /// Writes in the target's place wait from the first step to the last.
-Status PointsCopy::hand_over() {
+Status PointMigration::cut_over() {
     QD_TRY(step(ShardStage::kPartial, ShardStage::kClosing));
     std::uint64_t closed_by = 0;
-    auto rest = copy_the_rest(closed_by);
+    auto rest = copy_final_changes(closed_by);
     if (rest.ok()) return step(ShardStage::kClosing, ShardStage::kActiveRead, closed_by);
     const auto opened = step(ShardStage::kClosing, ShardStage::kPartial);
     if (!opened.ok()) log_info("cluster", "still_closed", "error={:?}", describe(opened.error()));
     return rest;
 }
 
-Status PointsCopy::copy_the_rest(std::uint64_t& closed_by) {
+Status PointMigration::copy_final_changes(std::uint64_t& closed_by) {
     const auto deadline = Deadline::after(catch_up_.hold());
-    QD_ASSIGN(const auto now, look());
+    QD_ASSIGN(const auto now, current_state());
     QD_TRY(check_source(now));
     if (!copied_) return Error{ErrorCode::kUnavailable, "the source replica was resynced"};
-    closed_by = now.source.writes_from;
-    QD_TRY(wait_until_clear(closed_by, now.published->index, deadline));
+    closed_by = now.source.min_keys_version;
+    QD_TRY(wait_for_stale_writes(closed_by, now.published->index, deadline));
     QD_TRY(wait_until_merged(now.record, Deadline::after(kMergedWithin)));
     // Behind everything that was let in before. It names nothing, so it changes nothing; other
     // peers refuse an empty list of points.
     const auto source = now.collection->shard(key_.shard);
-    QD_ASSIGN(const auto last, answer_of<model::UpdateResult>([&](auto reply) {
+    QD_ASSIGN(const auto last, await_reply<model::UpdateResult>([&](auto reply) {
                   source->update(model::DeleteVectors{}, {true, deadline, {}}, std::move(reply));
               }));
     if (!last.operation_id) return Error{ErrorCode::kTimeout, "the source does not log in time"};
@@ -299,11 +299,11 @@ Status PointsCopy::copy_the_rest(std::uint64_t& closed_by) {
     return {};
 }
 
-Status PointsCopy::wait_until_clear(std::uint64_t keys_version, std::uint64_t index,
+Status PointMigration::wait_for_stale_writes(std::uint64_t keys_version, std::uint64_t index,
                                     Deadline deadline) {
     while (!deadline.passed()) {
-        QD_ASSIGN(const auto now, look());
-        const auto clear = is_clear({shard_.uid, shard_.incarnation, key_.shard},
+        QD_ASSIGN(const auto now, current_state());
+        const auto clear = stale_writes_drained({shard_.uid, shard_.incarnation, key_.shard},
                                     now.source.set.primary, {index, keys_version}, deadline);
         if (clear.ok() && *clear) return {};
         pause(kPause);
@@ -311,11 +311,11 @@ Status PointsCopy::wait_until_clear(std::uint64_t keys_version, std::uint64_t in
     return Error{ErrorCode::kTimeout, "earlier writes to the source did not end in time"};
 }
 
-Status PointsCopy::step(ShardStage before, ShardStage stage, std::uint64_t writes_from) {
-    QD_ASSIGN(const auto now, look());
-    meta::SetShardStage change{now.name, shard_.incarnation, key_, before, stage, writes_from};
-    QD_ASSIGN(const bool done, answer_of<bool>([&](auto reply) {
-                  parts_.log->propose(std::move(change), Deadline::after(kEntryTime),
+Status PointMigration::step(ShardStage before, ShardStage stage, std::uint64_t min_keys_version) {
+    QD_ASSIGN(const auto now, current_state());
+    meta::SetShardStage change{now.name, shard_.incarnation, key_, before, stage, min_keys_version};
+    QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
+                  deps_.log->propose(std::move(change), Deadline::after(kEntryTime),
                                       std::move(reply));
               }));
     log_info("cluster", "shard_stage", "collection={:?} shard={} stage={} done={}", now.name,

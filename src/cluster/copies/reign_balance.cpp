@@ -5,69 +5,69 @@
 
 namespace qdrantd::cluster {
 
-using replication::CopyState;
+using replication::ReplicaState;
 
 /// Reigns by peer, of all shards and of each collection.
-struct ReignBalance::Counts {
+struct PrimaryBalancer::Counts {
     std::map<PeerId, std::int64_t> all;
     std::map<std::pair<std::uint64_t, PeerId>, std::int64_t> own;
 
-    void add(const ShardName& shard, PeerId peer, std::int64_t change) {
+    void add(const GlobalShardId& shard, PeerId peer, std::int64_t change) {
         all[peer] += change;
         own[{shard.uid, peer}] += change;
     }
     /// By how much half the sum of squares falls; those of collections count twice.
-    std::int64_t gain(const ShardName& shard, PeerId from, PeerId to) {
+    std::int64_t gain(const GlobalShardId& shard, PeerId from, PeerId to) {
         const auto in_all = all[from] - all[to] - 1;
         const auto in_own = own[{shard.uid, from}] - own[{shard.uid, to}] - 1;
         return in_all + 2 * in_own;
     }
 };
 
-bool ReignBalance::is_calm(const SetTable& table, const IsWell& is_well) {
+bool PrimaryBalancer::is_stable(const ReplicaSetTable& table, const IsHealthy& is_healthy) {
     for (const auto& [shard, set] : table.sets) {
         // One that is lost waits for an operator.
         if (set.primary == replication::kNoPeer) continue;
-        for (const auto& copy : set.copies) {
-            if (copy.state == CopyState::kGone) continue;
-            const bool active = copy.in_sync && copy.state == CopyState::kActive;
+        for (const auto& copy : set.replicas) {
+            if (copy.state == ReplicaState::kDropped) continue;
+            const bool active = copy.in_sync && copy.state == ReplicaState::kActive;
             // A peer that is away may stay so: the others need not wait for it.
-            if (active != is_well(shard, copy.peer)) return false;
+            if (active != is_healthy(shard, copy.peer)) return false;
         }
     }
     return true;
 }
 
-std::vector<HandBack> ReignBalance::next(const SetTable& table, const IsWell& is_well,
+std::vector<PrimaryMove> PrimaryBalancer::next(const ReplicaSetTable& table, const IsHealthy& is_healthy,
                                          TimePoint now) {
-    if (!is_calm(table, is_well)) {
-        calm_since_.reset();
+    if (!is_stable(table, is_healthy)) {
+        stable_since_.reset();
         return {};
     }
-    if (!calm_since_) calm_since_ = now;
-    if (now - *calm_since_ < options_.quiet) return {};
-    std::erase_if(asked_, [&](const auto& one) {
+    if (!stable_since_) stable_since_ = now;
+    if (now - *stable_since_ < options_.stable_period) return {};
+    std::erase_if(pending_moves_, [&](const auto& one) {
         const auto set = table.sets.find(one.first);
         return set == table.sets.end() || set->second.primary != one.second.step.from ||
-               now - one.second.at >= options_.rest;
+               now - one.second.at >= options_.retry_delay;
     });
     Counts counts;
     for (const auto& [shard, set] : table.sets)
         counts.add(shard, set.primary, 1);
-    std::size_t under_way = 0;
-    for (const auto& [shard, asked] : asked_) {
-        if (now - asked.at >= options_.patience) continue;
-        ++under_way;
+    std::size_t in_progress = 0;
+    for (const auto& [shard, asked] : pending_moves_) {
+        if (now - asked.at >= options_.move_timeout) continue;
+        ++in_progress;
         counts.add(shard, asked.step.from, -1);
         counts.add(shard, asked.step.to, 1);
     }
-    std::vector<HandBack> steps;
-    while (under_way + steps.size() < options_.at_once) {
-        HandBack best;
+    std::vector<PrimaryMove> steps;
+    while (in_progress + steps.size() < options_.concurrency_max) {
+        PrimaryMove best;
         std::int64_t most = 0;
         for (const auto& [shard, set] : table.sets) {
-            if (asked_.contains(shard) || set.primary == replication::kNoPeer) continue;
-            for (const auto& copy : set.copies) {
+            if (pending_moves_.contains(shard) || set.primary == replication::kNoPeer) continue;
+            for (const auto& copy : set.replicas) {
                 if (!copy.in_sync || copy.peer == set.primary) continue;
                 const auto gain = counts.gain(shard, set.primary, copy.peer);
                 if (gain <= most) continue;
@@ -78,7 +78,7 @@ std::vector<HandBack> ReignBalance::next(const SetTable& table, const IsWell& is
         if (most == 0) break;
         counts.add(best.shard, best.from, -1);
         counts.add(best.shard, best.to, 1);
-        asked_[best.shard] = {best, now};
+        pending_moves_[best.shard] = {best, now};
         steps.push_back(best);
     }
     return steps;

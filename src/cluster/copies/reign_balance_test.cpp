@@ -8,7 +8,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 using std::chrono::seconds;
 
 constexpr PeerId kOne(1);
@@ -21,21 +21,21 @@ class ReignBalanceTest : public ::testing::Test {
         auto& set = table_.sets[{collection, 9, ShardId(next_++)}];
         set.primary = members.front();
         for (const auto peer : members) {
-            replication::CopyRecord copy;
+            replication::ReplicaRecord copy;
             copy.peer = peer;
             copy.in_sync = true;
-            copy.state = CopyState::kActive;
-            set.copies.push_back(copy);
+            copy.state = ReplicaState::kActive;
+            set.replicas.push_back(copy);
         }
     }
-    std::vector<HandBack> next() {
+    std::vector<PrimaryMove> next() {
         return balance_.next(
-            table_, [this](const ShardName&, PeerId peer) { return !away_.contains(peer); }, now_);
+            table_, [this](const GlobalShardId&, PeerId peer) { return !away_.contains(peer); }, now_);
     }
     /// Until nothing moves any more; how many shards moved.
     std::size_t settle() {
         std::size_t moved = 0;
-        for (int turn = 0; turn < 1000; ++turn) {
+        for (int tick = 0; tick < 1000; ++tick) {
             now_ += seconds(1);
             const auto steps = next();
             EXPECT_LE(steps.size(), 4U);
@@ -55,11 +55,11 @@ class ReignBalanceTest : public ::testing::Test {
         return count;
     }
 
-    SetTable table_;
+    ReplicaSetTable table_;
     std::uint32_t next_ = 0;
     std::set<PeerId> away_;
     TimePoint now_{seconds(100)};
-    ReignBalance balance_{{}};
+    PrimaryBalancer balance_{{}};
 };
 
 TEST_F(ReignBalanceTest, AfterARollingRestartEveryPeerGetsItsShareBack) {
@@ -94,11 +94,11 @@ TEST_F(ReignBalanceTest, NothingMovesBeforeAllIsQuiet) {
     // One is filled: it begins anew.
     auto* copy = table_.sets.begin()->second.find(kThree);
     copy->in_sync = false;
-    copy->state = CopyState::kCatchingUp;
+    copy->state = ReplicaState::kCatchingUp;
     now_ += seconds(2);
     EXPECT_TRUE(next().empty());
     copy->in_sync = true;
-    copy->state = CopyState::kActive;
+    copy->state = ReplicaState::kActive;
     EXPECT_TRUE(next().empty());
     now_ += seconds(9);
     EXPECT_TRUE(next().empty());
@@ -119,7 +119,7 @@ TEST_F(ReignBalanceTest, APeerThatIsAwayIsNotWaitedFor) {
     away_ = {kThree};
     for (auto& [shard, set] : table_.sets) {
         set.find(kThree)->in_sync = false;
-        set.find(kThree)->state = CopyState::kDead;
+        set.find(kThree)->state = ReplicaState::kDead;
     }
     EXPECT_EQ(settle(), 3U);
     EXPECT_EQ(reigns(), (std::map<PeerId, int>{{kOne, 3}, {kTwo, 3}}));

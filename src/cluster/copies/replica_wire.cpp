@@ -28,14 +28,14 @@ constexpr unsigned kFull = 32;
 constexpr unsigned kHasUnlinked = 64;
 constexpr unsigned kHasBranch = 128;
 
-void put(ByteWriter& out, const ShardName& name) {
+void put(ByteWriter& out, const GlobalShardId& name) {
     out.varint(name.uid);
     out.u64(name.incarnation);
     out.varint(name.shard.value);
 }
 
-ShardName get_name(ByteReader& in) {
-    ShardName name;
+GlobalShardId get_name(ByteReader& in) {
+    GlobalShardId name;
     name.uid = in.varint();
     name.incarnation = in.u64();
     name.shard.value = static_cast<std::uint32_t>(in.varint());
@@ -54,33 +54,33 @@ replication::LogPosition get_position(ByteReader& in) {
     return at;
 }
 
-void put(ByteWriter& out, const replication::Entry& entry, bool timed) {
+void put(ByteWriter& out, const replication::Entry& entry, bool has_timestamps) {
     put(out, entry.position);
-    if (timed) out.varint(entry.time.value);
+    if (has_timestamps) out.varint(entry.time.value);
     out.u64(entry.id.origin);
     out.varint(entry.id.counter);
-    out.u8(entry.effect ? 1 : 0);
-    if (entry.effect) out.str(*entry.effect);
+    out.u8(entry.mutation ? 1 : 0);
+    if (entry.mutation) out.str(*entry.mutation);
 }
 
-replication::Entry get_entry(ByteReader& in, bool timed) {
+replication::Entry get_entry(ByteReader& in, bool has_timestamps) {
     replication::Entry entry;
     entry.position = get_position(in);
-    if (timed) entry.time.value = in.varint();
+    if (has_timestamps) entry.time.value = in.varint();
     entry.id.origin = in.u64();
     entry.id.counter = in.varint();
-    if (in.u8() != 0) entry.effect = std::make_shared<const std::string>(in.str());
+    if (in.u8() != 0) entry.mutation = std::make_shared<const std::string>(in.str());
     return entry;
 }
 
-void put(ByteWriter& out, const Message& message, bool timed) {
+void put(ByteWriter& out, const Message& message, bool has_timestamps) {
     out.u8(static_cast<std::uint8_t>(message.kind));
     out.u64(message.from.value);
     out.u64(message.to.value);
     out.varint(message.epoch.value);
     put(out, message.previous);
     out.varint(message.fill_through.value);
-    out.varint(message.confirmed.value);
+    out.varint(message.committed.value);
     out.varint(message.incarnation.value);
     out.u64(message.start.value);
     out.varint(message.match.value);
@@ -91,10 +91,10 @@ void put(ByteWriter& out, const Message& message, bool timed) {
         put(out, replication::LogPosition{epoch.epoch, epoch.first});
     out.varint(message.entries.size());
     for (const auto& entry : message.entries)
-        put(out, entry, timed);
+        put(out, entry, has_timestamps);
 }
 
-Message get_message(ByteReader& in, std::uint8_t kind, bool timed) {
+Message get_message(ByteReader& in, std::uint8_t kind, bool has_timestamps) {
     Message message;
     message.kind = static_cast<replication::MessageKind>(kind);
     message.from.value = in.u64();
@@ -102,7 +102,7 @@ Message get_message(ByteReader& in, std::uint8_t kind, bool timed) {
     message.epoch.value = in.varint();
     message.previous = get_position(in);
     message.fill_through.value = in.varint();
-    message.confirmed.value = in.varint();
+    message.committed.value = in.varint();
     message.incarnation.value = in.varint();
     message.start.value = in.u64();
     message.match.value = in.varint();
@@ -114,12 +114,12 @@ Message get_message(ByteReader& in, std::uint8_t kind, bool timed) {
         message.history.push_back({at.epoch, at.seq});
     }
     for (auto left = in.varint(); left > 0 && in.ok(); --left)
-        message.entries.push_back(get_entry(in, timed));
+        message.entries.push_back(get_entry(in, has_timestamps));
     return message;
 }
 
-std::string begin(bool timed = false) {
-    return std::string(1, static_cast<char>(timed ? kVersionWithTimes : kVersion));
+std::string begin(bool has_timestamps = false) {
+    return std::string(1, static_cast<char>(has_timestamps ? kVersionWithTimes : kVersion));
 }
 
 Error unknown_version(std::uint8_t version) {
@@ -145,97 +145,97 @@ Status check_end(const ByteReader& in) {
 
 }  // namespace
 
-std::string encode(const ShardMessage& message, bool timed) {
-    auto bytes = begin(timed);
-    std::size_t effects = 0;
+std::string encode(const ShardMessage& message, bool has_timestamps) {
+    auto bytes = begin(has_timestamps);
+    std::size_t mutations = 0;
     for (const auto& entry : message.message.entries)
-        effects += replication::entry_bytes(entry);
-    bytes.reserve(effects + 128);
+        mutations += replication::entry_bytes(entry);
+    bytes.reserve(mutations + 128);
     ByteWriter out(bytes);
     put(out, message.shard);
-    put(out, message.message, timed);
+    put(out, message.message, has_timestamps);
     return bytes;
 }
 
 Result<ShardMessage> decode_shard_message(std::string_view bytes) {
     ByteReader in(bytes);
-    QD_ASSIGN(const auto timed, read_version(in));
+    QD_ASSIGN(const auto has_timestamps, read_version(in));
     ShardMessage message;
     message.shard = get_name(in);
     const auto kind = in.u8();
     if (kind > kNewestMessageKind)
         return Error{ErrorCode::kFormat, fmt::format("a replication message of kind {}", kind)};
-    message.message = get_message(in, kind, timed);
+    message.message = get_message(in, kind, has_timestamps);
     QD_TRY(check_end(in));
     return message;
 }
 
-std::string encode(const PeerStanding& report, bool timed) {
-    auto bytes = begin(timed);
+std::string encode(const PeerHeartbeat& report, bool has_timestamps) {
+    auto bytes = begin(has_timestamps);
     ByteWriter out(bytes);
-    if (timed) out.u64(report.time.value);
+    if (has_timestamps) out.u64(report.time.value);
     out.u64(report.lease.peer.value);
     out.varint(report.lease.number);
     out.varint(report.lease.applied);
     out.u64(report.start.value);
     out.u8(
-        static_cast<std::uint8_t>((report.whole ? kWhole : 0U) | (report.leaves ? kLeaves : 0U)));
+        static_cast<std::uint8_t>((report.is_full_report ? kWhole : 0U) | (report.shutting_down ? kLeaves : 0U)));
     out.varint(report.shards.size());
     for (const auto& shard : report.shards) {
         put(out, shard.shard);
         out.varint(shard.report.epoch.value);
-        put(out, shard.report.logged);
+        put(out, shard.report.appended);
         out.varint(shard.report.applied.value);
         const bool other_start = shard.report.start != report.start;
         out.u8(static_cast<std::uint8_t>(
-            (shard.report.doubt ? kDoubts : 0U) | (shard.report.resigns ? kResigns : 0U) |
-            (shard.report.filling ? kFills : 0U) | (shard.report.listens ? kListens : 0U) |
+            (shard.report.fenced ? kDoubts : 0U) | (shard.report.resigning ? kResigns : 0U) |
+            (shard.report.filling ? kFills : 0U) | (shard.report.is_listener ? kListens : 0U) |
             (shard.report.full ? kFull : 0U) | (other_start ? kHasStart : 0U) |
-            (shard.report.unlinked ? kHasUnlinked : 0U) | (shard.report.branch ? kHasBranch : 0U)));
+            (shard.report.unindexed_vectors ? kHasUnlinked : 0U) | (shard.report.divergence ? kHasBranch : 0U)));
         if (other_start) out.u64(shard.report.start.value);
-        if (shard.report.unlinked) out.varint(*shard.report.unlinked);
+        if (shard.report.unindexed_vectors) out.varint(*shard.report.unindexed_vectors);
     }
     return bytes;
 }
 
-Result<PeerStanding> decode_standing(std::string_view bytes) {
+Result<PeerHeartbeat> decode_peer_heartbeat(std::string_view bytes) {
     ByteReader in(bytes);
-    PeerStanding report;
-    QD_ASSIGN(report.timed, read_version(in));
-    if (report.timed) report.time.value = in.u64();
+    PeerHeartbeat report;
+    QD_ASSIGN(report.has_timestamps, read_version(in));
+    if (report.has_timestamps) report.time.value = in.u64();
     report.lease.peer.value = in.u64();
     report.lease.number = in.varint();
     report.lease.applied = in.varint();
     report.start.value = in.u64();
     const auto kind = in.u8();
-    report.whole = (kind & kWhole) != 0;
-    report.leaves = (kind & kLeaves) != 0;
+    report.is_full_report = (kind & kWhole) != 0;
+    report.shutting_down = (kind & kLeaves) != 0;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         ShardReport shard;
         shard.shard = get_name(in);
         shard.report.start = report.start;
         shard.report.epoch.value = in.varint();
-        shard.report.logged = get_position(in);
+        shard.report.appended = get_position(in);
         shard.report.applied.value = in.varint();
         const auto marks = in.u8();
-        shard.report.doubt = (marks & kDoubts) != 0;
-        shard.report.resigns = (marks & kResigns) != 0;
+        shard.report.fenced = (marks & kDoubts) != 0;
+        shard.report.resigning = (marks & kResigns) != 0;
         shard.report.filling = (marks & kFills) != 0;
-        shard.report.listens = (marks & kListens) != 0;
+        shard.report.is_listener = (marks & kListens) != 0;
         shard.report.full = (marks & kFull) != 0;
-        shard.report.branch = (marks & kHasBranch) != 0;
+        shard.report.divergence = (marks & kHasBranch) != 0;
         if ((marks & kHasStart) != 0) shard.report.start.value = in.u64();
-        if ((marks & kHasUnlinked) != 0) shard.report.unlinked = in.varint();
+        if ((marks & kHasUnlinked) != 0) shard.report.unindexed_vectors = in.varint();
         report.shards.push_back(shard);
     }
     QD_TRY(check_end(in));
     return report;
 }
 
-std::string encode(const LeaseAnswer& answer, bool timed) {
-    auto bytes = begin(timed);
+std::string encode(const LeaseResponse& answer, bool has_timestamps) {
+    auto bytes = begin(has_timestamps);
     ByteWriter out(bytes);
-    if (timed) out.u64(answer.time.value);
+    if (has_timestamps) out.u64(answer.time.value);
     out.u8(answer.grant ? 1 : 0);
     if (answer.grant) {
         out.varint(answer.grant->number);
@@ -244,11 +244,11 @@ std::string encode(const LeaseAnswer& answer, bool timed) {
     return bytes;
 }
 
-Result<LeaseAnswer> decode_lease_answer(std::string_view bytes) {
+Result<LeaseResponse> decode_lease_response(std::string_view bytes) {
     ByteReader in(bytes);
-    LeaseAnswer answer;
-    QD_ASSIGN(const auto timed, read_version(in));
-    if (timed) answer.time.value = in.u64();
+    LeaseResponse answer;
+    QD_ASSIGN(const auto has_timestamps, read_version(in));
+    if (has_timestamps) answer.time.value = in.u64();
     if (in.u8() != 0) {
         answer.grant.emplace();
         answer.grant->number = in.varint();

@@ -12,14 +12,14 @@ QD_FUZZ_TARGET(replica_wire_fuzz) {
         const auto again = decode_shard_message(bytes);
         QD_HOLDS(again.ok() && encode(*again, true) == bytes);
     }
-    if (const auto standing = decode_standing(input); standing.ok()) {
+    if (const auto standing = decode_peer_heartbeat(input); standing.ok()) {
         const auto bytes = encode(*standing, true);
-        const auto again = decode_standing(bytes);
+        const auto again = decode_peer_heartbeat(bytes);
         QD_HOLDS(again.ok() && again->shards == standing->shards && encode(*again, true) == bytes);
     }
-    if (const auto answer = decode_lease_answer(input); answer.ok()) {
+    if (const auto answer = decode_lease_response(input); answer.ok()) {
         const auto bytes = encode(*answer, true);
-        const auto again = decode_lease_answer(bytes);
+        const auto again = decode_lease_response(bytes);
         QD_HOLDS(again.ok() && encode(*again, true) == bytes);
     }
     if (const auto changes = decode_shard_changes(input); changes.ok()) {

@@ -8,7 +8,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 using replication::EpochStart;
 using replication::LogPosition;
 
@@ -26,7 +26,7 @@ ShardMessage full_message() {
                                std::make_shared<const std::string>("effect\0of bytes", 15)});
     message.entries.push_back({{Epoch(5), OpSeq(302)}, {}, nullptr});
     message.fill_through = OpSeq(9);
-    message.confirmed = OpSeq(299);
+    message.committed = OpSeq(299);
     message.incarnation = replication::Incarnation(6);
     message.start = replication::ProcessStart(0x1122334455667788ULL);
     message.match = OpSeq(1);
@@ -36,20 +36,20 @@ ShardMessage full_message() {
     return made;
 }
 
-PeerStanding full_report() {
-    PeerStanding report;
+PeerHeartbeat full_report() {
+    PeerHeartbeat report;
     report.lease = {PeerId(8), 900, 1234};
     report.start = replication::ProcessStart(77);
-    report.whole = true;
+    report.is_full_report = true;
     for (std::uint32_t i = 0; i < 3; ++i) {
         ShardReport shard{{2, 5, ShardId(i)}, {}};
         // One was opened again since the process began.
         shard.report.start = i == 1 ? replication::ProcessStart(78) : report.start;
         shard.report.epoch = Epoch(i + 1);
-        shard.report.logged = {Epoch(i), OpSeq(100 + i)};
+        shard.report.appended = {Epoch(i), OpSeq(100 + i)};
         shard.report.applied = OpSeq(90 + i);
-        shard.report.doubt = i == 1;
-        shard.report.resigns = i == 2;
+        shard.report.fenced = i == 1;
+        shard.report.resigning = i == 2;
         shard.report.filling = i == 0;
         report.shards.push_back(shard);
     }
@@ -66,7 +66,7 @@ std::vector<ShardChange> full_changes() {
     one.change.start = replication::ProcessStart(8);
     one.change.removed = PeerId(9);
     one.change.lease_ms = 1999;
-    one.change.state = CopyState::kGone;
+    one.change.state = ReplicaState::kDropped;
     return {one, one};
 }
 
@@ -90,9 +90,9 @@ TEST(ReplicaWire, MessageComesBackWhole) {
     EXPECT_EQ(encode(*got), bytes);
     EXPECT_EQ(replication::describe(got->message), replication::describe(sent.message));
     ASSERT_EQ(got->message.entries.size(), 2U);
-    EXPECT_EQ(*got->message.entries[0].effect, *sent.message.entries[0].effect);
+    EXPECT_EQ(*got->message.entries[0].mutation, *sent.message.entries[0].mutation);
     EXPECT_EQ(got->message.entries[0].id, sent.message.entries[0].id);
-    EXPECT_EQ(got->message.entries[1].effect, nullptr);
+    EXPECT_EQ(got->message.entries[1].mutation, nullptr);
     EXPECT_EQ(got->message.history, sent.message.history);
     EXPECT_EQ(got->message.start, sent.message.start);
     expect_bounded(bytes, decode_shard_message);
@@ -100,62 +100,62 @@ TEST(ReplicaWire, MessageComesBackWhole) {
 
 TEST(ReplicaWire, ReportComesBackWhole) {
     const auto sent = full_report();
-    const auto got = decode_standing(encode(sent));
+    const auto got = decode_peer_heartbeat(encode(sent));
     ASSERT_TRUE(got.ok());
     EXPECT_EQ(got->lease.peer, sent.lease.peer);
     EXPECT_EQ(got->lease.number, sent.lease.number);
     EXPECT_EQ(got->lease.applied, sent.lease.applied);
     EXPECT_EQ(got->start, sent.start);
-    EXPECT_TRUE(got->whole);
+    EXPECT_TRUE(got->is_full_report);
     EXPECT_EQ(got->shards, sent.shards);
-    expect_bounded(encode(sent), decode_standing);
+    expect_bounded(encode(sent), decode_peer_heartbeat);
 }
 
 TEST(ReplicaWire, TimesGoOnlyToThoseWhoReadThem) {
     auto sent = full_message();
     sent.message.entries[0].time = replication::WriteTime(1'792'000'000'000'001);
-    const auto timed = decode_shard_message(encode(sent, true));
-    ASSERT_TRUE(timed.ok()) << describe(timed.error());
-    EXPECT_EQ(timed->message.entries[0].time, sent.message.entries[0].time);
-    EXPECT_EQ(encode(*timed, true), encode(sent, true));
+    const auto has_timestamps = decode_shard_message(encode(sent, true));
+    ASSERT_TRUE(has_timestamps.ok()) << describe(has_timestamps.error());
+    EXPECT_EQ(has_timestamps->message.entries[0].time, sent.message.entries[0].time);
+    EXPECT_EQ(encode(*has_timestamps, true), encode(sent, true));
     expect_bounded(encode(sent, true), decode_shard_message);
     EXPECT_EQ(decode_shard_message(encode(sent))->message.entries[0].time.value, 0U);
     EXPECT_EQ(encode(sent)[0], 1) << "as builds from before there were times read it";
 
     auto standing = full_report();
     standing.time = replication::WriteTime(7);
-    standing.shards[2].report.branch = true;
-    const auto report = decode_standing(encode(standing, true));
+    standing.shards[2].report.divergence = true;
+    const auto report = decode_peer_heartbeat(encode(standing, true));
     ASSERT_TRUE(report.ok());
-    EXPECT_TRUE(report->timed);
+    EXPECT_TRUE(report->has_timestamps);
     EXPECT_EQ(report->time.value, 7U);
     EXPECT_EQ(report->shards, standing.shards);
-    EXPECT_FALSE(decode_standing(encode(standing))->timed);
-    EXPECT_EQ(decode_standing(encode(standing))->time.value, 0U);
+    EXPECT_FALSE(decode_peer_heartbeat(encode(standing))->has_timestamps);
+    EXPECT_EQ(decode_peer_heartbeat(encode(standing))->time.value, 0U);
 }
 
 TEST(ReplicaWire, AReportTellsWhetherItsPeerLeaves) {
     auto sent = full_report();
-    EXPECT_FALSE(decode_standing(encode(sent))->leaves);
+    EXPECT_FALSE(decode_peer_heartbeat(encode(sent))->shutting_down);
     const auto usual = encode(sent);
-    sent.leaves = true;
-    const auto got = decode_standing(encode(sent));
+    sent.shutting_down = true;
+    const auto got = decode_peer_heartbeat(encode(sent));
     ASSERT_TRUE(got.ok());
-    EXPECT_TRUE(got->leaves && got->whole);
+    EXPECT_TRUE(got->shutting_down && got->is_full_report);
     EXPECT_EQ(encode(sent).size(), usual.size()) << "older peers read the rest as ever";
 }
 
 TEST(ReplicaWire, GrantAndChangesComeBackWhole) {
-    for (const bool timed : {false, true}) {
-        const LeaseAnswer answer{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
-        const auto got = decode_lease_answer(encode(answer, timed));
+    for (const bool has_timestamps : {false, true}) {
+        const LeaseResponse answer{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
+        const auto got = decode_lease_response(encode(answer, has_timestamps));
         ASSERT_TRUE(got.ok());
         ASSERT_TRUE(got->grant.has_value());
         EXPECT_EQ(got->grant->number, 12U);
         EXPECT_EQ(got->grant->commit, 345U);
-        EXPECT_EQ(got->time.value, timed ? 99U : 0U);
-        EXPECT_FALSE(decode_lease_answer(encode(LeaseAnswer(), timed))->grant);
-        expect_bounded(encode(answer, timed), decode_lease_answer);
+        EXPECT_EQ(got->time.value, has_timestamps ? 99U : 0U);
+        EXPECT_FALSE(decode_lease_response(encode(LeaseResponse(), has_timestamps))->grant);
+        expect_bounded(encode(answer, has_timestamps), decode_lease_response);
     }
 
     const auto changes = full_changes();
@@ -174,11 +174,11 @@ TEST(ReplicaWire, UnknownKindsAreRefused) {
 }
 
 TEST(ReplicaWire, ALieAboutACountCostsNothing) {
-    PeerStanding none;
+    PeerHeartbeat none;
     auto bytes = encode(none);
     bytes.pop_back();
     bytes += std::string("\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x7F", 9);
-    EXPECT_EQ(decode_standing(bytes).error().code, ErrorCode::kChecksum);
+    EXPECT_EQ(decode_peer_heartbeat(bytes).error().code, ErrorCode::kChecksum);
 }
 
 }  // namespace

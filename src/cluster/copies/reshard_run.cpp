@@ -54,11 +54,11 @@ model::Filter only_ids(const std::vector<model::PointId>& ids) {
 }  // namespace
 
 /// The change as the newest metadata has it.
-struct ReshardRun::Now {
-    std::shared_ptr<const consensus::Published> published;
+struct ReshardingJob::CurrentState {
+    std::shared_ptr<const consensus::MetaSnapshot> published;
     std::string name;
     meta::CollectionPtr record;
-    Registry::CollectionPtr collection;
+    CollectionRegistry::CollectionPtr collection;
 
     [[nodiscard]] const meta::Resharding& change() const { return *record->resharding; }
     [[nodiscard]] std::vector<ShardId> sources() const { return meta::resharding_sources(*record); }
@@ -83,7 +83,7 @@ struct ReshardRun::Now {
         collection::WriteOptions options;
         options.deadline = Deadline::after(kPartTime);
         options.id = {replication::kMigrationOrigin, Random::entropy()};
-        options.routed_by = change().version;
+        options.routing_version = change().version;
         return options;
     }
     /// No point may be missed, seen by others or not.
@@ -91,40 +91,40 @@ struct ReshardRun::Now {
         collection::ReadOptions options;
         options.deadline = Deadline::after(kPartTime);
         options.stale_allowed = false;
-        options.hidden_too = collection->config()->optimizers.prevent_unoptimized.value_or(false);
+        options.include_deferred = collection->config()->optimizers.prevent_unoptimized.value_or(false);
         return options;
     }
 };
 
-ReshardRun::ReshardRun(const Parts& parts, std::uint64_t uid, std::uint64_t incarnation)
-    : PointsMover(parts),
-      parts_(parts),
+ReshardingJob::ReshardingJob(const Dependencies& parts, std::uint64_t uid, std::uint64_t incarnation)
+    : MigrationBase(parts),
+      deps_(parts),
       uid_(uid),
       incarnation_(incarnation),
       term_(parts.term()),
       token_(std::max<std::uint64_t>(Random::entropy(), 1)) {}
 
 template <typename T, typename Ask>
-Result<T> ReshardRun::insist(Ask ask) const {
-    return retry<T>([&] { return answer_of<T>(ask); });
+Result<T> ReshardingJob::await_with_retry(Ask ask) const {
+    return retry<T>([&] { return await_reply<T>(ask); });
 }
 
 template <typename T, typename Attempt>
-Result<T> ReshardRun::retry(Attempt attempt) const {
+Result<T> ReshardingJob::retry(Attempt attempt) const {
     for (;;) {
         auto answer = attempt();
-        if (answer.ok() || !may_pass(answer.error()) || until_.passed()) return answer;
-        QD_TRY(look());
-        pause(until_.is_never() ? kPauseOfAway : kShortPause);
+        if (answer.ok() || !is_transient(answer.error()) || write_hold_deadline_.passed()) return answer;
+        QD_TRY(current_state());
+        pause(write_hold_deadline_.is_never() ? kPauseOfAway : kShortPause);
     }
 }
 
-Result<ReshardRun::Now> ReshardRun::look() const {
-    QD_TRY(keep_going());
-    if (!parts_.leads() || parts_.term() != term_) return nothing_left();
-    Now now;
-    now.published = parts_.log->published();
-    now.collection = parts_.registry->find(uid_, incarnation_);
+Result<ReshardingJob::CurrentState> ReshardingJob::current_state() const {
+    QD_TRY(check_cancelled());
+    if (!deps_.is_leader() || deps_.term() != term_) return nothing_left();
+    CurrentState now;
+    now.published = deps_.log->published();
+    now.collection = deps_.registry->find(uid_, incarnation_);
     for (const auto& [name, record] : now.published->state.collections()) {
         if (record->uid != uid_ || record->incarnation != incarnation_) continue;
         if (!now.collection || !record->resharding || record->resharding->over()) break;
@@ -135,10 +135,10 @@ Result<ReshardRun::Now> ReshardRun::look() const {
     return nothing_left();
 }
 
-Status ReshardRun::run() {
+Status ReshardingJob::run() {
     for (;;) {
-        until_ = Deadline::never();
-        QD_ASSIGN(const auto now, look());
+        write_hold_deadline_ = Deadline::never();
+        QD_ASSIGN(const auto now, current_state());
         switch (now.change().stage) {
             case Stage::kMigrating:
                 QD_TRY(migrate());
@@ -160,7 +160,7 @@ Status ReshardRun::run() {
                 }
                 return step(Stage::kFinished);
             case Stage::kAborting:
-                QD_TRY(wait_until_clear(now.targets()));
+                QD_TRY(wait_for_stale_writes(now.targets()));
                 for (const auto shard : now.targets())
                     QD_TRY(clean(shard, now.before()));
                 return step(Stage::kFinished);
@@ -170,12 +170,12 @@ Status ReshardRun::run() {
     }
 }
 
-Status ReshardRun::step(Stage stage) {
-    QD_ASSIGN(const auto now, look());
+Status ReshardingJob::step(Stage stage) {
+    QD_ASSIGN(const auto now, current_state());
     const auto& change = now.change();
     meta::StepResharding entry{now.name, incarnation_, change.version, stage, token_};
-    QD_ASSIGN(const bool done, answer_of<bool>([&](auto reply) {
-                  parts_.log->propose(std::move(entry), Deadline::after(kProposalTime),
+    QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
+                  deps_.log->propose(std::move(entry), Deadline::after(kProposalTime),
                                       std::move(reply));
               }));
     log_info("cluster", "resharding", "collection={:?} direction={} shard={} stage={} done={}",
@@ -185,26 +185,26 @@ Status ReshardRun::step(Stage stage) {
     return Error{ErrorCode::kUnavailable, "the stage of resharding has changed meanwhile"};
 }
 
-Status ReshardRun::migrate() {
-    QD_ASSIGN(const auto now, look());
-    if (now.change().by != token_ || !copied_) QD_TRY(begin_copying());
+Status ReshardingJob::migrate() {
+    QD_ASSIGN(const auto now, current_state());
+    if (now.change().owner_token != token_ || !copied_) QD_TRY(begin_copying());
     // Checked before writes are held, too, so that a peer that stays away does not disturb them.
-    QD_ASSIGN(const auto copied, look());
+    QD_ASSIGN(const auto copied, current_state());
     if (auto merged = wait_until_merged(copied.record, Deadline::after(kApplyTime)); !merged.ok()) {
         // The logs of the sources must not move on without this run.
         QD_TRY(catch_up());
         return merged;
     }
     QD_TRY(catch_up_.run([this] { return catch_up(); }));
-    return hand_over();
+    return cut_over();
 }
 
-Result<std::size_t> ReshardRun::catch_up() {
-    QD_ASSIGN(const auto now, look());
+Result<std::size_t> ReshardingJob::catch_up() {
+    QD_ASSIGN(const auto now, current_state());
     std::size_t touched = 0;
     for (const auto source : now.sources()) {
         QD_ASSIGN(const auto from, now.shard(source));
-        QD_ASSIGN(const auto end, insist<shard::ShardInfo>([&](auto reply) {
+        QD_ASSIGN(const auto end, await_with_retry<shard::ShardInfo>([&](auto reply) {
                       from->info(now.reading(), std::move(reply));
                   }));
         while (covered_[source] < end.applied) {
@@ -218,20 +218,20 @@ Result<std::size_t> ReshardRun::catch_up() {
     return touched;
 }
 
-Result<model::ScrollPage> ReshardRun::read_points(const Now& now, ShardId source,
+Result<model::ScrollPage> ReshardingJob::read_points(const CurrentState& now, ShardId source,
                                                   const model::ScrollRequest& request) {
     QD_ASSIGN(const auto from, now.shard(source));
     return retry<model::ScrollPage>([&] { return read_page(*from, request, now.reading()); });
 }
 
-Status ReshardRun::begin_copying() {
+Status ReshardingJob::begin_copying() {
     copied_ = false;
     covered_.clear();
     // They know that writes may have to be routed again, and leave out what is copied.
     QD_TRY(wait_for_peers(Requests::kAll));
     QD_TRY(step(Stage::kMigrating));
-    QD_ASSIGN(const auto now, look());
-    QD_TRY(wait_until_clear(now.targets()));
+    QD_ASSIGN(const auto now, current_state());
+    QD_TRY(wait_for_stale_writes(now.targets()));
     // What an earlier try left may be gone from the sources by now.
     for (const auto target : now.targets())
         QD_TRY(clean(target, now.before()));
@@ -241,17 +241,17 @@ Status ReshardRun::begin_copying() {
     return {};
 }
 
-Status ReshardRun::copy_all(ShardId source) {
-    QD_ASSIGN(const auto now, look());
+Status ReshardingJob::copy_all(ShardId source) {
+    QD_ASSIGN(const auto now, current_state());
     QD_ASSIGN(const auto from, now.shard(source));
-    QD_ASSIGN(const auto before, insist<shard::ShardInfo>([&](auto reply) {
+    QD_ASSIGN(const auto before, await_with_retry<shard::ShardInfo>([&](auto reply) {
                   from->info(now.reading(), std::move(reply));
               }));
     covered_[source] = before.applied;
     model::ScrollRequest request;
     request.limit = kPageOfPoints;
-    request.filter.emplace().must.emplace_back(now.before().arcs_of(source));
-    request.filter->must_not.emplace_back(now.after().arcs_of(source));
+    request.filter.emplace().must.emplace_back(now.before().hash_ranges_of(source));
+    request.filter->must_not.emplace_back(now.after().hash_ranges_of(source));
     request.with_vector = model::VectorSelector::all();
     std::size_t copied = 0;
     for (std::size_t pages = 1;; ++pages) {
@@ -260,7 +260,7 @@ Status ReshardRun::copy_all(ShardId source) {
         QD_TRY(put(now, std::move(page.points)));
         request.offset = page.next_offset;
         if (!request.offset) break;
-        QD_TRY(look());
+        QD_TRY(current_state());
         if (pages % kPagesMax != 0) continue;
         // The sources that are already copied too, or a purge would cut their logs in the meantime.
         for (const auto& [followed, covered] : covered_)
@@ -271,19 +271,19 @@ Status ReshardRun::copy_all(ShardId source) {
     return {};
 }
 
-Result<std::size_t> ReshardRun::follow(ShardId source) {
+Result<std::size_t> ReshardingJob::follow(ShardId source) {
     // A copy that reigns since a moment ago may not have applied everything yet.
     const auto behind = Deadline::after(kSilentMax);
-    QD_ASSIGN(auto now, look());
+    QD_ASSIGN(auto now, current_state());
     auto changed = changed_since(now, source, covered_[source]);
     while (!changed.ok()) {
         const auto& error = changed.error();
         const bool cut = error.code == ErrorCode::kNotFound && behind.passed();
         if (cut) copied_ = false;  // the next try begins anew
-        if (cut || until_.passed() || !(may_pass(error) || error.code == ErrorCode::kNotFound))
+        if (cut || write_hold_deadline_.passed() || !(is_transient(error) || error.code == ErrorCode::kNotFound))
             return error;
-        pause(until_.is_never() ? kPauseOfAway : kShortPause);
-        QD_ASSIGN(now, look());
+        pause(write_hold_deadline_.is_never() ? kPauseOfAway : kShortPause);
+        QD_ASSIGN(now, current_state());
         changed = changed_since(now, source, covered_[source]);
     }
     const auto before = now.before();
@@ -294,7 +294,7 @@ Result<std::size_t> ReshardRun::follow(ShardId source) {
     });
     for (std::size_t at = 0; at < ids.size(); at += kPageOfPoints) {
         const auto end = std::min(at + kPageOfPoints, ids.size());
-        QD_TRY(renew(now, source,
+        QD_TRY(recopy_points(now, source,
                      {ids.begin() + static_cast<std::ptrdiff_t>(at),
                       ids.begin() + static_cast<std::ptrdiff_t>(end)}));
     }
@@ -302,10 +302,10 @@ Result<std::size_t> ReshardRun::follow(ShardId source) {
     return ids.size();
 }
 
-Result<shard::ChangedPoints> ReshardRun::changed_since(const Now& now, ShardId source,
+Result<shard::ChangedPoints> ReshardingJob::changed_since(const CurrentState& now, ShardId source,
                                                        OpSeq seq) const {
     const auto primary = now.placed(source).set.primary;
-    if (primary == parts_.self) {
+    if (primary == deps_.self) {
         const auto copy = now.collection->replica(source);
         if (!copy) return Error{ErrorCode::kUnavailable, "the shard is not here yet"};
         return copy->changed_since(seq);
@@ -313,15 +313,15 @@ Result<shard::ChangedPoints> ReshardRun::changed_since(const Now& now, ShardId s
     std::string body;
     append_address({uid_, incarnation_, source}, body);
     ByteWriter(body).varint(seq.value);
-    QD_ASSIGN(const auto answer, answer_of<std::string>([&](auto reply) {
-                  parts_.calls->call(primary, CallKind::kChangedSince, std::move(body),
+    QD_ASSIGN(const auto answer, await_reply<std::string>([&](auto reply) {
+                  deps_.calls->call(primary, CallKind::kChangedSince, std::move(body),
                                      Deadline::after(kPartTime), std::move(reply));
               }));
-    return read_changed(answer);
+    return decode_changed_points(answer);
 }
 
 /// Gives the targets the state of now of these points.
-Status ReshardRun::renew(const Now& now, ShardId source, const std::vector<model::PointId>& ids) {
+Status ReshardingJob::recopy_points(const CurrentState& now, ShardId source, const std::vector<model::PointId>& ids) {
     model::ScrollRequest chosen;
     chosen.limit = ids.size();
     chosen.filter = only_ids(ids);
@@ -343,7 +343,7 @@ Status ReshardRun::renew(const Now& now, ShardId source, const std::vector<model
     return {};
 }
 
-Status ReshardRun::put(const Now& now, std::vector<model::Record> records) {
+Status ReshardingJob::put(const CurrentState& now, std::vector<model::Record> records) {
     const auto after = now.after();
     std::map<ShardId, std::vector<model::Record>> by_target;
     for (auto& record : records)
@@ -351,7 +351,7 @@ Status ReshardRun::put(const Now& now, std::vector<model::Record> records) {
     for (auto& [target, some] : by_target) {
         QD_ASSIGN(const auto into, now.shard(target));
         for (const auto& upsert : split_into_upserts(std::move(some))) {
-            QD_ASSIGN(const auto done, insist<model::UpdateResult>([&](auto reply) {
+            QD_ASSIGN(const auto done, await_with_retry<model::UpdateResult>([&](auto reply) {
                           into->update(upsert, now.writing(), std::move(reply));
                       }));
             if (done.status != model::UpdateStatus::kCompleted)
@@ -361,48 +361,48 @@ Status ReshardRun::put(const Now& now, std::vector<model::Record> records) {
     return {};
 }
 
-Status ReshardRun::remove(const Now& now, ShardId shard, const std::vector<model::PointId>& ids) {
+Status ReshardingJob::remove(const CurrentState& now, ShardId shard, const std::vector<model::PointId>& ids) {
     QD_ASSIGN(const auto from, now.shard(shard));
     // Most may never have come there, and would only fill its log.
-    QD_ASSIGN(const auto left, insist<std::vector<model::Record>>([&](auto reply) {
+    QD_ASSIGN(const auto left, await_with_retry<std::vector<model::Record>>([&](auto reply) {
                   from->retrieve({ids, {}, {}}, now.reading(), std::move(reply));
               }));
     std::vector<model::PointId> there;
     for (const auto& point : left)
         there.push_back(point.id);
     if (there.empty()) return {};
-    const auto removed = insist<model::UpdateResult>([&](auto reply) {
+    const auto removed = await_with_retry<model::UpdateResult>([&](auto reply) {
         from->update(model::DeletePoints{there}, now.writing(), std::move(reply));
     });
     return removed.ok() ? Status() : Status(removed.error());
 }
 
 /// Writes to the key wait from the first step until they are open again by the new ring.
-Status ReshardRun::hand_over() {
+Status ReshardingJob::cut_over() {
     QD_TRY(step(Stage::kClosing));
-    until_ = Deadline::after(catch_up_.hold());
-    auto rest = copy_the_rest();
-    until_ = Deadline::never();
+    write_hold_deadline_ = Deadline::after(catch_up_.hold());
+    auto rest = copy_final_changes();
+    write_hold_deadline_ = Deadline::never();
     if (rest.ok()) return step(Stage::kReadCommitted);
     const auto opened = step(Stage::kMigrating);
     if (!opened.ok()) log_info("cluster", "still_closed", "error={:?}", describe(opened.error()));
     return rest;
 }
 
-Status ReshardRun::copy_the_rest() {
-    QD_ASSIGN(const auto now, look());
+Status ReshardingJob::copy_final_changes() {
+    QD_ASSIGN(const auto now, current_state());
     const auto sources = now.sources();
-    QD_TRY(wait_until_clear(sources));
+    QD_TRY(wait_for_stale_writes(sources));
     QD_TRY(wait_until_merged(now.record, Deadline::after(kSilentMax)));
     for (const auto source : sources) {
         // Behind everything that was let in before. It names nothing, so it changes nothing.
         QD_ASSIGN(const auto from, now.shard(source));
-        QD_ASSIGN(const auto last, insist<model::UpdateResult>([&](auto reply) {
+        QD_ASSIGN(const auto last, await_with_retry<model::UpdateResult>([&](auto reply) {
                       from->update(model::DeleteVectors{}, now.writing(), std::move(reply));
                   }));
         if (!last.operation_id) return Error{ErrorCode::kTimeout, "a shard does not log in time"};
         while (covered_[source].value < *last.operation_id) {
-            if (until_.passed()) {
+            if (write_hold_deadline_.passed()) {
                 catch_up_.fell_behind();
                 return Error{ErrorCode::kTimeout, "the last points took too long"};
             }
@@ -414,18 +414,18 @@ Status ReshardRun::copy_the_rest() {
     return {};
 }
 
-Status ReshardRun::clean(ShardId shard, const HashRing& ring) {
-    QD_ASSIGN(const auto begin, look());
+Status ReshardingJob::clean(ShardId shard, const HashRing& ring) {
+    QD_ASSIGN(const auto begin, current_state());
     if (begin.placed(shard).is_lost()) return {};
     model::ScrollRequest request;
     request.limit = kPageOfIds;
-    request.filter.emplace().must_not.emplace_back(ring.arcs_of(shard));
+    request.filter.emplace().must_not.emplace_back(ring.hash_ranges_of(shard));
     request.with_payload = {};
     std::size_t removed = 0;
     do {
-        QD_ASSIGN(const auto now, look());
+        QD_ASSIGN(const auto now, current_state());
         QD_ASSIGN(const auto from, now.shard(shard));
-        QD_ASSIGN(const auto page, insist<model::ScrollPage>([&](auto reply) {
+        QD_ASSIGN(const auto page, await_with_retry<model::ScrollPage>([&](auto reply) {
                       from->scroll(request, now.reading(), std::move(reply));
                   }));
         std::vector<model::PointId> ids;
@@ -433,7 +433,7 @@ Status ReshardRun::clean(ShardId shard, const HashRing& ring) {
             ids.push_back(point.id);
         removed += ids.size();
         if (!ids.empty()) {
-            const auto done = insist<model::UpdateResult>([&](auto reply) {
+            const auto done = await_with_retry<model::UpdateResult>([&](auto reply) {
                 from->update(model::DeletePoints{ids}, now.writing(), std::move(reply));
             });
             if (!done.ok()) return done.error();
@@ -444,16 +444,16 @@ Status ReshardRun::clean(ShardId shard, const HashRing& ring) {
     return {};
 }
 
-Status ReshardRun::wait_until_clear(const std::vector<ShardId>& shards) {
+Status ReshardingJob::wait_for_stale_writes(const std::vector<ShardId>& shards) {
     for (const auto shard : shards) {
         for (;;) {
-            QD_ASSIGN(const auto now, look());
+            QD_ASSIGN(const auto now, current_state());
             if (now.placed(shard).is_lost()) break;
             const auto clear =
-                is_clear({uid_, incarnation_, shard}, now.placed(shard).set.primary,
+                stale_writes_drained({uid_, incarnation_, shard}, now.placed(shard).set.primary,
                          {now.published->index, now.change().version}, Deadline::after(kSilentMax));
             if (clear.ok() && *clear) break;
-            if (until_.passed())
+            if (write_hold_deadline_.passed())
                 return Error{ErrorCode::kTimeout, "earlier writes did not end in time"};
             pause(kShortPause);
         }
@@ -461,24 +461,24 @@ Status ReshardRun::wait_until_clear(const std::vector<ShardId>& shards) {
     return {};
 }
 
-Status ReshardRun::wait_for_peers(Requests which) {
-    QD_ASSIGN(const auto begin, look());
-    auto silent = Deadline::after(kSilentMax);
-    const auto longest = Deadline::after(begin.change().holds_writes() ? kSilentMax : kRequestsMax);
+Status ReshardingJob::wait_for_peers(Requests which) {
+    QD_ASSIGN(const auto begin, current_state());
+    auto unresponsive = Deadline::after(kSilentMax);
+    const auto longest = Deadline::after(begin.change().blocks_writes() ? kSilentMax : kRequestsMax);
     for (const auto& [peer, uri] : begin.published->state.peers()) {
         for (;;) {
-            QD_ASSIGN(const auto now, look());
+            QD_ASSIGN(const auto now, current_state());
             // Its process is gone, and what it was asked with it; or it has no serving lease any
             // more.
-            const bool away = parts_.calls->refuses(peer) || parts_.calls->silent(peer);
-            if (peer != parts_.self && away) {
-                outlast_lease(peer, begin.published->index);
+            const bool away = deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer);
+            if (peer != deps_.self && away) {
+                wait_for_lease_expiry(peer, begin.published->index);
                 break;
             }
-            const auto ready = goes_by(now, peer, which);
+            const auto ready = routes_by_current_step(now, peer, which);
             if (ready.ok() && *ready) break;
-            if (ready.ok()) silent = Deadline::after(kSilentMax);
-            if (silent.passed() || longest.passed()) {
+            if (ready.ok()) unresponsive = Deadline::after(kSilentMax);
+            if (unresponsive.passed() || longest.passed()) {
                 log_warn("cluster", "peer_not_waited_for", "collection={:?} peer={}", now.name,
                          peer.value);
                 break;
@@ -489,25 +489,25 @@ Status ReshardRun::wait_for_peers(Requests which) {
     return {};
 }
 
-void ReshardRun::outlast_lease(PeerId peer, std::uint64_t index) const {
-    const auto remaining = answer_of<Duration>(
-        [&](auto reply) { parts_.lease_remaining(peer, index, std::move(reply)); });
-    pause(remaining.ok() ? *remaining : replication::kLeaseOutside);
+void ReshardingJob::wait_for_lease_expiry(PeerId peer, std::uint64_t index) const {
+    const auto remaining = await_reply<Duration>(
+        [&](auto reply) { deps_.lease_remaining(peer, index, std::move(reply)); });
+    pause(remaining.ok() ? *remaining : replication::kLeaseDurationWithDrift);
 }
 
-Result<bool> ReshardRun::goes_by(const Now& now, PeerId peer, Requests which) const {
-    collection::Collection::KeysInUse keys;
-    if (peer == parts_.self) {
-        keys = now.collection->keys_in_use();
+Result<bool> ReshardingJob::routes_by_current_step(const CurrentState& now, PeerId peer, Requests which) const {
+    collection::Collection::RoutingVersions keys;
+    if (peer == deps_.self) {
+        keys = now.collection->routing_versions();
     } else {
         std::string body;
         append_address({uid_, incarnation_, ShardId(0)}, body);
-        QD_ASSIGN(const auto answer, answer_of<std::string>([&](auto reply) {
-                      parts_.calls->call(peer, CallKind::kKeysInUse, std::move(body),
+        QD_ASSIGN(const auto answer, await_reply<std::string>([&](auto reply) {
+                      deps_.calls->call(peer, CallKind::kRoutingVersions, std::move(body),
                                          Deadline::after(std::chrono::seconds(1)),
                                          std::move(reply));
                   }));
-        QD_ASSIGN(keys, read_keys_in_use(answer));
+        QD_ASSIGN(keys, decode_routing_versions(answer));
     }
     return (which == Requests::kNew ? keys.newest : keys.oldest) >= now.change().version;
 }

@@ -9,7 +9,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 
 constexpr PeerId kSelf{1};
 constexpr PeerId kOther{2};
@@ -44,80 +44,80 @@ class ReturningCopiesTest : public ::testing::Test {
     ReturningCopiesTest() {
         for (const auto shard : {kFirst, kSecond}) {
             copies_[shard] = std::make_shared<FakeCopy>();
-            place(shard, CopyState::kActive);
+            place(shard, ReplicaState::kActive);
         }
     }
-    void place(const ShardName& shard, CopyState here) {
+    void place(const GlobalShardId& shard, ReplicaState here) {
         auto set = std::make_shared<replication::ReplicaSet>();
-        set->copies = {{.peer = kSelf, .in_sync = here == CopyState::kActive, .state = here},
-                       {.peer = kOther, .in_sync = true, .state = CopyState::kActive}};
+        set->replicas = {{.peer = kSelf, .in_sync = here == ReplicaState::kActive, .state = here},
+                       {.peer = kOther, .in_sync = true, .state = ReplicaState::kActive}};
         sets_[shard] = std::move(set);
     }
-    std::shared_ptr<ReturningCopies> make(bool recovers = true) {
-        ReturningCopies::Parts parts;
+    std::shared_ptr<StartupRecoveryMonitor> make(bool auto_recovery = true) {
+        StartupRecoveryMonitor::Dependencies parts;
         parts.self = kSelf;
         parts.own = [] { return std::vector{kFirst, kSecond}; };
-        parts.set_of = [this](const ShardName& shard) { return sets_[shard]; };
-        parts.copy_here = [this](const ShardName& shard) { return copies_[shard]; };
+        parts.set_of = [this](const GlobalShardId& shard) { return sets_[shard]; };
+        parts.local_replica = [this](const GlobalShardId& shard) { return copies_[shard]; };
         parts.away = [this](PeerId peer) { return away_.contains(peer); };
         parts.cut_off = [this] { return cut_off_; };
-        parts.is_corrupt = [this](PeerId, const ShardName& shard) {
+        parts.is_corrupt = [this](PeerId, const GlobalShardId& shard) {
             return corrupt_.contains(shard);
         };
-        parts.is_full = [this](const ShardName&) { return full_; };
-        parts.recovers = recovers;
-        parts.patience = patience_;
-        auto made = std::make_shared<ReturningCopies>(std::move(parts));
+        parts.is_full = [this](const GlobalShardId&) { return full_; };
+        parts.auto_recovery = auto_recovery;
+        parts.give_up_after = patience_;
+        auto made = std::make_shared<StartupRecoveryMonitor>(std::move(parts));
         made->collect();
         return made;
     }
-    static bool look(ReturningCopies& copies) {
+    static bool look(StartupRecoveryMonitor& replicas) {
         bool looked = false;
-        copies.look(Deadline::never(), [&] { looked = true; });
+        replicas.look(Deadline::never(), [&] { looked = true; });
         EXPECT_TRUE(looked);
-        return copies.none_left();
+        return replicas.is_complete();
     }
 
-    static constexpr ShardName kFirst{1, 7, ShardId(0)};
-    static constexpr ShardName kSecond{1, 7, ShardId(1)};
-    std::map<ShardName, std::shared_ptr<FakeCopy>> copies_;
-    std::map<ShardName, std::shared_ptr<const replication::ReplicaSet>> sets_;
+    static constexpr GlobalShardId kFirst{1, 7, ShardId(0)};
+    static constexpr GlobalShardId kSecond{1, 7, ShardId(1)};
+    std::map<GlobalShardId, std::shared_ptr<FakeCopy>> copies_;
+    std::map<GlobalShardId, std::shared_ptr<const replication::ReplicaSet>> sets_;
     std::set<PeerId> away_;
-    std::set<ShardName> corrupt_;
+    std::set<GlobalShardId> corrupt_;
     bool full_ = false;
     bool cut_off_ = false;
     Duration patience_ = std::chrono::hours(1);
 };
 
 TEST_F(ReturningCopiesTest, EachIsWaitedForUntilItWasHealthyOnce) {
-    const auto copies = make();
-    EXPECT_FALSE(look(*copies)) << "what the metadata shows is not believed";
+    const auto replicas = make();
+    EXPECT_FALSE(look(*replicas)) << "what the metadata shows is not believed";
     copies_[kFirst]->healthy = true;
-    EXPECT_FALSE(look(*copies));
+    EXPECT_FALSE(look(*replicas));
     copies_[kFirst]->healthy = false;
     copies_[kSecond]->healthy = true;
-    EXPECT_TRUE(look(*copies));
+    EXPECT_TRUE(look(*replicas));
 }
 
 TEST_F(ReturningCopiesTest, ThoseThatLeaveAreNotWaitedFor) {
-    const auto copies = make();
-    place(kFirst, CopyState::kGone);
+    const auto replicas = make();
+    place(kFirst, ReplicaState::kDropped);
     sets_[kSecond] = nullptr;
-    EXPECT_TRUE(look(*copies));
+    EXPECT_TRUE(look(*replicas));
 }
 
 TEST_F(ReturningCopiesTest, AnIndexThatCatchesUpIsWaitedForAndAListenerIsNot) {
     copies_[kFirst]->healthy = true;
-    place(kFirst, CopyState::kCatchingUp);
-    place(kSecond, CopyState::kListener);
-    const auto copies = make();
-    EXPECT_FALSE(look(*copies));
-    place(kFirst, CopyState::kActive);
-    EXPECT_TRUE(look(*copies));
+    place(kFirst, ReplicaState::kCatchingUp);
+    place(kSecond, ReplicaState::kListener);
+    const auto replicas = make();
+    EXPECT_FALSE(look(*replicas));
+    place(kFirst, ReplicaState::kActive);
+    EXPECT_TRUE(look(*replicas));
 }
 
 TEST_F(ReturningCopiesTest, WhereDeadCopiesStayDeadTheyAreNotWaitedFor) {
-    place(kFirst, CopyState::kDead);
+    place(kFirst, ReplicaState::kDead);
     copies_[kSecond]->healthy = true;
     EXPECT_FALSE(look(*make()));
     EXPECT_TRUE(look(*make(false)));
@@ -137,22 +137,22 @@ TEST_F(ReturningCopiesTest, WhereNobodyCanFillThemTheyHoldNothingUpForEver) {
 
 TEST_F(ReturningCopiesTest, AReplicaWhoseSourceIsCorruptDoesNotBlockReadiness) {
     patience_ = {};
-    place(kFirst, CopyState::kDead);
+    place(kFirst, ReplicaState::kDead);
     corrupt_ = {kFirst};
-    const auto copies = make();
-    EXPECT_FALSE(look(*copies)) << "the other shard can still recover";
+    const auto replicas = make();
+    EXPECT_FALSE(look(*replicas)) << "the other shard can still recover";
     copies_[kSecond]->healthy = true;
-    EXPECT_TRUE(look(*copies));
+    EXPECT_TRUE(look(*replicas));
 }
 
 TEST_F(ReturningCopiesTest, AReplicaWithoutSpaceToRecoverDoesNotBlockReadiness) {
     patience_ = {};
-    place(kFirst, CopyState::kDead);
+    place(kFirst, ReplicaState::kDead);
     copies_[kSecond]->healthy = true;
-    const auto copies = make();
-    EXPECT_FALSE(look(*copies));
+    const auto replicas = make();
+    EXPECT_FALSE(look(*replicas));
     full_ = true;
-    EXPECT_TRUE(look(*copies));
+    EXPECT_TRUE(look(*replicas));
 }
 
 }  // namespace

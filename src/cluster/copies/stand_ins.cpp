@@ -20,88 +20,88 @@ constexpr std::size_t kCasesMax = 10'000;
 
 TimePoint time_now() { return SystemClock::instance().now(); }
 
-ShardAddress address_of(const ShardName& shard) {
+ShardAddress address_of(const GlobalShardId& shard) {
     return {shard.uid, shard.incarnation, shard.shard};
 }
 
 }  // namespace
 
-void StandIns::serve_in(CallTable& table) {
-    table.serve(CallKind::kWhoLeads,
+void DegradedPrimaryManager::register_handlers(CallTable& table) {
+    table.serve(CallKind::kGetLeader,
                 [this](PeerId, const std::string&, Deadline, Reply<std::string> reply) {
-                    reply(number_bytes(parts_.consensus->status().leader.value));
+                    reply(encode_number_response(deps_.consensus->status().leader.value));
                 });
-    table.serve(CallKind::kStandIn,
+    table.serve(CallKind::kDegradedPrimary,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
                     std::string_view bytes = body;
-                    const auto address = take_address(bytes);
+                    const auto address = consume_address(bytes);
                     if (!address.ok()) return reply(address.error());
-                    const ShardName shard{address->uid, address->incarnation, address->shard};
+                    const GlobalShardId shard{address->uid, address->incarnation, address->shard};
                     wanted(shard);
                     const std::lock_guard lock(mutex_);
-                    const auto at = here_.find(shard);
-                    reply(number_bytes(at == here_.end() ? 0 : at->second.epoch.value));
+                    const auto at = local_primaries_.find(shard);
+                    reply(encode_number_response(at == local_primaries_.end() ? 0 : at->second.epoch.value));
                 });
 }
 
-void StandIns::stop() {
+void DegradedPrimaryManager::stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;
 }
 
-void StandIns::wanted(const ShardName& shard) {
+void DegradedPrimaryManager::wanted(const GlobalShardId& shard) {
     const std::lock_guard lock(mutex_);
-    if (cases_.size() < kCasesMax || cases_.contains(shard)) cases_[shard].wanted = time_now();
+    if (shards_.size() < kCasesMax || shards_.contains(shard)) shards_[shard].wanted = time_now();
 }
 
-std::optional<std::string> StandIns::why_none(const ShardName& shard) const {
+std::optional<std::string> DegradedPrimaryManager::unavailable_reason(const GlobalShardId& shard) const {
     const std::lock_guard lock(mutex_);
-    const auto at = cases_.find(shard);
+    const auto at = shards_.find(shard);
     // Who is within reach may have changed since a write last asked.
-    if (here_.contains(shard) || at == cases_.end() || at->second.why_none.empty() ||
-        time_now() - at->second.judged >= kStillWanted)
+    if (local_primaries_.contains(shard) || at == shards_.end() || at->second.unavailable_reason.empty() ||
+        time_now() - at->second.evaluated_at >= kStillWanted)
         return std::nullopt;
-    return at->second.why_none;
+    return at->second.unavailable_reason;
 }
 
-void StandIns::turn(bool led, bool cut_off) {
+void DegradedPrimaryManager::tick(bool leader_known, bool cut_off) {
     const auto now = time_now();
-    if (led) {
+    if (leader_known) {
         bool any = false;
         {
             const std::lock_guard lock(mutex_);
-            any = !heard_.empty();
-            heard_.clear();
-            std::erase_if(cases_,
+            any = !contacts_.empty();
+            contacts_.clear();
+            std::erase_if(shards_,
                           [&](const auto& one) { return now - one.second.wanted >= kStillWanted; });
-            for (auto& [shard, one] : cases_)
-                one.judged = {};
+            for (auto& [shard, one] : shards_)
+                one.evaluated_at = {};
         }
-        if (any) parts_.directory->end_serving_elsewhere();
+        if (any) deps_.directory->clear_remote_degraded_routes();
     } else {
-        const auto published = parts_.consensus->published();
+        const auto published = deps_.consensus->published();
         const auto& members = published->state.peers();
-        ask_others(members, now);
-        const auto near = neighbours(members, now);
+        probe_peers(members, now);
+        const auto reachable = reachability(members, now);
         if (cut_off) {
-            note_own_needs(now);
-            follow_chosen(near);
+            check_local_replicas(now);
+            follow_chosen_primaries(reachable);
         }
-        std::vector<ShardName> wanted;
+        std::vector<GlobalShardId> wanted;
         {
             const std::lock_guard lock(mutex_);
-            for (const auto& [shard, one] : cases_) {
+            for (const auto& [shard, one] : shards_) {
                 if (now - one.wanted < kStillWanted) wanted.push_back(shard);
             }
         }
         for (const auto& shard : wanted)
-            judge(shard, near, cut_off, now);
+            evaluate(shard, reachable, cut_off, now);
     }
-    forget_ended(now);
+    remove_finished(now);
     count(states());
 }
 
-void StandIns::count(const std::vector<StandInState>& now) {
+void DegradedPrimaryManager::count(const std::vector<DegradedShardInfo>& now) {
     gauge("qdrantd_cluster_stand_ins",
           "Shards here whose writes have one copy, since no majority of peers is there.")
         .set(static_cast<std::int64_t>(now.size()));
@@ -116,44 +116,44 @@ void StandIns::count(const std::vector<StandInState>& now) {
 
 /// A copy ends it by itself: with a new set, when its files are opened anew, or when it hears of a
 /// later epoch.
-void StandIns::forget_ended(TimePoint now) {
-    std::vector<std::pair<ShardName, Epoch>> old;
+void DegradedPrimaryManager::remove_finished(TimePoint now) {
+    std::vector<std::pair<GlobalShardId, Epoch>> old;
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [shard, one] : here_) {
+        for (const auto& [shard, one] : local_primaries_) {
             // It tells of itself a moment later.
-            if (now - one.begun >= kTryAgain) old.emplace_back(shard, one.epoch);
+            if (now - one.started_at >= kTryAgain) old.emplace_back(shard, one.epoch);
         }
     }
     for (const auto& [shard, epoch] : old) {
-        const auto copy = parts_.directory->copy_here(shard);
+        const auto copy = deps_.directory->local_replica(shard);
         const auto report = copy ? copy->report() : std::nullopt;
-        if (report && copy->stands_in() && report->epoch <= epoch) continue;
+        if (report && copy->degraded_mode() && report->epoch <= epoch) continue;
         const std::lock_guard lock(mutex_);
-        here_.erase(shard);
+        local_primaries_.erase(shard);
     }
 }
 
-void StandIns::ask_others(const std::map<PeerId, std::string>& members, TimePoint now) {
+void DegradedPrimaryManager::probe_peers(const std::map<PeerId, std::string>& members, TimePoint now) {
     std::vector<PeerId> asked;
     {
         const std::lock_guard lock(mutex_);
         for (const auto& [peer, uri] : members) {
-            if (peer == parts_.self || std::exchange(heard_[peer].asking, true)) continue;
+            if (peer == deps_.self || std::exchange(contacts_[peer].request_pending, true)) continue;
             asked.push_back(peer);
         }
     }
     for (const auto peer : asked) {
-        parts_.calls->call(peer, CallKind::kWhoLeads, {}, Deadline::at(now + kAnswersWithin),
+        deps_.calls->call(peer, CallKind::kGetLeader, {}, Deadline::at(now + kAnswersWithin),
                            [held = weak_from_this(), peer](const Result<std::string>& answer) {
                                const auto self = held.lock();
                                if (!self) return;
                                const auto leader = answer.ok()
-                                                       ? read_number(*answer)
+                                                       ? decode_number_response(*answer)
                                                        : Result<std::uint64_t>(answer.error());
                                const std::lock_guard lock(self->mutex_);
-                               auto& heard = self->heard_[peer];
-                               heard.asking = false;
+                               auto& heard = self->contacts_[peer];
+                               heard.request_pending = false;
                                if (!leader.ok()) return;
                                heard.at = time_now();
                                heard.leader = PeerId(*leader);
@@ -161,142 +161,142 @@ void StandIns::ask_others(const std::map<PeerId, std::string>& members, TimePoin
     }
 }
 
-Neighbours StandIns::neighbours(const std::map<PeerId, std::string>& members, TimePoint now) const {
-    Neighbours found;
+Reachability DegradedPrimaryManager::reachability(const std::map<PeerId, std::string>& members, TimePoint now) const {
+    Reachability found;
     found.members = members.size();
-    found.near.insert(parts_.self);
+    found.reachable.insert(deps_.self);
     const std::lock_guard lock(mutex_);
-    for (const auto& [peer, heard] : heard_) {
+    for (const auto& [peer, heard] : contacts_) {
         if (!members.contains(peer) || now - heard.at >= kStillNear) continue;
-        found.near.insert(peer);
+        found.reachable.insert(peer);
         // It takes some seconds to forget a leader whose process is gone.
-        found.led = found.led || (heard.leader != PeerId() && heard.leader != parts_.self &&
-                                  !parts_.calls->refuses(heard.leader));
+        found.leader_known = found.leader_known || (heard.leader != PeerId() && heard.leader != deps_.self &&
+                                  !deps_.calls->connection_refused(heard.leader));
     }
     return found;
 }
 
 /// Who served alone before a restart goes on: nothing else may have what it took.
-void StandIns::note_own_needs(TimePoint now) {
-    for (const auto& [shard, set] : parts_.directory->own_shards()) {
-        const auto copy = parts_.directory->copy_here(shard);
+void DegradedPrimaryManager::check_local_replicas(TimePoint now) {
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
+        const auto copy = deps_.directory->local_replica(shard);
         const auto report = copy ? copy->report() : std::nullopt;
-        if (!report || !report->branch || !set->in_sync(parts_.self)) continue;
+        if (!report || !report->divergence || !set->in_sync(deps_.self)) continue;
         const std::lock_guard lock(mutex_);
-        cases_[shard].wanted = now;
+        shards_[shard].wanted = now;
     }
 }
 
 /// Where several peers are left, all send what they are asked for to the same one.
-void StandIns::follow_chosen(const Neighbours& neighbours) {
-    if (neighbours.near.size() < 2) return;
-    for (const auto& [shard, set] : parts_.directory->own_shards()) {
+void DegradedPrimaryManager::follow_chosen_primaries(const Reachability& reachability) {
+    if (reachability.reachable.size() < 2) return;
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
         {
             // What it took is nowhere else, whoever is back.
             const std::lock_guard lock(mutex_);
-            if (here_.contains(shard)) continue;
+            if (local_primaries_.contains(shard)) continue;
         }
-        const auto choice = choose_stand_in(*set, rules_for(shard), neighbours);
-        if (choice.peer != replication::kNoPeer && choice.peer != parts_.self)
-            parts_.directory->serve_by(shard, set->version, choice.peer, set->epoch);
+        const auto choice = choose_degraded_primary(*set, policy_for(shard), reachability);
+        if (choice.peer != replication::kNoPeer && choice.peer != deps_.self)
+            deps_.directory->route_to_degraded_primary(shard, set->version, choice.peer, set->epoch);
     }
 }
 
-StandInRules StandIns::rules_for(const ShardName& shard) const {
-    return {parts_.allowed, parts_.directory->timed(), parts_.directory->replication_factor(shard)};
+DegradedWritePolicy DegradedPrimaryManager::policy_for(const GlobalShardId& shard) const {
+    return {deps_.allowed, deps_.directory->has_timestamps(), deps_.directory->replication_factor(shard)};
 }
 
-void StandIns::judge(const ShardName& shard, const Neighbours& neighbours, bool cut_off,
+void DegradedPrimaryManager::evaluate(const GlobalShardId& shard, const Reachability& reachability, bool cut_off,
                      TimePoint now) {
-    const auto set = parts_.directory->find_set(shard);
+    const auto set = deps_.directory->find_set(shard);
     if (!set) return;
-    auto choice = choose_stand_in(*set, rules_for(shard), neighbours);
+    auto choice = choose_degraded_primary(*set, policy_for(shard), reachability);
     bool begins = false;
     {
         const std::lock_guard lock(mutex_);
-        auto& one = cases_[shard];
-        begins = cut_off && choice.peer != replication::kNoPeer && !here_.contains(shard) &&
-                 now - one.begun >= kTryAgain;
-        if (begins) one.begun = now;
+        auto& one = shards_[shard];
+        begins = cut_off && choice.peer != replication::kNoPeer && !local_primaries_.contains(shard) &&
+                 now - one.started_at >= kTryAgain;
+        if (begins) one.started_at = now;
     }
-    if (begins && choice.peer == parts_.self) {
-        choice.why_none = begin_here(shard, *set).value_or("");
+    if (begins && choice.peer == deps_.self) {
+        choice.unavailable_reason = start_locally(shard, *set).value_or("");
     } else if (begins) {
-        ask_for(shard, *set, choice.peer);
+        request_remote_start(shard, *set, choice.peer);
     }
     const std::lock_guard lock(mutex_);
-    auto& one = cases_[shard];
+    auto& one = shards_[shard];
     // A try that was refused is not forgotten until the next one.
-    if (begins || choice.peer == replication::kNoPeer) one.why_none = std::move(choice.why_none);
-    one.judged = now;
+    if (begins || choice.peer == replication::kNoPeer) one.unavailable_reason = std::move(choice.unavailable_reason);
+    one.evaluated_at = now;
 }
 
 /// Why the copy here does not.
-std::optional<std::string> StandIns::begin_here(const ShardName& shard,
+std::optional<std::string> DegradedPrimaryManager::start_locally(const GlobalShardId& shard,
                                                 const replication::ReplicaSet& set) {
-    const auto copy = parts_.directory->copy_here(shard);
+    const auto copy = deps_.directory->local_replica(shard);
     auto report = copy ? copy->report() : std::nullopt;
-    if (report) report->listens = parts_.directory->listens();
-    if (auto why = refusal_of_copy(report)) return why;
+    if (report) report->is_listener = deps_.directory->is_listener();
+    if (auto why = ineligibility_reason(report)) return why;
     const auto epoch =
-        epoch_of_stand_in(std::max(report->epoch, set.epoch), parts_.self, report->start);
-    copy->stand_in(epoch, [held = weak_from_this(), shard, epoch,
+        degraded_epoch(std::max(report->epoch, set.epoch), deps_.self, report->start);
+    copy->become_degraded_primary(epoch, [held = weak_from_this(), shard, epoch,
                            version = set.version](const Status& done) {
         const auto self = held.lock();
         if (!self) return;
         if (!done.ok()) {
             log_info("cluster", "does_not_take_writes_alone", "collection={:?} shard={} why={:?}",
-                     self->parts_.directory->collection_of(shard), shard.shard.value,
+                     self->deps_.directory->collection_of(shard), shard.shard.value,
                      done.error().message);
             return;
         }
         {
             const std::lock_guard lock(self->mutex_);
             if (self->stopped_) return;
-            self->here_[shard] = {epoch, time_now()};
+            self->local_primaries_[shard] = {epoch, time_now()};
         }
         log_warn("cluster", "takes_writes_alone",
                  "collection={:?} shard={} epoch={} reason=\"no majority of the cluster's peers is "
                  "there\"",
-                 self->parts_.directory->collection_of(shard), shard.shard.value, epoch.value);
-        self->parts_.directory->serve_by(shard, version, self->parts_.self, epoch);
+                 self->deps_.directory->collection_of(shard), shard.shard.value, epoch.value);
+        self->deps_.directory->route_to_degraded_primary(shard, version, self->deps_.self, epoch);
     });
     return std::nullopt;
 }
 
 /// Its peer judges by itself, and tells once its copy serves.
-void StandIns::ask_for(const ShardName& shard, const replication::ReplicaSet& set, PeerId peer) {
+void DegradedPrimaryManager::request_remote_start(const GlobalShardId& shard, const replication::ReplicaSet& set, PeerId peer) {
     std::string body;
     append_address(address_of(shard), body);
-    parts_.calls->call(peer, CallKind::kStandIn, std::move(body), Deadline::after(kAnswersWithin),
+    deps_.calls->call(peer, CallKind::kDegradedPrimary, std::move(body), Deadline::after(kAnswersWithin),
                        [held = weak_from_this(), shard, peer,
                         version = set.version](const Result<std::string>& answer) {
                            const auto self = held.lock();
-                           const auto epoch = answer.ok() ? read_number(*answer)
+                           const auto epoch = answer.ok() ? decode_number_response(*answer)
                                                           : Result<std::uint64_t>(answer.error());
                            if (!self || !epoch.ok() || *epoch == 0) return;
                            {
                                const std::lock_guard lock(self->mutex_);
                                if (self->stopped_) return;
                            }
-                           self->parts_.directory->serve_by(shard, version, peer, Epoch(*epoch));
+                           self->deps_.directory->route_to_degraded_primary(shard, version, peer, Epoch(*epoch));
                        });
 }
 
-std::vector<StandInState> StandIns::states() const {
-    std::vector<ShardName> here;
+std::vector<DegradedShardInfo> DegradedPrimaryManager::states() const {
+    std::vector<GlobalShardId> here;
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [shard, one] : here_)
+        for (const auto& [shard, one] : local_primaries_)
             here.push_back(shard);
     }
-    std::vector<StandInState> states;
+    std::vector<DegradedShardInfo> states;
     if (here.empty()) return states;
     for (const auto& shard : here) {
-        const auto copy = parts_.directory->copy_here(shard);
-        const auto now = copy ? copy->stands_in() : std::nullopt;
+        const auto copy = deps_.directory->local_replica(shard);
+        const auto now = copy ? copy->degraded_mode() : std::nullopt;
         if (!now) continue;
-        states.push_back({parts_.directory->collection_of(shard), shard.shard, parts_.self,
+        states.push_back({deps_.directory->collection_of(shard), shard.shard, deps_.self,
                           static_cast<std::int64_t>(now->since.value), now->operations});
     }
     return states;

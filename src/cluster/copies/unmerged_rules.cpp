@@ -9,7 +9,7 @@
 
 namespace qdrantd::cluster {
 
-meta::CollectionPtr find_collection(const meta::State& state, const ShardName& shard) {
+meta::CollectionPtr find_collection(const meta::State& state, const GlobalShardId& shard) {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid == shard.uid && record->incarnation == shard.incarnation) return record;
     }
@@ -28,7 +28,7 @@ std::vector<ShardId> serving_ring(const meta::CollectionRecord& record, ShardId 
     if (placement == nullptr) return ring;
     const auto& change = record.resharding;
     for (const auto& other : record.shards) {
-        const bool left_out = change && change->leaves_out_shard() && change->shard == other.shard;
+        const bool left_out = change && change->excludes_shard() && change->shard == other.shard;
         if (other.key == placement->key && !left_out) ring.push_back(other.shard);
     }
     return ring;
@@ -36,7 +36,7 @@ std::vector<ShardId> serving_ring(const meta::CollectionRecord& record, ShardId 
 
 bool has_had_replica(const meta::CollectionRecord& record, PeerId peer) {
     return std::any_of(record.shards.begin(), record.shards.end(), [peer](const auto& placement) {
-        return placement.set.copies.size() > 1 && placement.set.find(peer) != nullptr;
+        return placement.set.replicas.size() > 1 && placement.set.find(peer) != nullptr;
     });
 }
 
@@ -47,7 +47,7 @@ bool allows_writes_without_quorum(const meta::CollectionRecord& record, std::siz
 }
 
 bool is_superseded(const meta::CollectionRecord& record, ShardId shard,
-                   const replication::BranchMark& mark) {
+                   const replication::DivergenceMarker& mark) {
     const auto* placement = find_placement(record, shard);
     return placement != nullptr && placement->set.forced_promotions > mark.forced_promotions;
 }
@@ -67,7 +67,7 @@ Result<shard::PointRouter> route_unmerged(const meta::CollectionRecord& record, 
     const auto* placement = find_placement(record, first);
     if (placement == nullptr) return Error{ErrorCode::kNotFound, "the shard key was deleted"};
     const auto& change = record.resharding;
-    if (change && change->holds_writes() && change->key == placement->key)
+    if (change && change->blocks_writes() && change->key == placement->key)
         return Error{ErrorCode::kUnavailable, "resharding is switching to the new shards"};
     return shard::PointRouter([shard, before = collection::HashRing(written_ring),
                                current = collection::HashRing(serving_ring(record, first))](

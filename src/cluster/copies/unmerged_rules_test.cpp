@@ -22,11 +22,11 @@ TEST(UnmergedRules, AgreesWithTheRuleThatLetsAMinorityAcceptWrites) {
         for (std::uint32_t factor = 1; factor <= 7; ++factor) {
             record.config.params.replication_factor = factor;
             bool accepted = false;
-            Neighbours side{members, {}, false};
+            Reachability side{members, {}, false};
             for (std::size_t peer = 1; peer <= members; ++peer) {
-                side.near.insert(PeerId(peer));
+                side.reachable.insert(PeerId(peer));
                 const auto choice =
-                    choose_stand_in(record.shards.front().set, {true, true, factor}, side);
+                    choose_degraded_primary(record.shards.front().set, {true, true, factor}, side);
                 accepted = accepted || choice.peer != replication::kNoPeer;
             }
             EXPECT_EQ(allows_writes_without_quorum(record, members), accepted)

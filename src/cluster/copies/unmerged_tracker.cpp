@@ -34,7 +34,7 @@ Error malformed_unmerged_message() {
 }
 
 /// Parses `<uid>-<incarnation>-<shard>-<random number>`.
-std::optional<ShardName> parse_quarantined_name(const std::string& name) {
+std::optional<GlobalShardId> parse_quarantined_name(const std::string& name) {
     std::array<std::uint64_t, 3> numbers{};
     const char* at = name.data();
     const char* const end = at + name.size();
@@ -44,7 +44,7 @@ std::optional<ShardName> parse_quarantined_name(const std::string& name) {
         at = next + 1;
     }
     if (numbers[2] > UINT32_MAX) return std::nullopt;
-    return ShardName{numbers[0], numbers[1], ShardId(static_cast<std::uint32_t>(numbers[2]))};
+    return GlobalShardId{numbers[0], numbers[1], ShardId(static_cast<std::uint32_t>(numbers[2]))};
 }
 
 bool has_any_replica(const meta::State& state, PeerId peer) {
@@ -61,8 +61,8 @@ bool has_dead_replica(const meta::CollectionRecord& record, PeerId peer) {
     return std::any_of(record.shards.begin(), record.shards.end(), [peer](const auto& placement) {
         const auto* replica = placement.set.find(peer);
         return replica != nullptr && !replica->in_sync &&
-               (replica->state == replication::CopyState::kDead ||
-                replica->state == replication::CopyState::kCatchingUp);
+               (replica->state == replication::ReplicaState::kDead ||
+                replica->state == replication::ReplicaState::kCatchingUp);
     });
 }
 
@@ -92,7 +92,7 @@ UnmergedTracker::UnmergedTracker(Dependencies dependencies)
     : deps_(std::move(dependencies)),
       pool_({.name = "unmerged", .threads = 1, .queue_capacity = 256}) {}
 
-std::string UnmergedTracker::directory_of(const ShardName& shard) const {
+std::string UnmergedTracker::directory_of(const GlobalShardId& shard) const {
     return fmt::format("{}/collections/{}-{}/{}", deps_.storage_path, shard.uid, shard.incarnation,
                        shard.shard.value);
 }
@@ -101,7 +101,7 @@ Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
     const auto published = deps_.log->published();
     const auto& state = published->state;
     std::vector<UnmergedShard> found;
-    const auto add = [&](const ShardName& name, std::string directory, bool quarantined) {
+    const auto add = [&](const GlobalShardId& name, std::string directory, bool quarantined) {
         const auto record = find_collection(state, name);
         // An unreadable marker counts as unmerged; whoever merges reports the error.
         const auto marker = shard::read_unmerged_marker(directory);
@@ -114,8 +114,8 @@ Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
     for (const auto& [collection, record] : state.collections()) {
         for (const auto& placement : record->shards) {
             const auto& set = placement.set;
-            if (set.copies.size() < 2 || set.find(deps_.self) == nullptr) continue;
-            const ShardName name{record->uid, record->incarnation, placement.shard};
+            if (set.replicas.size() < 2 || set.find(deps_.self) == nullptr) continue;
+            const GlobalShardId name{record->uid, record->incarnation, placement.shard};
             if (auto directory = directory_of(name); shard::has_unmerged_marker(directory))
                 add(name, std::move(directory), false);
         }
@@ -185,7 +185,7 @@ void UnmergedTracker::refresh_quarantined() {
     quarantined_ = std::move(*found);
 }
 
-void UnmergedTracker::serve_in(CallTable& table) {
+void UnmergedTracker::register_handlers(CallTable& table) {
     table.serve(CallKind::kUnmergedWrites,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
                     answer(body, std::move(reply));
@@ -209,7 +209,7 @@ Result<std::string> UnmergedTracker::report(std::string_view body) const {
     if (keys_version > 0) {
         // Checked before the scan: from then on this peer rejects writes that older routes sent.
         const auto collection = deps_.registry->find(uid, incarnation);
-        if (!collection || collection->keys_in_use().newest < keys_version)
+        if (!collection || collection->routing_versions().newest < keys_version)
             return Error{ErrorCode::kUnavailable, "this peer has not applied the change yet"};
     }
     const bool has_replicas = has_any_replica(deps_.log->published()->state, deps_.self);
@@ -258,7 +258,7 @@ void UnmergedTracker::request(PeerId peer, const meta::CollectionRecord* record,
                       std::move(decode));
 }
 
-void UnmergedTracker::turn() {
+void UnmergedTracker::tick() {
     const auto now = tracker_now();
     if (now - polled_ < kUnmergedPollInterval) return;
     polled_ = now;
@@ -285,7 +285,7 @@ void UnmergedTracker::poll(const meta::State& state) {
                 if (last == nullptr) times_needed_.insert(record->uid);
             }
         }
-        times_judged_ = tracker_now();
+        times_checked_at_ = tracker_now();
     }
     for (const auto peer : relevant) {
         request(peer, nullptr, Deadline::after(kUnmergedPollInterval),
@@ -324,7 +324,7 @@ bool UnmergedTracker::is_suspect(const meta::State& state, const meta::Collectio
 
 bool UnmergedTracker::may_forget_times(std::uint64_t uid) const {
     const std::lock_guard lock(mutex_);
-    return tracker_now() - times_judged_ < kUnmergedReportLifetime && !times_needed_.contains(uid);
+    return tracker_now() - times_checked_at_ < kUnmergedReportLifetime && !times_needed_.contains(uid);
 }
 
 void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline deadline,
@@ -353,7 +353,7 @@ void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline d
             }
             part(true);
         };
-        if (peer != deps_.self && (deps_.calls->refuses(peer) || deps_.calls->silent(peer))) {
+        if (peer != deps_.self && (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer))) {
             judge(peer_may_hold_writes(peer));
         } else {
             request(peer, suspect ? record.get() : nullptr, deadline, std::move(judge));
@@ -365,13 +365,13 @@ Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
     const auto published = deps_.log->published();
     const auto& state = published->state;
     if (!state.peers().contains(peer) || (!force && has_any_replica(state, peer))) return {};
-    const bool down = peer != deps_.self && deps_.calls->refuses(peer);
-    const bool silent = peer != deps_.self && deps_.calls->silent(peer);
+    const bool down = peer != deps_.self && deps_.calls->connection_refused(peer);
+    const bool unresponsive = peer != deps_.self && deps_.calls->unresponsive(peer);
     const std::lock_guard lock(mutex_);
     const auto last = reports_.find(peer);
     // Just after a partition has healed, the peer is reachable but its last report predates it.
     const bool outdated = last != reports_.end() && recent_report(peer) == nullptr;
-    const bool unheard = down || silent || (outdated && peer != deps_.self);
+    const bool unheard = down || unresponsive || (outdated && peer != deps_.self);
     for (const auto& [name, record] : state.collections()) {
         const bool holds = last != reports_.end() && last->second.unmerged.contains(record->uid);
         if (!holds && !(unheard && is_suspect(state, *record, peer))) continue;
@@ -398,7 +398,7 @@ std::vector<std::string> UnmergedTracker::warnings_of(std::uint64_t uid) const {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid != uid || !moves_points(*record)) continue;
         for (const auto& [peer, uri] : state.peers()) {
-            if (peer == deps_.self || !(deps_.calls->refuses(peer) || deps_.calls->silent(peer)))
+            if (peer == deps_.self || !(deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer)))
                 continue;
             const std::lock_guard lock(mutex_);
             if (!is_suspect(state, *record, peer)) continue;

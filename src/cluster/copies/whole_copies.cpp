@@ -30,33 +30,33 @@ Error not_now(std::string why) { return {ErrorCode::kUnavailable, std::move(why)
 
 }  // namespace
 
-WholeCopies::WholeCopies(Parts parts)
-    : parts_(std::move(parts)),
+ResyncManager::ResyncManager(Dependencies parts)
+    : deps_(std::move(parts)),
       source_(
-          {.folder = parts_.folder + "/from",
-           .snapshot = [this](const ShardName& shard, PeerId reader,
-                              const std::string& folder) { return give(shard, reader, folder); },
-           .is_wanted = [this](const ShardName& shard,
-                               PeerId reader) { return waits(shard, reader); },
-           .release = [this](const ShardName& shard, PeerId reader) { release(shard, reader); },
-           .bytes_per_sec = parts_.bytes_per_sec}),
+          {.directory = deps_.directory + "/from",
+           .snapshot = [this](const GlobalShardId& shard, PeerId reader,
+                              const std::string& directory) { return create_snapshot(shard, reader, directory); },
+           .is_wanted = [this](const GlobalShardId& shard,
+                               PeerId reader) { return needs_resync(shard, reader); },
+           .release = [this](const GlobalShardId& shard, PeerId reader) { release(shard, reader); },
+           .bytes_per_sec = deps_.bytes_per_sec}),
       pool_({.name = "copies",
-             .threads = parts_.at_once,
+             .threads = deps_.concurrency_max,
              .queue_capacity = kWaitingMax,
              .nice = 10}) {
-    const auto removed = store::remove_tree(parts_.folder);
+    const auto removed = store::remove_tree(deps_.directory);
     if (!removed.ok())
         log_warn("cluster", "copies_not_removed", "error={:?}", describe(removed.error()));
     schedule();
 }
 
-bool WholeCopies::waits(const ShardName& shard, PeerId reader) const {
-    const auto set = parts_.set_of(shard);
+bool ResyncManager::needs_resync(const GlobalShardId& shard, PeerId reader) const {
+    const auto set = deps_.set_of(shard);
     const auto* copy = set ? set->find(reader) : nullptr;
-    return copy != nullptr && copy->is_fed() && set->primary == parts_.self;
+    return copy != nullptr && copy->is_catching_up() && set->primary == deps_.self;
 }
 
-void WholeCopies::stop() {
+void ResyncManager::stop() {
     if (stopping_.exchange(true)) return;
     {
         const std::lock_guard lock(mutex_);
@@ -67,7 +67,7 @@ void WholeCopies::stop() {
     source_.stop();
 }
 
-void WholeCopies::schedule() {
+void ResyncManager::schedule() {
     const std::lock_guard lock(mutex_);
     if (stopping_) return;
     timer_ = Timer::instance().after(kSweepEvery, [this] {
@@ -76,16 +76,16 @@ void WholeCopies::schedule() {
     });
 }
 
-void WholeCopies::serve_in(CallTable& table) {
-    table.serve(CallKind::kNeedState,
+void ResyncManager::register_handlers(CallTable& table) {
+    table.serve(CallKind::kRequestResync,
                 [this](PeerId from, const std::string& body, Deadline, Reply<std::string> reply) {
                     auto begun = begin(from, body);
                     if (begun.ok()) return reply(std::string());
                     if (begun.error().code != ErrorCode::kCancelled)
                         return reply(std::move(begun).error());
-                    begin_soon(from, body, std::move(reply));
+                    begin_async(from, body, std::move(reply));
                 });
-    for (const auto kind : {CallKind::kFilesOpen, CallKind::kFilesRead, CallKind::kFilesClose}) {
+    for (const auto kind : {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose}) {
         table.serve(
             kind, [this, kind](PeerId from, std::string body, Deadline, Reply<std::string> reply) {
                 source_.handle(from, kind, std::move(body), std::move(reply));
@@ -93,12 +93,12 @@ void WholeCopies::serve_in(CallTable& table) {
     }
 }
 
-std::shared_ptr<collection::ShardReplica> WholeCopies::copy_here(const ShardName& shard) const {
-    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
+std::shared_ptr<collection::ShardReplica> ResyncManager::local_replica(const GlobalShardId& shard) const {
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     return collection ? collection->replica(shard.shard) : nullptr;
 }
 
-void WholeCopies::needed(const ShardName& shard, const replication::TransferNeeded& need) {
+void ResyncManager::request_resync(const GlobalShardId& shard, const replication::ResyncRequest& need) {
     log_info("cluster", "copy_needs_whole_state", "uid={} shard={} peer={} rebuild={}", shard.uid,
              shard.shard.value, need.peer.value, need.rebuild);
     std::string body;
@@ -108,7 +108,7 @@ void WholeCopies::needed(const ShardName& shard, const replication::TransferNeed
     writer.u64(shard.incarnation);
     writer.u32(shard.shard.value);
     writer.u64(need.incarnation.value);
-    parts_.calls->call(need.peer, CallKind::kNeedState, std::move(body), Deadline::after(kCallTime),
+    deps_.calls->call(need.peer, CallKind::kRequestResync, std::move(body), Deadline::after(kCallTime),
                        [](const Result<std::string>& begun) {
                            if (!begun.ok())
                                log_info("cluster", "copy_not_begun", "error={:?}",
@@ -117,25 +117,25 @@ void WholeCopies::needed(const ShardName& shard, const replication::TransferNeed
 }
 
 /// The mark is that of the files: where the reign goes on, nothing of another epoch came between.
-Result<CopiedState> WholeCopies::give(const ShardName& shard, PeerId reader,
-                                      const std::string& folder) {
-    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
+Result<TransferredSnapshot> ResyncManager::create_snapshot(const GlobalShardId& shard, PeerId reader,
+                                      const std::string& directory) {
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     const auto copy = collection ? collection->replica(shard.shard) : nullptr;
     if (!copy) return Error{ErrorCode::kNotFound, "the shard is not on this peer"};
-    auto pinned = answer_of<replication::InstallMark>(
-        [&](Reply<replication::InstallMark> reply) { copy->pin(reader, std::move(reply)); });
+    auto pinned = await_reply<replication::SnapshotPosition>(
+        [&](Reply<replication::SnapshotPosition> reply) { copy->pin(reader, std::move(reply)); });
     if (!pinned.ok()) return std::move(pinned).error();
-    CopiedState state;
+    TransferredSnapshot state;
     state.mark = *std::move(pinned);
-    const auto keep_going = [&]() -> Status {
-        if (!stopping_ && waits(shard, reader)) return {};
+    const auto check_cancelled = [&]() -> Status {
+        if (!stopping_ && needs_resync(shard, reader)) return {};
         return Error{ErrorCode::kCancelled, "nobody waits for the copy any more"};
     };
-    auto list = state.mark.at.epoch == state.mark.reign
-                    ? collection->snapshot(shard.shard, folder, keep_going)
+    auto list = state.mark.at.epoch == state.mark.primary_term
+                    ? collection->snapshot(shard.shard, directory, check_cancelled)
                     : not_now("the reign has only just begun");
-    if (list.ok() && list->epoch != state.mark.reign) {
-        ignore_result(store::remove_tree(folder), "emptied at the next start");
+    if (list.ok() && list->epoch != state.mark.primary_term) {
+        ignore_result(store::remove_tree(directory), "emptied at the next start");
         list = not_now("the reign has ended");
     }
     if (!list.ok()) {
@@ -149,14 +149,14 @@ Result<CopiedState> WholeCopies::give(const ShardName& shard, PeerId reader,
     return state;
 }
 
-void WholeCopies::release(const ShardName& shard, PeerId reader) {
-    if (const auto copy = copy_here(shard)) copy->unpin(reader);
+void ResyncManager::release(const GlobalShardId& shard, PeerId reader) {
+    if (const auto copy = local_replica(shard)) copy->unpin(reader);
 }
 
-Status WholeCopies::begin(PeerId from, std::string_view body) {
+Status ResyncManager::begin(PeerId from, std::string_view body) {
     ByteReader reader(body);
     const bool known_version = reader.u8() == kVersion;
-    Wanted wanted;
+    ResyncTask wanted;
     wanted.shard.uid = reader.u64();
     wanted.shard.incarnation = reader.u64();
     wanted.shard.shard = ShardId(reader.u32());
@@ -167,7 +167,7 @@ Status WholeCopies::begin(PeerId from, std::string_view body) {
 }
 
 /// The entry that lets the copy be filled may come here a moment after the call.
-void WholeCopies::begin_soon(PeerId from, std::string body, Reply<std::string> reply) {
+void ResyncManager::begin_async(PeerId from, std::string body, Reply<std::string> reply) {
     const auto held = std::make_shared<Reply<std::string>>(std::move(reply));
     const auto posted = pool_.post([this, from, body = std::move(body), held] {
         const auto last = now() + kEntryTime;
@@ -184,48 +184,48 @@ void WholeCopies::begin_soon(PeerId from, std::string body, Reply<std::string> r
     if (!posted.ok()) (*held)(posted.error());
 }
 
-Status WholeCopies::fetch(const ShardName& shard, replication::Incarnation incarnation,
+Status ResyncManager::fetch(const GlobalShardId& shard, replication::Incarnation incarnation,
                           PeerId from) {
-    const Wanted wanted{shard, incarnation, from};
-    QD_TRY(still(wanted));
-    auto progress = std::make_shared<CopyProgress>();
+    const ResyncTask wanted{shard, incarnation, from};
+    QD_TRY(check_still_needed(wanted));
+    auto progress = std::make_shared<TransferProgress>();
     {
         const std::lock_guard lock(mutex_);
         if (const auto failed = failed_.find(wanted.shard);
             failed != failed_.end() && now() < failed->second.until)
             return not_now("filling this copy failed a moment ago");
-        if (!coming_.try_emplace(wanted.shard, Coming{now(), progress}).second) return {};
+        if (!incoming_.try_emplace(wanted.shard, IncomingResync{now(), progress}).second) return {};
     }
     auto posted = pool_.post([this, wanted, progress] { run(wanted, *progress); });
     if (!posted.ok()) {
         const std::lock_guard lock(mutex_);
-        coming_.erase(wanted.shard);
+        incoming_.erase(wanted.shard);
     }
     return posted;
 }
 
-Status WholeCopies::still(const Wanted& wanted) const {
+Status ResyncManager::check_still_needed(const ResyncTask& wanted) const {
     if (stopping_) return Error{ErrorCode::kCancelled, "the server is stopping"};
-    const auto set = parts_.set_of(wanted.shard);
-    const auto* copy = set ? set->find(parts_.self) : nullptr;
-    const bool is_wanted = copy != nullptr && copy->is_fed() &&
+    const auto set = deps_.set_of(wanted.shard);
+    const auto* copy = set ? set->find(deps_.self) : nullptr;
+    const bool is_wanted = copy != nullptr && copy->is_catching_up() &&
                            copy->incarnation == wanted.incarnation && set->primary == wanted.from;
     if (is_wanted) return {};
     return Error{ErrorCode::kCancelled, "the copy is not to be filled by this peer now"};
 }
 
-void WholeCopies::run(const Wanted& wanted, CopyProgress& progress) {
+void ResyncManager::run(const ResyncTask& wanted, TransferProgress& progress) {
     const auto& shard = wanted.shard;
     const auto began = now();
-    auto filled = fill(wanted, progress);
+    auto filled = fetch_and_install(wanted, progress);
     // The other peer gives as many copies as it may: it is asked again as soon as it says.
-    while (!filled.ok() && filled.error().retry_after_sec && still(wanted).ok()) {
+    while (!filled.ok() && filled.error().retry_after_sec && check_still_needed(wanted).ok()) {
         {
             std::unique_lock lock(mutex_);
             stopped_.wait_for(lock, std::chrono::seconds(*filled.error().retry_after_sec),
                               [this] { return stopping_.load(); });
         }
-        filled = fill(wanted, progress);
+        filled = fetch_and_install(wanted, progress);
     }
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now() - began).count();
     if (filled.ok()) {
@@ -236,7 +236,7 @@ void WholeCopies::run(const Wanted& wanted, CopyProgress& progress) {
                  shard.uid, shard.shard.value, wanted.from.value, ms, describe(filled.error()));
     }
     const std::lock_guard lock(mutex_);
-    coming_.erase(shard);
+    incoming_.erase(shard);
     if (filled.ok() || filled.error().code == ErrorCode::kCancelled) {
         failed_.erase(shard);
         return;
@@ -250,46 +250,46 @@ void WholeCopies::run(const Wanted& wanted, CopyProgress& progress) {
     failed.why = filled.error().message;
 }
 
-std::string WholeCopies::why_not(const ShardName& shard) const {
+std::string ResyncManager::last_failure(const GlobalShardId& shard) const {
     const std::lock_guard lock(mutex_);
     const auto failed = failed_.find(shard);
     return failed == failed_.end() ? std::string() : failed->second.why;
 }
 
-std::uint64_t WholeCopies::failures(std::uint64_t uid) const {
+std::uint64_t ResyncManager::failures(std::uint64_t uid) const {
     const std::lock_guard lock(mutex_);
     const auto failed = failures_.find(uid);
     return failed == failures_.end() ? 0 : failed->second;
 }
 
-Status WholeCopies::fill(const Wanted& wanted, CopyProgress& progress) {
-    QD_TRY(still(wanted));
+Status ResyncManager::fetch_and_install(const ResyncTask& wanted, TransferProgress& progress) {
+    QD_TRY(check_still_needed(wanted));
     const auto& shard = wanted.shard;
-    const auto collection = parts_.registry->find(shard.uid, shard.incarnation);
+    const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     if (!collection) return Error{ErrorCode::kCancelled, "the collection is gone"};
-    const auto parent = parts_.folder + "/to";
-    QD_TRY(store::make_folder(parent));
-    const auto folder = fmt::format("{}/{:016x}", parent, Random::entropy());
+    const auto parent = deps_.directory + "/to";
+    QD_TRY(store::create_directories_durably(parent));
+    const auto directory = fmt::format("{}/{:016x}", parent, Random::entropy());
     // At the end it holds what was replaced, or what came in vain.
-    const Leftover leftover(folder);
+    const TempPathGuard leftover(directory);
     FetchOptions options;
     options.progress = &progress;
-    options.keep_going = [&] { return still(wanted); };
-    QD_ASSIGN(const auto state, fetch_snapshot(*parts_.calls, wanted.from, shard, folder, options));
-    QD_TRY(still(wanted));
-    return collection->install(shard.shard, folder, state.mark, options.keep_going);
+    options.check_cancelled = [&] { return check_still_needed(wanted); };
+    QD_ASSIGN(const auto state, fetch_snapshot(*deps_.calls, wanted.from, shard, directory, options));
+    QD_TRY(check_still_needed(wanted));
+    return collection->install(shard.shard, directory, state.mark, options.check_cancelled);
 }
 
-std::optional<CopyStage> WholeCopies::coming(const ShardName& shard) const {
+std::optional<TransferStage> ResyncManager::incoming_stage(const GlobalShardId& shard) const {
     const std::lock_guard lock(mutex_);
-    const auto found = coming_.find(shard);
-    if (found == coming_.end()) return std::nullopt;
-    using Kind = CopyStage::Kind;
-    CopyStage stage;
+    const auto found = incoming_.find(shard);
+    if (found == incoming_.end()) return std::nullopt;
+    using Kind = TransferStage::Kind;
+    TransferStage stage;
     stage.since = found->second.since;
     stage.done = found->second.progress->done;
     stage.all = found->second.progress->all;
-    stage.kind = stage.all == 0           ? Kind::kMaking
+    stage.kind = stage.all == 0           ? Kind::kPreparing
                  : stage.done < stage.all ? Kind::kSending
                                           : Kind::kSent;
     return stage;

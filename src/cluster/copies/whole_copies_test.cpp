@@ -18,7 +18,7 @@ namespace {
 
 constexpr PeerId kSelf{2};
 constexpr PeerId kPrimary{1};
-constexpr ShardName kShard{3, 99, ShardId(0)};
+constexpr GlobalShardId kShard{3, 99, ShardId(0)};
 
 /// Notes what is called; answers nothing but refusals.
 class Calls final : public PeerCalls {
@@ -31,8 +31,8 @@ class Calls final : public PeerCalls {
         }
         reply(Error{ErrorCode::kUnavailable, "nobody is there"});
     }
-    void tell(PeerId, std::string) override {}
-    [[nodiscard]] bool refuses(PeerId) const override { return false; }
+    void send_message(PeerId, std::string) override {}
+    [[nodiscard]] bool connection_refused(PeerId) const override { return false; }
 
     struct Made {
         PeerId to;
@@ -53,19 +53,19 @@ class WholeCopiesTest : public ::testing::Test {
   protected:
     WholeCopiesTest() {
         for (const auto peer : {kPrimary, kSelf}) {
-            replication::CopyRecord copy;
+            replication::ReplicaRecord copy;
             copy.peer = peer;
             copy.in_sync = peer == kPrimary;
-            copy.state = copy.in_sync ? replication::CopyState::kActive
-                                      : replication::CopyState::kCatchingUp;
-            set_.copies.push_back(copy);
+            copy.state = copy.in_sync ? replication::ReplicaState::kActive
+                                      : replication::ReplicaState::kCatchingUp;
+            set_.replicas.push_back(copy);
         }
         set_.primary = kPrimary;
-        copies_.serve_in(table_);
+        copies_.register_handlers(table_);
     }
     ~WholeCopiesTest() override {
         copies_.stop();
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
     Status ask(PeerId from, CallKind kind, std::string body) {
@@ -78,18 +78,18 @@ class WholeCopiesTest : public ::testing::Test {
     }
     /// What the peer of the reigning copy would call.
     std::string need(std::uint64_t incarnation = 1) {
-        copies_.needed(kShard, {kSelf, replication::Incarnation(incarnation), false});
+        copies_.request_resync(kShard, {kSelf, replication::Incarnation(incarnation), false});
         return calls_.made().back().body;
     }
 
-    const std::string folder_ =
+    const std::string directory_ =
         ::testing::TempDir() + "/whole_copies_test." + std::to_string(::getpid());
     replication::ReplicaSet set_;
     std::atomic<bool> catches_up_ = true;
     Calls calls_;
-    Registry registry_;
+    CollectionRegistry registry_;
     CallTable table_;
-    WholeCopies copies_{{kSelf, folder_, &calls_, &registry_, [this](const ShardName& shard) {
+    ResyncManager copies_{{kSelf, directory_, &calls_, &registry_, [this](const GlobalShardId& shard) {
                              return shard == kShard && catches_up_
                                         ? std::make_shared<const replication::ReplicaSet>(set_)
                                         : nullptr;
@@ -100,33 +100,33 @@ TEST_F(WholeCopiesTest, ANeedIsToldToThePeerOfTheCopy) {
     const auto body = need();
     ASSERT_EQ(calls_.made().size(), 1U);
     EXPECT_EQ(calls_.made().front().to, kSelf);
-    EXPECT_EQ(calls_.made().front().kind, CallKind::kNeedState);
-    EXPECT_TRUE(ask(kPrimary, CallKind::kNeedState, body).ok());
-    EXPECT_EQ(ask(kPrimary, CallKind::kNeedState, body.substr(1)).error().code, ErrorCode::kFormat);
-    EXPECT_EQ(ask(kPrimary, CallKind::kNeedState, body + "x").error().code, ErrorCode::kFormat);
+    EXPECT_EQ(calls_.made().front().kind, CallKind::kRequestResync);
+    EXPECT_TRUE(ask(kPrimary, CallKind::kRequestResync, body).ok());
+    EXPECT_EQ(ask(kPrimary, CallKind::kRequestResync, body.substr(1)).error().code, ErrorCode::kFormat);
+    EXPECT_EQ(ask(kPrimary, CallKind::kRequestResync, body + "x").error().code, ErrorCode::kFormat);
 }
 
 TEST_F(WholeCopiesTest, OnlyACopyThatCatchesUpIsFilledAndOnlyByWhoReigns) {
     const auto refused = [&](PeerId from, const std::string& body) {
-        const auto status = ask(from, CallKind::kNeedState, body);
+        const auto status = ask(from, CallKind::kRequestResync, body);
         return !status.ok() && status.error().code == ErrorCode::kCancelled;
     };
     const auto body = need();
     EXPECT_TRUE(refused(PeerId(7), body));
     EXPECT_TRUE(refused(kPrimary, need(2)));
-    set_.find(kSelf)->state = replication::CopyState::kDead;
+    set_.find(kSelf)->state = replication::ReplicaState::kDead;
     EXPECT_TRUE(refused(kPrimary, body));
-    set_.find(kSelf)->state = replication::CopyState::kActive;
+    set_.find(kSelf)->state = replication::ReplicaState::kActive;
     set_.find(kSelf)->in_sync = true;
     EXPECT_TRUE(refused(kPrimary, body));
-    EXPECT_FALSE(copies_.coming(kShard).has_value());
+    EXPECT_FALSE(copies_.incoming_stage(kShard).has_value());
 }
 
 TEST_F(WholeCopiesTest, ANeedThatComesBeforeItsEntryIsHeldForAMoment) {
     const auto body = need();
     catches_up_ = false;
     std::promise<bool> told;
-    table_.handle(kPrimary, CallKind::kNeedState, body, Deadline::never(),
+    table_.handle(kPrimary, CallKind::kRequestResync, body, Deadline::never(),
                   [&](const Result<std::string>& answer) { told.set_value(answer.ok()); });
     catches_up_ = true;
     EXPECT_TRUE(told.get_future().get());
@@ -139,8 +139,8 @@ TEST_F(WholeCopiesTest, AShardThatIsNotHereIsNotGiven) {
     writer.u64(kShard.uid);
     writer.u64(kShard.incarnation);
     writer.u32(kShard.shard.value);
-    EXPECT_EQ(ask(PeerId(9), CallKind::kFilesOpen, body).error().code, ErrorCode::kNotFound);
-    EXPECT_FALSE(copies_.sending(kShard, PeerId(9)).has_value());
+    EXPECT_EQ(ask(PeerId(9), CallKind::kFileTransferOpen, body).error().code, ErrorCode::kNotFound);
+    EXPECT_FALSE(copies_.outgoing_stage(kShard, PeerId(9)).has_value());
 }
 
 }  // namespace

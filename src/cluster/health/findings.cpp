@@ -40,23 +40,23 @@ Finding finding_at(PeerId peer, Finding finding) {
     return finding;
 }
 
-void find_in_quorum(const Standing& standing, std::vector<Finding>& found) {
-    const auto all = standing.voters();
-    const auto there = standing.voters_there();
-    if (!standing.has_majority()) {
+void find_in_quorum(const Availability& availability, std::vector<Finding>& found) {
+    const auto all = availability.voters();
+    const auto there = availability.reachable_voters();
+    if (!availability.has_majority()) {
         found.push_back(finding_of(
             FindingKind::kNoMajority, Severity::kAtRisk,
             fmt::format("{} of {} peers can be reached, and {} are needed for a majority: "
                         "collections, aliases and copies cannot be made, changed or moved.",
-                        there, all, standing.majority()),
+                        there, all, availability.majority()),
             "It ends by itself when enough peers are back.",
             "Start the lost peers again. Where a majority is lost for good, start one that is left "
             "with `--reinit`."));
         return;
     }
-    const auto& facts = standing.facts();
-    if (!facts.led) {
-        const bool lasts = facts.leaderless >= kElection;
+    const auto& inputs = availability.inputs();
+    if (!inputs.has_leader) {
+        const bool lasts = inputs.leaderless_for >= kElection;
         found.push_back(finding_of(
             FindingKind::kNoLeader, lasts ? Severity::kAtRisk : Severity::kDegraded,
             "The peers have no leader now: changes of collections wait for one.",
@@ -64,7 +64,7 @@ void find_in_quorum(const Standing& standing, std::vector<Finding>& found) {
             lasts ? "It takes too long: look whether all peers reach each other on their p2p port."
                   : ""));
     }
-    if (there < all && there == standing.majority()) {
+    if (there < all && there == availability.majority()) {
         found.push_back(finding_of(
             FindingKind::kQuorumMargin, Severity::kDegraded,
             fmt::format("{} of {} peers can be reached, just a majority: if one more is lost, "
@@ -80,12 +80,12 @@ void find_in_peer(PeerId peer, const PeerView& view, std::uint32_t newest, bool 
     const auto add = [&](Finding finding) {
         found.push_back(finding_at(peer, std::move(finding)));
     };
-    if (!view.answers) {
+    if (!view.responsive) {
         return add(finding_of(
             FindingKind::kPeerUnreachable, Severity::kDegraded,
             fmt::format(
                 "Peer {} at {} {}.", peer.value, view.uri,
-                view.refuses ? "is not running: its port refuses connections" : "does not answer"),
+                view.connection_refused ? "is not running: its port refuses connections" : "does not answer"),
             "Its copies catch up when it is back.",
             // Without a majority it cannot be removed.
             has_majority
@@ -111,14 +111,14 @@ void find_in_peer(PeerId peer, const PeerView& view, std::uint32_t newest, bool 
 }
 
 /// More than any collection's writes leave free.
-std::uint64_t reserve_of(const HealthFacts& facts) {
+std::uint64_t write_reserve_of(const HealthInputs& inputs) {
     std::uint64_t mebibytes = model::WalConfig().wal_capacity_mb;
-    for (const auto& [name, record] : facts.metadata->state.collections())
+    for (const auto& [name, record] : inputs.metadata->state.collections())
         mebibytes = std::max(mebibytes, record->config.wal.wal_capacity_mb);
     return 2 * std::min(mebibytes, kMebibyte) * kMebibyte;
 }
 
-void find_in_disk(PeerId peer, const PeerCondition& is, std::uint64_t reserve, bool all_full,
+void find_in_disk(PeerId peer, const PeerDiagnostics& is, std::uint64_t reserve, bool all_full,
                   std::vector<Finding>& found) {
     const auto low = std::max(4 * reserve, std::min(is.disk_bytes / 10, kEnoughDisk));
     if (is.disk_bytes == 0 || is.disk_free >= low) return;
@@ -136,7 +136,7 @@ void find_in_disk(PeerId peer, const PeerCondition& is, std::uint64_t reserve, b
     found.push_back(finding_at(peer, std::move(finding)));
 }
 
-void find_in_condition(PeerId peer, const PeerCondition& is, bool clustered,
+void find_in_condition(PeerId peer, const PeerDiagnostics& is, bool clustered,
                        std::vector<Finding>& found) {
     const auto add = [&](Finding finding) {
         found.push_back(finding_at(peer, std::move(finding)));
@@ -165,62 +165,62 @@ void find_in_condition(PeerId peer, const PeerCondition& is, bool clustered,
     }
 }
 
-void find_in_conditions(const HealthFacts& facts, std::vector<Finding>& found) {
-    const auto reserve = reserve_of(facts);
-    const bool all_full = std::all_of(facts.peers.begin(), facts.peers.end(), [&](const auto& one) {
-        const auto& is = one.second.condition;
-        return !one.second.answers || (is && is->disk_bytes > 0 && is->disk_free < reserve);
+void find_in_conditions(const HealthInputs& inputs, std::vector<Finding>& found) {
+    const auto reserve = write_reserve_of(inputs);
+    const bool all_full = std::all_of(inputs.peers.begin(), inputs.peers.end(), [&](const auto& one) {
+        const auto& is = one.second.diagnostics;
+        return !one.second.responsive || (is && is->disk_bytes > 0 && is->disk_free < reserve);
     });
-    for (const auto& [peer, view] : facts.peers) {
-        if (!view.answers || !view.condition) continue;
-        find_in_disk(peer, *view.condition, reserve, all_full, found);
-        find_in_condition(peer, *view.condition, facts.clustered, found);
+    for (const auto& [peer, view] : inputs.peers) {
+        if (!view.responsive || !view.diagnostics) continue;
+        find_in_disk(peer, *view.diagnostics, reserve, all_full, found);
+        find_in_condition(peer, *view.diagnostics, inputs.clustered, found);
     }
 }
 
 }  // namespace
 
-std::vector<Finding> find_all(const HealthFacts& facts) {
+std::vector<Finding> evaluate_cluster_health(const HealthInputs& inputs) {
     std::vector<Finding> found;
-    if (facts.removed) {
+    if (inputs.removed) {
         found.push_back(finding_at(
-            facts.self,
+            inputs.self,
             finding_of(FindingKind::kPeerRemoved, Severity::kUnavailable,
-                       fmt::format("Peer {} was removed from the cluster.", facts.self.value), "",
+                       fmt::format("Peer {} was removed from the cluster.", inputs.self.value), "",
                        "Stop it. To let it join again, start it with `--reinit` and `--bootstrap`, "
                        "or with an empty storage folder.")));
         return found;
     }
-    const Standing standing(facts);
-    if (facts.clustered) {
-        find_in_quorum(standing, found);
+    const Availability availability(inputs);
+    if (inputs.clustered) {
+        find_in_quorum(availability, found);
         std::uint32_t newest = 0;
-        for (const auto& [peer, view] : facts.peers)
-            newest = std::max(newest, view.answers ? view.report.metadata_level : 0);
-        for (const auto& [peer, view] : facts.peers)
-            find_in_peer(peer, view, newest, standing.has_majority(), found);
+        for (const auto& [peer, view] : inputs.peers)
+            newest = std::max(newest, view.responsive ? view.report.metadata_level : 0);
+        for (const auto& [peer, view] : inputs.peers)
+            find_in_peer(peer, view, newest, availability.has_majority(), found);
     }
-    find_in_conditions(facts, found);
-    found.insert(found.end(), facts.backup_findings.begin(), facts.backup_findings.end());
-    for (const auto& [name, record] : facts.metadata->state.collections()) {
+    find_in_conditions(inputs, found);
+    found.insert(found.end(), inputs.backup_findings.begin(), inputs.backup_findings.end());
+    for (const auto& [name, record] : inputs.metadata->state.collections()) {
         // A staged collection serves nobody, and its replicas are incomplete by design.
-        if (!meta::is_staged(name)) find_in_shards(standing, name, *record, found);
+        if (!meta::is_staged(name)) evaluate_shard_health(availability, name, *record, found);
     }
     std::stable_sort(found.begin(), found.end(),
                      [](const auto& a, const auto& b) { return a.severity > b.severity; });
     return found;
 }
 
-std::vector<Finding> find_in_collection(const HealthFacts& facts, const std::string& name,
+std::vector<Finding> evaluate_collection_health(const HealthInputs& inputs, const std::string& name,
                                         const meta::CollectionRecord& record) {
     std::vector<Finding> found;
-    find_in_shards(Standing(facts), name, record, found);
+    evaluate_shard_health(Availability(inputs), name, record, found);
     std::stable_sort(found.begin(), found.end(),
                      [](const auto& a, const auto& b) { return a.severity > b.severity; });
     return found;
 }
 
-void FindingTimes::stamp(std::vector<Finding>& found, std::int64_t now) {
+void FindingTracker::stamp(std::vector<Finding>& found, std::int64_t now) {
     std::map<Name, std::int64_t> since;
     for (auto& finding : found) {
         const Name name(finding.kind, finding.uid, finding.shard, finding.peer);

@@ -9,7 +9,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 using Kind = FindingKind;
 using Kinds = std::multiset<FindingKind>;
 
@@ -22,17 +22,17 @@ constexpr PeerId kC{3};
 class FindingsTest : public ::testing::Test {
   protected:
     FindingsTest() {
-        facts_.self = kA;
-        facts_.clustered = true;
-        facts_.led = true;
+        inputs_.self = kA;
+        inputs_.clustered = true;
+        inputs_.has_leader = true;
         for (const auto peer : {kA, kB, kC}) {
             PeerView view;
             view.uri = "http://host:6335/";
-            view.answers = true;
+            view.responsive = true;
             view.report.is_voter = true;
             view.report.metadata_level = 2;
-            view.condition = roomy();
-            facts_.peers.emplace(peer, std::move(view));
+            view.diagnostics = roomy();
+            inputs_.peers.emplace(peer, std::move(view));
         }
         record_.uid = 7;
         record_.incarnation = 70;
@@ -41,8 +41,8 @@ class FindingsTest : public ::testing::Test {
         publish();
     }
 
-    static PeerCondition roomy() {
-        PeerCondition is;
+    static PeerDiagnostics roomy() {
+        PeerDiagnostics is;
         is.disk_bytes = 100 * kGib;
         is.disk_free = 50 * kGib;
         is.memory_bytes = 16 * kGib;
@@ -51,7 +51,7 @@ class FindingsTest : public ::testing::Test {
     }
     /// The state has `record_` in its collections.
     void publish() {
-        auto now = std::make_shared<consensus::Published>();
+        auto now = std::make_shared<consensus::MetaSnapshot>();
         for (const auto peer : {kA, kB, kC})
             EXPECT_TRUE(
                 now->state.apply({{}, meta::PutPeer{peer, "http://host:6335"}}).answer.ok());
@@ -59,30 +59,30 @@ class FindingsTest : public ::testing::Test {
         const auto outcome = now->state.apply({{}, std::move(create)});
         EXPECT_TRUE(outcome.answer.ok());
         record_.uid = now->state.collection("docs")->uid;
-        facts_.metadata = std::move(now);
+        inputs_.metadata = std::move(now);
     }
-    void lose(PeerId peer) { facts_.peers.at(peer).answers = false; }
+    void lose(PeerId peer) { inputs_.peers.at(peer).responsive = false; }
     /// As after a removal from the cluster with its copies.
     void remove(PeerId peer) {
-        facts_.peers.erase(peer);
+        inputs_.peers.erase(peer);
         for (auto& placement : record_.shards)
-            std::erase_if(placement.set.copies,
+            std::erase_if(placement.set.replicas,
                           [&](const auto& copy) { return copy.peer == peer; });
     }
-    void set_copy(PeerId peer, bool in_sync, CopyState state) {
+    void set_copy(PeerId peer, bool in_sync, ReplicaState state) {
         auto* copy = record_.shards.front().set.find(peer);
         copy->in_sync = in_sync;
         copy->state = state;
     }
-    void trouble(PeerId peer, CopyTrouble::Kind kind, bool serves, std::string reason = "why") {
-        CopyTrouble one{
+    void trouble(PeerId peer, ReplicaProblem::Kind kind, bool serves, std::string reason = "why") {
+        ReplicaProblem one{
             {record_.uid, record_.incarnation, ShardId(0)}, kind, serves, 90, 7, std::move(reason)};
-        facts_.peers.at(peer).condition->troubles.push_back(std::move(one));
+        inputs_.peers.at(peer).diagnostics->problems.push_back(std::move(one));
     }
     /// Takes the replica out of the in-sync set with a log that ends at `seq`.
     void stale(PeerId peer, std::uint64_t seq) {
-        set_copy(peer, false, CopyState::kDead);
-        facts_.peers.at(peer).condition->stale_replicas.push_back(
+        set_copy(peer, false, ReplicaState::kDead);
+        inputs_.peers.at(peer).diagnostics->stale_replicas.push_back(
             {{record_.uid, record_.incarnation, ShardId(0)}, {Epoch(1), OpSeq(seq)}});
     }
     static Kinds kinds(const std::vector<Finding>& found) {
@@ -91,27 +91,27 @@ class FindingsTest : public ::testing::Test {
             kinds.insert(finding.kind);
         return kinds;
     }
-    std::vector<Finding> of_docs() { return find_in_collection(facts_, "docs", record_); }
+    std::vector<Finding> of_docs() { return evaluate_collection_health(inputs_, "docs", record_); }
     Finding only() {
         auto found = of_docs();
         EXPECT_EQ(found.size(), 1U);
         return found.empty() ? Finding() : found.front();
     }
     Finding only_of_all() {
-        auto found = find_all(facts_);
+        auto found = evaluate_cluster_health(inputs_);
         EXPECT_EQ(found.size(), 1U);
         return found.empty() ? Finding() : found.front();
     }
 
-    HealthFacts facts_;
+    HealthInputs inputs_;
     meta::CollectionRecord record_;
 };
 
-TEST_F(FindingsTest, AWholeClusterHasNone) { EXPECT_TRUE(find_all(facts_).empty()); }
+TEST_F(FindingsTest, AWholeClusterHasNone) { EXPECT_TRUE(evaluate_cluster_health(inputs_).empty()); }
 
 TEST_F(FindingsTest, UnmergedWritesAreAtRiskEvenIfTheirShardIsGone) {
-    trouble(kC, CopyTrouble::Kind::kUnmerged, true, "the log is corrupt");
-    facts_.peers.at(kC).condition->troubles.back().shard.shard = ShardId(9);
+    trouble(kC, ReplicaProblem::Kind::kUnmerged, true, "the log is corrupt");
+    inputs_.peers.at(kC).diagnostics->problems.back().shard.shard = ShardId(9);
     const auto finding = only_of_all();
     EXPECT_EQ(finding.kind, Kind::kUnmergedWrites);
     EXPECT_EQ(finding.severity, Severity::kAtRisk);
@@ -119,33 +119,33 @@ TEST_F(FindingsTest, UnmergedWritesAreAtRiskEvenIfTheirShardIsGone) {
 }
 
 TEST_F(FindingsTest, WritesThatAnOperatorReplacedAreOnlyMentioned) {
-    trouble(kC, CopyTrouble::Kind::kSuperseded, true, "");
+    trouble(kC, ReplicaProblem::Kind::kSuperseded, true, "");
     EXPECT_EQ(only_of_all().severity, Severity::kInfo);
 }
 
 TEST_F(FindingsTest, ALostPeerIsToldWithWhatFollows) {
     lose(kC);
-    const auto found = find_all(facts_);
+    const auto found = evaluate_cluster_health(inputs_);
     EXPECT_EQ(kinds(found),
-              (Kinds{Kind::kPeerUnreachable, Kind::kQuorumMargin, Kind::kCopiesMissing}));
+              (Kinds{Kind::kPeerUnreachable, Kind::kQuorumMargin, Kind::kReplicasMissing}));
     for (const auto& finding : found)
         EXPECT_EQ(finding.severity, Severity::kDegraded) << finding.message;
-    const auto copies = only();
-    EXPECT_EQ(copies.message, "Shard 0 of `docs` has 2 of 3 copies.");
-    EXPECT_EQ(copies.next, "The copy on peer 3 catches up when it is back.");
-    EXPECT_EQ(copies.collection, "docs");
-    EXPECT_EQ(copies.shard, ShardId(0));
-    EXPECT_EQ(copies.copies->there, 2U);
-    EXPECT_EQ(copies.copies->wanted, 3U);
+    const auto replicas = only();
+    EXPECT_EQ(replicas.message, "Shard 0 of `docs` has 2 of 3 copies.");
+    EXPECT_EQ(replicas.next, "The copy on peer 3 catches up when it is back.");
+    EXPECT_EQ(replicas.collection, "docs");
+    EXPECT_EQ(replicas.shard, ShardId(0));
+    EXPECT_EQ(replicas.replicas->there, 2U);
+    EXPECT_EQ(replicas.replicas->wanted, 3U);
 }
 
 TEST_F(FindingsTest, CopiesAreMissedAfterTheirPeerWasRemoved) {
     remove(kC);
     auto finding = only();
-    EXPECT_EQ(finding.kind, Kind::kCopiesMissing);
+    EXPECT_EQ(finding.kind, Kind::kReplicasMissing);
     EXPECT_EQ(finding.next, "");
     EXPECT_NE(finding.action.find("add a peer"), std::string::npos) << finding.action;
-    facts_.peers[PeerId(9)].answers = true;
+    inputs_.peers[PeerId(9)].responsive = true;
     finding = only();
     EXPECT_EQ(
         finding.action,
@@ -153,10 +153,10 @@ TEST_F(FindingsTest, CopiesAreMissedAfterTheirPeerWasRemoved) {
 }
 
 TEST_F(FindingsTest, TheAutopilotIsNamedWhereItHelps) {
-    facts_.mended_after = std::chrono::minutes(10);
+    inputs_.repair_delay = std::chrono::minutes(10);
     lose(kC);
     EXPECT_EQ(only().next, "The copy on peer 3 catches up when it is back.");
-    facts_.peers[PeerId(9)].answers = true;
+    inputs_.peers[PeerId(9)].responsive = true;
     EXPECT_EQ(only().next,
               "The copy on peer 3 catches up when it is back. The autopilot makes another one "
               "elsewhere when that takes longer than 600 s.");
@@ -172,9 +172,9 @@ TEST_F(FindingsTest, CopiesAreMissedAfterTheFactorWasRaised) {
 TEST_F(FindingsTest, OneCopyLeftIsARisk) {
     record_.config.params.replication_factor = 2;
     record_.shards = {meta::ShardPlacement(ShardId(0), {kA, kB})};
-    set_copy(kB, false, CopyState::kCatchingUp);
+    set_copy(kB, false, ReplicaState::kCatchingUp);
     const auto finding = only();
-    EXPECT_EQ(finding.kind, Kind::kLastCopy);
+    EXPECT_EQ(finding.kind, Kind::kLastReplica);
     EXPECT_EQ(finding.severity, Severity::kAtRisk);
     EXPECT_EQ(finding.peer, kA);
     EXPECT_EQ(finding.message,
@@ -190,19 +190,19 @@ TEST_F(FindingsTest, OneCopyIsAllThatSomeWant) {
 }
 
 TEST_F(FindingsTest, AListenerIsNoCopyThatIsMissed) {
-    set_copy(kC, false, CopyState::kListener);
+    set_copy(kC, false, ReplicaState::kListener);
     EXPECT_TRUE(of_docs().empty());
 }
 
 TEST_F(FindingsTest, OneCopyBesideListenersIsARisk) {
-    set_copy(kB, false, CopyState::kListener);
-    set_copy(kC, false, CopyState::kListener);
-    EXPECT_EQ(only().kind, Kind::kLastCopy);
+    set_copy(kB, false, ReplicaState::kListener);
+    set_copy(kC, false, ReplicaState::kListener);
+    EXPECT_EQ(only().kind, Kind::kLastReplica);
 }
 
 TEST_F(FindingsTest, AShardWithoutACopyInSyncIsLost) {
     record_.shards = {meta::ShardPlacement(ShardId(0), {kA, kB})};
-    set_copy(kA, false, CopyState::kDead);
+    set_copy(kA, false, ReplicaState::kDead);
     remove(kB);
     stale(kA, 10);
     const auto finding = only();
@@ -218,11 +218,11 @@ TEST_F(FindingsTest, ACorruptLastReplicaIsReplacedByTheMostRecentHealthyOne) {
         for (const auto& finding : found)
             EXPECT_NE(finding.action.find(text), std::string::npos) << finding.action;
     };
-    trouble(kA, CopyTrouble::Kind::kDamaged, false);
+    trouble(kA, ReplicaProblem::Kind::kCorrupt, false);
     stale(kB, 10);
     stale(kC, 11);
     expect_advice("`force_promote_replica`: shard_id 0, peer_id 3");
-    trouble(kC, CopyTrouble::Kind::kDamaged, true);
+    trouble(kC, ReplicaProblem::Kind::kCorrupt, true);
     expect_advice("`force_promote_replica`: shard_id 0, peer_id 2");
     lose(kB);
     expect_advice("Recover the shard from a snapshot");
@@ -248,18 +248,18 @@ TEST_F(FindingsTest, AShardWhoseCopiesAreAwayIsUnavailable) {
 TEST_F(FindingsTest, WithoutAMajorityACopyMayTakeWritesAlone) {
     lose(kB);
     lose(kC);
-    facts_.led = false;
-    facts_.stand_ins.all_know = true;
+    inputs_.has_leader = false;
+    inputs_.degraded_primaries.supported_by_all = true;
     // It will when a write comes.
-    EXPECT_EQ(only().kind, Kind::kLastCopy);
-    trouble(kA, CopyTrouble::Kind::kStandIn, true);
+    EXPECT_EQ(only().kind, Kind::kLastReplica);
+    trouble(kA, ReplicaProblem::Kind::kDegradedPrimary, true);
     const auto finding = only();
-    EXPECT_EQ(finding.kind, Kind::kStandIn);
+    EXPECT_EQ(finding.kind, Kind::kDegradedPrimary);
     EXPECT_EQ(finding.severity, Severity::kAtRisk);
     EXPECT_EQ(finding.peer, kA);
     EXPECT_NE(finding.message.find("7 operations have one copy"), std::string::npos);
     // As many are away as there are copies.
-    facts_.peers.at(kA).condition->troubles.clear();
+    inputs_.peers.at(kA).diagnostics->problems.clear();
     record_.config.params.replication_factor = 2;
     record_.shards = {meta::ShardPlacement(ShardId(0), {kA, kB})};
     EXPECT_EQ(only().kind, Kind::kWritesStopped);
@@ -268,12 +268,12 @@ TEST_F(FindingsTest, WithoutAMajorityACopyMayTakeWritesAlone) {
 TEST_F(FindingsTest, WithoutAMajorityWritesNeedAllCopies) {
     lose(kB);
     lose(kC);
-    facts_.led = false;
-    facts_.stand_ins.allowed = false;
+    inputs_.has_leader = false;
+    inputs_.degraded_primaries.allowed = false;
     auto finding = only();
     EXPECT_EQ(finding.kind, Kind::kWritesStopped);
     EXPECT_EQ(finding.severity, Severity::kUnavailable);
-    EXPECT_EQ(kinds(find_all(facts_)), (Kinds{Kind::kNoMajority, Kind::kPeerUnreachable,
+    EXPECT_EQ(kinds(evaluate_cluster_health(inputs_)), (Kinds{Kind::kNoMajority, Kind::kPeerUnreachable,
                                               Kind::kPeerUnreachable, Kind::kWritesStopped}));
     record_.config.params.replication_factor = 1;
     record_.shards = {meta::ShardPlacement(ShardId(0), {kA})};
@@ -281,47 +281,47 @@ TEST_F(FindingsTest, WithoutAMajorityWritesNeedAllCopies) {
 }
 
 TEST_F(FindingsTest, AMissingLeaderIsARiskOnceItLasts) {
-    facts_.led = false;
-    facts_.leaderless = std::chrono::seconds(2);
+    inputs_.has_leader = false;
+    inputs_.leaderless_for = std::chrono::seconds(2);
     EXPECT_EQ(only_of_all().severity, Severity::kDegraded);
-    facts_.leaderless = std::chrono::seconds(20);
+    inputs_.leaderless_for = std::chrono::seconds(20);
     const auto finding = only_of_all();
     EXPECT_EQ(finding.kind, Kind::kNoLeader);
     EXPECT_EQ(finding.severity, Severity::kAtRisk);
 }
 
 TEST_F(FindingsTest, ADamagedCopyIsFilledAnewUnlessItIsTheLast) {
-    trouble(kB, CopyTrouble::Kind::kDamaged, false, "block 7 of /data/x/y differs");
+    trouble(kB, ReplicaProblem::Kind::kCorrupt, false, "block 7 of /data/x/y differs");
     auto found = of_docs();
-    EXPECT_EQ(kinds(found), (Kinds{Kind::kCopyDamaged, Kind::kCopiesMissing}));
-    const auto damaged = std::find_if(
-        found.begin(), found.end(), [](const auto& one) { return one.kind == Kind::kCopyDamaged; });
-    EXPECT_EQ(damaged->severity, Severity::kDegraded);
-    EXPECT_EQ(damaged->peer, kB);
-    EXPECT_EQ(damaged->message.find("/data"), std::string::npos) << damaged->message;
+    EXPECT_EQ(kinds(found), (Kinds{Kind::kReplicaCorrupt, Kind::kReplicasMissing}));
+    const auto corrupt = std::find_if(
+        found.begin(), found.end(), [](const auto& one) { return one.kind == Kind::kReplicaCorrupt; });
+    EXPECT_EQ(corrupt->severity, Severity::kDegraded);
+    EXPECT_EQ(corrupt->peer, kB);
+    EXPECT_EQ(corrupt->message.find("/data"), std::string::npos) << corrupt->message;
     record_.config.params.replication_factor = 1;
     record_.shards = {meta::ShardPlacement(ShardId(0), {kB})};
     found = of_docs();
-    EXPECT_EQ(kinds(found), (Kinds{Kind::kCopyDamaged, Kind::kShardUnavailable}));
+    EXPECT_EQ(kinds(found), (Kinds{Kind::kReplicaCorrupt, Kind::kShardUnavailable}));
     EXPECT_EQ(found.front().severity, Severity::kUnavailable);
 }
 
 TEST_F(FindingsTest, OtherTroublesOfCopies) {
-    trouble(kB, CopyTrouble::Kind::kIndex, true);
+    trouble(kB, ReplicaProblem::Kind::kIndex, true);
     EXPECT_EQ(only().kind, Kind::kIndexNotBuilt);
-    facts_.peers.at(kB).condition->troubles.clear();
-    set_copy(kB, false, CopyState::kCatchingUp);
-    trouble(kB, CopyTrouble::Kind::kStuck, false, "");
-    EXPECT_EQ(kinds(of_docs()), (Kinds{Kind::kTransferStuck, Kind::kCopiesMissing}));
+    inputs_.peers.at(kB).diagnostics->problems.clear();
+    set_copy(kB, false, ReplicaState::kCatchingUp);
+    trouble(kB, ReplicaProblem::Kind::kTransferStalled, false, "");
+    EXPECT_EQ(kinds(of_docs()), (Kinds{Kind::kTransferStuck, Kind::kReplicasMissing}));
 }
 
 TEST_F(FindingsTest, AProcessAloneTellsOfItself) {
-    facts_.clustered = false;
-    facts_.led = false;
-    facts_.peers.erase(kB);
-    facts_.peers.erase(kC);
-    EXPECT_TRUE(find_all(facts_).empty());
-    trouble(kA, CopyTrouble::Kind::kNotOpened, false);
+    inputs_.clustered = false;
+    inputs_.has_leader = false;
+    inputs_.peers.erase(kB);
+    inputs_.peers.erase(kC);
+    EXPECT_TRUE(evaluate_cluster_health(inputs_).empty());
+    trouble(kA, ReplicaProblem::Kind::kNotOpened, false);
     const auto finding = only_of_all();
     EXPECT_EQ(finding.kind, Kind::kShardNotOpened);
     EXPECT_EQ(finding.severity, Severity::kUnavailable);
@@ -329,7 +329,7 @@ TEST_F(FindingsTest, AProcessAloneTellsOfItself) {
 }
 
 TEST_F(FindingsTest, DisksThatFillUp) {
-    auto& is = *facts_.peers.at(kB).condition;
+    auto& is = *inputs_.peers.at(kB).diagnostics;
     is.disk_free = 5 * kGib;
     EXPECT_EQ(only_of_all().kind, Kind::kDiskLow);
     is.disk_free = 10UL << 20;
@@ -338,34 +338,34 @@ TEST_F(FindingsTest, DisksThatFillUp) {
     EXPECT_EQ(finding.severity, Severity::kDegraded);
     EXPECT_EQ(finding.peer, kB);
     EXPECT_EQ(finding.message, "The disk of peer 2 is full: 10 MiB of 100.0 GiB are free.");
-    for (auto& [peer, view] : facts_.peers)
-        view.condition->disk_free = 0;
-    EXPECT_EQ(find_all(facts_).front().severity, Severity::kUnavailable);
+    for (auto& [peer, view] : inputs_.peers)
+        view.diagnostics->disk_free = 0;
+    EXPECT_EQ(evaluate_cluster_health(inputs_).front().severity, Severity::kUnavailable);
     // Much is enough, whatever share it is.
-    for (auto& [peer, view] : facts_.peers) {
-        view.condition->disk_bytes = 10'000 * kGib;
-        view.condition->disk_free = 30 * kGib;
+    for (auto& [peer, view] : inputs_.peers) {
+        view.diagnostics->disk_bytes = 10'000 * kGib;
+        view.diagnostics->disk_free = 30 * kGib;
     }
-    EXPECT_TRUE(find_all(facts_).empty());
+    EXPECT_TRUE(evaluate_cluster_health(inputs_).empty());
 }
 
 TEST_F(FindingsTest, WhatPeersTellOfThemselves) {
-    auto& view = facts_.peers.at(kB);
-    view.condition->memory_free = kGib / 10;
+    auto& view = inputs_.peers.at(kB);
+    view.diagnostics->memory_free = kGib / 10;
     EXPECT_EQ(only_of_all().kind, Kind::kMemoryLow);
-    view.condition = roomy();
-    view.condition->opened = false;
+    view.diagnostics = roomy();
+    view.diagnostics->opened = false;
     EXPECT_EQ(only_of_all().kind, Kind::kPeerStarting);
-    view.condition->recovery_mode = "too much";
+    view.diagnostics->recovery_mode = "too much";
     EXPECT_EQ(only_of_all().kind, Kind::kRecoveryMode);
-    view.condition = roomy();
+    view.diagnostics = roomy();
     view.report.lane = "stopped_with_err";
     EXPECT_EQ(only_of_all().kind, Kind::kConsensusStopped);
 }
 
 TEST_F(FindingsTest, AnUpgradeUnderWayIsNothingBad) {
-    facts_.peers.at(kB).report.metadata_level = 1;
-    facts_.peers.at(kB).condition.reset();
+    inputs_.peers.at(kB).report.metadata_level = 1;
+    inputs_.peers.at(kB).diagnostics.reset();
     const auto finding = only_of_all();
     EXPECT_EQ(finding.kind, Kind::kOlderVersion);
     EXPECT_EQ(finding.severity, Severity::kInfo);
@@ -374,12 +374,12 @@ TEST_F(FindingsTest, AnUpgradeUnderWayIsNothingBad) {
 
 TEST_F(FindingsTest, ARemovedPeerTellsOnlyThat) {
     lose(kB);
-    facts_.removed = true;
+    inputs_.removed = true;
     EXPECT_EQ(only_of_all().kind, Kind::kPeerRemoved);
 }
 
-TEST(FindingTimes, KeepWhatGoesOnAndForgetTheRest) {
-    FindingTimes times;
+TEST(FindingTracker, KeepWhatGoesOnAndForgetTheRest) {
+    FindingTracker times;
     Finding one;
     one.shard = ShardId(1);
     Finding other;

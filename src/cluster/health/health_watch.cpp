@@ -32,26 +32,26 @@ std::string summary_of(const ClusterHealth& health, bool clustered) {
 
 }  // namespace
 
-HealthWatch::HealthWatch(Parts parts)
-    : parts_(std::move(parts)),
-      own_(parts_.own),
-      led_(SystemClock::instance().now()),
+HealthMonitor::HealthMonitor(Dependencies parts)
+    : deps_(std::move(parts)),
+      local_probe_(deps_.own),
+      leader_seen_at_(SystemClock::instance().now()),
       pool_({.name = "health", .threads = 1, .queue_capacity = 16}) {}
 
-void HealthWatch::serve_in(CallTable& table) {
+void HealthMonitor::register_handlers(CallTable& table) {
     table.serve(CallKind::kHealth,
                 [this](PeerId, const std::string&, Deadline, Reply<std::string> reply) {
                     std::string told;
                     {
                         const std::lock_guard lock(mutex_);
-                        told = told_;
+                        told = encoded_diagnostics_;
                     }
                     if (!told.empty()) return reply(std::move(told));
                     reply(Error{ErrorCode::kUnavailable, "this peer has only just started"});
                 });
 }
 
-void HealthWatch::stop() {
+void HealthMonitor::stop() {
     std::vector<Reply<ClusterHealthPtr>> waiting;
     {
         const std::lock_guard lock(mutex_);
@@ -64,7 +64,7 @@ void HealthWatch::stop() {
         reply(Error{ErrorCode::kUnavailable, "the server is stopping"});
 }
 
-void HealthWatch::ask(Reply<ClusterHealthPtr> reply) {
+void HealthMonitor::ask(Reply<ClusterHealthPtr> reply) {
     std::unique_lock lock(mutex_);
     if (stopped_ || waiting_.size() >= kAskersMax) {
         lock.unlock();
@@ -76,131 +76,131 @@ void HealthWatch::ask(Reply<ClusterHealthPtr> reply) {
     waiting_.push_back(TimedReply<ClusterHealthPtr>::make(
         std::move(reply), Deadline::after(kAskTime), std::move(late)));
     lock.unlock();
-    look_soon();
+    schedule_check();
 }
 
-ClusterHealthPtr HealthWatch::last() const {
+ClusterHealthPtr HealthMonitor::last() const {
     const std::lock_guard lock(mutex_);
     return last_;
 }
 
-void HealthWatch::look_soon() {
+void HealthMonitor::schedule_check() {
     {
         const std::lock_guard lock(mutex_);
-        if (stopped_ || std::exchange(looking_, true)) return;
+        if (stopped_ || std::exchange(check_running_, true)) return;
     }
     // One task at a time: it is refused only when the pool has ended.
-    ignore_result(pool_.post([this] { look(); }), "nobody waits any more");
+    ignore_result(pool_.post([this] { run_check(); }), "nobody waits any more");
 }
 
-void HealthWatch::look() {
-    auto condition = own_.look();
+void HealthMonitor::run_check() {
+    auto diagnostics = local_probe_.run_check();
     {
         const std::lock_guard lock(mutex_);
-        told_ = encode(condition);
+        encoded_diagnostics_ = encode(diagnostics);
     }
     Views views;
-    auto& own = views[parts_.self];
-    own.answers = true;
-    own.condition = std::move(condition);
+    auto& own = views[deps_.self];
+    own.responsive = true;
+    own.diagnostics = std::move(diagnostics);
     std::vector<std::pair<PeerId, std::string>> others;
-    if (parts_.consensus != nullptr) {
-        const auto status = parts_.consensus->status();
+    if (deps_.consensus != nullptr) {
+        const auto status = deps_.consensus->status();
         own.uri = status.identity.uri;
-        own.report = consensus::make_report(status, parts_.version);
-        const auto now = parts_.log->published();
+        own.report = consensus::make_report(status, deps_.version);
+        const auto now = deps_.log->published();
         for (const auto& [peer, uri] : now->state.peers()) {
-            if (peer != parts_.self) others.emplace_back(peer, uri);
+            if (peer != deps_.self) others.emplace_back(peer, uri);
         }
     }
-    if (others.empty()) return end_look(views);
+    if (others.empty()) return finish_check(views);
     auto gather = Gather<PeerView>::make(
         others.size(), [weak = weak_from_this(), views = std::move(views),
-                        others](Result<std::vector<PeerView>> answers) mutable {
+                        others](Result<std::vector<PeerView>> responsive) mutable {
             for (std::size_t i = 0; i < others.size(); ++i)
-                views.emplace(others[i].first, std::move((*answers)[i]));
+                views.emplace(others[i].first, std::move((*responsive)[i]));
             const auto self = weak.lock();
             if (!self) return;
             auto* watch = self.get();
             // Its pool ends before it does.
             ignore_result(
-                watch->pool_.post([watch, views = std::move(views)] { watch->end_look(views); }),
+                watch->pool_.post([watch, views = std::move(views)] { watch->finish_check(views); }),
                 "nobody waits any more");
         });
-    const auto until = Deadline::after(parts_.answer_time);
+    const auto until = Deadline::after(deps_.peer_timeout);
     for (std::size_t i = 0; i < others.size(); ++i)
-        ask_peer(others[i].first, others[i].second, until, gather->part(i));
+        probe_peer(others[i].first, others[i].second, until, gather->part(i));
 }
 
 /// Older versions tell only what GET /cluster/telemetry shows.
-void HealthWatch::ask_peer(PeerId peer, const std::string& uri, Deadline until,
+void HealthMonitor::probe_peer(PeerId peer, const std::string& uri, Deadline until,
                            Reply<PeerView> reply) {
-    PeerView silent;
-    silent.uri = uri;
-    silent.refuses = parts_.calls != nullptr && parts_.calls->refuses(peer);
+    PeerView unresponsive;
+    unresponsive.uri = uri;
+    unresponsive.connection_refused = deps_.calls != nullptr && deps_.calls->connection_refused(peer);
     auto gather = Gather<PeerView>::make(
         2, [reply = std::move(reply)](Result<std::vector<PeerView>> both) mutable {
             auto view = std::move((*both)[0]);
-            view.condition = std::move((*both)[1].condition);
+            view.diagnostics = std::move((*both)[1].diagnostics);
             reply(std::move(view));
         });
-    parts_.transport->report_of(
+    deps_.transport->request_report(
         peer, until,
-        [silent, part = TimedReply<PeerView>::make(gather->part(0), until, silent)](
+        [unresponsive, part = TimedReply<PeerView>::make(gather->part(0), until, unresponsive)](
             Result<consensus::PeerReport> report) mutable {
-            silent.answers = report.ok();
-            if (report.ok()) silent.report = *std::move(report);
-            part(std::move(silent));
+            unresponsive.responsive = report.ok();
+            if (report.ok()) unresponsive.report = *std::move(report);
+            part(std::move(unresponsive));
         });
-    auto told = TimedReply<PeerView>::make(gather->part(1), until, silent);
-    if (parts_.calls == nullptr) return told(std::move(silent));
-    parts_.calls->call(peer, CallKind::kHealth, std::string(), until,
-                       [silent, told = std::move(told)](const Result<std::string>& answer) mutable {
-                           auto condition = answer.ok() ? decode_condition(*answer)
-                                                        : Result<PeerCondition>(answer.error());
-                           if (condition.ok()) silent.condition = *std::move(condition);
-                           told(std::move(silent));
+    auto told = TimedReply<PeerView>::make(gather->part(1), until, unresponsive);
+    if (deps_.calls == nullptr) return told(std::move(unresponsive));
+    deps_.calls->call(peer, CallKind::kHealth, std::string(), until,
+                       [unresponsive, told = std::move(told)](const Result<std::string>& answer) mutable {
+                           auto diagnostics = answer.ok() ? decode_peer_diagnostics(*answer)
+                                                        : Result<PeerDiagnostics>(answer.error());
+                           if (diagnostics.ok()) unresponsive.diagnostics = *std::move(diagnostics);
+                           told(std::move(unresponsive));
                        });
 }
 
-HealthFacts HealthWatch::facts_of(Views views) const {
-    HealthFacts facts;
-    facts.self = parts_.self;
-    facts.metadata = parts_.log->published();
-    facts.peers = std::move(views);
-    if (parts_.consensus == nullptr) return facts;
-    facts.clustered = true;
-    facts.stand_ins = parts_.stand_ins ? parts_.stand_ins() : StandInRules{false};
+HealthInputs HealthMonitor::make_inputs(Views views) const {
+    HealthInputs inputs;
+    inputs.self = deps_.self;
+    inputs.metadata = deps_.log->published();
+    inputs.peers = std::move(views);
+    if (deps_.consensus == nullptr) return inputs;
+    inputs.clustered = true;
+    inputs.degraded_primaries = deps_.degraded_primaries ? deps_.degraded_primaries() : DegradedWritePolicy{false};
     // Who left since the last look.
-    const auto& members = facts.metadata->state.peers();
-    std::erase_if(facts.peers, [&](const auto& one) {
-        return one.first != parts_.self && !members.contains(one.first);
+    const auto& members = inputs.metadata->state.peers();
+    std::erase_if(inputs.peers, [&](const auto& one) {
+        return one.first != deps_.self && !members.contains(one.first);
     });
-    if (parts_.mended_after) facts.mended_after = parts_.mended_after(facts.metadata->state);
-    facts.removed = facts.metadata->state.removed_peers().contains(parts_.self) ||
-                    parts_.transport->says_removed();
-    facts.led = parts_.consensus->status().leader != PeerId();
-    return facts;
+    if (deps_.repair_delay) inputs.repair_delay = deps_.repair_delay(inputs.metadata->state);
+    inputs.removed = inputs.metadata->state.removed_peers().contains(deps_.self) ||
+                    deps_.transport->rejected_as_removed();
+    inputs.has_leader = deps_.consensus->status().leader != PeerId();
+    return inputs;
 }
 
-void HealthWatch::end_look(const Views& views) {
-    auto facts = facts_of(views);
+void HealthMonitor::finish_check(const Views& views) {
+    auto inputs = make_inputs(views);
     const auto now = SystemClock::instance().now();
-    if (facts.led) led_ = now;
-    facts.leaderless = now - led_;
-    if (parts_.backup_findings) facts.backup_findings = parts_.backup_findings();
-    const auto health = judge(facts);
+    if (inputs.has_leader) leader_seen_at_ = now;
+    inputs.leaderless_for = now - leader_seen_at_;
+    if (deps_.backup_findings) inputs.backup_findings = deps_.backup_findings();
+    const auto health = summarize(inputs);
     std::vector<Reply<ClusterHealthPtr>> waiting;
     {
         const std::lock_guard lock(mutex_);
-        looking_ = false;
+        check_running_ = false;
         last_ = health;
         views_ = std::make_shared<const Views>(views);
         waiting.swap(waiting_);
         if (!stopped_) {
             Timer::instance().cancel(timer_);
-            timer_ = Timer::instance().after(parts_.every, [weak = weak_from_this()] {
-                if (const auto self = weak.lock()) self->look_soon();
+            timer_ = Timer::instance().after(deps_.interval, [weak = weak_from_this()] {
+                if (const auto self = weak.lock()) self->schedule_check();
             });
         }
     }
@@ -208,45 +208,45 @@ void HealthWatch::end_look(const Views& views) {
         reply(health);
 }
 
-ClusterHealthPtr HealthWatch::judge(const HealthFacts& facts) {
+ClusterHealthPtr HealthMonitor::summarize(const HealthInputs& inputs) {
     auto health = std::make_shared<ClusterHealth>();
-    health->peer = parts_.self;
+    health->peer = deps_.self;
     health->checked = SystemClock::instance().wall_micros();
-    health->peers = facts.peers.size();
-    for (const auto& [peer, view] : facts.peers) {
-        if (!view.answers) health->silent.push_back(peer);
+    health->peers = inputs.peers.size();
+    for (const auto& [peer, view] : inputs.peers) {
+        if (!view.responsive) health->unresponsive.push_back(peer);
     }
-    health->findings = find_all(facts);
-    times_.stamp(health->findings, health->checked);
+    health->findings = evaluate_cluster_health(inputs);
+    finding_tracker_.stamp(health->findings, health->checked);
     for (const auto& finding : health->findings) {
         ++health->counts[static_cast<std::size_t>(finding.kind)];
-        if (const auto& copies = finding.copies)
-            health->copies_missing += copies->wanted - std::min(copies->there, copies->wanted);
+        if (const auto& replicas = finding.replicas)
+            health->replicas_missing += replicas->wanted - std::min(replicas->there, replicas->wanted);
     }
-    if (const auto& own = facts.peers.at(facts.self).condition) {
+    if (const auto& own = inputs.peers.at(inputs.self).diagnostics) {
         health->room = {own->disk_bytes, own->disk_free, own->memory_bytes, own->memory_free};
     }
     if (!health->findings.empty()) health->verdict = health->findings.front().severity;
     if (health->findings.size() > kListedMax) health->findings.resize(kListedMax);
-    health->summary = summary_of(*health, facts.clustered);
+    health->summary = summary_of(*health, inputs.clustered);
     return health;
 }
 
-std::optional<CopyTrouble> HealthWatch::corruption_of(PeerId peer, std::uint64_t uid,
+std::optional<ReplicaProblem> HealthMonitor::corruption_of(PeerId peer, std::uint64_t uid,
                                                       ShardId shard) const {
     const std::lock_guard lock(mutex_);
     if (!views_) return std::nullopt;
     const auto view = views_->find(peer);
-    if (view == views_->end() || !view->second.condition) return std::nullopt;
-    for (const auto& trouble : view->second.condition->troubles) {
-        if (trouble.kind == CopyTrouble::Kind::kDamaged && trouble.shard.uid == uid &&
+    if (view == views_->end() || !view->second.diagnostics) return std::nullopt;
+    for (const auto& trouble : view->second.diagnostics->problems) {
+        if (trouble.kind == ReplicaProblem::Kind::kCorrupt && trouble.shard.uid == uid &&
             trouble.shard.shard == shard)
             return trouble;
     }
     return std::nullopt;
 }
 
-std::vector<Finding> HealthWatch::of_collection(const std::string& name) const {
+std::vector<Finding> HealthMonitor::collection_findings(const std::string& name) const {
     std::shared_ptr<const Views> known;
     {
         const std::lock_guard lock(mutex_);
@@ -256,13 +256,13 @@ std::vector<Finding> HealthWatch::of_collection(const std::string& name) const {
     auto views = *known;
     for (auto& [peer, view] : views) {
         const bool gone =
-            peer != parts_.self && parts_.calls != nullptr && parts_.calls->refuses(peer);
-        view.answers = view.answers && !gone;
+            peer != deps_.self && deps_.calls != nullptr && deps_.calls->connection_refused(peer);
+        view.responsive = view.responsive && !gone;
     }
-    const auto facts = facts_of(std::move(views));
-    const auto record = facts.metadata->state.collection(name);
-    if (!record || facts.removed) return {};
-    return find_in_collection(facts, name, *record);
+    const auto inputs = make_inputs(std::move(views));
+    const auto record = inputs.metadata->state.collection(name);
+    if (!record || inputs.removed) return {};
+    return evaluate_collection_health(inputs, name, *record);
 }
 
 }  // namespace qdrantd::cluster

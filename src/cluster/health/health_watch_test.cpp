@@ -15,21 +15,21 @@ namespace {
 /// Metadata that nobody changes.
 class StillLog final : public consensus::MetaLog {
   public:
-    [[nodiscard]] std::shared_ptr<const consensus::Published> published() const override {
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
         return now_;
     }
     void propose(meta::Change, Deadline, Reply<bool> reply) override { reply(false); }
     void barrier(Deadline, Reply<std::uint64_t> reply) override { reply(std::uint64_t{0}); }
 
   private:
-    const std::shared_ptr<const consensus::Published> now_ =
-        std::make_shared<const consensus::Published>();
+    const std::shared_ptr<const consensus::MetaSnapshot> now_ =
+        std::make_shared<const consensus::MetaSnapshot>();
 };
 
 class HealthWatchTest : public ::testing::Test {
   protected:
-    std::shared_ptr<HealthWatch> make() {
-        HealthWatch::Parts parts;
+    std::shared_ptr<HealthMonitor> make() {
+        HealthMonitor::Dependencies parts;
         parts.self = PeerId(1);
         parts.log = &log_;
         parts.own.self = PeerId(1);
@@ -37,17 +37,17 @@ class HealthWatchTest : public ::testing::Test {
         parts.own.registry = &registry_;
         parts.own.published = [this] { return log_.published(); };
         parts.own.opened = [this] { return opened_.load(); };
-        return HealthWatch::make(std::move(parts));
+        return HealthMonitor::make(std::move(parts));
     }
-    static Result<ClusterHealthPtr> ask(HealthWatch& watch) {
-        return answer_of<ClusterHealthPtr>([&](auto reply) { watch.ask(std::move(reply)); });
+    static Result<ClusterHealthPtr> ask(HealthMonitor& watch) {
+        return await_reply<ClusterHealthPtr>([&](auto reply) { watch.ask(std::move(reply)); });
     }
     static bool is_starting(const ClusterHealth& health) {
         return health.counts[static_cast<std::size_t>(FindingKind::kPeerStarting)] == 1;
     }
 
     StillLog log_;
-    Registry registry_;
+    CollectionRegistry registry_;
     std::atomic<bool> opened_ = false;
 };
 
@@ -68,9 +68,9 @@ TEST_F(HealthWatchTest, LooksWhenItIsAsked) {
 TEST_F(HealthWatchTest, TellsOtherPeersOfThisOne) {
     const auto watch = make();
     CallTable table;
-    watch->serve_in(table);
+    watch->register_handlers(table);
     const auto call = [&] {
-        return answer_of<std::string>([&](auto reply) {
+        return await_reply<std::string>([&](auto reply) {
             table.handle(PeerId(2), CallKind::kHealth, "", Deadline::never(), std::move(reply));
         });
     };
@@ -78,11 +78,11 @@ TEST_F(HealthWatchTest, TellsOtherPeersOfThisOne) {
     ASSERT_TRUE(ask(*watch).ok());
     const auto told = call();
     ASSERT_TRUE(told.ok());
-    const auto condition = decode_condition(*told);
-    ASSERT_TRUE(condition.ok());
-    EXPECT_FALSE(condition->opened);
-    EXPECT_GT(condition->disk_bytes, 0U);
-    EXPECT_GT(condition->memory_free, 0U);
+    const auto diagnostics = decode_peer_diagnostics(*told);
+    ASSERT_TRUE(diagnostics.ok());
+    EXPECT_FALSE(diagnostics->opened);
+    EXPECT_GT(diagnostics->disk_bytes, 0U);
+    EXPECT_GT(diagnostics->memory_free, 0U);
 }
 
 TEST_F(HealthWatchTest, AnswersAllWhenItStops) {

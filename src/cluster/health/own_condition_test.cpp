@@ -8,11 +8,11 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST(Standstills, CountFromTheLastThatCame) {
+TEST(StallDetector, CountFromTheLastThatCame) {
     const ShardAddress copy{1, 10, ShardId(0)};
     const ShardAddress other{1, 10, ShardId(1)};
     const TimePoint begin(seconds(1000));
-    Standstills still;
+    StallDetector still;
     still.begin();
     EXPECT_EQ(still.of(copy, 5, begin), seconds(0));
     still.begin();

@@ -23,20 +23,20 @@ std::string_view shortened(std::string_view text) {
 
 }  // namespace
 
-std::string encode(const PeerCondition& condition) {
+std::string encode(const PeerDiagnostics& diagnostics) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kConditionVersion);
-    out.u8(condition.opened ? 1 : 0);
-    out.u8(condition.recovery_mode ? 1 : 0);
-    if (condition.recovery_mode) out.str(*condition.recovery_mode);
+    out.u8(diagnostics.opened ? 1 : 0);
+    out.u8(diagnostics.recovery_mode ? 1 : 0);
+    if (diagnostics.recovery_mode) out.str(*diagnostics.recovery_mode);
     for (const auto number :
-         {condition.disk_bytes, condition.disk_free, condition.memory_bytes, condition.memory_free})
+         {diagnostics.disk_bytes, diagnostics.disk_free, diagnostics.memory_bytes, diagnostics.memory_free})
         out.varint(number);
-    const auto count = std::min(condition.troubles.size(), PeerCondition::kTroublesMax);
+    const auto count = std::min(diagnostics.problems.size(), PeerDiagnostics::kProblemsMax);
     out.varint(count);
     for (std::size_t i = 0; i < count; ++i) {
-        const auto& trouble = condition.troubles[i];
+        const auto& trouble = diagnostics.problems[i];
         out.varint(trouble.shard.uid);
         out.u64(trouble.shard.incarnation);
         out.varint(trouble.shard.shard.value);
@@ -46,8 +46,8 @@ std::string encode(const PeerCondition& condition) {
         out.varint(trouble.operations);
         out.str(shortened(trouble.reason));
     }
-    out.varint(condition.stale_replicas.size());
-    for (const auto& replica : condition.stale_replicas) {
+    out.varint(diagnostics.stale_replicas.size());
+    for (const auto& replica : diagnostics.stale_replicas) {
         out.varint(replica.shard.uid);
         out.u64(replica.shard.incarnation);
         out.varint(replica.shard.shard.value);
@@ -57,37 +57,37 @@ std::string encode(const PeerCondition& condition) {
     return bytes;
 }
 
-Result<PeerCondition> decode_condition(std::string_view bytes) {
+Result<PeerDiagnostics> decode_peer_diagnostics(std::string_view bytes) {
     ByteReader in(bytes);
     const bool known = in.u8() == kConditionVersion;
-    PeerCondition condition;
-    condition.opened = in.u8() != 0;
-    if (in.u8() != 0) condition.recovery_mode = in.str();
-    for (auto* number : {&condition.disk_bytes, &condition.disk_free, &condition.memory_bytes,
-                         &condition.memory_free})
+    PeerDiagnostics diagnostics;
+    diagnostics.opened = in.u8() != 0;
+    if (in.u8() != 0) diagnostics.recovery_mode = in.str();
+    for (auto* number : {&diagnostics.disk_bytes, &diagnostics.disk_free, &diagnostics.memory_bytes,
+                         &diagnostics.memory_free})
         *number = in.varint();
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        if (condition.troubles.size() == PeerCondition::kTroublesMax) break;
-        auto& trouble = condition.troubles.emplace_back();
+        if (diagnostics.problems.size() == PeerDiagnostics::kProblemsMax) break;
+        auto& trouble = diagnostics.problems.emplace_back();
         trouble.shard.uid = in.varint();
         trouble.shard.incarnation = in.u64();
         trouble.shard.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
-        trouble.kind = static_cast<CopyTrouble::Kind>(in.u8());
+        trouble.kind = static_cast<ReplicaProblem::Kind>(in.u8());
         trouble.serves = in.u8() != 0;
         trouble.seconds = in.varint();
         trouble.operations = in.varint();
         trouble.reason = in.str();
     }
     for (auto left = in.at_end() ? 0 : in.varint(); left > 0 && in.ok(); --left) {
-        if (condition.stale_replicas.size() == PeerCondition::kTroublesMax) break;
-        auto& replica = condition.stale_replicas.emplace_back();
+        if (diagnostics.stale_replicas.size() == PeerDiagnostics::kProblemsMax) break;
+        auto& replica = diagnostics.stale_replicas.emplace_back();
         replica.shard.uid = in.varint();
         replica.shard.incarnation = in.u64();
         replica.shard.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
         replica.log_end.epoch = Epoch(in.varint());
         replica.log_end.seq = OpSeq(in.varint());
     }
-    if (known && in.ok()) return condition;
+    if (known && in.ok()) return diagnostics;
     return Error{ErrorCode::kFormat, "what another peer tells of its condition is damaged"};
 }
 

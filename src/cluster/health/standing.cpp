@@ -7,54 +7,54 @@
 
 namespace qdrantd::cluster {
 
-Standing::Standing(const HealthFacts& facts) : facts_(facts) {
-    for (const auto& [peer, view] : facts.peers) {
-        const bool votes = !view.answers || view.report.is_voter;
+Availability::Availability(const HealthInputs& inputs) : inputs_(inputs) {
+    for (const auto& [peer, view] : inputs.peers) {
+        const bool votes = !view.responsive || view.report.is_voter;
         voters_ += votes ? 1 : 0;
-        voters_there_ += votes && view.answers ? 1 : 0;
-        if (!view.condition) continue;
-        for (const auto& trouble : view.condition->troubles)
-            troubles_.emplace(Copy(trouble.shard.uid, trouble.shard.shard, peer), &trouble);
-        for (const auto& replica : view.condition->stale_replicas)
-            log_ends_.emplace(Copy(replica.shard.uid, replica.shard.shard, peer), replica.log_end);
+        reachable_voters_ += votes && view.responsive ? 1 : 0;
+        if (!view.diagnostics) continue;
+        for (const auto& trouble : view.diagnostics->problems)
+            problems_.emplace(ReplicaId(trouble.shard.uid, trouble.shard.shard, peer), &trouble);
+        for (const auto& replica : view.diagnostics->stale_replicas)
+            log_ends_.emplace(ReplicaId(replica.shard.uid, replica.shard.shard, peer), replica.log_end);
     }
 }
 
-bool Standing::is_there(PeerId peer) const {
-    const auto found = facts_.peers.find(peer);
-    return found != facts_.peers.end() && found->second.answers;
+bool Availability::is_reachable(PeerId peer) const {
+    const auto found = inputs_.peers.find(peer);
+    return found != inputs_.peers.end() && found->second.responsive;
 }
 
-bool Standing::serves(PeerId peer, std::uint64_t uid, ShardId shard) const {
-    if (!is_there(peer)) return false;
-    const auto [first, last] = troubles_.equal_range(Copy(uid, shard, peer));
+bool Availability::serves(PeerId peer, std::uint64_t uid, ShardId shard) const {
+    if (!is_reachable(peer)) return false;
+    const auto [first, last] = problems_.equal_range(ReplicaId(uid, shard, peer));
     return std::all_of(first, last, [](const auto& one) { return one.second->serves; });
 }
 
-std::vector<std::pair<PeerId, const CopyTrouble*>> Standing::troubles_of(
+std::vector<std::pair<PeerId, const ReplicaProblem*>> Availability::problems_of(
     const meta::CollectionRecord& record) const {
-    std::vector<std::pair<PeerId, const CopyTrouble*>> found;
-    auto at = troubles_.lower_bound(Copy(record.uid, ShardId(0), PeerId(0)));
-    for (; at != troubles_.end() && std::get<0>(at->first) == record.uid; ++at) {
+    std::vector<std::pair<PeerId, const ReplicaProblem*>> found;
+    auto at = problems_.lower_bound(ReplicaId(record.uid, ShardId(0), PeerId(0)));
+    for (; at != problems_.end() && std::get<0>(at->first) == record.uid; ++at) {
         if (at->second->shard.incarnation == record.incarnation)
             found.emplace_back(std::get<PeerId>(at->first), at->second);
     }
     return found;
 }
 
-std::optional<PeerId> Standing::best_stale_replica(const meta::CollectionRecord& record,
+std::optional<PeerId> Availability::best_stale_replica(const meta::CollectionRecord& record,
                                                    const meta::ShardPlacement& placement) const {
     std::optional<PeerId> best;
     replication::LogPosition longest;
-    for (const auto& copy : placement.set.copies) {
-        if (copy.in_sync || copy.state == replication::CopyState::kGone || !is_there(copy.peer))
+    for (const auto& copy : placement.set.replicas) {
+        if (copy.in_sync || copy.state == replication::ReplicaState::kDropped || !is_reachable(copy.peer))
             continue;
-        const Copy name(record.uid, placement.shard, copy.peer);
-        const auto [first, last] = troubles_.equal_range(name);
+        const ReplicaId name(record.uid, placement.shard, copy.peer);
+        const auto [first, last] = problems_.equal_range(name);
         const bool healthy = std::all_of(first, last, [](const auto& one) {
             const auto& trouble = *one.second;
-            return trouble.kind == CopyTrouble::Kind::kStuck ||
-                   (trouble.serves && trouble.kind != CopyTrouble::Kind::kDamaged);
+            return trouble.kind == ReplicaProblem::Kind::kTransferStalled ||
+                   (trouble.serves && trouble.kind != ReplicaProblem::Kind::kCorrupt);
         });
         // Peers of older versions do not report where their logs end.
         const auto reported = log_ends_.find(name);
@@ -69,30 +69,30 @@ std::optional<PeerId> Standing::best_stale_replica(const meta::CollectionRecord&
     return best;
 }
 
-std::optional<std::pair<PeerId, const CopyTrouble*>> Standing::stand_in_of(std::uint64_t uid,
+std::optional<std::pair<PeerId, const ReplicaProblem*>> Availability::degraded_primary_of(std::uint64_t uid,
                                                                            ShardId shard) const {
-    auto at = troubles_.lower_bound(Copy(uid, shard, PeerId(0)));
-    for (; at != troubles_.end(); ++at) {
+    auto at = problems_.lower_bound(ReplicaId(uid, shard, PeerId(0)));
+    for (; at != problems_.end(); ++at) {
         const auto& [its_uid, its_shard, peer] = at->first;
         if (its_uid != uid || its_shard != shard) break;
-        if (at->second->kind == CopyTrouble::Kind::kStandIn && is_there(peer))
+        if (at->second->kind == ReplicaProblem::Kind::kDegradedPrimary && is_reachable(peer))
             return std::pair(peer, at->second);
     }
     return std::nullopt;
 }
 
-std::string Standing::why_no_stand_in(const meta::CollectionRecord& record,
+std::string Availability::why_no_degraded_primary(const meta::CollectionRecord& record,
                                       const meta::ShardPlacement& placement) const {
-    auto rules = facts_.stand_ins;
+    auto rules = inputs_.degraded_primaries;
     rules.replication_factor = record.config.params.replication_factor;
-    Neighbours neighbours{facts_.peers.size(), {}, facts_.led};
-    for (const auto& [peer, view] : facts_.peers) {
-        if (view.answers) neighbours.near.insert(peer);
+    Reachability neighbours{inputs_.peers.size(), {}, inputs_.has_leader};
+    for (const auto& [peer, view] : inputs_.peers) {
+        if (view.responsive) neighbours.reachable.insert(peer);
     }
-    return choose_stand_in(placement.set, rules, neighbours).why_none;
+    return choose_degraded_primary(placement.set, rules, neighbours).unavailable_reason;
 }
 
-std::string peers_text(const std::vector<PeerId>& peers) {
+std::string format_peer_list(const std::vector<PeerId>& peers) {
     constexpr std::size_t kNamed = 5;
     if (peers.size() == 1) return fmt::format("peer {}", peers.front().value);
     const bool all = peers.size() <= kNamed;

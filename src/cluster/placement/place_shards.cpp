@@ -19,10 +19,10 @@ struct Load {
     std::uint64_t here = 0;       // replicas of this collection
 };
 
-std::vector<Load> loads_of(const meta::State& state, const PlacementMarks& marks, PeerId self,
+std::vector<Load> loads_of(const meta::State& state, const PlacementLabels& marks, PeerId self,
                            const std::vector<PeerId>& pool) {
     const auto is_meant = [&](PeerId peer) {
-        return pool.empty() ? marks.gets_copies(peer)
+        return pool.empty() ? marks.may_host_replicas(peer)
                             : std::find(pool.begin(), pool.end(), peer) != pool.end();
     };
     std::vector<Load> loads;
@@ -51,7 +51,7 @@ std::vector<Load> loads_of(const meta::State& state, const PlacementMarks& marks
 
 /// Of the peers that are not in `taken`; those in other zones than all of them come first.
 Load& least_loaded(std::vector<Load>& loads, const std::vector<PeerId>& taken,
-                   const PlacementMarks& marks) {
+                   const PlacementLabels& marks) {
     const auto rank = [&](const Load& load) {
         const auto same = std::count_if(taken.begin(), taken.end(), [&](PeerId peer) {
             return marks.share_zone(peer, load.peer);
@@ -67,7 +67,7 @@ Load& least_loaded(std::vector<Load>& loads, const std::vector<PeerId>& taken,
 }
 
 /// Pairs of copies of one shard that are in one zone.
-std::size_t pairs_in_zones(const std::vector<PeerId>& peers, const PlacementMarks& marks) {
+std::size_t pairs_in_zones(const std::vector<PeerId>& peers, const PlacementLabels& marks) {
     std::size_t pairs = 0;
     for (std::size_t i = 0; i < peers.size(); ++i) {
         for (std::size_t j = 0; j < i; ++j)
@@ -92,7 +92,7 @@ bool holds(const std::vector<PeerId>& replicas, PeerId peer) {
 /// Moves one follower each along the chain that `steps` tell from its end `to` back to `source`.
 /// False, and nothing is moved, where copies of a shard would come into one zone.
 bool follow(const std::map<std::size_t, Step>& steps, std::size_t source, std::size_t to,
-            const std::vector<Load>& loads, const PlacementMarks& marks, Holders& placements) {
+            const std::vector<Load>& loads, const PlacementLabels& marks, Holders& placements) {
     std::map<std::size_t, std::vector<PeerId>> changed;
     // No two steps of a chain are about one peer of one shard.
     for (auto at = to; at != source; at = steps.at(at).from) {
@@ -110,7 +110,7 @@ bool follow(const std::map<std::size_t, Step>& steps, std::size_t source, std::s
 
 /// Moves one follower each along the shortest chain of peers from `source` to one with at least two
 /// replicas less. False when there is none.
-bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementMarks& marks,
+bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementLabels& marks,
              Holders& placements) {
     std::map<std::size_t, Step> steps{{source, {}}};
     std::deque<std::size_t> open{source};
@@ -138,7 +138,7 @@ bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementMarks&
 }
 
 /// The least loaded peer may not have been free to take the last copies.
-void even_out(std::vector<Load>& loads, const PlacementMarks& marks, Holders& placements) {
+void even_out(std::vector<Load>& loads, const PlacementLabels& marks, Holders& placements) {
     for (bool moved = true; moved;) {
         moved = false;
         for (std::size_t peer = 0; peer < loads.size() && !moved; ++peer)
@@ -152,16 +152,16 @@ std::vector<meta::ShardPlacement> place_shards(const meta::State& state, PeerId 
                                                std::uint32_t shard_number,
                                                std::uint32_t replication_factor,
                                                const std::vector<PeerId>& pool) {
-    const auto marks = PlacementMarks::of(state);
+    const auto marks = PlacementLabels::of(state);
     auto loads = loads_of(state, marks, self, pool);
-    const auto copies = std::min<std::size_t>(std::max(replication_factor, 1U), loads.size());
+    const auto replicas = std::min<std::size_t>(std::max(replication_factor, 1U), loads.size());
     Holders holders;
     for (std::uint32_t shard = 0; shard < shard_number; ++shard) {
         auto& first = loads[shard % loads.size()];
         ++first.here;
         holders.push_back({first.peer});
     }
-    for (std::size_t copy = 1; copy < copies; ++copy) {
+    for (std::size_t copy = 1; copy < replicas; ++copy) {
         for (auto& peers : holders) {
             auto& next = least_loaded(loads, peers, marks);
             ++next.here;
@@ -175,20 +175,20 @@ std::vector<meta::ShardPlacement> place_shards(const meta::State& state, PeerId 
     return placements;
 }
 
-void spare_silent(std::vector<meta::ShardPlacement>& placements, const std::set<PeerId>& silent) {
+void exclude_unresponsive_peers(std::vector<meta::ShardPlacement>& placements, const std::set<PeerId>& unresponsive) {
     for (auto& placement : placements) {
         auto& set = placement.set;
-        if (silent.contains(set.primary)) {
+        if (unresponsive.contains(set.primary)) {
             const auto able =
-                std::find_if(set.copies.begin(), set.copies.end(),
-                             [&silent](const auto& copy) { return !silent.contains(copy.peer); });
-            if (able == set.copies.end()) continue;
+                std::find_if(set.replicas.begin(), set.replicas.end(),
+                             [&unresponsive](const auto& copy) { return !unresponsive.contains(copy.peer); });
+            if (able == set.replicas.end()) continue;
             set.primary = able->peer;
         }
-        for (auto& copy : set.copies) {
-            if (!silent.contains(copy.peer)) continue;
+        for (auto& copy : set.replicas) {
+            if (!unresponsive.contains(copy.peer)) continue;
             copy.in_sync = false;
-            copy.state = replication::CopyState::kCatchingUp;
+            copy.state = replication::ReplicaState::kCatchingUp;
         }
     }
 }

@@ -40,8 +40,8 @@ TEST(Placement, IsEvenInEveryCollectionAndOverAll) {
         std::map<PeerId, int> firsts_of_singles;
         for (int number = 0; number < 12; ++number) {
             const auto shards = static_cast<std::uint32_t>(1 + random.below(20));
-            const auto copies = static_cast<std::uint32_t>(1 + random.below(5));
-            const auto placed = place_shards(state, PeerId(1), shards, copies);
+            const auto replicas = static_cast<std::uint32_t>(1 + random.below(5));
+            const auto placed = place_shards(state, PeerId(1), shards, replicas);
             ASSERT_EQ(placed.size(), shards);
             std::map<PeerId, int> firsts;
             std::map<PeerId, int> all;
@@ -51,7 +51,7 @@ TEST(Placement, IsEvenInEveryCollectionAndOverAll) {
                 const auto peers_of = placement.peers();
                 const std::set<PeerId> distinct(peers_of.begin(), peers_of.end());
                 ASSERT_EQ(distinct.size(), peers_of.size());
-                ASSERT_EQ(distinct.size(), std::min<std::size_t>(copies, state.peers().size()));
+                ASSERT_EQ(distinct.size(), std::min<std::size_t>(replicas, state.peers().size()));
                 ++firsts.at(placement.set.primary);
                 for (const auto peer : peers_of)
                     ++all.at(peer);
@@ -62,7 +62,7 @@ TEST(Placement, IsEvenInEveryCollectionAndOverAll) {
                        std::min_element(counts.begin(), counts.end(), less)->second;
             };
             EXPECT_LE(spread(firsts), 1);
-            EXPECT_LE(spread(all), 1) << shards << " shards, " << copies << " copies, " << peers;
+            EXPECT_LE(spread(all), 1) << shards << " shards, " << replicas << " copies, " << peers;
             (void)state.apply({{}, meta::CreateCollection{std::to_string(number), {}, placed}});
         }
     }
@@ -87,7 +87,7 @@ TEST(Placement, AKeyStaysOnTheNamedPeers) {
         (void)state.apply({{}, meta::PutPeer{PeerId(peer), "http://x"}});
     const auto placed = place_shards(state, PeerId(1), 4, 3, {PeerId(2), PeerId(4)});
     for (const auto& placement : placed) {
-        EXPECT_EQ(placement.set.copies.size(), 2U);
+        EXPECT_EQ(placement.set.replicas.size(), 2U);
         EXPECT_TRUE(placement.has(PeerId(2)));
         EXPECT_TRUE(placement.has(PeerId(4)));
     }
@@ -106,9 +106,9 @@ meta::State state_in_zones(const std::vector<std::string>& zones) {
 
 TEST(Placement, CopiesOfAShardAreInDifferentZonesWhileOneIsFree) {
     const auto state = state_in_zones({"a", "a", "a", "b", "b", ""});
-    const auto marks = PlacementMarks::of(state);
-    for (const std::uint32_t copies : {2U, 3U}) {
-        for (const auto& placement : place_shards(state, PeerId(1), 12, copies)) {
+    const auto marks = PlacementLabels::of(state);
+    for (const std::uint32_t replicas : {2U, 3U}) {
+        for (const auto& placement : place_shards(state, PeerId(1), 12, replicas)) {
             const auto peers = placement.peers();
             for (const auto one : peers) {
                 for (const auto other : peers)
@@ -123,7 +123,7 @@ TEST(Placement, CopiesOfAShardAreInDifferentZonesWhileOneIsFree) {
 
 TEST(Placement, APeerThatIsDrainedGetsNothing) {
     auto state = state_in_zones({"", "", ""});
-    (void)state.apply({{}, set_drain(PeerId(2), DrainMark{1, 0})});
+    (void)state.apply({{}, set_drain(PeerId(2), DrainLabel{1, 0})});
     for (const auto& placement : place_shards(state, PeerId(1), 6, 3))
         EXPECT_EQ(placement.peers().size(), 2U) << placement.has(PeerId(2));
 }
@@ -139,10 +139,10 @@ TEST(Placement, CopiesOfSilentPeersAreAdmittedLater) {
     std::vector<meta::ShardPlacement> placed{{ShardId(0), {PeerId(1), PeerId(2), PeerId(3)}},
                                              {ShardId(1), {PeerId(2)}},
                                              {ShardId(2), {PeerId(3), PeerId(2)}}};
-    spare_silent(placed, {PeerId(2), PeerId(1)});
+    exclude_unresponsive_peers(placed, {PeerId(2), PeerId(1)});
     EXPECT_EQ(placed[0].set.primary, PeerId(3));
     EXPECT_EQ(placed[0].set.in_sync_count(), 1U);
-    EXPECT_EQ(placed[0].set.find(PeerId(1))->state, replication::CopyState::kCatchingUp);
+    EXPECT_EQ(placed[0].set.find(PeerId(1))->state, replication::ReplicaState::kCatchingUp);
     // The only copy waits for its peer.
     EXPECT_EQ(placed[1].set.primary, PeerId(2));
     EXPECT_TRUE(placed[1].set.in_sync(PeerId(2)));

@@ -49,20 +49,20 @@ std::optional<std::pair<std::uint64_t, ShardId>> repaired_shard_of(std::string_v
 }
 
 /// `[since, copies]`.
-std::optional<DrainMark> read_drain(std::string_view json) {
+std::optional<DrainLabel> read_drain(std::string_view json) {
     if (!json.starts_with('[')) return std::nullopt;
     json.remove_prefix(1);
     const auto since = take_number<std::int64_t>(json);
     if (!since || !json.starts_with(',')) return std::nullopt;
     json.remove_prefix(1);
-    const auto copies = take_number<std::uint64_t>(json);
-    if (!copies || json != "]") return std::nullopt;
-    return DrainMark{*since, *copies};
+    const auto replicas = take_number<std::uint64_t>(json);
+    if (!replicas || json != "]") return std::nullopt;
+    return DrainLabel{*since, *replicas};
 }
 
 }  // namespace
 
-bool is_zone(std::string_view text) {
+bool is_valid_zone(std::string_view text) {
     return !text.empty() && text.size() <= kZoneLengthMax &&
            std::all_of(text.begin(), text.end(), [](char letter) {
                return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
@@ -71,12 +71,12 @@ bool is_zone(std::string_view text) {
            });
 }
 
-PlacementMarks PlacementMarks::of(const meta::State& state) {
-    PlacementMarks marks;
+PlacementLabels PlacementLabels::of(const meta::State& state) {
+    PlacementLabels marks;
     const auto& keys = state.cluster_keys();
-    for (auto at = keys.lower_bound(std::string(kOwnKeys)); at != keys.end(); ++at) {
+    for (auto at = keys.lower_bound(std::string(kReservedKeyPrefix)); at != keys.end(); ++at) {
         const auto& [key, value] = *at;
-        if (!is_own_key(key)) break;
+        if (!is_reserved_key(key)) break;
         if (key == kPaused) marks.paused = value == "true";
         if (const auto shard = repaired_shard_of(key)) marks.repaired.insert(*shard);
         if (const auto peer = peer_of(key, kZones); peer && value.size() > 2)
@@ -90,17 +90,17 @@ PlacementMarks PlacementMarks::of(const meta::State& state) {
     return marks;
 }
 
-bool PlacementMarks::share_zone(PeerId one, PeerId other) const {
+bool PlacementLabels::share_zone(PeerId one, PeerId other) const {
     const auto first = zones.find(one);
     const auto second = zones.find(other);
     return first != zones.end() && second != zones.end() && first->second == second->second;
 }
 
-Status check_gets_copies(const meta::State& state, PeerId peer) {
-    const auto marks = PlacementMarks::of(state);
-    if (marks.gets_copies(peer)) return {};
+Status check_may_host_replicas(const meta::State& state, PeerId peer) {
+    const auto marks = PlacementLabels::of(state);
+    if (marks.may_host_replicas(peer)) return {};
     return Error{ErrorCode::kBadRequest,
-                 marks.drains_peer(peer)
+                 marks.is_draining(peer)
                      ? fmt::format("Peer {} is being drained and gets no new replicas", peer.value)
                      : fmt::format("Peer {} is a witness, which has no replicas", peer.value)};
 }
@@ -111,9 +111,9 @@ meta::SetClusterKey set_zone(PeerId peer, const std::string& zone) {
     return change;
 }
 
-meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainMark>& mark) {
+meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainLabel>& mark) {
     meta::SetClusterKey change{fmt::format("{}{}", kDrains, peer.value), std::nullopt};
-    if (mark) change.value_json = fmt::format("[{},{}]", mark->since_unix_ms, mark->copies);
+    if (mark) change.value_json = fmt::format("[{},{}]", mark->since_unix_ms, mark->replicas);
     return change;
 }
 
@@ -135,8 +135,8 @@ meta::SetClusterKey set_paused(bool paused) {
     return change;
 }
 
-std::optional<meta::SetClusterKey> next_stale_mark(const meta::State& state) {
-    const auto marks = PlacementMarks::of(state);
+std::optional<meta::SetClusterKey> next_stale_label(const meta::State& state) {
+    const auto marks = PlacementLabels::of(state);
     for (const auto& [peer, zone] : marks.zones) {
         if (!state.peers().contains(peer)) return set_zone(peer, "");
     }
@@ -150,16 +150,16 @@ std::optional<meta::SetClusterKey> next_stale_mark(const meta::State& state) {
 }
 
 std::optional<meta::SetClusterKey> next_finished_repair(const meta::State& state) {
-    auto finished = PlacementMarks::of(state).repaired;
+    auto finished = PlacementLabels::of(state).repaired;
     if (finished.empty()) return std::nullopt;
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards) {
-            const auto& copies = placement.set.copies;
-            const auto replicas = std::count_if(copies.begin(), copies.end(), [](const auto& copy) {
-                return copy.state != replication::CopyState::kGone &&
-                       copy.state != replication::CopyState::kListener;
+            const auto& replicas = placement.set.replicas;
+            const auto replica_count = std::count_if(replicas.begin(), replicas.end(), [](const auto& copy) {
+                return copy.state != replication::ReplicaState::kDropped &&
+                       copy.state != replication::ReplicaState::kListener;
             });
-            if (static_cast<std::size_t>(replicas) > record->config.params.replication_factor)
+            if (static_cast<std::size_t>(replica_count) > record->config.params.replication_factor)
                 finished.erase({record->uid, placement.shard});
         }
     }

@@ -24,62 +24,62 @@ class PlacementMarksTest : public testing::Test {
 
 TEST_F(PlacementMarksTest, SayWhatWasSetUntilItIsRemoved) {
     apply(set_zone(kOne, "rack-1"));
-    apply(set_drain(kTwo, DrainMark{1'700'000'000'123, 12}));
+    apply(set_drain(kTwo, DrainLabel{1'700'000'000'123, 12}));
     apply(set_witness(kOne, true));
     apply(set_paused(true));
-    auto marks = PlacementMarks::of(state_);
+    auto marks = PlacementLabels::of(state_);
     EXPECT_EQ(marks.zones, (std::map<PeerId, std::string>{{kOne, "rack-1"}}));
-    EXPECT_EQ(marks.drains.at(kTwo), (DrainMark{1'700'000'000'123, 12}));
+    EXPECT_EQ(marks.drains.at(kTwo), (DrainLabel{1'700'000'000'123, 12}));
     EXPECT_TRUE(marks.paused);
     EXPECT_EQ(marks.witnesses, std::set{kOne});
-    EXPECT_FALSE(marks.gets_copies(kOne) || marks.gets_copies(kTwo));
+    EXPECT_FALSE(marks.may_host_replicas(kOne) || marks.may_host_replicas(kTwo));
     for (const auto& [key, value] : state_.cluster_keys())
-        EXPECT_EQ(is_own_key(key), key != "theirs") << key;
+        EXPECT_EQ(is_reserved_key(key), key != "theirs") << key;
     apply(set_zone(kOne, ""));
     apply(set_drain(kTwo, std::nullopt));
     apply(set_witness(kOne, false));
     apply(set_paused(false));
     EXPECT_EQ(state_.cluster_keys().size(), 1U);
-    marks = PlacementMarks::of(state_);
+    marks = PlacementLabels::of(state_);
     EXPECT_TRUE(marks.zones.empty() && marks.drains.empty() && !marks.paused);
-    EXPECT_TRUE(marks.gets_copies(kOne) && marks.gets_copies(kTwo));
+    EXPECT_TRUE(marks.may_host_replicas(kOne) && marks.may_host_replicas(kTwo));
 }
 
 TEST_F(PlacementMarksTest, PeersShareAZoneThatBothName) {
     apply(set_zone(kOne, "a"));
-    EXPECT_FALSE(PlacementMarks::of(state_).share_zone(kOne, kTwo));
+    EXPECT_FALSE(PlacementLabels::of(state_).share_zone(kOne, kTwo));
     apply(set_zone(kTwo, "a"));
-    EXPECT_TRUE(PlacementMarks::of(state_).share_zone(kOne, kTwo));
-    EXPECT_FALSE(PlacementMarks().share_zone(kOne, kTwo));
+    EXPECT_TRUE(PlacementLabels::of(state_).share_zone(kOne, kTwo));
+    EXPECT_FALSE(PlacementLabels().share_zone(kOne, kTwo));
 }
 
 TEST_F(PlacementMarksTest, ThoseOfPeersThatLeftAreStale) {
     apply(set_zone(kTwo, "a"));
-    apply(set_drain(kTwo, DrainMark{1, 0}));
+    apply(set_drain(kTwo, DrainLabel{1, 0}));
     apply(set_witness(kTwo, true));
-    EXPECT_FALSE(next_stale_mark(state_).has_value());
+    EXPECT_FALSE(next_stale_label(state_).has_value());
     apply(meta::RemovePeer{kTwo});
     for (int left = 3; left > 0; --left) {
-        const auto stale = next_stale_mark(state_);
+        const auto stale = next_stale_label(state_);
         ASSERT_TRUE(stale.has_value());
         apply(*stale);
     }
-    EXPECT_FALSE(next_stale_mark(state_).has_value());
+    EXPECT_FALSE(next_stale_label(state_).has_value());
     EXPECT_EQ(state_.cluster_keys().size(), 1U);
 }
 
 TEST_F(PlacementMarksTest, DamagedValuesCountAsNone) {
     for (const auto* value : {"[]", "[1]", "[1,2", "[1,2]x", "{}", "1"})
         apply(meta::SetClusterKey{set_drain(kOne, std::nullopt).key, value});
-    EXPECT_TRUE(PlacementMarks::of(state_).drains.empty());
+    EXPECT_TRUE(PlacementLabels::of(state_).drains.empty());
 }
 
 TEST(Zones, AreShortPlainWords) {
     for (const auto* good : {"a", "eu-west-1b", "rack_7.top"})
-        EXPECT_TRUE(is_zone(good)) << good;
+        EXPECT_TRUE(is_valid_zone(good)) << good;
     for (const std::string& bad : {std::string(), std::string("a b"), std::string("\""),
                                    std::string("\xc3\xa9"), std::string(65, 'a')})
-        EXPECT_FALSE(is_zone(bad)) << bad;
+        EXPECT_FALSE(is_valid_zone(bad)) << bad;
 }
 
 }  // namespace

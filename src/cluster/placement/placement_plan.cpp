@@ -12,7 +12,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 
 /// What a shard costs besides its data: empty ones are spread by their number.
 constexpr std::uint64_t kShardCost = 32UL << 20;
@@ -21,7 +21,7 @@ constexpr std::uint64_t kSpare = 64UL << 20;
 /// Of the mean load: smaller differences are left alone.
 constexpr double kTolerance = 0.1;
 
-struct Copy {
+struct ReplicaEntry {
     PeerId peer;
     bool serves = false;   // in sync, active, and its peer answers
     bool listens = false;  // counts for nothing
@@ -29,30 +29,30 @@ struct Copy {
 
 struct Shard {
     const std::string* collection = nullptr;
-    ShardOfUid name;
+    ShardRef name;
     PeerId primary;
     std::size_t factor = 1;  // replication_factor
     std::size_t wanted = 1;  // the same, but at most the number of peers
     std::uint64_t bytes = 0;
-    std::vector<Copy> copies;
+    std::vector<ReplicaEntry> replicas;
     /// Peers that have a replica but have not been members since `--reinit`. They count for
     /// nothing.
     std::vector<PeerId> former_members;
     bool settled = true;  // no transfer and no earlier step is about it
 
-    [[nodiscard]] const Copy* find(PeerId peer) const {
-        const auto at = std::find_if(copies.begin(), copies.end(),
-                                     [peer](const Copy& copy) { return copy.peer == peer; });
-        return at == copies.end() ? nullptr : &*at;
+    [[nodiscard]] const ReplicaEntry* find(PeerId peer) const {
+        const auto at = std::find_if(replicas.begin(), replicas.end(),
+                                     [peer](const ReplicaEntry& copy) { return copy.peer == peer; });
+        return at == replicas.end() ? nullptr : &*at;
     }
     void remove(PeerId peer) {
-        std::erase_if(copies, [peer](const Copy& copy) { return copy.peer == peer; });
+        std::erase_if(replicas, [peer](const ReplicaEntry& copy) { return copy.peer == peer; });
     }
     [[nodiscard]] std::uint64_t weight() const { return bytes + kShardCost; }
 };
 
 struct Peer {
-    Duration silent{};
+    Duration unresponsive{};
     bool drains = false;
     bool takes = false;                 // new copies
     std::optional<std::uint64_t> free;  // bytes
@@ -62,9 +62,9 @@ struct Peer {
 
 class Planner {
   public:
-    Planner(const meta::State& state, const std::map<PeerId, PlannedPeer>& conditions,
+    Planner(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions,
             const PlanOptions& options)
-        : options_(options), marks_(PlacementMarks::of(state)) {
+        : options_(options), marks_(PlacementLabels::of(state)) {
         read_peers(state, conditions);
         read_shards(state, conditions);
         weigh(conditions);
@@ -72,11 +72,11 @@ class Planner {
 
     PlacementPlan run() {
         const auto is_lost = [this](const Peer& peer) {
-            return options_.autopilot && !peer.drains && peer.silent > options_.grace;
+            return options_.autopilot && !peer.drains && peer.unresponsive > options_.grace;
         };
         const auto is_awaited = [this](const Peer& peer) {
-            return options_.autopilot && !peer.drains && peer.silent > Duration::zero() &&
-                   peer.silent <= options_.grace;
+            return options_.autopilot && !peer.drains && peer.unresponsive > Duration::zero() &&
+                   peer.unresponsive <= options_.grace;
         };
         empty_peers(is_lost, StepReason::kPeerLost);
         if (options_.autopilot) {
@@ -87,7 +87,7 @@ class Planner {
         empty_peers(is_awaited, StepReason::kPeerLost);
         if (options_.autopilot) drop_surplus();
         const bool all_there = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
-            return peer.second.drains || peer.second.silent == Duration::zero();
+            return peer.second.drains || peer.second.unresponsive == Duration::zero();
         });
         if (options_.autopilot && all_there) {
             part_zones();
@@ -97,7 +97,7 @@ class Planner {
     }
 
   private:
-    void read_peers(const meta::State& state, const std::map<PeerId, PlannedPeer>& conditions) {
+    void read_peers(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions) {
         // Nobody waits for more copies than there can ever be.
         const auto places = std::count_if(
             state.peers().begin(), state.peers().end(),
@@ -105,18 +105,18 @@ class Planner {
         places_ = std::max<std::size_t>(static_cast<std::size_t>(places), 1);
         for (const auto& [id, uri] : state.peers()) {
             auto& peer = peers_[id];
-            peer.drains = !marks_.gets_copies(id);
+            peer.drains = !marks_.may_host_replicas(id);
             const auto known = conditions.find(id);
             if (known == conditions.end()) continue;
             const auto& condition = known->second;
-            peer.silent = condition.silent;
+            peer.unresponsive = condition.unresponsive;
             peer.free = condition.free_bytes;
             peer.takes =
-                condition.takes_copies && !peer.drains && condition.silent == Duration::zero();
+                condition.accepts_replicas && !peer.drains && condition.unresponsive == Duration::zero();
         }
     }
 
-    void read_shards(const meta::State& state, const std::map<PeerId, PlannedPeer>& conditions) {
+    void read_shards(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions) {
         for (const auto& [name, record] : state.collections()) {
             for (const auto& placement : record->shards) {
                 Shard shard;
@@ -135,22 +135,22 @@ class Planner {
                 shard.primary = placement.set.primary;
                 shard.factor = record->config.params.replication_factor;
                 shard.wanted = std::clamp<std::size_t>(shard.factor, 1, places_);
-                for (const auto& copy : placement.set.copies) {
-                    if (copy.state == CopyState::kGone) continue;
+                for (const auto& copy : placement.set.replicas) {
+                    if (copy.state == ReplicaState::kDropped) continue;
                     const auto peer = peers_.find(copy.peer);
                     if (peer == peers_.end()) {
                         shard.former_members.push_back(copy.peer);
                         continue;
                     }
-                    const bool answers = peer->second.silent == Duration::zero();
-                    shard.copies.push_back(
-                        {copy.peer, answers && copy.in_sync && copy.state == CopyState::kActive,
-                         copy.state == CopyState::kListener});
+                    const bool answers = peer->second.unresponsive == Duration::zero();
+                    shard.replicas.push_back(
+                        {copy.peer, answers && copy.in_sync && copy.state == ReplicaState::kActive,
+                         copy.state == ReplicaState::kListener});
                 }
                 // All copies weigh the same, or a move would change what it was decided by.
                 for (const auto& [peer, condition] : conditions) {
-                    const auto told = condition.copies.find(shard.name);
-                    if (told != condition.copies.end())
+                    const auto told = condition.replicas.find(shard.name);
+                    if (told != condition.replicas.end())
                         shard.bytes = std::max(shard.bytes, told->second);
                 }
                 foresee_transfers(*record, shard);
@@ -167,7 +167,7 @@ class Planner {
             shard.settled = false;
             if (key.to_shard) continue;
             ++transfers_;
-            for (auto& copy : shard.copies) {
+            for (auto& copy : shard.replicas) {
                 if (copy.peer == key.to) copy.serves = true;
             }
             if (!transfer.keep_source) shard.remove(key.from);
@@ -176,19 +176,19 @@ class Planner {
 
     /// A peer has room for what is free on its disk and what its copies take. Where that is not
     /// known of all, they count as equal.
-    void weigh(const std::map<PeerId, PlannedPeer>& conditions) {
+    void weigh(const std::map<PeerId, PlannerPeerState>& conditions) {
         const bool known = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
             return peer.second.free.has_value() || !peer.second.takes;
         });
         for (auto& [id, peer] : peers_) {
             if (!known || !peer.free) continue;
             auto room = *peer.free;
-            for (const auto& [shard, bytes] : conditions.at(id).copies)
+            for (const auto& [shard, bytes] : conditions.at(id).replicas)
                 room += bytes;
             peer.room = static_cast<double>(std::max<std::uint64_t>(room, 1));
         }
         for (const auto& shard : shards_) {
-            for (const auto& copy : shard.copies) {
+            for (const auto& copy : shard.replicas) {
                 const auto peer = peers_.find(copy.peer);
                 if (peer != peers_.end()) peer->second.load += static_cast<double>(shard.weight());
                 ++siblings_[{shard.name.first, copy.peer}];
@@ -201,7 +201,7 @@ class Planner {
     /// Copies in the zone of `peer`, without those on it and on `leaving`.
     [[nodiscard]] std::size_t neighbours(const Shard& shard, PeerId peer, PeerId leaving) const {
         return static_cast<std::size_t>(
-            std::count_if(shard.copies.begin(), shard.copies.end(), [&](const Copy& copy) {
+            std::count_if(shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& copy) {
                 return copy.peer != peer && copy.peer != leaving && !copy.listens &&
                        marks_.share_zone(copy.peer, peer);
             }));
@@ -209,7 +209,7 @@ class Planner {
 
     [[nodiscard]] bool may_take(const Shard& shard, PeerId id, const Peer& peer) const {
         return peer.takes && shard.find(id) == nullptr &&
-               !options_.resting.contains({shard.name, id}) &&
+               !options_.cooling_down.contains({shard.name, id}) &&
                (!peer.free || *peer.free >= shard.bytes + shard.bytes / 16 + kSpare);
     }
 
@@ -240,14 +240,14 @@ class Planner {
     static PeerId source_of(const Shard& shard) {
         const auto* primary = shard.find(shard.primary);
         if (primary != nullptr && primary->serves) return primary->peer;
-        for (const auto& copy : shard.copies) {
+        for (const auto& copy : shard.replicas) {
             if (copy.serves) return copy.peer;
         }
         return {};
     }
 
     void push(Shard& shard, StepKind kind, StepReason reason, PeerId from, PeerId to, Duration wait,
-              std::string why) {
+              std::string explanation) {
         PlacementStep step;
         step.kind = kind;
         step.reason = reason;
@@ -257,7 +257,7 @@ class Planner {
         step.to = to;
         step.wait_ms = static_cast<std::uint64_t>(
             std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
-        step.why = std::move(why);
+        step.explanation = std::move(explanation);
         const bool moves_data = kind != StepKind::kDrop;
         step.ready = shard.settled && wait == Duration::zero() &&
                      (!moves_data || transfers_ < options_.transfers_max);
@@ -273,7 +273,7 @@ class Planner {
         auto& peer = peers_.at(to);
         peer.load += static_cast<double>(shard.weight());
         if (peer.free) *peer.free -= std::min(*peer.free, shard.bytes);
-        shard.copies.push_back({to, true, false});
+        shard.replicas.push_back({to, true, false});
         ++siblings_[{shard.name.first, to}];
     }
 
@@ -284,9 +284,9 @@ class Planner {
         --siblings_[{shard.name.first, from}];
     }
 
-    void block(const Shard& shard, PeerId peer, std::string why) {
+    void block(const Shard& shard, PeerId peer, std::string explanation) {
         if (plan_.obstacles.size() >= options_.steps_max) return;
-        plan_.obstacles.push_back({*shard.collection, shard.name.second, peer, std::move(why)});
+        plan_.obstacles.push_back({*shard.collection, shard.name.second, peer, std::move(explanation)});
     }
 
     /// Takes all copies from the peers that `is_leaving`; shards with the fewest other copies come
@@ -310,25 +310,25 @@ class Planner {
 
     /// On peers that stay.
     [[nodiscard]] std::size_t others_serving(const Shard& shard, PeerId leaving) const {
-        return count_staying(shard, leaving, [](const Copy& copy) { return copy.serves; });
+        return count_staying(shard, leaving, [](const ReplicaEntry& copy) { return copy.serves; });
     }
 
     template <typename Counts>
     [[nodiscard]] std::size_t count_staying(const Shard& shard, PeerId leaving,
                                             Counts counts) const {
         return static_cast<std::size_t>(
-            std::count_if(shard.copies.begin(), shard.copies.end(), [&](const Copy& copy) {
+            std::count_if(shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& copy) {
                 const auto peer = peers_.find(copy.peer);
                 const bool stays = peer != peers_.end() && !peer->second.drains &&
-                                   (!options_.autopilot || peer->second.silent <= options_.grace);
+                                   (!options_.autopilot || peer->second.unresponsive <= options_.grace);
                 return copy.peer != leaving && !copy.listens && stays && counts(copy);
             }));
     }
 
     void relieve(Shard& shard, PeerId leaving, const Peer& peer, StepReason reason) {
         const auto& copy = *shard.find(leaving);
-        const auto wait = reason == StepReason::kPeerLost && peer.silent <= options_.grace
-                              ? options_.grace - peer.silent + std::chrono::milliseconds(1)
+        const auto wait = reason == StepReason::kPeerLost && peer.unresponsive <= options_.grace
+                              ? options_.grace - peer.unresponsive + std::chrono::milliseconds(1)
                               : Duration::zero();
         const auto cause = reason == StepReason::kDrain
                                ? fmt::format("peer {} is being drained", leaving.value)
@@ -340,7 +340,7 @@ class Planner {
                               : fmt::format("{}, and {} other copies serve", cause, others));
             return;
         }
-        const auto staying = count_staying(shard, leaving, [](const Copy&) { return true; });
+        const auto staying = count_staying(shard, leaving, [](const ReplicaEntry&) { return true; });
         if (staying >= shard.wanted) {
             block(shard, leaving, "waits until the other copies of this shard are in sync again");
             return;
@@ -387,12 +387,12 @@ class Planner {
     void add_missing() {
         std::vector<std::pair<std::size_t, Shard*>> short_ones;
         for (auto& shard : shards_) {
-            const auto copies = counted(shard);
-            if (copies < shard.wanted) short_ones.emplace_back(copies, &shard);
+            const auto replicas = counted(shard);
+            if (replicas < shard.wanted) short_ones.emplace_back(replicas, &shard);
         }
         std::stable_sort(short_ones.begin(), short_ones.end(),
                          [](const auto& a, const auto& b) { return a.first < b.first; });
-        for (const auto& [copies, shard] : short_ones) {
+        for (const auto& [replicas, shard] : short_ones) {
             while (counted(*shard) < shard->wanted && !needed_by_drains(*shard)) {
                 if (is_full()) return;
                 const auto source = source_of(*shard);
@@ -405,7 +405,7 @@ class Planner {
                     break;
                 }
                 push(
-                    *shard, StepKind::kReplicate, StepReason::kCopyMissing, source, target, {},
+                    *shard, StepKind::kReplicate, StepReason::kReplicaMissing, source, target, {},
                     fmt::format("the collection wants {} copies of each shard, and this one has {}",
                                 shard->wanted, counted(*shard)));
             }
@@ -429,14 +429,14 @@ class Planner {
     /// All replicas must be in sync first, so that the one that goes has no writes of its own.
     void drop_surplus() {
         for (auto& shard : shards_) {
-            const auto replicas = counted(shard);
+            const auto replica_count = counted(shard);
             if (!shard.settled || !marks_.repaired.contains(shard.name) ||
-                replicas <= shard.factor || others_serving(shard, {}) < replicas)
+                replica_count <= shard.factor || others_serving(shard, {}) < replica_count)
                 continue;
             if (is_full()) return;
             PeerId leaving;
             std::tuple<std::size_t, double> worst;
-            for (const auto& copy : shard.copies) {
+            for (const auto& copy : shard.replicas) {
                 const auto& peer = peers_.at(copy.peer);
                 const std::tuple rank(neighbours(shard, copy.peer, {}), peer.load / peer.room);
                 if (copy.listens || (leaving != PeerId() && rank <= worst)) continue;
@@ -444,7 +444,7 @@ class Planner {
                 worst = rank;
             }
             push(shard, StepKind::kDrop, StepReason::kBalance, leaving, {}, {},
-                 fmt::format("a repair has left the shard with {} replicas instead of {}", replicas,
+                 fmt::format("a repair has left the shard with {} replicas instead of {}", replica_count,
                              shard.factor));
         }
     }
@@ -452,8 +452,8 @@ class Planner {
     /// Copies that are to leave drained peers need all places that are left.
     [[nodiscard]] bool needed_by_drains(const Shard& shard) const {
         const auto leaving = std::count_if(
-            shard.copies.begin(), shard.copies.end(),
-            [this](const Copy& copy) { return !marks_.gets_copies(copy.peer) && !copy.listens; });
+            shard.replicas.begin(), shard.replicas.end(),
+            [this](const ReplicaEntry& copy) { return !marks_.may_host_replicas(copy.peer) && !copy.listens; });
         const auto free = std::count_if(peers_.begin(), peers_.end(), [&](const auto& peer) {
             return may_take(shard, peer.first, peer.second);
         });
@@ -462,8 +462,8 @@ class Planner {
 
     static std::size_t counted(const Shard& shard) {
         return static_cast<std::size_t>(
-            std::count_if(shard.copies.begin(), shard.copies.end(),
-                          [](const Copy& copy) { return !copy.listens; }));
+            std::count_if(shard.replicas.begin(), shard.replicas.end(),
+                          [](const ReplicaEntry& copy) { return !copy.listens; }));
     }
 
     void part_zones() {
@@ -484,7 +484,7 @@ class Planner {
     [[nodiscard]] PeerId crowded(const Shard& shard) const {
         PeerId found;
         double most = 0;
-        for (const auto& copy : shard.copies) {
+        for (const auto& copy : shard.replicas) {
             if (!copy.serves || copy.listens || neighbours(shard, copy.peer, {}) == 0) continue;
             const auto& peer = peers_.at(copy.peer);
             if (found != PeerId() && peer.load / peer.room <= most) continue;
@@ -529,7 +529,7 @@ class Planner {
         const auto tolerated = room > 0 ? kTolerance * load / room : 0;
         Lift best;
         for (const auto& shard : shards_) {
-            for (const auto& copy : shard.copies) {
+            for (const auto& copy : shard.replicas) {
                 const auto from = peers_.find(copy.peer);
                 if (from == peers_.end() || !from->second.takes || !copy.serves || !shard.settled)
                     continue;
@@ -560,7 +560,7 @@ class Planner {
     }
 
     const PlanOptions& options_;
-    const PlacementMarks marks_;
+    const PlacementLabels marks_;
     std::map<std::pair<std::uint64_t, PeerId>, std::size_t> siblings_;  // copies, by collection
     std::size_t places_ = 1;  // peers that may have copies
     std::map<PeerId, Peer> peers_;
@@ -571,7 +571,7 @@ class Planner {
 
 }  // namespace
 
-PlacementPlan plan_placement(const meta::State& state, const std::map<PeerId, PlannedPeer>& peers,
+PlacementPlan plan_placement(const meta::State& state, const std::map<PeerId, PlannerPeerState>& peers,
                              const PlanOptions& options) {
     return Planner(state, peers, options).run();
 }

@@ -14,7 +14,7 @@ namespace qdrantd::cluster {
 namespace {
 
 using replication::ChangeKind;
-using replication::CopyState;
+using replication::ReplicaState;
 
 constexpr std::uint64_t kGiB = 1UL << 30;
 
@@ -42,7 +42,7 @@ class Cluster {
         apply(meta::SetCollectionConfig{name, record->config_version, config, 1});
     }
     void witness(std::uint64_t id) { apply(set_witness(PeerId(id), true)); }
-    void drain(std::uint64_t id) { apply(set_drain(PeerId(id), DrainMark{1, 1})); }
+    void drain(std::uint64_t id) { apply(set_drain(PeerId(id), DrainLabel{1, 1})); }
     /// Its copies leave their sets, as the controller would have it.
     void lose(std::uint64_t id, Duration since) {
         const PeerId peer(id);
@@ -52,7 +52,7 @@ class Cluster {
                 const auto& set = placement.set;
                 if (!set.in_sync(peer) || set.in_sync_count() == 1) continue;
                 PeerId next;
-                for (const auto& copy : set.copies)
+                for (const auto& copy : set.replicas)
                     if (copy.in_sync && copy.peer != peer) next = copy.peer;
                 if (set.primary == peer) {
                     change(name, placement.shard, ChangeKind::kPromote, next, peer);
@@ -62,7 +62,7 @@ class Cluster {
             }
         }
     }
-    void bring_back(std::uint64_t id) {
+    void restore_quarantined(std::uint64_t id) {
         const PeerId peer(id);
         silent_.erase(peer);
         for (const auto& [name, record] : std::map(state.collections())) {
@@ -73,7 +73,7 @@ class Cluster {
                 recovery.shard = placement.shard;
                 recovery.from = placement.set.primary;
                 recovery.to = peer;
-                carry_out(recovery);
+                execute_plan(recovery);
             }
         }
     }
@@ -83,19 +83,19 @@ class Cluster {
         silent_.erase(PeerId(id));
     }
 
-    [[nodiscard]] std::map<PeerId, PlannedPeer> conditions() const {
-        std::map<PeerId, PlannedPeer> found;
+    [[nodiscard]] std::map<PeerId, PlannerPeerState> conditions() const {
+        std::map<PeerId, PlannerPeerState> found;
         for (const auto& [peer, uri] : state.peers()) {
             auto& condition = found[peer];
             condition.free_bytes = disks_.at(peer);
             if (const auto at = silent_.find(peer); at != silent_.end()) {
-                condition.silent = at->second;
-                condition.takes_copies = false;
+                condition.unresponsive = at->second;
+                condition.accepts_replicas = false;
             }
             for (const auto& [name, record] : state.collections()) {
                 for (const auto& placement : record->shards) {
                     if (!placement.has(peer)) continue;
-                    condition.copies[{record->uid, placement.shard}] = bytes_.at(name);
+                    condition.replicas[{record->uid, placement.shard}] = bytes_.at(name);
                     *condition.free_bytes -= std::min(*condition.free_bytes, bytes_.at(name));
                 }
             }
@@ -109,7 +109,7 @@ class Cluster {
         return plan_placement(state, conditions(), options);
     }
 
-    void carry_out(const PlacementStep& step) {
+    void execute_plan(const PlacementStep& step) {
         if (step.kind == StepKind::kDrop) {
             apply(meta::DropReplica{step.collection, 1, step.shard, step.from});
             return;
@@ -129,7 +129,7 @@ class Cluster {
             bool any = false;
             for (const auto& step : plan(autopilot).steps) {
                 if (!step.ready) continue;
-                carry_out(step);
+                execute_plan(step);
                 done.push_back(step);
                 any = true;
             }
@@ -142,16 +142,16 @@ class Cluster {
     }
 
     [[nodiscard]] std::size_t copies_on(std::uint64_t id) const {
-        std::size_t copies = 0;
+        std::size_t replicas = 0;
         for (const auto& [name, record] : state.collections()) {
             for (const auto& placement : record->shards)
-                copies += placement.has(PeerId(id)) ? 1U : 0U;
+                replicas += placement.has(PeerId(id)) ? 1U : 0U;
         }
-        return copies;
+        return replicas;
     }
 
     meta::State state;
-    std::set<std::pair<ShardOfUid, PeerId>> left;  // for a better place
+    std::set<std::pair<ShardRef, PeerId>> left;  // for a better place
 
   private:
     void apply(meta::Change change) {
@@ -169,7 +169,7 @@ class Cluster {
             made.version = placement.set.version;
             made.peer = peer;
             made.removed = removed;
-            made.state = kind == ChangeKind::kSetState ? CopyState::kActive : CopyState::kDead;
+            made.state = kind == ChangeKind::kSetState ? ReplicaState::kActive : ReplicaState::kDead;
             if (const auto* copy = placement.set.find(peer)) made.incarnation = copy->incarnation;
             const auto outcome =
                 state.apply({{}, meta::ChangeReplicas{{{name, 1, shard, made}}, 0}});
@@ -229,9 +229,9 @@ TEST(PlacementPlan, ACopyThatCannotGoAnywhereStaysUntilTheCollectionWantsFewer) 
     EXPECT_TRUE(plan.steps.empty());
     ASSERT_EQ(plan.obstacles.size(), 1U);
     EXPECT_EQ(plan.obstacles[0].peer, PeerId(2));
-    EXPECT_NE(plan.obstacles[0].why.find("wants 3 copies of each shard, and only 2 peers"),
+    EXPECT_NE(plan.obstacles[0].explanation.find("wants 3 copies of each shard, and only 2 peers"),
               std::string::npos)
-        << plan.obstacles[0].why;
+        << plan.obstacles[0].explanation;
     cluster.set_factor("a", 2);
     const auto steps = cluster.settle(false);
     ASSERT_EQ(steps.size(), 1U);
@@ -290,18 +290,18 @@ TEST(PlacementPlan, OnlyTheSurplusOfARepairIsDropped) {
     cluster.create("a", 1, 2);
     cluster.add_peer(3);
     cluster.lose(2, std::chrono::hours(1));
-    cluster.carry_out(cluster.plan().steps.at(0));
-    cluster.bring_back(2);
-    const auto replicas = [&] { return cluster.state.collection("a")->shards[0].peers().size(); };
+    cluster.execute_plan(cluster.plan().steps.at(0));
+    cluster.restore_quarantined(2);
+    const auto replica_count = [&] { return cluster.state.collection("a")->shards[0].peers().size(); };
     cluster.settle();
-    EXPECT_EQ(replicas(), 3U) << "without the mark, an operator asked for the third replica";
+    EXPECT_EQ(replica_count(), 3U) << "without the mark, an operator asked for the third replica";
 
     cluster.mark(set_repaired(cluster.state.collection("a")->uid, ShardId(0), true));
     EXPECT_FALSE(next_finished_repair(cluster.state).has_value());
     cluster.settle();
-    EXPECT_EQ(replicas(), 2U);
+    EXPECT_EQ(replica_count(), 2U);
     cluster.mark(next_finished_repair(cluster.state).value());
-    EXPECT_TRUE(PlacementMarks::of(cluster.state).repaired.empty());
+    EXPECT_TRUE(PlacementLabels::of(cluster.state).repaired.empty());
 }
 
 TEST(PlacementPlan, ANewPeerGetsItsShare) {
@@ -332,7 +332,7 @@ TEST(PlacementPlan, ADiskWithoutRoomGetsNothing) {
     const auto plan = cluster.plan();
     EXPECT_TRUE(plan.steps.empty());
     ASSERT_EQ(plan.obstacles.size(), 4U);
-    EXPECT_NE(plan.obstacles[0].why.find("has room for it"), std::string::npos);
+    EXPECT_NE(plan.obstacles[0].explanation.find("has room for it"), std::string::npos);
 }
 
 TEST(PlacementPlan, CopiesInOneZoneAreParted) {
@@ -352,7 +352,7 @@ std::uint64_t seed_of_test() {
 }
 
 std::size_t pairs_of_zones(const meta::State& state) {
-    const auto marks = PlacementMarks::of(state);
+    const auto marks = PlacementLabels::of(state);
     std::size_t pairs = 0;
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards) {
@@ -367,13 +367,13 @@ std::size_t pairs_of_zones(const meta::State& state) {
 }
 
 /// Copies in sync of each shard.
-std::map<ShardOfUid, std::size_t> copies_in_sync(const meta::State& state) {
-    std::map<ShardOfUid, std::size_t> copies;
+std::map<ShardRef, std::size_t> copies_in_sync(const meta::State& state) {
+    std::map<ShardRef, std::size_t> replicas;
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards)
-            copies[{record->uid, placement.shard}] = placement.set.in_sync_count();
+            replicas[{record->uid, placement.shard}] = placement.set.in_sync_count();
     }
-    return copies;
+    return replicas;
 }
 
 TEST(PlacementPlan, EndsAndKeepsItsPromisesWhateverHappens) {
@@ -417,12 +417,12 @@ TEST(PlacementPlan, EndsAndKeepsItsPromisesWhateverHappens) {
                     if (!step.ready) continue;
                     any = true;
                     const auto pairs = pairs_of_zones(cluster.state);
-                    cluster.carry_out(step);
+                    cluster.execute_plan(step);
                     if (step.reason == StepReason::kBalance || step.reason == StepReason::kZone) {
-                        EXPECT_LE(pairs_of_zones(cluster.state), pairs) << step.why;
+                        EXPECT_LE(pairs_of_zones(cluster.state), pairs) << step.explanation;
                     }
                     // Nothing goes back to where it came from.
-                    EXPECT_FALSE(left.contains({step.collection, step.shard, step.to})) << step.why;
+                    EXPECT_FALSE(left.contains({step.collection, step.shard, step.to})) << step.explanation;
                     if (step.kind != StepKind::kReplicate)
                         left.emplace(step.collection, step.shard, step.from);
                     ASSERT_LT(left.size(), 1000U) << "it does not end";

@@ -81,26 +81,26 @@ template <typename T, typename Wanted>
 concept Either = std::is_same_v<std::remove_const_t<T>, Wanted>;
 
 template <typename Io>
-void fields(Io& io, Either<PeerStock::Copy> auto& copy) {
+void fields(Io& io, Either<DiskInventory::ReplicaEntry> auto& copy) {
     io(copy.uid, copy.shard, copy.bytes);
 }
 template <typename Io>
-void fields(Io& io, Either<PeerStock> auto& stock) {
-    io(stock.takes_copies, stock.zone, stock.free_bytes, stock.copies);
+void fields(Io& io, Either<DiskInventory> auto& stock) {
+    io(stock.accepts_replicas, stock.zone, stock.free_bytes, stock.replicas);
 }
 template <typename Io>
 void fields(Io& io, Either<PlacementStep> auto& step) {
     io(step.kind, step.reason, step.collection, step.shard, step.from, step.to, step.leaving,
-       step.begun, step.ready, step.wait_ms, step.why);
+       step.started, step.ready, step.wait_ms, step.explanation);
 }
 template <typename Io>
 void fields(Io& io, Either<PlacementObstacle> auto& obstacle) {
-    io(obstacle.collection, obstacle.shard, obstacle.peer, obstacle.why);
+    io(obstacle.collection, obstacle.shard, obstacle.peer, obstacle.explanation);
 }
 template <typename Io>
-void fields(Io& io, Either<PeerPlace> auto& peer) {
-    io(peer.peer, peer.zone, peer.silent_ms, peer.copies, peer.bytes, peer.free_bytes,
-       peer.drain_since, peer.copies_at_drain);
+void fields(Io& io, Either<PeerPlacement> auto& peer) {
+    io(peer.peer, peer.zone, peer.unresponsive_ms, peer.replicas, peer.bytes, peer.free_bytes,
+       peer.drain_since, peer.replicas_at_drain_start);
 }
 template <typename Io>
 void fields(Io& io, Either<PlacementReport> auto& report) {
@@ -127,8 +127,8 @@ Result<T> read_fields(std::string_view bytes) {
 
 }  // namespace
 
-std::string encode(const PeerStock& stock) { return write_fields(stock); }
-Result<PeerStock> decode_stock(std::string_view bytes) { return read_fields<PeerStock>(bytes); }
+std::string encode(const DiskInventory& stock) { return write_fields(stock); }
+Result<DiskInventory> decode_disk_inventory(std::string_view bytes) { return read_fields<DiskInventory>(bytes); }
 std::string encode(const PlacementReport& report) { return write_fields(report); }
 Result<PlacementReport> decode_report(std::string_view bytes) {
     return read_fields<PlacementReport>(bytes);

@@ -6,8 +6,8 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(placement_wire_fuzz) {
-    if (const auto stock = decode_stock(input); stock.ok()) {
-        const auto again = decode_stock(encode(*stock));
+    if (const auto stock = decode_disk_inventory(input); stock.ok()) {
+        const auto again = decode_disk_inventory(encode(*stock));
         QD_HOLDS(again.ok() && *again == *stock);
     }
     if (const auto report = decode_report(input); report.ok()) {

@@ -23,7 +23,7 @@ PlacementReport full_report() {
     step.to = step.leaving = PeerId(2);
     step.ready = true;
     step.wait_ms = 77;
-    step.why = "because";
+    step.explanation = "because";
     report.steps.push_back(step);
     report.obstacles.push_back({"things", ShardId(3), PeerId(1), "no room"});
     return report;
@@ -34,15 +34,15 @@ TEST(PlacementWire, BringsBackWhatWasSaid) {
     const auto read = decode_report(encode(report));
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(*read, report);
-    PeerStock stock;
-    stock.takes_copies = false;
+    DiskInventory stock;
+    stock.accepts_replicas = false;
     stock.zone = "b";
     stock.free_bytes = 123;
-    stock.copies = {{5, ShardId(1), 1UL << 33}, {6, ShardId(0), 0}};
-    const auto told = decode_stock(encode(stock));
+    stock.replicas = {{5, ShardId(1), 1UL << 33}, {6, ShardId(0), 0}};
+    const auto told = decode_disk_inventory(encode(stock));
     ASSERT_TRUE(told.ok());
     EXPECT_EQ(*told, stock);
-    EXPECT_EQ(*decode_stock(encode(PeerStock())), PeerStock());
+    EXPECT_EQ(*decode_disk_inventory(encode(DiskInventory())), DiskInventory());
 }
 
 TEST(PlacementWire, RefusesWhatIsCutOrOfAnotherVersion) {

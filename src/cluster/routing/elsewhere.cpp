@@ -5,7 +5,7 @@
 
 namespace qdrantd::cluster {
 
-std::shared_ptr<collection::ShardClient> serve_elsewhere(PeerCalls* calls, AppliedHere applied,
+std::shared_ptr<collection::ShardClient> make_remote_shard_client(PeerCalls* calls, AppliedIndexGetter applied,
                                                          const std::string& collection,
                                                          const meta::CollectionRecord& record,
                                                          const meta::ShardPlacement& placement) {

@@ -29,7 +29,7 @@ void MetadataFence::wait(std::string_view collection, Deadline deadline, Reply<v
     static auto& waits = counter("qdrantd_cluster_metadata_waits_total",
                                  "Requests that waited until this peer's metadata was current.");
     const auto pass = gate_.enter();
-    if (!pass) return reply(OpenRequests::stopping());
+    if (!pass) return reply(InFlightRequests::stopping());
     waits.add();
     const auto until =
         Deadline::at(std::min(deadline.when(), Deadline::after(deps_.wait_max).when()));
@@ -105,7 +105,7 @@ void MetadataFence::stop() {
         waiters.swap(waiters_);
     }
     for (auto& waiter : waiters)
-        waiter.reply(OpenRequests::stopping());
+        waiter.reply(InFlightRequests::stopping());
 }
 
 }  // namespace qdrantd::cluster

@@ -28,7 +28,7 @@ Reply<std::string> reading_wire(Reply<T> reply) {
 }
 
 /// `reply`, given the bytes if there is room for what is read from them.
-Reply<std::string> taking_room(std::shared_ptr<AnswerRoom> room, Reply<std::string> reply) {
+Reply<std::string> taking_room(std::shared_ptr<ResponseReservation> room, Reply<std::string> reply) {
     if (room == nullptr) return reply;
     return [room = std::move(room), reply = std::move(reply)](Result<std::string> answer) mutable {
         auto taken = answer.ok() ? room->take(answer->size()) : Status();
@@ -47,7 +47,7 @@ Reply<std::string> taking_report(std::shared_ptr<model::StageReport> stage, Peer
     return [stage = std::move(stage), peer, shard,
             reply = std::move(reply)](Result<std::string> answer) mutable {
         if (!answer.ok()) return reply(std::move(answer));
-        auto report = take_report(*answer);
+        auto report = consume_read_report(*answer);
         if (!report.ok()) return reply(std::move(report).error());
         stage->add({peer, shard, std::move(*report)});
         reply(std::move(answer));
@@ -56,11 +56,11 @@ Reply<std::string> taking_report(std::shared_ptr<model::StageReport> stage, Peer
 
 class RemoteShard final : public collection::ShardClient {
   public:
-    RemoteShard(PeerCalls& calls, PeerId peer, const ShardAddress& address, AppliedHere applied)
+    RemoteShard(PeerCalls& calls, PeerId peer, const ShardAddress& address, AppliedIndexGetter applied)
         : calls_(calls), peer_(peer), address_(address), applied_(std::move(applied)) {}
 
     [[nodiscard]] Status usable() const override {
-        if (!calls_.refuses(peer_)) return {};
+        if (!calls_.connection_refused(peer_)) return {};
         return Error{ErrorCode::kUnavailable,
                      fmt::format("shard {} is on peer {}, which does not run", address_.shard.value,
                                  peer_.value)};
@@ -69,7 +69,7 @@ class RemoteShard final : public collection::ShardClient {
     void update(model::UpdateOperation operation, collection::WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         auto body = begin();
-        append_write(options, body);
+        append_write_options(options, body);
         model::append_wire(operation, body);
         const auto deadline = options.deadline.is_never()
                                   ? options.deadline
@@ -99,7 +99,7 @@ class RemoteShard final : public collection::ShardClient {
     void count(model::CountRequest request, collection::ReadOptions options,
                Reply<std::uint64_t> reply) override {
         read(CallKind::kCount, request, options,
-             reading<std::uint64_t>(std::move(reply), read_number));
+             reading<std::uint64_t>(std::move(reply), decode_number_response));
     }
     void facet(model::FacetRequest request, collection::ReadOptions options,
                Reply<std::vector<model::FacetHit>> reply) override {
@@ -116,23 +116,23 @@ class RemoteShard final : public collection::ShardClient {
     }
     void info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) override {
         auto body = begin();
-        append_read(options, body);
+        append_read_options(options, body);
         calls_.call(peer_, CallKind::kShardInfo, std::move(body), options.deadline,
-                    reading<shard::ShardInfo>(std::move(reply), read_info));
+                    reading<shard::ShardInfo>(std::move(reply), decode_shard_info));
     }
     void sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) override {
         auto body = begin();
-        append_read(options, body);
+        append_read_options(options, body);
         calls_.call(peer_, CallKind::kSizes, std::move(body), options.deadline,
                     reading_wire(std::move(reply)));
     }
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                       Deadline deadline, Reply<OpSeq> reply) override {
         auto body = begin();
-        append_index({applied_(), path, schema}, body);
+        append_wait_indexed_request({applied_(), path, schema}, body);
         calls_.call(peer_, CallKind::kWhenIndexed, std::move(body), deadline,
                     reading<OpSeq>(std::move(reply), [](const std::string& bytes) -> Result<OpSeq> {
-                        QD_ASSIGN(const auto number, read_number(bytes));
+                        QD_ASSIGN(const auto number, decode_number_response(bytes));
                         return OpSeq(number);
                     }));
     }
@@ -147,7 +147,7 @@ class RemoteShard final : public collection::ShardClient {
     void read(CallKind kind, const Request& request, const collection::ReadOptions& options,
               Reply<std::string> reply) {
         auto body = begin();
-        append_read(options, body);
+        append_read_options(options, body);
         model::append_wire(request, body);
         calls_.call(peer_, kind, std::move(body), options.deadline,
                     taking_report(options.report, peer_, address_.shard,
@@ -157,14 +157,14 @@ class RemoteShard final : public collection::ShardClient {
     PeerCalls& calls_;
     const PeerId peer_;
     const ShardAddress address_;
-    const AppliedHere applied_;
+    const AppliedIndexGetter applied_;
 };
 
 }  // namespace
 
 std::shared_ptr<collection::ShardClient> make_remote_shard(PeerCalls& calls, PeerId peer,
                                                            const ShardAddress& address,
-                                                           AppliedHere applied) {
+                                                           AppliedIndexGetter applied) {
     return std::make_shared<RemoteShard>(calls, peer, address, std::move(applied));
 }
 

@@ -17,133 +17,133 @@ namespace qdrantd::cluster {
 
 namespace {
 
-using replication::CopyState;
+using replication::ReplicaState;
 
 constexpr Duration kSuspicion = std::chrono::seconds(3);
 
-ReplicaRouter::Parts complete(ReplicaRouter::Parts parts) {
-    QD_ASSERT(parts.retries != nullptr);
-    if (!parts.open) parts.open = std::make_shared<OpenRequests>();
-    return parts;
+ReplicaRouter::Dependencies complete(ReplicaRouter::Dependencies deps) {
+    QD_ASSERT(deps.retries != nullptr);
+    if (!deps.open) deps.open = std::make_shared<InFlightRequests>();
+    return deps;
 }
 
 }  // namespace
 
 std::vector<PeerId> plan_read(ReplicaRouter::Shared& shared, ReadPlan plan, std::uint64_t affinity,
                               TimePoint now) {
-    const auto& parts = shared.parts;
-    const auto set = parts.set();
+    const auto& deps = shared.deps;
+    const auto set = deps.set();
     std::vector<PeerId> members;
     std::vector<PeerId> others;  // copies that lag, for the very last
-    for (const auto& copy : set->copies) {
-        if (copy.state == CopyState::kGone || copy.state == CopyState::kListener) continue;
+    for (const auto& copy : set->replicas) {
+        if (copy.state == ReplicaState::kDropped || copy.state == ReplicaState::kListener) continue;
         (copy.in_sync ? members : others).push_back(copy.peer);
     }
-    std::erase_if(members, [&](PeerId peer) { return is_silent(parts, peer); });
-    std::erase_if(others, [&](PeerId peer) { return is_silent(parts, peer); });
+    std::erase_if(members, [&](PeerId peer) { return is_unresponsive(deps, peer); });
+    std::erase_if(others, [&](PeerId peer) { return is_unresponsive(deps, peer); });
     std::map<PeerId, TimePoint> suspects;
-    if (set->copies.size() > 1) suspects = *shared.suspects.read();
+    if (set->replicas.size() > 1) suspects = *shared.suspects.read();
     const auto is_bad = [&](PeerId peer) {
         const auto at = suspects.find(peer);
-        return (at != suspects.end() && at->second > now) || parts.refuses(peer);
+        return (at != suspects.end() && at->second > now) || deps.connection_refused(peer);
     };
     // One whose index still catches up searches slowly.
     enum class Worth : std::uint8_t { kGood, kSlow, kBad };
     using Rank = std::pair<Worth, std::uint64_t>;
     const auto rank = [&](PeerId peer) -> Rank {
-        auto worth = set->find(peer)->state == CopyState::kActive ? Worth::kGood : Worth::kSlow;
-        if (peer != parts.self && is_bad(peer)) worth = Worth::kBad;
+        auto worth = set->find(peer)->state == ReplicaState::kActive ? Worth::kGood : Worth::kSlow;
+        if (peer != deps.self && is_bad(peer)) worth = Worth::kBad;
         if (affinity != 0) return {worth, checksum64(std::to_string(peer.value), affinity)};
-        if (peer == parts.self) return {worth, 0};
+        if (peer == deps.self) return {worth, 0};
         return {worth, peer == set->primary ? 1 : 2};
     };
     const auto by_rank = [&](PeerId a, PeerId b) { return rank(a) < rank(b); };
     std::stable_sort(members.begin(), members.end(), by_rank);
-    if (plan == ReadPlan::kProofSoon)
-        std::erase_if(members, [&](PeerId peer) { return peer != parts.self && is_bad(peer); });
+    if (plan == ReadPlan::kResponsiveInSync)
+        std::erase_if(members, [&](PeerId peer) { return peer != deps.self && is_bad(peer); });
     if (plan != ReadPlan::kStale) return members;
     std::stable_sort(others.begin(), others.end(), by_rank);
     members.insert(members.end(), others.begin(), others.end());
     return members;
 }
 
-bool pass_on(ReplicaRouter::Shared& shared, std::vector<PeerId>& plan, TimePoint now) {
-    const auto& parts = shared.parts;
-    const auto set = parts.set();
-    if (plan.size() < 2 || plan[0] != parts.self || plan[1] != set->primary) return false;
+bool redirect_to_primary(ReplicaRouter::Shared& shared, std::vector<PeerId>& plan, TimePoint now) {
+    const auto& deps = shared.deps;
+    const auto set = deps.set();
+    if (plan.size() < 2 || plan[0] != deps.self || plan[1] != set->primary) return false;
     // It may stand second for want of a better one.
-    if (set->find(plan[1])->state != CopyState::kActive || parts.refuses(plan[1])) return false;
+    if (set->find(plan[1])->state != ReplicaState::kActive || deps.connection_refused(plan[1])) return false;
     {
         const auto suspects = shared.suspects.read();
         const auto at = suspects->find(plan[1]);
         if (at != suspects->end() && at->second > now) return false;
     }
-    const auto here = parts.copy_on(parts.self);
-    if (!here || !here->unsettled()) return false;
-    if (++shared.passed_on > kPassedOnMax) {
-        --shared.passed_on;
+    const auto here = deps.replica_on(deps.self);
+    if (!here || !here->has_unapplied_entries()) return false;
+    if (++shared.redirected_reads > kRedirectedReadsMax) {
+        --shared.redirected_reads;
         return false;
     }
     std::swap(plan[0], plan[1]);
     return true;
 }
 
-bool is_silent(const ReplicaRouter::Parts& parts, PeerId peer) {
-    return peer != parts.self && parts.silent(peer) && !parts.refuses(peer);
+bool is_unresponsive(const ReplicaRouter::Dependencies& deps, PeerId peer) {
+    return peer != deps.self && deps.unresponsive(peer) && !deps.connection_refused(peer);
 }
 
-bool is_away(const ReplicaRouter::Parts& parts, PeerId peer) {
-    return peer != parts.self && (parts.refuses(peer) || parts.silent(peer));
+bool is_unreachable(const ReplicaRouter::Dependencies& deps, PeerId peer) {
+    return peer != deps.self && (deps.connection_refused(peer) || deps.unresponsive(peer));
 }
 
-std::optional<Error> all_away(const ReplicaRouter::Parts& parts) {
+std::optional<Error> all_unreachable_error(const ReplicaRouter::Dependencies& deps) {
     std::string peers;
     bool gone = true;
-    for (const auto& copy : parts.set()->copies) {
+    for (const auto& copy : deps.set()->replicas) {
         if (!copy.in_sync) continue;
-        if (!is_away(parts, copy.peer)) return std::nullopt;
-        gone = gone && parts.refuses(copy.peer);
+        if (!is_unreachable(deps, copy.peer)) return std::nullopt;
+        gone = gone && deps.connection_refused(copy.peer);
         peers += fmt::format("{}{}", peers.empty() ? "" : ", ", copy.peer.value);
     }
-    if (peers.empty()) return no_active_replica(parts);
+    if (peers.empty()) return no_active_replica(deps);
     return Error{ErrorCode::kUnavailable,
-                 fmt::format("shard {} is on peer {}, which does not {}", parts.shard.value, peers,
+                 fmt::format("shard {} is on peer {}, which does not {}", deps.shard.value, peers,
                              gone ? "run" : "answer")};
 }
 
-Error no_active_replica(const ReplicaRouter::Parts& parts) {
+Error no_active_replica(const ReplicaRouter::Dependencies& deps) {
     return {ErrorCode::kInternal,
             fmt::format("The replica set for shard {} on peer {} has no active replica",
-                        parts.shard.value, parts.self.value)};
+                        deps.shard.value, deps.self.value)};
 }
 
-bool is_of_copy(const Error& error) {
+bool is_replica_specific(const Error& error) {
     return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout ||
            error.code == ErrorCode::kIo || error.code == ErrorCode::kChecksum ||
            error.code == ErrorCode::kInternal || error.code == ErrorCode::kCancelled ||
            error.code == ErrorCode::kPreconditionFailed;
 }
 
-bool may_settle(const Error& error) { return error.code == ErrorCode::kPreconditionFailed; }
+bool may_catch_up(const Error& error) { return error.code == ErrorCode::kPreconditionFailed; }
 
-bool is_elsewhere(const Error& error) {
+bool is_shard_moving(const Error& error) {
     return error.code == ErrorCode::kUnavailable &&
            (error.reason == ErrorReason::kShardNotOnPeer ||
             error.reason == ErrorReason::kCollectionClosing);
 }
 
-void note_silent(const ReplicaRouter::Parts& parts, FailedRead& read) {
-    for (const auto& copy : parts.set()->copies) {
-        if (!copy.in_sync || !is_silent(parts, copy.peer)) continue;
+void record_unresponsive_peers(const ReplicaRouter::Dependencies& deps, ReadFailures& read) {
+    for (const auto& copy : deps.set()->replicas) {
+        if (!copy.in_sync || !is_unresponsive(deps, copy.peer)) continue;
         read.asked.insert(copy.peer);
         read.failures[copy.peer] = "it gives no sign of life";
         if (!read.last) read.last = Error{ErrorCode::kUnavailable, read.failures[copy.peer]};
     }
 }
 
-Error read_error(const ReplicaRouter::Shared& shared, const FailedRead& read) {
+Error read_error(const ReplicaRouter::Shared& shared, const ReadFailures& read) {
     const auto& last = read.last;
-    if (last && !may_settle(*last)) {
+    if (last && !may_catch_up(*last)) {
         auto error = *last;
         error.message = fmt::format("{} of {} read operations failed:", read.failures.size(),
                                     read.asked.size());
@@ -151,27 +151,27 @@ Error read_error(const ReplicaRouter::Shared& shared, const FailedRead& read) {
             error.message += fmt::format("\n  peer {}: {}", peer.value, failure);
         return error;
     }
-    const auto& parts = shared.parts;
+    const auto& deps = shared.deps;
     if (last)
         return {ErrorCode::kUnavailable,
-                fmt::format("shard {}: {}", parts.shard.value, last->message)};
+                fmt::format("shard {}: {}", deps.shard.value, last->message)};
     return {
         ErrorCode::kInternal,
         fmt::format("The replica set for shard {} on peer {} does not have enough active replicas",
-                    parts.shard.value, parts.self.value)};
+                    deps.shard.value, deps.self.value)};
 }
 
 void suspect(ReplicaRouter::Shared& shared, PeerId peer, TimePoint now) {
     (*shared.suspects.lock())[peer] = now + kSuspicion;
 }
 
-ReplicaRouter::ReplicaRouter(Parts parts)
-    : shared_(std::make_shared<Shared>(complete(std::move(parts)))) {}
+ReplicaRouter::ReplicaRouter(Dependencies deps)
+    : shared_(std::make_shared<Shared>(complete(std::move(deps)))) {}
 
 Status ReplicaRouter::usable() const {
     const auto pass = shared_->enter();
-    if (!pass) return OpenRequests::stopping();
-    if (auto away = all_away(shared_->parts)) return std::move(*away);
+    if (!pass) return InFlightRequests::stopping();
+    if (auto away = all_unreachable_error(shared_->deps)) return std::move(*away);
     return {};
 }
 
@@ -189,7 +189,7 @@ void read(const std::shared_ptr<ReplicaRouter::Shared>& shared,
           void (ShardClient::*method)(Request, collection::ReadOptions, Reply<T>), Request request,
           const collection::ReadOptions& options, Reply<T> reply) {
     RoutedRead<T>::start(
-        shared, options, Stale::kCutOff,
+        shared, options, StaleReadPolicy::kWhenPartitioned,
         [method, request = std::move(request)](auto& copy, auto how, auto answer) {
             (copy.*method)(request, how, std::move(answer));
         },
@@ -234,40 +234,40 @@ void ReplicaRouter::info(collection::ReadOptions options, Reply<shard::ShardInfo
                  reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
         const auto pass = shared->enter();
         if (pass && info.ok() && info->failure.empty()) {
-            if (auto away = all_away(shared->parts)) info->failure = std::move(away->message);
+            if (auto away = all_unreachable_error(shared->deps)) info->failure = std::move(away->message);
         }
         reply(std::move(info));
     };
     RoutedRead<shard::ShardInfo>::start(
-        shared_, options, Stale::kAfterOneRound,
+        shared_, options, StaleReadPolicy::kAfterFirstRound,
         [](auto& copy, auto how, auto answer) { copy.info(how, std::move(answer)); },
         std::move(told));
 }
 
 void ReplicaRouter::sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) {
     RoutedRead<model::StoredSizes>::start(
-        shared_, options, Stale::kAfterOneRound,
+        shared_, options, StaleReadPolicy::kAfterFirstRound,
         [](auto& copy, auto how, auto answer) { copy.sizes(how, std::move(answer)); },
         std::move(reply));
 }
 
 void ReplicaRouter::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                                  Deadline deadline, Reply<OpSeq> reply) {
-    reply = shared_->parts.open->hold(std::move(reply));
+    reply = shared_->deps.open->track(std::move(reply));
     const auto pass = shared_->enter();
-    if (!pass) return reply(OpenRequests::stopping());
-    std::vector<std::pair<PeerId, std::shared_ptr<collection::ShardClient>>> copies;
-    const auto& parts = shared_->parts;
-    for (const auto& copy : parts.set()->copies) {
-        if (!copy.in_sync || (copy.peer != parts.self && parts.refuses(copy.peer))) continue;
-        if (auto client = parts.copy_on(copy.peer))
-            copies.emplace_back(copy.peer, std::move(client));
+    if (!pass) return reply(InFlightRequests::stopping());
+    std::vector<std::pair<PeerId, std::shared_ptr<collection::ShardClient>>> replicas;
+    const auto& deps = shared_->deps;
+    for (const auto& copy : deps.set()->replicas) {
+        if (!copy.in_sync || (copy.peer != deps.self && deps.connection_refused(copy.peer))) continue;
+        if (auto client = deps.replica_on(copy.peer))
+            replicas.emplace_back(copy.peer, std::move(client));
     }
     auto gather = Gather<Result<OpSeq>>::make(
-        copies.size(), [reply = std::move(reply)](Result<std::vector<Result<OpSeq>>> all) mutable {
+        replicas.size(), [reply = std::move(reply)](Result<std::vector<Result<OpSeq>>> all) mutable {
             Result<OpSeq> sum = OpSeq();
             for (auto& one : *all) {
-                if (!one.ok() && !is_of_copy(one.error())) return reply(std::move(one));
+                if (!one.ok() && !is_replica_specific(one.error())) return reply(std::move(one));
                 if (!one.ok()) {
                     sum = Error{ErrorCode::kTimeout,
                                 "a replica did not answer: " + one.error().message};
@@ -278,14 +278,14 @@ void ReplicaRouter::when_indexed(const model::JsonPath& path, const model::Field
             reply(std::move(sum));
         });
     std::size_t number = 0;
-    for (const auto& [peer, copy] : copies) {
+    for (const auto& [peer, copy] : replicas) {
         copy->when_indexed(path, schema, deadline,
                            [part = gather->part(number++), shared = shared_,
                             peer = peer](Result<OpSeq> done) mutable {
                                // Gone meanwhile: it builds the index when it is back.
                                const auto still = shared->enter();
-                               if (still && !done.ok() && is_of_copy(done.error()) &&
-                                   peer != shared->parts.self && shared->parts.refuses(peer))
+                               if (still && !done.ok() && is_replica_specific(done.error()) &&
+                                   peer != shared->deps.self && shared->deps.connection_refused(peer))
                                    done = OpSeq();
                                part(Result<Result<OpSeq>>(std::move(done)));
                            });

@@ -29,7 +29,7 @@ class FakeCopy final : public collection::ShardClient {
                 Reply<model::UpdateResult> reply) override {
         std::unique_lock lock(mutex);
         ids.push_back(options.id);
-        if (silent) {
+        if (unresponsive) {
             unanswered.push_back(std::move(reply));
             return;
         }
@@ -52,7 +52,7 @@ class FakeCopy final : public collection::ShardClient {
     void count(model::CountRequest, collection::ReadOptions options,
                Reply<std::uint64_t> reply) override {
         ++reads;
-        if (silent) {
+        if (unresponsive) {
             unread.push_back(std::move(reply));
         } else if (read_error) {
             reply(*read_error);
@@ -85,7 +85,7 @@ class FakeCopy final : public collection::ShardClient {
         reply(OpSeq(answer));
     }
 
-    [[nodiscard]] bool unsettled() override { return waits; }
+    [[nodiscard]] bool has_unapplied_entries() override { return waits; }
 
     std::mutex mutex;
     std::vector<OperationId> ids;
@@ -96,7 +96,7 @@ class FakeCopy final : public collection::ShardClient {
     std::uint64_t answer = 0;
     std::atomic<int> reads = 0;
     std::atomic<int> stale_reads = 0;
-    bool silent = false;
+    bool unresponsive = false;
     std::atomic<bool> settled = true;
     std::atomic<bool> waits = false;
 };
@@ -117,50 +117,50 @@ class ReplicaRouterTest : public ::testing::Test {
         set->primary = primary;
         set->epoch = Epoch(epoch);
         for (const auto peer : members) {
-            replication::CopyRecord copy;
+            replication::ReplicaRecord copy;
             copy.peer = peer;
             copy.in_sync = true;
-            copy.state = replication::CopyState::kActive;
-            set->copies.push_back(copy);
+            copy.state = replication::ReplicaState::kActive;
+            set->replicas.push_back(copy);
         }
         *set_.lock() = std::move(set);
     }
     ReplicaRouter make() {
-        ReplicaRouter::Parts parts;
-        parts.self = self_;
-        parts.shard = ShardId(3);
-        parts.set = [this] {
+        ReplicaRouter::Dependencies deps;
+        deps.self = self_;
+        deps.shard = ShardId(3);
+        deps.set = [this] {
             ++uses_;
             return *set_.read();
         };
-        parts.copy_on = [this](PeerId peer) -> std::shared_ptr<collection::ShardClient> {
+        deps.replica_on = [this](PeerId peer) -> std::shared_ptr<collection::ShardClient> {
             if (gone_.contains(peer)) return nullptr;
             return copies_.at(peer);
         };
-        parts.refuses = [this](PeerId peer) {
+        deps.connection_refused = [this](PeerId peer) {
             return refusing_.contains(peer) || (gone_.contains(peer) && gone_.size() == 2);
         };
-        parts.silent = [this](PeerId peer) { return mute_.read()->contains(peer); };
-        parts.next_id = [this] { return OperationId{9, ++last_id_}; };
-        parts.majority = [this] {
+        deps.unresponsive = [this](PeerId peer) { return mute_.read()->contains(peer); };
+        deps.next_id = [this] { return OperationId{9, ++last_id_}; };
+        deps.majority = [this] {
             ++uses_;
             return majority_.load();
         };
-        parts.cut_off = [this] { return cut_off_.load(); };
-        parts.unconfirmed = [this] { ++unconfirmed_; };
-        parts.why_no_stand_in = [this] { return *why_no_stand_in_.read(); };
-        parts.lacks_here = [this] { return lacks_.load(); };
-        parts.is_corrupt = [this](PeerId peer) { return peer == corrupt_; };
-        parts.corruption_confirmed = milliseconds(20);
-        parts.open = open_;
-        parts.retries = &pool_;
-        parts.write_watch = milliseconds(20);
-        parts.read_patience = milliseconds(30);
-        parts.read_rounds = read_rounds_;
-        parts.read_pause_max = milliseconds(20);
-        parts.no_majority = milliseconds(50);
-        parts.room_elsewhere = parts.held_up = milliseconds(100);
-        return ReplicaRouter(std::move(parts));
+        deps.cut_off = [this] { return cut_off_.load(); };
+        deps.on_commit_stalled = [this] { ++unconfirmed_; };
+        deps.why_no_degraded_primary = [this] { return *why_no_stand_in_.read(); };
+        deps.has_uncommitted_tail = [this] { return lacks_.load(); };
+        deps.is_corrupt = [this](PeerId peer) { return peer == corrupt_; };
+        deps.corruption_report_interval = milliseconds(20);
+        deps.open = open_;
+        deps.retries = &pool_;
+        deps.write_check_interval = milliseconds(20);
+        deps.read_hedge_delay = milliseconds(30);
+        deps.read_retry_timeout = read_rounds_;
+        deps.read_backoff_max = milliseconds(20);
+        deps.no_quorum_timeout = milliseconds(50);
+        deps.disk_full_failover_timeout = deps.lagging_replica_timeout = milliseconds(100);
+        return ReplicaRouter(std::move(deps));
     }
     std::future<Result<model::UpdateResult>> write(ReplicaRouter& router,
                                                    Duration time = seconds(30)) {
@@ -244,7 +244,7 @@ class ReplicaRouterTest : public ::testing::Test {
     Guarded<std::optional<std::string>> why_no_stand_in_{std::string()};
     Duration read_rounds_ = seconds(30);
     std::atomic<int> uses_ = 0;  // of what goes with the process
-    const std::shared_ptr<OpenRequests> open_ = std::make_shared<OpenRequests>();
+    const std::shared_ptr<InFlightRequests> open_ = std::make_shared<InFlightRequests>();
     PeerId corrupt_;
 };
 
@@ -281,7 +281,7 @@ TEST_F(ReplicaRouterTest, ARefusedWriteGoesToTheNextPrimaryUnderTheSameId) {
 }
 
 TEST_F(ReplicaRouterTest, ASilentPrimaryIsNotWaitedForOnceAnotherReigns) {
-    copy(kTwo).silent = true;
+    copy(kTwo).unresponsive = true;
     auto router = make();
     auto written = write(router);
     wait_until_asked(kTwo, 1);
@@ -308,7 +308,7 @@ TEST_F(ReplicaRouterTest, AFullQueueOfThePrimaryIsToldAtOnce) {
 
 TEST_F(ReplicaRouterTest, WhatOtherCopiesHoldUpIsNotTriedForEver) {
     copy(kTwo).write_error =
-        WriteFailure{WriteFailure::Kind::kCrowded, kTwo, "too many wait"}.to_error();
+        WriteFailure{WriteFailure::Kind::kBackpressure, kTwo, "too many wait"}.to_error();
     auto router = make();
     const auto written = write(router).get();
     ASSERT_FALSE(written.ok());
@@ -361,8 +361,8 @@ TEST_F(ReplicaRouterTest, WhereAllCopiesAreGoneAWriteFailsSoon) {
 
 TEST_F(ReplicaRouterTest, WhereAllCopiesAreSilentNobodyIsWaitedFor) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).silent = true;
-    copy(kThree).silent = true;
+    copy(kTwo).unresponsive = true;
+    copy(kThree).unresponsive = true;
     auto router = make();
     auto written = write(router);
     auto counted = counting(router);
@@ -431,7 +431,7 @@ TEST_F(ReplicaRouterTest, ReadsAreLocalWhereTheCopyHereIsSettled) {
 
 TEST_F(ReplicaRouterTest, ACopyWhoseIndexCatchesUpIsAskedAfterTheOthers) {
     auto set = **set_.read();
-    set.find(kSelf)->state = replication::CopyState::kCatchingUp;
+    set.find(kSelf)->state = replication::ReplicaState::kCatchingUp;
     *set_.lock() = std::make_shared<replication::ReplicaSet>(set);
     auto router = make();
     EXPECT_EQ(count(router).value(), 2U);
@@ -441,21 +441,21 @@ TEST_F(ReplicaRouterTest, ACopyWhoseIndexCatchesUpIsAskedAfterTheOthers) {
 
 TEST_F(ReplicaRouterTest, AFewReadsGoToThePrimaryWhereTheCopyHereWouldWait) {
     copy(kSelf).waits = true;
-    copy(kTwo).silent = true;
+    copy(kTwo).unresponsive = true;
     auto router = make();
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
     options.fan_out_delay = seconds(20);
-    std::vector<std::future<Result<std::uint64_t>>> passed_on;
-    for (std::uint32_t i = 0; i < kPassedOnMax; ++i)
-        passed_on.push_back(counting(router, options));
+    std::vector<std::future<Result<std::uint64_t>>> redirected_reads;
+    for (std::uint32_t i = 0; i < kRedirectedReadsMax; ++i)
+        redirected_reads.push_back(counting(router, options));
     EXPECT_EQ(copy(kSelf).reads, 0);
     EXPECT_EQ(*count(router, options), kSelf.value) << "the work is spread";
     for (auto& reply : std::exchange(copy(kTwo).unread, {}))
         reply(Result<std::uint64_t>(kTwo.value));
-    for (auto& one : passed_on)
+    for (auto& one : redirected_reads)
         EXPECT_EQ(*one.get(), kTwo.value);
-    copy(kTwo).silent = false;
+    copy(kTwo).unresponsive = false;
     EXPECT_EQ(*count(router, options), kTwo.value);
     copy(kTwo).settled = false;
     EXPECT_EQ(*count(router, options), kSelf.value) << "it may be the first after all";
@@ -483,7 +483,7 @@ TEST_F(ReplicaRouterTest, DuringATakeoverAReadWaitsAndIsNeverStale) {
 
 TEST_F(ReplicaRouterTest, DuringATakeoverASilentPrimaryIsNotTheLastWord) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).silent = true;
+    copy(kTwo).unresponsive = true;
     unsettle();
     auto router = make();
     auto counted = counting(router);
@@ -631,7 +631,7 @@ TEST_F(ReplicaRouterTest, EstimatesDoNotWaitForATakeover) {
 
 TEST_F(ReplicaRouterTest, ASilentPeerIsNotWaitedForAndThenAskedLast) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).silent = true;
+    copy(kTwo).unresponsive = true;
     auto router = make();
     EXPECT_EQ(count(router).value(), 3U);
     EXPECT_EQ(copy(kTwo).reads, 1);
@@ -644,13 +644,13 @@ TEST_F(ReplicaRouterTest, FanOutAsksSoManyMoreCopiesAtOnce) {
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
     options.fan_out = 1;
-    copy(kSelf).silent = true;
+    copy(kSelf).unresponsive = true;
     auto router = make();
     EXPECT_EQ(count(router, options).value(), 2U) << "the first that answers";
     EXPECT_EQ(copy(kSelf).reads, 1);
     EXPECT_EQ(copy(kThree).reads, 0);
     options.fan_out = 100;
-    copy(kTwo).silent = true;
+    copy(kTwo).unresponsive = true;
     EXPECT_EQ(count(router, options).value(), 3U) << "no more than there are";
     EXPECT_EQ(copy(kSelf).reads, 2);
     EXPECT_EQ(copy(kTwo).reads, 2);
@@ -659,13 +659,13 @@ TEST_F(ReplicaRouterTest, FanOutAsksSoManyMoreCopiesAtOnce) {
 TEST_F(ReplicaRouterTest, TheDelayOfTheCollectionBringsAnotherCopyIn) {
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
-    copy(kSelf).silent = true;
-    copy(kTwo).silent = true;
+    copy(kSelf).unresponsive = true;
+    copy(kTwo).unresponsive = true;
     options.fan_out_delay = milliseconds(1);
     auto router = make();
     EXPECT_EQ(count(router, options).value(), 3U);
     EXPECT_EQ(copy(kSelf).reads, 1) << "the copy here was asked first";
-    copy(kTwo).silent = false;
+    copy(kTwo).unresponsive = false;
     EXPECT_EQ(count(router, options).value(), 2U) << "slowness alone is no reason for suspicion";
 }
 
@@ -703,7 +703,7 @@ TEST_F(ReplicaRouterTest, AnErrorOfARequestEndsARead) {
 TEST_F(ReplicaRouterTest, TheEndAnswersWhoWaitsAndLateAnswersTouchNothing) {
     place({kTwo, kThree}, kTwo);
     for (const auto peer : {kTwo, kThree})
-        copy(peer).silent = true;
+        copy(peer).unresponsive = true;
     auto router = std::make_unique<ReplicaRouter>(make());
     auto written = write(*router);
     std::promise<Result<std::uint64_t>> counted;

@@ -24,15 +24,15 @@
 namespace qdrantd::cluster {
 
 /// When copies are asked that cannot show that they have every acknowledged write.
-enum class Stale : std::uint8_t {
+enum class StaleReadPolicy : std::uint8_t {
     kNever,
-    kCutOff,         // while this peer is cut off from the majority
-    kAfterOneRound,  // for what is an estimate anyway
+    kWhenPartitioned,         // while this peer is cut off from the majority
+    kAfterFirstRound,  // for what is an estimate anyway
 };
 
 enum class ReadPlan : std::uint8_t {
-    kProof,      // copies in sync
-    kProofSoon,  // those of them that answered lately
+    kInSync,      // copies in sync
+    kResponsiveInSync,  // those of them that answered lately
     kStale,      // all copies, those in sync first
 };
 /// The copies to be asked, in their order: the one here first, then the primary's, then others; or
@@ -40,50 +40,50 @@ enum class ReadPlan : std::uint8_t {
 std::vector<PeerId> plan_read(ReplicaRouter::Shared& shared, ReadPlan plan, std::uint64_t affinity,
                               TimePoint now);
 /// Puts the primary in front of the copy here where that would wait for what others confirm, which
-/// a primary seldom does. True: counted in Shared::passed_on until the read ends. So many at most:
+/// a primary seldom does. True: counted in Shared::redirected_reads until the read ends. So many at most:
 /// under load it is better to spread the work than to answer early.
-bool pass_on(ReplicaRouter::Shared& shared, std::vector<PeerId>& plan, TimePoint now);
-inline constexpr std::uint32_t kPassedOnMax = 4;
+bool redirect_to_primary(ReplicaRouter::Shared& shared, std::vector<PeerId>& plan, TimePoint now);
+inline constexpr std::uint32_t kRedirectedReadsMax = 4;
 /// Whether another copy may do better.
-bool is_of_copy(const Error& error);
+bool is_replica_specific(const Error& error);
 /// Whether the copy was reached, and may do better later.
-bool may_settle(const Error& error);
+bool may_catch_up(const Error& error);
 /// Whether the shard left the peer, or comes to it: one of the two peers has yet to hear of it. Or
 /// its files are being exchanged.
-bool is_elsewhere(const Error& error);
+bool is_shard_moving(const Error& error);
 /// Of a copy in sync on a peer that is cut off.
-inline constexpr std::string_view kLacks =
+inline constexpr std::string_view kUncommittedTailText =
     "it has logged writes that may be acknowledged, and that no majority confirms";
-inline constexpr std::string_view kNoProof =
+inline constexpr std::string_view kNoQuorumForReadText =
     "no majority of the cluster's peers is there to show that an answer has every write";
 /// How long after its begin a read waits for that.
-inline constexpr Duration kElsewhereMax = std::chrono::seconds(2);
+inline constexpr Duration kShardMoveWaitMax = std::chrono::seconds(2);
 /// `peer` did not answer well: it is asked last for a while.
 void suspect(ReplicaRouter::Shared& shared, PeerId peer, TimePoint now);
 /// What became of the tries of one read.
-struct FailedRead {
+struct ReadFailures {
     std::set<PeerId> asked;
     std::map<PeerId, std::string> failures;  // the last one of each copy
     std::optional<Error> last;
 };
 /// Adds the members that were not asked, or did not answer, because they are silent.
-void note_silent(const ReplicaRouter::Parts& parts, FailedRead& read);
+void record_unresponsive_peers(const ReplicaRouter::Dependencies& deps, ReadFailures& read);
 /// What the caller is told.
-Error read_error(const ReplicaRouter::Shared& shared, const FailedRead& read);
+Error read_error(const ReplicaRouter::Shared& shared, const ReadFailures& read);
 
 template <typename T>
 class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
   public:
-    using Ask = std::function<void(collection::ShardClient&, collection::ReadOptions, Reply<T>)>;
+    using Sender = std::function<void(collection::ShardClient&, collection::ReadOptions, Reply<T>)>;
 
     static void start(std::shared_ptr<ReplicaRouter::Shared> shared,
-                      collection::ReadOptions options, Stale stale, Ask ask, Reply<T> reply) {
+                      collection::ReadOptions options, StaleReadPolicy stale, Sender ask, Reply<T> reply) {
         const auto pass = shared->enter();
-        if (!pass) return reply(OpenRequests::stopping());
+        if (!pass) return reply(InFlightRequests::stopping());
         // One copy that serves alone is no proof of what others may have.
-        if (stale == Stale::kCutOff && !options.stale_allowed && shared->parts.cut_off())
-            return reply(Error{ErrorCode::kUnavailable, std::string(kNoProof)});
-        reply = shared->parts.open->hold(std::move(reply));
+        if (stale == StaleReadPolicy::kWhenPartitioned && !options.stale_allowed && shared->deps.cut_off())
+            return reply(Error{ErrorCode::kUnavailable, std::string(kNoQuorumForReadText)});
+        reply = shared->deps.open->track(std::move(reply));
         const auto read = std::make_shared<RoutedRead>(std::move(shared), options, stale,
                                                        std::move(ask), std::move(reply));
         read->begin_round(true);
@@ -92,163 +92,163 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
     }
 
     RoutedRead(std::shared_ptr<ReplicaRouter::Shared> shared,
-               const collection::ReadOptions& options, Stale stale, Ask ask, Reply<T> reply)
+               const collection::ReadOptions& options, StaleReadPolicy stale, Sender ask, Reply<T> reply)
         : shared_(std::move(shared)),
           options_(options),
-          stale_(options.stale_allowed ? stale : Stale::kNever),
-          ask_(std::move(ask)),
-          began_(now()),
+          stale_(options.stale_allowed ? stale : StaleReadPolicy::kNever),
+          sender_(std::move(ask)),
+          started_at_(now()),
           reply_(std::move(reply)) {}
 
   private:
-    struct Try {
+    struct Attempt {
         std::size_t number = 0;
         PeerId peer;
         bool stale = false;
     };
-    enum class Then : std::uint8_t { kAsk, kWait, kEnd };
+    enum class NextAction : std::uint8_t { kSend, kWait, kEnd };
 
     static TimePoint now() { return SystemClock::instance().now(); }
 
     /// A copy in sync that was not asked yet.
     bool has_more() {
         const std::lock_guard lock(mutex_);
-        return reply_ && !in_stale_ && !plan_.empty();
+        return reply_ && !in_stale_round_ && !plan_.empty();
     }
 
     /// `first`: nobody else knows the read yet.
     void begin_round(bool first = false) {
         const auto pass = shared_->enter();
-        if (!pass) return finish(OpenRequests::stopping());
-        auto plan = plan_read(*shared_, cut_off() ? ReadPlan::kProofSoon : ReadPlan::kProof,
+        if (!pass) return finish(InFlightRequests::stopping());
+        auto plan = plan_read(*shared_, cut_off() ? ReadPlan::kResponsiveInSync : ReadPlan::kInSync,
                               options_.affinity, now());
         // One that is cut off had better not wait for another.
-        const bool passed_on =
-            first && options_.affinity == 0 && !cut_off() && pass_on(*shared_, plan, now());
+        const bool redirected_reads =
+            first && options_.affinity == 0 && !cut_off() && redirect_to_primary(*shared_, plan, now());
         {
             const std::lock_guard lock(mutex_);
-            passed_on_ = passed_on_ || passed_on;
+            redirected_ = redirected_ || redirected_reads;
             plan_ = std::move(plan);
-            hope_ = false;
-            comes_ = false;
+            retry_may_succeed_ = false;
+            awaiting_degraded_primary_ = false;
         }
         next();
     }
 
     void next() {
         const auto pass = shared_->enter();
-        if (!pass) return finish(OpenRequests::stopping());
+        if (!pass) return finish(InFlightRequests::stopping());
         for (;;) {
-            Try one;
+            Attempt one;
             const auto then = choose(one);
-            if (then == Then::kWait) return;
-            if (then == Then::kEnd) return finish(last_error());
-            const bool lacks = one.stale && stale_ == Stale::kCutOff &&
-                               one.peer == shared_->parts.self && shared_->parts.lacks_here();
-            const auto client = lacks ? nullptr : shared_->parts.copy_on(one.peer);
+            if (then == NextAction::kWait) return;
+            if (then == NextAction::kEnd) return finish(last_error());
+            const bool lacks = one.stale && stale_ == StaleReadPolicy::kWhenPartitioned &&
+                               one.peer == shared_->deps.self && shared_->deps.has_uncommitted_tail();
+            const auto client = lacks ? nullptr : shared_->deps.replica_on(one.peer);
             if (client) return ask(*client, one);
             const std::lock_guard lock(mutex_);
             close(one.number);
             if (!lacks) continue;
-            tries_.last = Error{ErrorCode::kPreconditionFailed, std::string(kLacks)};
-            tries_.failures[one.peer] = tries_.last->message;
-            shared_->parts.unconfirmed();
+            attempts_.last = Error{ErrorCode::kPreconditionFailed, std::string(kUncommittedTailText)};
+            attempts_.failures[one.peer] = attempts_.last->message;
+            shared_->deps.on_commit_stalled();
             // Where it may take them over, it shows them in the next round.
-            if (shared_->parts.why_no_stand_in()) continue;
-            in_stale_ = false;
-            hope_ = comes_ = true;
+            if (shared_->deps.why_no_degraded_primary()) continue;
+            in_stale_round_ = false;
+            retry_may_succeed_ = awaiting_degraded_primary_ = true;
             plan_.clear();
         }
     }
 
-    Then choose(Try& one) {
+    NextAction choose(Attempt& one) {
         const std::lock_guard lock(mutex_);
-        if (!reply_) return Then::kWait;
+        if (!reply_) return NextAction::kWait;
         for (;;) {
             while (!plan_.empty()) {
-                one = {begun_, plan_.front(), in_stale_};
+                one = {attempts_started_, plan_.front(), in_stale_round_};
                 plan_.erase(plan_.begin());
-                if (!in_stale_ && asked(one.peer)) continue;  // its answer may still come
-                ++begun_;
-                open_.push_back(one);
-                tries_.asked.insert(one.peer);
-                return Then::kAsk;
+                if (!in_stale_round_ && asked(one.peer)) continue;  // its answer may still come
+                ++attempts_started_;
+                in_flight_attempts_.push_back(one);
+                attempts_.asked.insert(one.peer);
+                return NextAction::kSend;
             }
-            if (in_stale_ || comes_ || !(stale_ == Stale::kAfterOneRound || cut_off())) break;
-            in_stale_ = true;
+            if (in_stale_round_ || awaiting_degraded_primary_ || !(stale_ == StaleReadPolicy::kAfterFirstRound || cut_off())) break;
+            in_stale_round_ = true;
             // An answer that lacks acknowledged writes is worse than none, but for estimates.
-            const auto plan = stale_ == Stale::kAfterOneRound ? ReadPlan::kStale : ReadPlan::kProof;
+            const auto plan = stale_ == StaleReadPolicy::kAfterFirstRound ? ReadPlan::kStale : ReadPlan::kInSync;
             plan_ = plan_read(*shared_, plan, options_.affinity, now());
         }
-        if (waits_for_a_round()) return Then::kWait;
-        if (!answers_may_come()) return Then::kEnd;
-        look_later();
-        return Then::kWait;
+        if (schedule_next_round()) return NextAction::kWait;
+        if (!responses_may_arrive()) return NextAction::kEnd;
+        schedule_recheck();
+        return NextAction::kWait;
     }
 
     [[nodiscard]] bool cut_off() const {
-        return stale_ == Stale::kCutOff && shared_->parts.cut_off();
+        return stale_ == StaleReadPolicy::kWhenPartitioned && shared_->deps.cut_off();
     }
     [[nodiscard]] bool asked(PeerId peer) const {
-        return std::any_of(open_.begin(), open_.end(),
-                           [&](const Try& one) { return one.peer == peer; });
+        return std::any_of(in_flight_attempts_.begin(), in_flight_attempts_.end(),
+                           [&](const Attempt& one) { return one.peer == peer; });
     }
     /// Not where everybody is away, those that were asked included.
-    [[nodiscard]] bool answers_may_come() const {
-        if (open_.empty()) return false;
-        const auto& parts = shared_->parts;
-        return std::any_of(open_.begin(), open_.end(),
-                           [&](const Try& one) { return !is_away(parts, one.peer); }) ||
-               !all_away(parts);
+    [[nodiscard]] bool responses_may_arrive() const {
+        if (in_flight_attempts_.empty()) return false;
+        const auto& deps = shared_->deps;
+        return std::any_of(in_flight_attempts_.begin(), in_flight_attempts_.end(),
+                           [&](const Attempt& one) { return !is_unreachable(deps, one.peer); }) ||
+               !all_unreachable_error(deps);
     }
     /// Those that were asked may fall silent.
-    void look_later() {
-        if (std::exchange(looking_, true)) return;
-        look_timer_ =
-            Timer::instance().after(shared_->parts.read_patience, [held = this->weak_from_this()] {
+    void schedule_recheck() {
+        if (std::exchange(recheck_scheduled_, true)) return;
+        recheck_timer_ =
+            Timer::instance().after(shared_->deps.read_hedge_delay, [held = this->weak_from_this()] {
                 const auto self = held.lock();
                 if (!self) return;
                 {
                     const std::lock_guard lock(self->mutex_);
-                    self->looking_ = false;
+                    self->recheck_scheduled_ = false;
                 }
                 self->next();
             });
     }
     void close(std::size_t number) {
-        std::erase_if(open_, [&](const Try& one) { return one.number == number; });
+        std::erase_if(in_flight_attempts_, [&](const Attempt& one) { return one.number == number; });
     }
 
     /// Whether there is another round, which then is on its way. Copies that cannot be reached are
     /// not waited for.
-    bool waits_for_a_round() {
+    bool schedule_next_round() {
         if (waiting_) return true;
-        const bool may = stale_ == Stale::kCutOff && !in_stale_ && (hope_ || answers_may_come());
+        const bool may = stale_ == StaleReadPolicy::kWhenPartitioned && !in_stale_round_ && (retry_may_succeed_ || responses_may_arrive());
         if (!may || options_.deadline.passed()) return false;
-        if (now() - began_ >= shared_->parts.read_rounds) return false;
+        if (now() - started_at_ >= shared_->deps.read_retry_timeout) return false;
         waiting_ = true;
         round_timer_ =
-            Timer::instance().after(std::min(pause_, options_.deadline.left()),
-                                    [self = this->shared_from_this()] { self->on_pause_over(); });
-        pause_ = std::min(pause_ * 2, shared_->parts.read_pause_max);
+            Timer::instance().after(std::min(backoff_, options_.deadline.left()),
+                                    [self = this->shared_from_this()] { self->on_backoff_elapsed(); });
+        backoff_ = std::min(backoff_ * 2, shared_->deps.read_backoff_max);
         return true;
     }
 
-    void on_pause_over() {
+    void on_backoff_elapsed() {
         const auto pass = shared_->enter();
-        if (!pass) return finish(OpenRequests::stopping());
+        if (!pass) return finish(InFlightRequests::stopping());
         {
             const std::lock_guard lock(mutex_);
             if (!reply_) return;
             waiting_ = false;
-            const auto posted = shared_->parts.retries->post(
+            const auto posted = shared_->deps.retries->post(
                 [self = this->shared_from_this()] { self->begin_round(); });
-            if (posted.ok() || answers_may_come()) return;
+            if (posted.ok() || responses_may_arrive()) return;
         }
         finish(last_error());
     }
 
-    void ask(collection::ShardClient& client, const Try& one) {
+    void ask(collection::ShardClient& client, const Attempt& one) {
         auto options = options_;
         options.stale_allowed = one.stale;
         if (one.stale)
@@ -260,27 +260,27 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
             options.report =
                 std::make_shared<model::StageReport>(std::string(), 0, options_.report->detailed());
         }
-        watch(one);
-        ask_(client, options,
+        arm_hedge_timer(one);
+        sender_(client, options,
              [self = this->shared_from_this(), one, report = options.report](Result<T> result) {
-                 self->answered(one, std::move(result), report.get());
+                 self->on_response(one, std::move(result), report.get());
              });
     }
 
-    void answered(const Try& one, Result<T> result, const model::StageReport* report) {
-        const bool refused = options_.room && options_.room->refused();
+    void on_response(const Attempt& one, Result<T> result, const model::StageReport* report) {
+        const bool rejected = options_.room && options_.room->rejected();
         // A read that the client cancelled says nothing about the health of the replica.
-        if (result.ok() || refused || options_.deadline.cancelled() || !is_of_copy(result.error()))
+        if (result.ok() || rejected || options_.deadline.cancelled() || !is_replica_specific(result.error()))
             return finish(std::move(result), report);
-        const bool later = may_settle(result.error()) ||
-                           (is_elsewhere(result.error()) && now() - began_ < kElsewhereMax);
-        if (one.peer != shared_->parts.self && !later) suspect(*shared_, one.peer, now());
+        const bool later = may_catch_up(result.error()) ||
+                           (is_shard_moving(result.error()) && now() - started_at_ < kShardMoveWaitMax);
+        if (one.peer != shared_->deps.self && !later) suspect(*shared_, one.peer, now());
         {
             const std::lock_guard lock(mutex_);
             close(one.number);
-            hope_ = hope_ || later;
-            tries_.failures[one.peer] = result.error().message;
-            tries_.last = std::move(result).error();
+            retry_may_succeed_ = retry_may_succeed_ || later;
+            attempts_.failures[one.peer] = result.error().message;
+            attempts_.last = std::move(result).error();
             if (!reply_) return;
         }
         if (options_.deadline.passed()) return finish(last_error());
@@ -288,19 +288,19 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
     }
 
     /// How long one try goes on alone: others shall have their chance before the deadline.
-    [[nodiscard]] Duration patience() const {
+    [[nodiscard]] Duration hedge_delay() const {
         constexpr Duration kLeast = std::chrono::milliseconds(100);
-        return std::min(shared_->parts.read_patience,
+        return std::min(shared_->deps.read_hedge_delay,
                         std::max<Duration>(kLeast, options_.deadline.left() / 2));
     }
 
     /// A peer that is stopped or cut off may not answer for long.
-    void watch(const Try& one) {
+    void arm_hedge_timer(const Attempt& one) {
         const auto delay = options_.fan_out_delay;
-        if (one.peer == shared_->parts.self && !delay) return;
-        const auto wait = delay.value_or(patience());
+        if (one.peer == shared_->deps.self && !delay) return;
+        const auto wait = delay.value_or(hedge_delay());
         // To be slower than the collection or the caller asks for is no sign that a peer is gone.
-        const bool tells = !delay && wait >= shared_->parts.read_patience;
+        const bool tells = !delay && wait >= shared_->deps.read_hedge_delay;
         const std::lock_guard lock(mutex_);
         timer_ = Timer::instance().after(wait, [held = this->weak_from_this(), one, tells] {
             const auto self = held.lock();
@@ -309,25 +309,25 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
             {
                 const std::lock_guard again(self->mutex_);
                 const bool open =
-                    std::any_of(self->open_.begin(), self->open_.end(),
-                                [&](const Try& other) { return other.number == one.number; });
-                if (!self->reply_ || !open || self->begun_ != one.number + 1) return;
+                    std::any_of(self->in_flight_attempts_.begin(), self->in_flight_attempts_.end(),
+                                [&](const Attempt& other) { return other.number == one.number; });
+                if (!self->reply_ || !open || self->attempts_started_ != one.number + 1) return;
             }
             if (tells) suspect(*self->shared_, one.peer, now());
             // Lost when the pool refuses: the first try goes on.
-            ignore_result(self->shared_->parts.retries->post([self] { self->next(); }),
+            ignore_result(self->shared_->deps.retries->post([self] { self->next(); }),
                           "the first try goes on");
         });
     }
 
     Error last_error() {
         const std::lock_guard lock(mutex_);
-        note_silent(shared_->parts, tries_);
-        auto error = read_error(*shared_, tries_);
+        record_unresponsive_peers(shared_->deps, attempts_);
+        auto error = read_error(*shared_, attempts_);
         // By default the public API calls copies that fail a failure of the service. Who asks for
         // proof or an estimate, or comes at a busy time, is told to come later.
-        const bool failed = tries_.last && !may_settle(*tries_.last) && !error.retry_after_sec;
-        if (stale_ == Stale::kCutOff && failed && error.code == ErrorCode::kUnavailable)
+        const bool failed = attempts_.last && !may_catch_up(*attempts_.last) && !error.retry_after_sec;
+        if (stale_ == StaleReadPolicy::kWhenPartitioned && failed && error.code == ErrorCode::kUnavailable)
             error.code = ErrorCode::kInternal;
         return error;
     }
@@ -338,10 +338,10 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
         {
             const std::lock_guard lock(mutex_);
             reply = std::exchange(reply_, {});
-            if (std::exchange(passed_on_, false)) --shared_->passed_on;
+            if (std::exchange(redirected_, false)) --shared_->redirected_reads;
             timers[0] = timer_;
             timers[1] = round_timer_;
-            timers[2] = look_timer_;
+            timers[2] = recheck_timer_;
         }
         if (!reply) return;
         for (const auto& timer : timers) {
@@ -356,26 +356,26 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
 
     const std::shared_ptr<ReplicaRouter::Shared> shared_;
     const collection::ReadOptions options_;
-    const Stale stale_;
-    const Ask ask_;
-    const TimePoint began_;
+    const StaleReadPolicy stale_;
+    const Sender sender_;
+    const TimePoint started_at_;
 
     std::mutex mutex_;
     Reply<T> reply_;            // empty once answered
     std::vector<PeerId> plan_;  // not yet asked in this round
-    bool in_stale_ = false;     // the last round: of copies that show nothing
-    bool hope_ = false;         // a copy was reached in this round, and may do better later
-    bool comes_ = false;        // the copy here may soon show what it has without a majority
+    bool in_stale_round_ = false;     // the last round: of copies that show nothing
+    bool retry_may_succeed_ = false;         // a copy was reached in this round, and may do better later
+    bool awaiting_degraded_primary_ = false;        // the copy here may soon show what it has without a majority
     bool waiting_ = false;      // for the next round
-    bool looking_ = false;      // again, soon
-    bool passed_on_ = false;    // to the primary
-    std::size_t begun_ = 0;
-    std::vector<Try> open_;
-    FailedRead tries_;
-    Duration pause_ = std::chrono::milliseconds(10);
+    bool recheck_scheduled_ = false;      // again, soon
+    bool redirected_ = false;    // to the primary
+    std::size_t attempts_started_ = 0;
+    std::vector<Attempt> in_flight_attempts_;
+    ReadFailures attempts_;
+    Duration backoff_ = std::chrono::milliseconds(10);
     Timer::Ticket timer_{};
     Timer::Ticket round_timer_{};
-    Timer::Ticket look_timer_{};
+    Timer::Ticket recheck_timer_{};
 };
 
 }  // namespace qdrantd::cluster

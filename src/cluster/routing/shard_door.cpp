@@ -43,7 +43,7 @@ Reply<T> writing_wire(Reply<std::string> reply) {
 
 /// writing_wire() that keeps the answer's room until the bytes are handed on.
 template <typename T>
-Reply<T> writing_points(const std::shared_ptr<AnswerRoom>& room, Reply<std::string> reply) {
+Reply<T> writing_points(const std::shared_ptr<ResponseReservation>& room, Reply<std::string> reply) {
     return writing<T>(std::move(reply), [room](const T& value) { return bytes_of(value); });
 }
 
@@ -54,7 +54,7 @@ Reply<std::string> telling(const std::shared_ptr<model::StageReport>& stage,
     return [stage, reply = std::move(reply)](Result<std::string> answer) mutable {
         const auto shards = stage->shards();
         if (answer.ok() && !shards.empty() && shards.back().read)
-            answer = with_report(*shards.back().read, *answer);
+            answer = prepend_read_report(*shards.back().read, *answer);
         reply(std::move(answer));
     };
 }
@@ -68,8 +68,8 @@ struct Read {
 
 template <typename Request>
 Result<Read<Request>> read_of(std::string_view bytes, Deadline deadline,
-                              std::shared_ptr<AnswerRoom> room = {}) {
-    QD_ASSIGN(auto options, take_read(bytes, deadline));
+                              std::shared_ptr<ResponseReservation> room = {}) {
+    QD_ASSIGN(auto options, consume_read_options(bytes, deadline));
     options.room = std::move(room);
     QD_ASSIGN(auto request, model::read_wire<Request>(bytes));
     return Read<Request>{options, std::move(request)};
@@ -77,24 +77,24 @@ Result<Read<Request>> read_of(std::string_view bytes, Deadline deadline,
 
 }  // namespace
 
-Result<ShardDoor::Found> ShardDoor::find(const ShardAddress& address) const {
-    Found found;
+Result<ShardRpcHandler::ResolvedShard> ShardRpcHandler::find(const ShardAddress& address) const {
+    ResolvedShard found;
     found.uid = address.uid;
     found.number = address.shard;
-    found.collection = parts_.registry->find(address.uid, address.incarnation);
+    found.collection = deps_.registry->find(address.uid, address.incarnation);
     if (found.collection) found.shard = found.collection->here(address.shard);
     if (found.shard) return found;
     return make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer,
                       fmt::format("shard {} of collection {} is not on peer {}",
-                                  address.shard.value, address.uid, parts_.self.value));
+                                  address.shard.value, address.uid, deps_.self.value));
 }
 
 /// The coordinator may have applied the creation of a collection before this peer does.
-void ShardDoor::find_soon(const ShardAddress& address, Deadline deadline, Then then) const {
+void ShardRpcHandler::find_or_wait(const ShardAddress& address, Deadline deadline, ResolveCallback then) const {
     auto found = find(address);
     if (found.ok()) return then(std::move(found));
     const auto limit = Deadline::at(std::min(deadline.when(), Deadline::after(kKnownWait).when()));
-    parts_.when_settled(
+    deps_.when_reconciled(
         address.uid, 0, limit,
         TimedReply<bool>::make([this, address, then = std::move(then)](
                                    const Result<bool>& /*known*/) mutable { then(find(address)); },
@@ -104,16 +104,16 @@ void ShardDoor::find_soon(const ShardAddress& address, Deadline deadline, Then t
 /// `work(found, bytes, deadline, reply)` gets the bytes behind the address; its error is the
 /// answer.
 template <typename Work>
-void ShardDoor::serve(CallTable& table, CallKind kind, Work work) const {
+void ShardRpcHandler::serve(CallTable& table, CallKind kind, Work work) const {
     table.serve(kind, [this, work](PeerId /*from*/, std::string body, Deadline deadline,
                                    Reply<std::string> reply) {
         std::string_view bytes = body;
-        const auto address = take_address(bytes);
+        const auto address = consume_address(bytes);
         if (!address.ok()) return reply(address.error());
         const auto offset = body.size() - bytes.size();
-        find_soon(*address, deadline,
+        find_or_wait(*address, deadline,
                   [work, body = std::move(body), offset, deadline,
-                   reply = std::move(reply)](Result<Found> found) mutable {
+                   reply = std::move(reply)](Result<ResolvedShard> found) mutable {
                       if (!found.ok()) return reply(std::move(found).error());
                       if (deadline.passed()) return reply(too_late());  // nobody waits for it
                       work(*found, std::string_view(body).substr(offset), deadline,
@@ -123,7 +123,7 @@ void ShardDoor::serve(CallTable& table, CallKind kind, Work work) const {
 }
 
 template <typename Request, typename Check, typename Work>
-void ShardDoor::when_valid(const Found& to, Request request, Deadline deadline, Check check,
+void ShardRpcHandler::when_valid(const ResolvedShard& to, Request request, Deadline deadline, Check check,
                            Work work, Reply<std::string> reply) const {
     if (check(to.collection->config()->params, request).ok())
         return work(std::move(request), std::move(reply));
@@ -135,14 +135,14 @@ void ShardDoor::when_valid(const Found& to, Request request, Deadline deadline, 
         if (!valid.ok()) return reply(std::move(valid).error());
         work(std::move(request), std::move(reply));
     };
-    parts_.when_settled(to.uid, 0, limit, TimedReply<bool>::make(std::move(again), limit, false));
+    deps_.when_reconciled(to.uid, 0, limit, TimedReply<bool>::make(std::move(again), limit, false));
 }
 
-void ShardDoor::serve_in(CallTable& table) const {
+void ShardRpcHandler::register_handlers(CallTable& table) const {
     using Answer = Reply<std::string>;
     serve(table, CallKind::kUpdate,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto options = take_write(bytes, deadline);
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto options = consume_write_options(bytes, deadline);
               if (!options.ok()) return reply(std::move(options).error());
               auto operation = model::read_wire<model::UpdateOperation>(bytes);
               if (!operation.ok()) return reply(std::move(operation).error());
@@ -154,9 +154,9 @@ void ShardDoor::serve_in(CallTable& table) const {
               when_valid(to, std::move(*operation), deadline, model::validate_update,
                          std::move(update), std::move(reply));
           });
-    const auto serve_query = [this](const Found& to, std::string_view bytes, Deadline deadline,
+    const auto serve_query = [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline,
                                     Answer reply) {
-        auto read = read_of<model::QueryRequest>(bytes, deadline, answers_.make());
+        auto read = read_of<model::QueryRequest>(bytes, deadline, response_budgets_.make());
         if (!read.ok()) return reply(std::move(read).error());
         auto query = [shard = to.shard, options = read->options](model::QueryRequest valid,
                                                                  Answer answer) mutable {
@@ -170,7 +170,7 @@ void ShardDoor::serve_in(CallTable& table) const {
     serve(table, CallKind::kQuery, serve_query);
     serve(table, CallKind::kQueryWithStatistics, serve_query);
     serve(table, CallKind::kTermStatistics,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
               auto read = read_of<model::QueryRequest>(bytes, deadline);
               if (!read.ok()) return reply(std::move(read).error());
               auto count = [shard = to.shard, options = read->options](model::QueryRequest valid,
@@ -182,88 +182,88 @@ void ShardDoor::serve_in(CallTable& table) const {
                          std::move(count), std::move(reply));
           });
     serve(table, CallKind::kRetrieve,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto read = read_of<model::RetrieveRequest>(bytes, deadline, answers_.make());
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto read = read_of<model::RetrieveRequest>(bytes, deadline, response_budgets_.make());
               if (!read.ok()) return reply(std::move(read).error());
               auto written = writing_points<std::vector<model::Record>>(
                   read->options.room, telling(read->options.report, std::move(reply)));
               to.shard->retrieve(std::move(read->request), read->options, std::move(written));
           });
     serve(table, CallKind::kScroll,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto read = read_of<model::ScrollRequest>(bytes, deadline, answers_.make());
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto read = read_of<model::ScrollRequest>(bytes, deadline, response_budgets_.make());
               if (!read.ok()) return reply(std::move(read).error());
               auto written = writing_points<model::ScrollPage>(
                   read->options.room, telling(read->options.report, std::move(reply)));
               to.shard->scroll(std::move(read->request), read->options, std::move(written));
           });
     serve(table, CallKind::kCount,
-          [](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
+          [](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
               auto read = read_of<model::CountRequest>(bytes, deadline);
               if (!read.ok()) return reply(std::move(read).error());
               auto written = writing<std::uint64_t>(telling(read->options.report, std::move(reply)),
-                                                    number_bytes);
+                                                    encode_number_response);
               to.shard->count(std::move(read->request), read->options, std::move(written));
           });
     serve(table, CallKind::kFacet,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto read = read_of<model::FacetRequest>(bytes, deadline, answers_.make());
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto read = read_of<model::FacetRequest>(bytes, deadline, response_budgets_.make());
               if (!read.ok()) return reply(std::move(read).error());
               auto written = writing_points<std::vector<model::FacetHit>>(
                   read->options.room, telling(read->options.report, std::move(reply)));
               to.shard->facet(std::move(read->request), read->options, std::move(written));
           });
     serve(table, CallKind::kShardInfo,
-          [](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto options = take_read(bytes, deadline);
+          [](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto options = consume_read_options(bytes, deadline);
               if (!options.ok()) return reply(std::move(options).error());
-              to.shard->info(*options, writing<shard::ShardInfo>(std::move(reply), info_bytes));
+              to.shard->info(*options, writing<shard::ShardInfo>(std::move(reply), encode_shard_info));
           });
     serve(table, CallKind::kSizes,
-          [](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto options = take_read(bytes, deadline);
+          [](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto options = consume_read_options(bytes, deadline);
               if (!options.ok()) return reply(std::move(options).error());
               to.shard->sizes(*options, writing_wire<model::StoredSizes>(std::move(reply)));
           });
-    serve(table, CallKind::kIsClear,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              const auto asked = read_fence(bytes);
+    serve(table, CallKind::kWritesDrained,
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              const auto asked = decode_writes_drained_request(bytes);
               if (!asked.ok()) return reply(asked.error());
-              parts_.when_settled(to.uid, asked->applied, deadline,
+              deps_.when_reconciled(to.uid, asked->applied, deadline,
                                   [to, version = asked->keys_version,
                                    reply = std::move(reply)](const Result<bool>& settled) mutable {
                                       if (!settled.ok()) return reply(settled.error());
                                       const bool clear =
-                                          to.collection->is_clear(to.number, version);
-                                      reply(number_bytes(clear ? 1 : 0));
+                                          to.collection->stale_writes_drained(to.number, version);
+                                      reply(encode_number_response(clear ? 1 : 0));
                                   });
           });
-    table.serve(CallKind::kSettled, [this](PeerId /*from*/, const std::string& body,
+    table.serve(CallKind::kWaitReconciled, [this](PeerId /*from*/, const std::string& body,
                                            Deadline deadline, Answer reply) {
-        const auto question = read_settled_question(body);
+        const auto question = decode_wait_reconciled_request(body);
         if (!question.ok()) return reply(question.error());
-        parts_.when_settled(question->uid, question->index, deadline,
+        deps_.when_reconciled(question->uid, question->index, deadline,
                             [reply = std::move(reply)](const Result<bool>& settled) mutable {
                                 if (!settled.ok()) return reply(settled.error());
                                 reply(std::string());
                             });
     });
     serve(table, CallKind::kWhenIndexed,
-          [this](const Found& to, std::string_view bytes, Deadline deadline, Answer reply) {
-              auto index = read_index(bytes);
+          [this](const ResolvedShard& to, std::string_view bytes, Deadline deadline, Answer reply) {
+              auto index = decode_wait_indexed_request(bytes);
               if (!index.ok()) return reply(index.error());
               // The shard answers once it is built, which may be long after the caller has gone.
               reply = TimedReply<std::string>::make(std::move(reply), deadline, too_late());
               // The shard may not have been told of the index yet, nor this peer.
               const auto applied = index->applied;
-              parts_.when_settled(to.uid, applied, deadline,
+              deps_.when_reconciled(to.uid, applied, deadline,
                                   [to, index = std::move(*index), deadline,
                                    reply = std::move(reply)](const Result<bool>& settled) mutable {
                                       if (!settled.ok()) return reply(settled.error());
                                       to.shard->when_indexed(
                                           index.path, index.schema, deadline,
                                           writing<OpSeq>(std::move(reply), [](OpSeq built) {
-                                              return number_bytes(built.value);
+                                              return encode_number_response(built.value);
                                           }));
                                   });
           });

@@ -15,43 +15,43 @@ class UnloadedShard final : public collection::ShardClient {
         : text_(std::move(text)), has_others_(std::move(has_others)) {}
 
     [[nodiscard]] Status usable() const override {
-        return has_others_() ? Status() : Status(refusal("Update Points"));
+        return has_others_() ? Status() : Status(rejection("Update Points"));
     }
     void update(model::UpdateOperation, collection::WriteOptions,
                 Reply<model::UpdateResult> reply) override {
-        if (!has_others_()) return reply(refusal("Update Points"));
-        const shard::WriteFailure failure{shard::WriteFailure::Kind::kRefused, PeerId(), text_};
+        if (!has_others_()) return reply(rejection("Update Points"));
+        const shard::WriteFailure failure{shard::WriteFailure::Kind::kRejected, PeerId(), text_};
         reply(failure.to_error());
     }
     void query(model::QueryRequest, collection::ReadOptions,
                Reply<std::vector<model::ScoredPoint>> reply) override {
-        reply(refusal("query"));
+        reply(rejection("query"));
     }
     void retrieve(model::RetrieveRequest, collection::ReadOptions,
                   Reply<std::vector<model::Record>> reply) override {
-        reply(refusal("retrieve"));
+        reply(rejection("retrieve"));
     }
     void scroll(model::ScrollRequest, collection::ReadOptions,
                 Reply<model::ScrollPage> reply) override {
-        reply(refusal("Scroll"));
+        reply(rejection("Scroll"));
     }
     void count(model::CountRequest, collection::ReadOptions, Reply<std::uint64_t> reply) override {
-        reply(refusal("count"));
+        reply(rejection("count"));
     }
     void facet(model::FacetRequest, collection::ReadOptions,
                Reply<std::vector<model::FacetHit>> reply) override {
-        reply(refusal("facet"));
+        reply(rejection("facet"));
     }
     /// Nothing, and why, where nobody else tells more.
     void info(collection::ReadOptions, Reply<shard::ShardInfo> reply) override {
-        if (has_others_()) return reply(refusal("info"));
+        if (has_others_()) return reply(rejection("info"));
         shard::ShardInfo none;
         none.segments = 0;
         none.failure = fmt::format("recovery mode: {}", text_);
         reply(std::move(none));
     }
     void sizes(collection::ReadOptions, Reply<model::StoredSizes> reply) override {
-        reply(refusal("count"));
+        reply(rejection("count"));
     }
     /// The metadata has it; it is built when the shard is opened again.
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
@@ -60,7 +60,7 @@ class UnloadedShard final : public collection::ShardClient {
     }
 
   private:
-    [[nodiscard]] Error refusal(std::string_view action) const {
+    [[nodiscard]] Error rejection(std::string_view action) const {
         return {ErrorCode::kInternal, fmt::format("Failed to {},  {}", action, text_)};
     }
 

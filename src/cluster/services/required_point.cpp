@@ -3,12 +3,12 @@
 
 namespace qdrantd::cluster {
 
-void look_for_required(PointService& points, const access::Caller& caller, Deadline deadline,
+void ensure_required_point_exists(PointService& points, const access::Caller& caller, Deadline deadline,
                        Reply<void> reply) {
     constexpr auto kFailed = "Invalid JWT, stateful validation failed";
     ReadContext context;
     context.deadline = deadline;
-    context.own = true;
+    context.is_internal = true;
     model::CountRequest request;
     request.filter = caller.required->filter;
     points.count(caller.required->collection, std::move(request), std::move(context),
@@ -16,7 +16,7 @@ void look_for_required(PointService& points, const access::Caller& caller, Deadl
                      if (found.ok() && *found > 0) return reply({});
                      if (found.ok()) return reply(Error{ErrorCode::kUnauthenticated, kFailed});
                      if (found.error().code == ErrorCode::kNotFound)
-                         return reply(Error{ErrorCode::kTokenRefused, kFailed});
+                         return reply(Error{ErrorCode::kTokenRejected, kFailed});
                      reply(found.error());
                  });
 }

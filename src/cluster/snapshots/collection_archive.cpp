@@ -36,7 +36,7 @@ Error no_snapshot(std::string_view what) {
 
 /// Discarded where the text does not read.
 nlohmann::json parse_stored(std::string_view text) {
-    if (!model::nests_within(text)) return nlohmann::json::value_t::discarded;
+    if (!model::is_depth_within(text)) return nlohmann::json::value_t::discarded;
     return nlohmann::json::parse(text, nullptr, false);
 }
 
@@ -136,7 +136,7 @@ Error not_compatible(const std::string& why) {
 
 }  // namespace
 
-std::set<ShardId> ArchiveHead::all_shards() const {
+std::set<ShardId> ArchiveHeader::all_shards() const {
     std::set<ShardId> ids;
     for (const auto& [shard, key] : keys)
         ids.insert(shard);
@@ -147,7 +147,7 @@ std::set<ShardId> ArchiveHead::all_shards() const {
     return ids;
 }
 
-std::string encode_head(const ArchiveHead& head) {
+std::string encode_archive_header(const ArchiveHeader& head) {
     const auto parsed = [](const std::string& text) { return nlohmann::json::parse(text); };
     auto numbers = nlohmann::json::array();
     for (const auto number : head.numbers)
@@ -159,13 +159,13 @@ std::string encode_head(const ArchiveHead& head) {
         .dump();
 }
 
-Result<ArchiveHead> decode_head(const std::string& json) {
+Result<ArchiveHeader> decode_archive_header(const std::string& json) {
     const auto parsed = parse_stored(json);
     const auto part = [&](const char* name) {
         const auto found = parsed.is_object() ? parsed.find(name) : parsed.end();
         return found == parsed.end() ? std::string() : found->dump();
     };
-    ArchiveHead head;
+    ArchiveHeader head;
     auto config = model::decode_collection_config(part("config"));
     if (!config.ok()) return no_snapshot(config.error().message);
     head.config = *std::move(config);
@@ -176,7 +176,7 @@ Result<ArchiveHead> decode_head(const std::string& json) {
     return head;
 }
 
-Status add_head(store::ArchiveWriter& archive, const ArchiveHead& head,
+Status add_archive_header(store::ArchiveWriter& archive, const ArchiveHeader& head,
                 const std::set<ShardId>& shards) {
     auto ids = nlohmann::json::array();
     for (const auto id : shards)
@@ -192,18 +192,18 @@ Status add_head(store::ArchiveWriter& archive, const ArchiveHead& head,
 }
 
 Status add_shard(store::ArchiveWriter& archive, const std::string& prefix,
-                 const std::string& folder, const shard::SnapshotList& list,
+                 const std::string& directory, const shard::SnapshotFileList& list,
                  const SnapshotManifest* have) {
     QD_TRY(archive.add_bytes(prefix + std::string(shard::kSnapshotListFile), list.encode()));
     for (const auto& file : list.files) {
         if (have == nullptr || have->lacks(file))
-            QD_TRY(archive.add_file(prefix + file.name, folder + "/" + file.name, file.bytes));
+            QD_TRY(archive.add_file(prefix + file.name, directory + "/" + file.name, file.bytes));
     }
     return {};
 }
 
-Result<UnpackedArchive> read_unpacked(const std::string& folder, std::optional<ShardId> shard) {
-    const auto in = [&](const char* name) { return folder + "/" + name; };
+Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std::optional<ShardId> shard) {
+    const auto in = [&](const char* name) { return directory + "/" + name; };
     QD_ASSIGN(const auto version, read_head_file(in(kVersionFile), kVersionFile));
     if (version != kVersion) {
         return no_snapshot(
@@ -242,18 +242,18 @@ Result<UnpackedArchive> read_unpacked(const std::string& folder, std::optional<S
     for (const auto* name : {kVersionFile, kConfigFile, kSchemaFile, kKeysFile, kShardsFile})
         QD_TRY(store::remove_file(in(name)));
     if (shard) {
-        found.shards.emplace(*shard, folder);
+        found.shards.emplace(*shard, directory);
         return found;
     }
     std::error_code error;
-    std::filesystem::directory_iterator entries(folder, error);
+    std::filesystem::directory_iterator entries(directory, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto id = shard_of_name(entries->path().filename().string());
         if (!id) return no_snapshot("it holds something that is no shard");
         found.shards.emplace(*id, entries->path().string());
     }
     if (error)
-        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", folder, error.message())};
+        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     for (const auto id : wanted) {
         if (!found.shards.contains(id))
             return no_snapshot(fmt::format("it ends before shard {}", id.value));
@@ -263,15 +263,15 @@ Result<UnpackedArchive> read_unpacked(const std::string& folder, std::optional<S
     return found;
 }
 
-std::string encode_full(const FullContents& contents) {
+std::string encode_storage_contents(const StorageSnapshotContents& contents) {
     return nlohmann::json{{"collections_mapping", contents.collections},
                           {"collections_aliases", contents.aliases}}
         .dump();
 }
 
-Result<FullContents> decode_full(const std::string& json) {
+Result<StorageSnapshotContents> decode_storage_contents(const std::string& json) {
     const auto parsed = parse_stored(json);
-    FullContents contents;
+    StorageSnapshotContents contents;
     const auto take = [&](const char* key, std::map<std::string, std::string>& into) {
         const auto found = parsed.find(key);
         if (found == parsed.end() || !found->is_object()) return false;
@@ -288,7 +288,7 @@ Result<FullContents> decode_full(const std::string& json) {
     return contents;
 }
 
-model::CreateCollection request_of(const ArchiveHead& head) {
+model::CreateCollection create_request_of(const ArchiveHeader& head) {
     model::CreateCollection request;
     const auto& config = head.config;
     const auto& params = config.params;
@@ -370,7 +370,7 @@ Status check_compatible(const model::CollectionConfig& snapshot,
 }
 
 Status check_keys(const UnpackedArchive& archive, const model::ShardKeys& existing) {
-    for (const auto& [shard, folder] : archive.shards) {
+    for (const auto& [shard, directory] : archive.shards) {
         const auto key = archive.head.keys.find(shard);
         if (key == archive.head.keys.end()) continue;  // no custom sharding
         if (shards_of(existing, key->second) != shards_of(archive.head.keys, key->second)) {

@@ -52,8 +52,8 @@ std::set<ShardId> unrestored_shards(const meta::State& state,
 }
 
 Status set_cluster_key(consensus::MetaLog& log, const meta::SetClusterKey& change) {
-    QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-        log.propose(change, Deadline::after(kChangeTime), std::move(reply));
+    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+        log.propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     return {};
 }
@@ -89,7 +89,7 @@ Status begin_partial_restore(consensus::MetaLog& log, PeerId self,
                              const meta::CollectionRecord& collection) {
     // Peers below this level would list the key among those of users.
     const auto now = log.published();
-    if (now->state.peers().size() > 1 && now->state.level() < meta::kLevelOfStandIns) return {};
+    if (now->state.peers().size() > 1 && now->state.feature_version() < meta::kFeatureVersionDegradedWrites) return {};
     return store_unrestored(log, self, collection, shard_ids(collection));
 }
 

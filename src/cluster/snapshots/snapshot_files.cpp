@@ -98,7 +98,7 @@ std::optional<std::string> snapshot_file_name(const std::string& name) {
     const bool readable = std::none_of(last.begin(), last.end(), [](char c) {
         return static_cast<unsigned char>(c) < 0x20 || c == 0x7F || c == '"';
     });
-    if (!readable || last.starts_with('.') || !last.ends_with(SnapshotFiles::kExtension) ||
+    if (!readable || last.starts_with('.') || !last.ends_with(SnapshotStore::kExtension) ||
         last.size() + kLongestEnd.size() > kFileNameMax) {
         return std::nullopt;
     }
@@ -107,9 +107,9 @@ std::optional<std::string> snapshot_file_name(const std::string& name) {
 
 bool is_file_name(const std::string& name) { return is_plain_name(name); }
 
-std::string time_text(std::int64_t seconds) { return formatted(seconds, "%Y-%m-%dT%H:%M:%S"); }
+std::string format_utc_time(std::int64_t seconds) { return formatted(seconds, "%Y-%m-%dT%H:%M:%S"); }
 
-Result<std::string> SnapshotFiles::folder_of(const SnapshotSubject& subject) const {
+Result<std::string> SnapshotStore::directory_of(const SnapshotScope& subject) const {
     if (subject.collection.empty()) return root_;
     if (!is_plain_name(subject.collection)) {
         return Error{
@@ -118,15 +118,15 @@ Result<std::string> SnapshotFiles::folder_of(const SnapshotSubject& subject) con
     }
     // No collection name contains a colon, so the shortened name is not that of another collection.
     const auto& name = subject.collection;
-    auto folder =
+    auto directory =
         root_ + "/" + (name.size() <= kFileNameMax ? name : "long:" + shortened_name(name));
-    if (subject.shard) folder += fmt::format("/shards/{}", subject.shard->value);
-    return folder;
+    if (subject.shard) directory += fmt::format("/shards/{}", subject.shard->value);
+    return directory;
 }
 
-Result<std::string> SnapshotFiles::new_name(const SnapshotSubject& subject, PeerId self,
+Result<std::string> SnapshotStore::new_name(const SnapshotScope& subject, PeerId self,
                                             std::int64_t now_sec) const {
-    QD_ASSIGN(const auto folder, folder_of(subject));
+    QD_ASSIGN(const auto directory, directory_of(subject));
     std::string stem = subject.collection.empty() ? "full" : subject.collection;
     // Lists leave out hidden files.
     if (stem.starts_with('.')) stem = "_" + shortened_name(stem);
@@ -138,37 +138,37 @@ Result<std::string> SnapshotFiles::new_name(const SnapshotSubject& subject, Peer
             fmt::format("-{}-{}{}", scope, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
         const bool fits = stem.size() + suffix.size() + kLongestEnd.size() <= kFileNameMax;
         auto name = (fits ? stem : shortened_name(stem)) + suffix;
-        if (!store::file_exists(fmt::format("{}/{}", folder, name))) return name;
+        if (!store::file_exists(fmt::format("{}/{}", directory, name))) return name;
     }
     return Error{ErrorCode::kUnavailable, "too many snapshots were made in the last hour"};
 }
 
-Result<std::vector<SnapshotDescription>> SnapshotFiles::list(const SnapshotSubject& subject) const {
-    QD_ASSIGN(const auto folder, folder_of(subject));
+Result<std::vector<SnapshotDescription>> SnapshotStore::list(const SnapshotScope& subject) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
     std::vector<SnapshotDescription> found;
     std::error_code error;
-    fs::directory_iterator entries(folder, error);
+    fs::directory_iterator entries(directory, error);
     for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
         const auto name = entries->path().filename().string();
         if (!name.ends_with(kExtension) || name.starts_with('.')) continue;
         const auto one = find(subject, name);
         if (!one.ok()) continue;  // just removed, or no file
         found.push_back(
-            {name, time_text(one->modified_sec), one->size, checksum_beside(one->path)});
+            {name, format_utc_time(one->modified_sec), one->size, checksum_beside(one->path)});
     }
     if (error && error != std::errc::no_such_file_or_directory)
-        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", folder, error.message())};
+        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     std::sort(found.begin(), found.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
     return found;
 }
 
-Result<StoredSnapshot> SnapshotFiles::find(const SnapshotSubject& subject,
+Result<StoredSnapshot> SnapshotStore::find(const SnapshotScope& subject,
                                            const std::string& name) const {
     if (!is_plain_name(name) || name.ends_with(kChecksumExtension)) return no_snapshot(name);
-    QD_ASSIGN(const auto folder, folder_of(subject));
+    QD_ASSIGN(const auto directory, directory_of(subject));
     std::error_code error;
-    const auto path = fs::canonical(folder + "/" + name, error);
+    const auto path = fs::canonical(directory + "/" + name, error);
     if (error) return no_snapshot(name);
     // A link that leads out of the folder is nobody's snapshot.
     const auto root = fs::canonical(root_, error);
@@ -186,31 +186,31 @@ Result<StoredSnapshot> SnapshotFiles::find(const SnapshotSubject& subject,
     return snapshot;
 }
 
-Status SnapshotFiles::remove(const SnapshotSubject& subject, const std::string& name) const {
-    QD_ASSIGN(const auto folder, folder_of(subject));
+Status SnapshotStore::remove(const SnapshotScope& subject, const std::string& name) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
     QD_TRY(find(subject, name));
-    const auto path = folder + "/" + name;
+    const auto path = directory + "/" + name;
     QD_TRY(store::remove_file(path));
     QD_TRY(store::remove_file(path + kChecksumExtension));
-    return store::sync_folder(folder);
+    return store::sync_directory(directory);
 }
 
-Result<SnapshotDescription> SnapshotFiles::add(const SnapshotSubject& subject,
+Result<SnapshotDescription> SnapshotStore::add(const SnapshotScope& subject,
                                                const std::string& name,
                                                const std::string& temporary,
                                                const store::ArchiveSummary& summary) const {
-    QD_ASSIGN(const auto folder, folder_of(subject));
-    const auto path = folder + "/" + name;
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    const auto path = directory + "/" + name;
     if (!summary.sha256.empty())
         QD_TRY(store::write_file_durably(path + kChecksumExtension, summary.sha256));
     QD_TRY(store::rename_durably(temporary, path));
     QD_ASSIGN(const auto stored, find(subject, name));
-    SnapshotDescription description{name, time_text(stored.modified_sec), stored.size, {}};
+    SnapshotDescription description{name, format_utc_time(stored.modified_sec), stored.size, {}};
     if (!summary.sha256.empty()) description.checksum = summary.sha256;
     return description;
 }
 
-Result<std::string> SnapshotFiles::file_of_url(const std::string& url) const {
+Result<std::string> SnapshotStore::path_of_file_url(const std::string& url) const {
     constexpr std::string_view kScheme = "file://";
     auto rest = std::string_view(url).substr(kScheme.size());
     if (rest.starts_with("localhost/")) rest.remove_prefix(std::string_view("localhost").size());

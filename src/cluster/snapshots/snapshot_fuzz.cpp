@@ -24,19 +24,19 @@ std::string sealed_list(std::string_view body) {
 
 QD_FUZZ_TARGET(snapshot_fuzz) {
     static_cast<void>(SnapshotManifest::decode(input));
-    static_cast<void>(shard::SnapshotList::decode(input));
-    if (const auto list = shard::SnapshotList::decode(sealed_list(input)); list.ok()) {
-        const auto again = shard::SnapshotList::decode(list->encode());
+    static_cast<void>(shard::SnapshotFileList::decode(input));
+    if (const auto list = shard::SnapshotFileList::decode(sealed_list(input)); list.ok()) {
+        const auto again = shard::SnapshotFileList::decode(list->encode());
         QD_HOLDS(again.ok() && *again == *list);
     }
     const std::string text(input);
-    if (const auto head = decode_head(text); head.ok()) {
-        const auto bytes = encode_head(*head);
-        const auto again = decode_head(bytes);
-        QD_HOLDS(again.ok() && encode_head(*again) == bytes);
+    if (const auto head = decode_archive_header(text); head.ok()) {
+        const auto bytes = encode_archive_header(*head);
+        const auto again = decode_archive_header(bytes);
+        QD_HOLDS(again.ok() && encode_archive_header(*again) == bytes);
     }
-    if (const auto full = decode_full(text); full.ok()) {
-        const auto again = decode_full(encode_full(*full));
+    if (const auto full = decode_storage_contents(text); full.ok()) {
+        const auto again = decode_storage_contents(encode_storage_contents(*full));
         QD_HOLDS(again.ok() && again->collections == full->collections &&
                  again->aliases == full->aliases);
     }

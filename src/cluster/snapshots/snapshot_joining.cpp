@@ -22,7 +22,7 @@ replication::SetChange new_copy(const replication::ReplicaSet& set, PeerId self)
     change.epoch = set.epoch;
     change.version = set.version;
     change.peer = self;
-    change.state = replication::CopyState::kCatchingUp;
+    change.state = replication::ReplicaState::kCatchingUp;
     return change;
 }
 
@@ -30,40 +30,40 @@ replication::SetChange new_copy(const replication::ReplicaSet& set, PeerId self)
 
 /// Lists the copies that it makes in `joined`, also where it fails. Shards that no peer has in sync
 /// are left alone, and so are those that the collection does not have.
-Status LocalSnapshots::join(const std::string& name, const UnpackedArchive& archive,
-                            SnapshotPriority priority, Joined& joined) {
-    const auto first = parts_.log->published()->state.collection(name);
-    if (!first) return no_collection(name);
+Status LocalSnapshots::add_local_replicas(const std::string& name, const UnpackedArchive& archive,
+                            SnapshotPriority priority, AddedReplicas& joined) {
+    const auto first = deps_.log->published()->state.collection(name);
+    if (!first) return collection_not_found(name);
     joined.incarnation = first->incarnation;
-    if (!parts_.copies_follow) return {};
+    if (!deps_.replicas_resync) return {};
     const auto concerns = [&](const meta::ShardPlacement& placement) {
         return archive.shards.contains(placement.shard) && !placement.is_lost();
     };
     const bool lacks = std::any_of(
         first->shards.begin(), first->shards.end(),
-        [&](const auto& placement) { return concerns(placement) && !placement.has(parts_.self); });
+        [&](const auto& placement) { return concerns(placement) && !placement.has(deps_.self); });
     // Nothing is made for what cannot be restored.
     for (auto shard = archive.shards.begin(); lacks && shard != archive.shards.end(); ++shard)
         QD_TRY(verify(shard->second));
     auto patience = Deadline::after(kDeadTime);
     for (;; std::this_thread::sleep_for(kCopyLook)) {
-        QD_TRY(keep_going());
-        const auto record = parts_.log->published()->state.collection(name);
-        if (!record || record->incarnation != joined.incarnation) return no_collection(name);
+        QD_TRY(check_cancelled());
+        const auto record = deps_.log->published()->state.collection(name);
+        if (!record || record->incarnation != joined.incarnation) return collection_not_found(name);
         meta::ChangeReplicas change;
         std::optional<ShardId> behind;
         for (const auto& placement : record->shards) {
             if (!concerns(placement)) continue;
             const auto& set = placement.set;
-            if (!placement.has(parts_.self)) {
+            if (!placement.has(deps_.self)) {
                 change.changes.push_back(
-                    {name, record->incarnation, placement.shard, new_copy(set, parts_.self)});
-                joined.reigned.emplace(placement.shard, set.primary);
+                    {name, record->incarnation, placement.shard, new_copy(set, deps_.self)});
+                joined.previous_primaries.emplace(placement.shard, set.primary);
                 behind = placement.shard;
-            } else if (awaits(set, priority)) {
+            } else if (is_waiting_for_replica(set, priority)) {
                 behind = placement.shard;
                 // One to which nothing comes is dead until its source is there again.
-                if (set.find(parts_.self)->state != replication::CopyState::kDead)
+                if (set.find(deps_.self)->state != replication::ReplicaState::kDead)
                     patience = Deadline::after(kDeadTime);
             }
         }
@@ -76,49 +76,49 @@ Status LocalSnapshots::join(const std::string& name, const UnpackedArchive& arch
         }
         if (change.changes.empty()) continue;
         // Void where a set changed meanwhile; then it is looked at again.
-        QD_TRY(answer_of<bool>([&](Reply<bool> reply) {
-            parts_.log->propose(change, Deadline::after(kChangeTime), std::move(reply));
+        QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+            deps_.log->propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
     }
 }
 
 /// Where the data of the others counts, it may come in its time. A copy that listens stays so.
-bool LocalSnapshots::awaits(const replication::ReplicaSet& set, SnapshotPriority priority) const {
-    return priority != SnapshotPriority::kReplica && !set.in_sync(parts_.self) &&
-           set.find(parts_.self)->state != replication::CopyState::kListener;
+bool LocalSnapshots::is_waiting_for_replica(const replication::ReplicaSet& set, SnapshotPriority priority) const {
+    return priority != SnapshotPriority::kReplica && !set.in_sync(deps_.self) &&
+           set.find(deps_.self)->state != replication::ReplicaState::kListener;
 }
 
 /// Takes the copies back that were made for a snapshot that did not come to reign.
-void LocalSnapshots::leave(const std::string& name, const Joined& joined) {
-    const auto record = parts_.log->published()->state.collection(name);
+void LocalSnapshots::remove_added_replicas(const std::string& name, const AddedReplicas& joined) {
+    const auto record = deps_.log->published()->state.collection(name);
     if (!record || record->incarnation != joined.incarnation) return;
-    for (const auto& [shard, reigned] : joined.reigned)
-        drop_copy(name, shard, parts_.self);
+    for (const auto& [shard, previous_primaries] : joined.previous_primaries)
+        remove_replica(name, shard, deps_.self);
 }
 
 /// The snapshot reigns here: copies elsewhere go where there are more than the collection wants.
 /// Who reigned before stays first: it may have got its own snapshot just then.
-void LocalSnapshots::trim(const std::string& name, const Joined& joined) {
-    const auto record = parts_.log->published()->state.collection(name);
+void LocalSnapshots::remove_surplus_replicas(const std::string& name, const AddedReplicas& joined) {
+    const auto record = deps_.log->published()->state.collection(name);
     if (!record || record->incarnation != joined.incarnation) return;
     const auto others_wanted = std::max(record->config.params.replication_factor, 1U) - 1;
     for (const auto& placement : record->shards) {
-        const auto at = joined.reigned.find(placement.shard);
-        if (at == joined.reigned.end()) continue;
+        const auto at = joined.previous_primaries.find(placement.shard);
+        if (at == joined.previous_primaries.end()) continue;
         auto others = placement.peers();
-        std::erase(others, parts_.self);
+        std::erase(others, deps_.self);
         std::stable_partition(others.begin(), others.end(),
                               [&](PeerId peer) { return peer == at->second; });
         for (std::size_t i = others_wanted; i < others.size(); ++i)
-            drop_copy(name, placement.shard, others[i]);
+            remove_replica(name, placement.shard, others[i]);
     }
 }
 
 /// One that stays is more than is wanted, and in nobody's way.
-void LocalSnapshots::drop_copy(const std::string& name, ShardId shard, PeerId peer) {
-    const auto dropped = answer_of<bool>([&](Reply<bool> reply) {
-        parts_.collections->change_cluster(name, DropShardReplica{shard, peer},
-                                           Deadline::after(kChangeTime), std::move(reply));
+void LocalSnapshots::remove_replica(const std::string& name, ShardId shard, PeerId peer) {
+    const auto dropped = await_reply<bool>([&](Reply<bool> reply) {
+        deps_.collections->change_cluster(name, DropShardReplica{shard, peer},
+                                           Deadline::after(kMetadataChangeTimeout), std::move(reply));
     });
     if (dropped.ok()) return;
     log_warn("cluster", "surplus_copy_stays", "collection={:?} shard={} peer={} error={:?}", name,

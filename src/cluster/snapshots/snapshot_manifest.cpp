@@ -22,27 +22,27 @@ std::string text_of(const std::optional<shard::StateDigest>& state) {
 
 }  // namespace
 
-std::string content_of(const shard::SnapshotFile& file) {
+std::string content_key_of(const shard::SnapshotFile& file) {
     return fmt::format("{}-{:016x}", file.bytes, file.checksum);
 }
 
-SnapshotManifest::SnapshotManifest(const shard::SnapshotList& list,
+SnapshotManifest::SnapshotManifest(const shard::SnapshotFileList& list,
                                    const std::optional<shard::StateDigest>& state,
                                    std::string origin)
     : applied_(list.applied.value), state_(text_of(state)), origin_(std::move(origin)) {
     for (const auto& file : list.files) {
         const auto end = file.name.rfind('/');
-        auto content = content_of(file);
+        auto content = content_key_of(file);
         contents_.insert(content);
-        folders_[file.name.substr(0, end)].emplace(file.name.substr(end + 1), std::move(content));
+        directories_[file.name.substr(0, end)].emplace(file.name.substr(end + 1), std::move(content));
     }
-    if (!state_.empty()) folders_[kPoints].emplace(kSum, state_);
-    folders_[kPoints].emplace(kOrigin, origin_);
+    if (!state_.empty()) directories_[kPoints].emplace(kSum, state_);
+    directories_[kPoints].emplace(kOrigin, origin_);
 }
 
 std::string SnapshotManifest::encode() const {
     auto json = nlohmann::json::object();
-    for (const auto& [name, files] : folders_) {
+    for (const auto& [name, files] : directories_) {
         json[name] = {
             {"segment_id", name}, {"segment_version", applied_}, {"file_versions", files}};
     }
@@ -53,7 +53,7 @@ Result<SnapshotManifest> SnapshotManifest::decode(std::string_view text) {
     const auto refuse = [](std::string_view why) {
         return Error{ErrorCode::kFormat, fmt::format("Json deserialize error: {}", why)};
     };
-    if (!model::nests_within(text)) return refuse("recursion limit exceeded");
+    if (!model::is_depth_within(text)) return refuse("recursion limit exceeded");
     const auto json = nlohmann::json::parse(text, nullptr, false);
     if (!json.is_object()) return refuse("expected a map of segments");
     SnapshotManifest manifest;

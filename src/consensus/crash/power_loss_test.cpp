@@ -14,7 +14,7 @@
 namespace qdrantd::consensus {
 namespace {
 
-using store::UnreliableDisk;
+using store::FaultInjectionDisk;
 
 struct Totals {
     std::size_t cuts = 0;
@@ -27,14 +27,14 @@ class PowerLoss {
     explicit PowerLoss(std::uint64_t seed)
         : random_(seed), cluster_(random_.next(), [this](PeerId peer) { return disk_of(peer); }) {
         cluster_.options.compact_entries = 4 + random_.below(30);
-        plug_in(UnreliableDisk::Content::kNone);
+        plug_in(FaultInjectionDisk::Content::kNone);
     }
 
     void run(Totals& totals) {
         cluster_.found(PeerId(1));
         for (std::uint64_t id = 2; id <= 3; ++id)
             ASSERT_TRUE(cluster_.admit_and_join(PeerId(id), PeerId(1)));
-        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.settled(); }));
+        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
         for (int life = 0; life < 3 && !::testing::Test::HasFailure(); ++life) {
             disk_->power_off_at(random_.below(random_.chance(0.3) ? 60 : 600));
             live();
@@ -50,13 +50,13 @@ class PowerLoss {
 
   private:
     std::pair<DurableMeta::Opener, std::string> disk_of(PeerId peer) {
-        const auto path = folder_ / "disk/peer" + std::to_string(peer.value);
-        return {[this, path](store::OpenMode mode) { return open_families(path, *shared_, mode); },
+        const auto path = directory_ / "disk/peer" + std::to_string(peer.value);
+        return {[this, path](store::OpenMode mode) { return open_meta_database(path, *shared_, mode); },
                 path + ".mark"};
     }
 
-    void plug_in(UnreliableDisk::Content content) {
-        disk_ = std::make_unique<UnreliableDisk>(folder_ / "disk", content);
+    void plug_in(FaultInjectionDisk::Content content) {
+        disk_ = std::make_unique<FaultInjectionDisk>(directory_ / "disk", content);
         shared_ = std::make_unique<store::SharedResources>(
             store::SharedResources::Options{.env = disk_->env()});
     }
@@ -90,11 +90,11 @@ class PowerLoss {
         for (std::uint64_t id = 1; id <= 3; ++id)
             cluster_.crash(PeerId(id));
         shared_.reset();
-        disk_->write_image(folder_ / "image", random_);
+        disk_->write_image(directory_ / "image", random_);
         disk_.reset();
-        std::filesystem::remove_all(folder_ / "disk");
-        std::filesystem::rename(folder_ / "image", folder_ / "disk");
-        plug_in(UnreliableDisk::Content::kKeep);
+        std::filesystem::remove_all(directory_ / "disk");
+        std::filesystem::rename(directory_ / "image", directory_ / "disk");
+        plug_in(FaultInjectionDisk::Content::kKeep);
     }
 
     void recover() {
@@ -102,7 +102,7 @@ class PowerLoss {
             ASSERT_TRUE(cluster_.restart(PeerId(id)))
                 << "peer " << id << ": " << describe(*cluster_.failure(PeerId(id)));
         }
-        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.settled(); }));
+        ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
         const auto& keys = cluster_.published(PeerId(1))->state.cluster_keys();
         acknowledged_ = 0;
         for (const auto& [key, number] : keys_) {
@@ -113,9 +113,9 @@ class PowerLoss {
         }
     }
 
-    TestFolder folder_{"consensus_power_loss"};
+    TestFolder directory_{"consensus_power_loss"};
     Random random_;
-    std::unique_ptr<UnreliableDisk> disk_;
+    std::unique_ptr<FaultInjectionDisk> disk_;
     std::unique_ptr<store::SharedResources> shared_;
     NodeCluster cluster_;
     std::vector<std::pair<std::string, std::size_t>> keys_;

@@ -3,7 +3,7 @@
 
 namespace qdrantd::index {
 
-bool BoolIndex::takes(const model::ValueView& value) const {
+bool BoolIndex::accepts_type(const model::ValueView& value) const {
     return value.kind == model::ValueView::Kind::kBool;
 }
 
@@ -15,12 +15,12 @@ void BoolIndex::erase(Slot slot, const model::ValueView& value) {
     (value.boolean ? true_ : false_).remove(slot);
 }
 
-SlotSpan BoolIndex::find(const model::Match& match) const {
+MatchBounds BoolIndex::find(const model::Match& match) const {
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
         const auto* wanted = std::get_if<bool>(&value->value);
-        return wanted ? SlotSpan::exactly(*wanted ? true_ : false_) : others_may();
+        return wanted ? MatchBounds::exactly(*wanted ? true_ : false_) : other_types_may_match();
     }
-    return std::holds_alternative<model::MatchExcept>(match) ? own_outside() : others_may();
+    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values() : other_types_may_match();
 }
 
 bool BoolIndex::each_value(ValueSink& sink) const {

@@ -11,12 +11,12 @@ class BoolIndex final : public FieldIndex {
   public:
     using FieldIndex::find;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
     [[nodiscard]] bool each_value(ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    [[nodiscard]] bool takes(const model::ValueView& value) const override;
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 

@@ -14,7 +14,7 @@ std::optional<std::int64_t> time_of(const model::ValueView& value) {
 
 }  // namespace
 
-bool DatetimeIndex::takes(const model::ValueView& value) const {
+bool DatetimeIndex::accepts_type(const model::ValueView& value) const {
     return time_of(value).has_value();
 }
 
@@ -26,23 +26,23 @@ void DatetimeIndex::erase(Slot slot, const model::ValueView& value) {
     times_.remove(*time_of(value), slot);
 }
 
-Fillings DatetimeIndex::take_fillings() {
-    Fillings fillings;
-    fillings.push_back(std::make_unique<PostingsFilling<std::int64_t>>(times_));
+BulkLoads DatetimeIndex::take_bulk_loads() {
+    BulkLoads fillings;
+    fillings.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(times_));
     return fillings;
 }
 
-SlotSpan DatetimeIndex::find(const model::Match& match) const { return find_unkept(match); }
+MatchBounds DatetimeIndex::find(const model::Match& match) const { return find_by_original_text(match); }
 
-SlotSpan DatetimeIndex::find(const model::DatetimeRange& range) const {
-    SlotGatherer gatherer;
+MatchBounds DatetimeIndex::find(const model::DatetimeRange& range) const {
+    SlotUnionBuilder gatherer;
     times_.gather(range, gatherer);
-    return SlotSpan::exactly(gatherer.build());
+    return MatchBounds::exactly(gatherer.build());
 }
 
 CardinalityEstimate DatetimeIndex::estimate(const model::DatetimeRange& range) const {
     const auto sum = times_.count(range);
-    return between_counts(any_several() ? 0 : sum, sum);
+    return estimate_from_counts(has_multi_valued() ? 0 : sum, sum);
 }
 
 bool DatetimeIndex::each_in_order(const ValueOrder& order, ValueSink& sink) const {

@@ -13,17 +13,17 @@ class DatetimeIndex final : public FieldIndex {
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    void begin_filling() override { times_.note_changes(); }
-    [[nodiscard]] Fillings take_fillings() override;
+    void begin_bulk_load() override { times_.buffer_changes(); }
+    [[nodiscard]] BulkLoads take_bulk_loads() override;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
-    [[nodiscard]] SlotSpan find(const model::DatetimeRange& range) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const model::DatetimeRange& range) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::DatetimeRange& range) const override;
     [[nodiscard]] bool each_in_order(const ValueOrder& order, ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    [[nodiscard]] bool takes(const model::ValueView& value) const override;
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 

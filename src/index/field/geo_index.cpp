@@ -5,16 +5,16 @@
 
 namespace qdrantd::index {
 
-SlotSpan GeoIndex::find(const model::Match& match) const {
+MatchBounds GeoIndex::find(const model::Match& match) const {
     // A place equals nothing, and so is outside every list.
-    return std::holds_alternative<model::MatchExcept>(match) ? own_outside() : others_may();
+    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values() : other_types_may_match();
 }
 
 CardinalityEstimate GeoIndex::estimate(const GeoArea& area) const {
     const auto places = cells_.count(area);
     const auto most = std::min(places.most, own().cardinality());
     // Several places of one slot count once.
-    const auto least = any_several() ? std::min<std::uint64_t>(places.least, 1) : places.least;
+    const auto least = has_multi_valued() ? std::min<std::uint64_t>(places.least, 1) : places.least;
     return {least, std::clamp((places.least + most) / 2, least, most), most};
 }
 

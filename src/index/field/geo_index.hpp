@@ -13,15 +13,15 @@ class GeoIndex final : public FieldIndex {
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
-    [[nodiscard]] SlotSpan find(const GeoArea& area) const override { return cells_.find(area); }
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const GeoArea& area) const override { return cells_.find(area); }
     [[nodiscard]] CardinalityEstimate estimate(const GeoArea& area) const override;
     [[nodiscard]] std::size_t bytes() const override {
         return FieldIndex::bytes() + cells_.bytes();
     }
 
   private:
-    [[nodiscard]] bool takes(const model::ValueView& value) const override {
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override {
         return value.place.has_value();
     }
     void add(Slot slot, const model::ValueView& value) override { cells_.add(*value.place, slot); }

@@ -16,7 +16,7 @@ std::size_t heap_bytes_of(std::string_view text) {
 
 }  // namespace
 
-bool KeywordIndex::takes(const model::ValueView& value) const {
+bool KeywordIndex::accepts_type(const model::ValueView& value) const {
     return value.kind == model::ValueView::Kind::kString;
 }
 
@@ -46,7 +46,7 @@ void KeywordIndex::erase(Slot slot, const model::ValueView& value) {
 }
 
 Roaring KeywordIndex::with_any(const std::vector<std::string>& texts) const {
-    SlotGatherer gatherer;
+    SlotUnionBuilder gatherer;
     for (const auto& text : texts) {
         if (const auto found = postings_.find(text); found != postings_.end()) {
             gatherer.add(found->second);
@@ -56,44 +56,44 @@ Roaring KeywordIndex::with_any(const std::vector<std::string>& texts) const {
 }
 
 template <typename Holds>
-SlotSpan KeywordIndex::where(Holds holds) const {
-    SlotGatherer gatherer;
+MatchBounds KeywordIndex::where(Holds holds) const {
+    SlotUnionBuilder gatherer;
     for (const auto& [text, slots] : postings_) {
         if (holds(text)) gatherer.add(slots);
     }
-    return SlotSpan::exactly(gatherer.build());
+    return MatchBounds::exactly(gatherer.build());
 }
 
-SlotSpan KeywordIndex::begins(std::string_view prefix) const {
-    SlotGatherer gatherer;
+MatchBounds KeywordIndex::with_prefix(std::string_view prefix) const {
+    SlotUnionBuilder gatherer;
     for (auto at = sorted_.lower_bound(prefix); at != sorted_.end() && at->starts_with(prefix);
          ++at)
         gatherer.add(postings_.find(*at)->second);
-    return SlotSpan::exactly(gatherer.build());
+    return MatchBounds::exactly(gatherer.build());
 }
 
-SlotSpan KeywordIndex::find(const model::Match& match) const {
+MatchBounds KeywordIndex::find(const model::Match& match) const {
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
         const auto* text = std::get_if<std::string>(&value->value);
-        if (!text) return others_may();
+        if (!text) return other_types_may_match();
         const auto found = postings_.find(*text);
-        return SlotSpan::exactly(found == postings_.end() ? Roaring{} : found->second.to_bitmap());
+        return MatchBounds::exactly(found == postings_.end() ? Roaring{} : found->second.to_bitmap());
     }
     if (const auto* any = std::get_if<model::MatchAny>(&match)) {
         const auto* texts = std::get_if<std::vector<std::string>>(&any->values);
-        return texts ? SlotSpan::exactly(with_any(*texts)) : others_may();
+        return texts ? MatchBounds::exactly(with_any(*texts)) : other_types_may_match();
     }
     if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
         const auto* texts = std::get_if<std::vector<std::string>>(&except->values);
-        return texts ? outside(with_any(*texts)) : own_outside();
+        return texts ? except_values(with_any(*texts)) : except_no_own_values();
     }
     const auto& query = std::get<model::MatchText>(match);
-    if (by_prefix_ && query.kind == model::MatchText::Kind::kPrefix) return begins(query.text);
+    if (by_prefix_ && query.kind == model::MatchText::Kind::kPrefix) return with_prefix(query.text);
     model::TextMatcher matcher(query);
     return where([&](const std::string& text) { return matcher.matches(text); });
 }
 
-SlotSpan KeywordIndex::find(const model::DatetimeRange& range) const {
+MatchBounds KeywordIndex::find(const model::DatetimeRange& range) const {
     return where([&](const std::string& text) {
         const auto micros = model::parse_datetime(text);
         return micros && model::within(range, *micros);
@@ -120,7 +120,7 @@ CardinalityEstimate KeywordIndex::estimate(const model::Match& match) const {
                 largest = std::max(largest, slots);
                 sum += slots;
             }
-            return between_counts(largest, sum);
+            return estimate_from_counts(largest, sum);
         }
     }
     return FieldIndex::estimate(match);

@@ -22,24 +22,24 @@ class KeywordIndex final : public FieldIndex {
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
-    [[nodiscard]] SlotSpan find(const model::DatetimeRange& range) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const model::DatetimeRange& range) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
     [[nodiscard]] bool each_value(ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    [[nodiscard]] bool takes(const model::ValueView& value) const override;
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
     [[nodiscard]] Roaring with_any(const std::vector<std::string>& texts) const;
-    [[nodiscard]] SlotSpan begins(std::string_view prefix) const;
+    [[nodiscard]] MatchBounds with_prefix(std::string_view prefix) const;
     template <typename Holds>
-    [[nodiscard]] SlotSpan where(Holds holds) const;
+    [[nodiscard]] MatchBounds where(Holds holds) const;
 
     const bool by_prefix_;
-    WordTable<SlotList> postings_;
+    TermMap<SlotList> postings_;
     std::set<std::string_view> sorted_;  // the same strings, where prefixes are asked for
     std::size_t text_bytes_ = 0;         // of strings too long to lie in their own object
     std::size_t list_bytes_ = 0;         // of all slot lists

@@ -50,7 +50,7 @@ void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
             more = sink.take(*next, *lists.front());
             continue;
         }
-        SlotGatherer all;
+        SlotUnionBuilder all;
         for (const auto* list : lists)
             all.add(*list);
         more = sink.take(*next, all.build());
@@ -59,9 +59,9 @@ void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
 
 }  // namespace
 
-bool NumberIndex::takes(const model::ValueView& value) const { return value.is_number(); }
+bool NumberIndex::accepts_type(const model::ValueView& value) const { return value.is_number(); }
 
-bool NumberIndex::counts(const model::ValueView& value) const {
+bool NumberIndex::counts_as_indexed(const model::ValueView& value) const {
     return counted_ == Counted::kAll || value.kind == Kind::kInteger || is_whole(value.number);
 }
 
@@ -77,55 +77,55 @@ void NumberIndex::erase(Slot slot, const model::ValueView& value) {
     reals_.remove(value.number, slot);
 }
 
-void NumberIndex::begin_filling() {
-    integers_.note_changes();
-    large_.note_changes();
-    reals_.note_changes();
+void NumberIndex::begin_bulk_load() {
+    integers_.buffer_changes();
+    large_.buffer_changes();
+    reals_.buffer_changes();
 }
 
-Fillings NumberIndex::take_fillings() {
-    Fillings fillings;
-    fillings.push_back(std::make_unique<PostingsFilling<std::int64_t>>(integers_));
-    fillings.push_back(std::make_unique<PostingsFilling<std::uint64_t>>(large_));
-    fillings.push_back(std::make_unique<PostingsFilling<double>>(reals_));
+BulkLoads NumberIndex::take_bulk_loads() {
+    BulkLoads fillings;
+    fillings.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(integers_));
+    fillings.push_back(std::make_unique<PostingsBulkLoad<std::uint64_t>>(large_));
+    fillings.push_back(std::make_unique<PostingsBulkLoad<double>>(reals_));
     return fillings;
 }
 
 Roaring NumberIndex::with_any(const std::vector<std::int64_t>& values) const {
-    SlotGatherer gatherer;
+    SlotUnionBuilder gatherer;
     for (const auto value : values) {
         if (const auto* slots = integers_.find(value)) gatherer.add(*slots);
     }
     return gatherer.build();
 }
 
-SlotSpan NumberIndex::find(const model::Match& match) const {
+MatchBounds NumberIndex::find(const model::Match& match) const {
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
         const auto* number = std::get_if<std::int64_t>(&value->value);
-        return number ? SlotSpan::exactly(with_any({*number})) : others_may();
+        return number ? MatchBounds::exactly(with_any({*number})) : other_types_may_match();
     }
     if (const auto* any = std::get_if<model::MatchAny>(&match)) {
         const auto* numbers = std::get_if<std::vector<std::int64_t>>(&any->values);
-        return numbers ? SlotSpan::exactly(with_any(*numbers)) : others_may();
+        return numbers ? MatchBounds::exactly(with_any(*numbers)) : other_types_may_match();
     }
     if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
         const auto* numbers = std::get_if<std::vector<std::int64_t>>(&except->values);
-        return numbers ? outside(with_any(*numbers)) : own_outside();
+        return numbers ? except_values(with_any(*numbers)) : except_no_own_values();
     }
-    return others_may();
+    return other_types_may_match();
 }
 
 template <typename Bounds>
-SlotSpan NumberIndex::in_range(const Bounds& range) const {
-    SlotGatherer gatherer;
+MatchBounds NumberIndex::in_range(const Bounds& range) const {
+    SlotUnionBuilder gatherer;
     integers_.gather(range, gatherer);
     large_.gather(range, gatherer);
     reals_.gather(range, gatherer);
-    return SlotSpan::exactly(gatherer.build());
+    return MatchBounds::exactly(gatherer.build());
 }
 
-SlotSpan NumberIndex::find(const model::Range& range) const { return in_range(range); }
-SlotSpan NumberIndex::find(const model::ExactRange& range) const { return in_range(range); }
+MatchBounds NumberIndex::find(const model::Range& range) const { return in_range(range); }
+MatchBounds NumberIndex::find(const model::ExactRange& range) const { return in_range(range); }
 
 CardinalityEstimate NumberIndex::estimate(const model::Match& match) const {
     const auto count = [&](std::int64_t value) -> std::uint64_t {
@@ -147,7 +147,7 @@ CardinalityEstimate NumberIndex::estimate(const model::Match& match) const {
                 largest = std::max(largest, slots);
                 sum += slots;
             }
-            return between_counts(largest, sum);
+            return estimate_from_counts(largest, sum);
         }
     }
     return FieldIndex::estimate(match);
@@ -156,7 +156,7 @@ CardinalityEstimate NumberIndex::estimate(const model::Match& match) const {
 template <typename Bounds>
 CardinalityEstimate NumberIndex::estimate_range(const Bounds& range) const {
     const auto sum = integers_.count(range) + large_.count(range) + reals_.count(range);
-    return between_counts(any_several() ? 0 : sum, sum);
+    return estimate_from_counts(has_multi_valued() ? 0 : sum, sum);
 }
 
 CardinalityEstimate NumberIndex::estimate(const model::Range& range) const {
@@ -167,14 +167,14 @@ CardinalityEstimate NumberIndex::estimate(const model::ExactRange& range) const 
 }
 
 bool NumberIndex::each_value(ValueSink& sink) const {
-    return counted_ == Counted::kWhole && each_in_order({}, sink);
+    return counted_ == Counted::kIntegers && each_in_order({}, sink);
 }
 
 bool NumberIndex::each_in_order(const ValueOrder& order, ValueSink& sink) const {
     const auto from = [&](const auto& numbers) {
         return numbers.from(order.from, order.descending);
     };
-    if (counted_ == Counted::kWhole) {
+    if (counted_ == Counted::kIntegers) {
         merge_values<std::int64_t>(order.descending, sink, from(integers_), from(reals_));
     } else {
         merge_values<double>(order.descending, sink, from(integers_), from(large_), from(reals_));

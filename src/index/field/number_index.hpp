@@ -12,18 +12,18 @@ namespace qdrantd::index {
 class NumberIndex final : public FieldIndex {
   public:
     /// Which numbers make a slot count as indexed.
-    enum class Counted { kAll, kWhole };
+    enum class Counted { kAll, kIntegers };
     explicit NumberIndex(Counted counted) : counted_(counted) {}
 
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    void begin_filling() override;
-    [[nodiscard]] Fillings take_fillings() override;
+    void begin_bulk_load() override;
+    [[nodiscard]] BulkLoads take_bulk_loads() override;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
-    [[nodiscard]] SlotSpan find(const model::Range& range) const override;
-    [[nodiscard]] SlotSpan find(const model::ExactRange& range) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const model::Range& range) const override;
+    [[nodiscard]] MatchBounds find(const model::ExactRange& range) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::Range& range) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::ExactRange& range) const override;
@@ -32,14 +32,14 @@ class NumberIndex final : public FieldIndex {
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    [[nodiscard]] bool takes(const model::ValueView& value) const override;
-    [[nodiscard]] bool counts(const model::ValueView& value) const override;
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
+    [[nodiscard]] bool counts_as_indexed(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
     [[nodiscard]] Roaring with_any(const std::vector<std::int64_t>& values) const;
     template <typename Bounds>
-    [[nodiscard]] SlotSpan in_range(const Bounds& range) const;
+    [[nodiscard]] MatchBounds in_range(const Bounds& range) const;
     template <typename Bounds>
     [[nodiscard]] CardinalityEstimate estimate_range(const Bounds& range) const;
 

@@ -28,9 +28,9 @@ std::size_t heap_bytes(const std::string& text) {
     return text.capacity() > kWordInlineChars ? text.capacity() + 1 : 0;
 }
 
-text::Use use_of(TextKind kind) {
-    if (kind == TextKind::kPhrase) return text::Use::kPhrase;
-    return kind == TextKind::kText ? text::Use::kFilter : text::Use::kAnyWord;
+text::AnalysisMode family_usage(TextKind kind) {
+    if (kind == TextKind::kPhrase) return text::AnalysisMode::kPhrase;
+    return kind == TextKind::kText ? text::AnalysisMode::kFilter : text::AnalysisMode::kAnyWord;
 }
 
 const model::MatchText* by_words(const model::Match& match) {
@@ -42,15 +42,15 @@ const model::MatchText* by_words(const model::Match& match) {
 
 }  // namespace
 
-void TextIndex::read(FieldReading& reading) const {
-    reading.text.read(reading.values.elements, *analyzer_, keeps_.phrases);
+void TextIndex::read(ExtractedField& reading) const {
+    reading.text.read(reading.values.elements, *analyzer_, features_.phrases);
 }
 
 void TextIndex::add_text(Slot slot, const TextDocument& text) {
     if (text.words.empty()) return;
     documents_.add(slot);
     auto length = std::uint32_t{1};
-    if (keeps_.scores) {
+    if (features_.scores) {
         length_ -= lengths_.of(slot);
         lengths_.set(slot, text.length);
         length = lengths_.of(slot);
@@ -73,11 +73,11 @@ void TextIndex::add_text(Slot slot, const TextDocument& text) {
         }
         auto& postings = postings_[known->second];
         list_bytes_ -= postings.heap_bytes();
-        postings.add(slot, keeps_.scores ? word.count : 1, length);
+        postings.add(slot, features_.scores ? word.count : 1, length);
         list_bytes_ += postings.heap_bytes();
         ids.push_back(known->second);
     }
-    if (!keeps_.phrases) return;
+    if (!features_.phrases) return;
     if (slot >= sequences_.size()) sequences_.resize(slot + std::size_t{1});
     auto& sequence = sequences_[slot];
     text_bytes_ -= heap_bytes(sequence);
@@ -90,7 +90,7 @@ void TextIndex::add_text(Slot slot, const TextDocument& text) {
 
 void TextIndex::erase_text(Slot slot, const TextDocument& text) {
     documents_.remove(slot);
-    if (keeps_.scores) {
+    if (features_.scores) {
         length_ -= lengths_.of(slot);
         lengths_.set(slot, 0);
     }
@@ -153,8 +153,8 @@ Roaring TextIndex::with_any(const std::vector<std::string>& words) const {
 }
 
 Roaring TextIndex::with_phrase(std::string_view phrase) const {
-    if (!keeps_.phrases) return {};
-    const auto words = analyzer_->tokens(phrase, text::Use::kPhrase);
+    if (!features_.phrases) return {};
+    const auto words = analyzer_->tokens(phrase, text::AnalysisMode::kPhrase);
     auto candidates = with_all(unique(words));
     if (words.size() < 2 || candidates.isEmpty()) return candidates;
     std::string sequence;
@@ -176,22 +176,22 @@ bool TextIndex::has_sequence(std::string_view text, std::string_view sequence) {
     return false;
 }
 
-SlotSpan TextIndex::find(const model::DatetimeRange& /*range*/) const { return any_may(); }
+MatchBounds TextIndex::find(const model::DatetimeRange& /*range*/) const { return any_value_may_match(); }
 
-SlotSpan TextIndex::find(const model::Match& match) const {
+MatchBounds TextIndex::find(const model::Match& match) const {
     const auto* text = by_words(match);
-    if (text == nullptr) return find_unkept(match);
-    if (text->kind == TextKind::kPhrase) return SlotSpan::exactly(with_phrase(text->text));
-    const auto words = unique(analyzer_->tokens(text->text, use_of(text->kind)));
-    return SlotSpan::exactly(text->kind == TextKind::kText ? with_all(words) : with_any(words));
+    if (text == nullptr) return find_by_original_text(match);
+    if (text->kind == TextKind::kPhrase) return MatchBounds::exactly(with_phrase(text->text));
+    const auto words = unique(analyzer_->tokens(text->text, family_usage(text->kind)));
+    return MatchBounds::exactly(text->kind == TextKind::kText ? with_all(words) : with_any(words));
 }
 
 CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
     const auto* text = by_words(match);
     if (text == nullptr) return FieldIndex::estimate(match);
     const bool phrase = text->kind == TextKind::kPhrase;
-    if (phrase && !keeps_.phrases) return {};
-    const auto words = unique(analyzer_->tokens(text->text, use_of(text->kind)));
+    if (phrase && !features_.phrases) return {};
+    const auto words = unique(analyzer_->tokens(text->text, family_usage(text->kind)));
     if (text->kind == TextKind::kTextAny) {
         std::uint64_t largest = 0;
         std::uint64_t sum = 0;
@@ -201,7 +201,7 @@ CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
             largest = std::max<std::uint64_t>(largest, postings->size());
             sum += postings->size();
         }
-        return between_counts(largest, sum);
+        return estimate_from_counts(largest, sum);
     }
     const auto lists = all_lists(words);
     if (lists.empty()) return {};
@@ -211,11 +211,11 @@ CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
     return {0, most / 2, most};
 }
 
-model::TermStatistics TextIndex::statistics(const Question& question) const {
-    return statistics(question, unique(analyzer_->tokens(question.text, text::Use::kRanking)));
+model::TermStatistics TextIndex::statistics(const RankQuery& question) const {
+    return statistics(question, unique(analyzer_->tokens(question.text, text::AnalysisMode::kRanking)));
 }
 
-model::TermStatistics TextIndex::statistics(const Question& question,
+model::TermStatistics TextIndex::statistics(const RankQuery& question,
                                             const std::vector<std::string>& words) const {
     model::TermStatistics all;
     const auto length_of = [this](const Roaring& documents) {
@@ -224,7 +224,7 @@ model::TermStatistics TextIndex::statistics(const Question& question,
             sum += lengths_.of(document);
         return sum;
     };
-    const auto counted = documents_ & (question.corpus ? *question.corpus : *question.gone);
+    const auto counted = documents_ & (question.corpus ? *question.corpus : *question.deleted);
     auto length = length_of(counted);
     all.documents = counted.cardinality();
     if (question.corpus == nullptr) {
@@ -236,28 +236,28 @@ model::TermStatistics TextIndex::statistics(const Question& question,
         const auto* postings = postings_of(word);
         if (postings == nullptr) continue;
         const auto having = question.corpus ? postings->count_in(*question.corpus)
-                                            : postings->size() - postings->count_in(*question.gone);
+                                            : postings->size() - postings->count_in(*question.deleted);
         all.frequencies.push_back({word, having});
     }
     return all;
 }
 
-std::vector<ScoredDocument> TextIndex::rank(const Question& question) const {
-    const auto tokens = unique(analyzer_->tokens(question.text, text::Use::kRanking));
+std::vector<ScoredDocument> TextIndex::rank(const RankQuery& question) const {
+    const auto tokens = unique(analyzer_->tokens(question.text, text::AnalysisMode::kRanking));
     const auto all = question.statistics ? *question.statistics : statistics(question, tokens);
-    std::vector<RankedWord> words;
+    std::vector<QueryTerm> words;
     std::uint64_t postings_sum = 0;
     for (const auto& word : tokens) {
         const auto* postings = postings_of(word);
         if (postings == nullptr) continue;
-        words.push_back({postings, inverse_frequency(all.documents, all.frequency_of(word))});
+        words.push_back({postings, inverse_document_frequency(all.documents, all.frequency_of(word))});
         postings_sum += postings->size();
     }
     const double mean_length = all.documents == 0 ? 0.0
                                                   : static_cast<double>(all.total_length) /
                                                         static_cast<double>(all.documents);
     const auto weights = Bm25Weights::of(question.k, question.b, mean_length);
-    TextRanking ranking(words, weights, lengths_, question.search);
+    Bm25Search ranking(words, weights, lengths_, question.search);
     // To look a document up costs as much as to add up some postings.
     constexpr std::uint64_t kLookUpCost = 16;
     const bool few = question.among != nullptr &&

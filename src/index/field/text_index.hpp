@@ -22,20 +22,20 @@ namespace qdrantd::index {
 
 class TextIndex final : public FieldIndex {
   public:
-    struct Keeps {
+    struct Features {
         bool phrases = false;
         bool scores = false;
     };
-    TextIndex(std::shared_ptr<const text::Analyzer> analyzer, Keeps keeps)
-        : analyzer_(std::move(analyzer)), keeps_(keeps) {}
+    TextIndex(std::shared_ptr<const text::Analyzer> analyzer, Features features)
+        : analyzer_(std::move(analyzer)), features_(features) {}
 
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    void read(FieldReading& reading) const override;
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
+    void read(ExtractedField& reading) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
     /// Any text may be a date.
-    [[nodiscard]] SlotSpan find(const model::DatetimeRange& range) const override;
+    [[nodiscard]] MatchBounds find(const model::DatetimeRange& range) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
     [[nodiscard]] const TextIndex* text() const override { return this; }
     [[nodiscard]] std::size_t bytes() const override;
@@ -43,33 +43,33 @@ class TextIndex final : public FieldIndex {
     [[nodiscard]] const std::shared_ptr<const text::Analyzer>& analyzer() const {
         return analyzer_;
     }
-    [[nodiscard]] Keeps keeps() const { return keeps_; }
+    [[nodiscard]] Features features() const { return features_; }
 
-    struct Question {
+    struct RankQuery {
         std::string_view text;
         float k = 0, b = 0;
-        /// The documents that the statistics are of; null: all but `gone`.
+        /// The documents that the statistics are of; null: all but `deleted`.
         const Roaring* corpus = nullptr;
         /// Documents that do not count any more; never null.
-        const Roaring* gone = nullptr;
+        const Roaring* deleted = nullptr;
         /// The only ones that are wanted, if they are known; null: those that `search.wanted` says.
         const Roaring* among = nullptr;
         /// Used instead of those of this index, if given.
         const model::TermStatistics* statistics = nullptr;
-        TextRanking::Options search;
+        Bm25Search::Options search;
     };
     /// Of the corpus in this index, for the words of the text. REQUIRES: it keeps scores.
-    [[nodiscard]] model::TermStatistics statistics(const Question& question) const;
+    [[nodiscard]] model::TermStatistics statistics(const RankQuery& question) const;
     /// The best by BM25. REQUIRES: it keeps scores.
-    [[nodiscard]] std::vector<ScoredDocument> rank(const Question& question) const;
+    [[nodiscard]] std::vector<ScoredDocument> rank(const RankQuery& question) const;
 
   private:
     using WordId = std::uint32_t;
 
-    [[nodiscard]] bool takes(const model::ValueView& value) const override {
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override {
         return value.kind == model::ValueView::Kind::kString;
     }
-    [[nodiscard]] bool counts(const model::ValueView& /*value*/) const override { return false; }
+    [[nodiscard]] bool counts_as_indexed(const model::ValueView& /*value*/) const override { return false; }
     void add(Slot /*slot*/, const model::ValueView& /*value*/) override {}
     void erase(Slot /*slot*/, const model::ValueView& /*value*/) override {}
     void add_text(Slot slot, const TextDocument& text) override;
@@ -87,17 +87,17 @@ class TextIndex final : public FieldIndex {
     static bool has_sequence(std::string_view text, std::string_view sequence);
 
     /// `words`: sorted and unique.
-    [[nodiscard]] model::TermStatistics statistics(const Question& question,
+    [[nodiscard]] model::TermStatistics statistics(const RankQuery& question,
                                                    const std::vector<std::string>& words) const;
 
     const std::shared_ptr<const text::Analyzer> analyzer_;
-    const Keeps keeps_;
+    const Features features_;
     Roaring documents_;  // slots with a word
-    WordTable<WordId> words_;
+    TermMap<WordId> words_;
     std::vector<PostingList> postings_;   // by word id
     std::vector<WordId> free_;            // ids without a word
     std::vector<std::string> sequences_;  // by slot, where phrases are kept: packed word ids
-    TextLengths lengths_;                 // where scores are kept
+    DocumentLengths lengths_;                 // where scores are kept
     std::uint64_t length_ = 0;            // of all texts together
     std::size_t text_bytes_ = 0;          // of long words and of sequences
     std::size_t list_bytes_ = 0;          // of all posting lists

@@ -5,7 +5,7 @@
 
 namespace qdrantd::index {
 
-bool UuidIndex::takes(const model::ValueView& value) const {
+bool UuidIndex::accepts_type(const model::ValueView& value) const {
     return value.kind == model::ValueView::Kind::kString &&
            model::PointId::parse_uuid(value.string).ok();
 }
@@ -28,7 +28,7 @@ void UuidIndex::erase(Slot slot, const model::ValueView& value) {
 
 UuidIndex::Found UuidIndex::with_any(std::span<const std::string> texts) const {
     Found all;
-    SlotGatherer gatherer;
+    SlotUnionBuilder gatherer;
     for (const auto& text : texts) {
         const auto uuid = model::PointId::parse_uuid(text);
         if (!uuid.ok()) {
@@ -45,11 +45,11 @@ UuidIndex::Found UuidIndex::with_any(std::span<const std::string> texts) const {
     return all;
 }
 
-SlotSpan UuidIndex::find(const model::Match& match) const {
+MatchBounds UuidIndex::find(const model::Match& match) const {
     const auto of = [this](std::span<const std::string> texts) {
         auto found = with_any(texts);
-        auto exactly = SlotSpan::exactly(std::move(found.slots));
-        return found.all_uuids ? exactly : SlotSpan::either(exactly, others_may());
+        auto exactly = MatchBounds::exactly(std::move(found.slots));
+        return found.all_uuids ? exactly : MatchBounds::unite(exactly, other_types_may_match());
     };
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
         if (const auto* text = std::get_if<std::string>(&value->value)) return of({text, 1});
@@ -62,10 +62,10 @@ SlotSpan UuidIndex::find(const model::Match& match) const {
     if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
         if (const auto* texts = std::get_if<std::vector<std::string>>(&except->values)) {
             auto found = with_any(*texts);
-            return found.all_uuids ? outside(found.slots) : find_unkept(match);
+            return found.all_uuids ? except_values(found.slots) : find_by_original_text(match);
         }
     }
-    return find_unkept(match);
+    return find_by_original_text(match);
 }
 
 CardinalityEstimate UuidIndex::estimate(const model::Match& match) const {
@@ -78,7 +78,7 @@ CardinalityEstimate UuidIndex::estimate(const model::Match& match) const {
     if (const auto* any = std::get_if<model::MatchAny>(&match)) {
         if (const auto* texts = std::get_if<std::vector<std::string>>(&any->values)) {
             const auto found = with_any(*texts);
-            if (found.all_uuids) return between_counts(found.largest, found.sum);
+            if (found.all_uuids) return estimate_from_counts(found.largest, found.sum);
         }
     }
     return FieldIndex::estimate(match);

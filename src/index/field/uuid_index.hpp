@@ -16,7 +16,7 @@ class UuidIndex final : public FieldIndex {
     using FieldIndex::estimate;
     using FieldIndex::find;
 
-    [[nodiscard]] SlotSpan find(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
     [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
     [[nodiscard]] bool each_value(ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
@@ -30,7 +30,7 @@ class UuidIndex final : public FieldIndex {
     };
     [[nodiscard]] Found with_any(std::span<const std::string> texts) const;
 
-    [[nodiscard]] bool takes(const model::ValueView& value) const override;
+    [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 

@@ -16,7 +16,7 @@ namespace {
 /// Sixteen codes without a sign.
 __m128i raised(const std::int8_t* codes) {
     return _mm_add_epi8(_mm_loadu_si128(reinterpret_cast<const __m128i*>(codes)),
-                        _mm_set1_epi8(BlockCodes::kMostCode));
+                        _mm_set1_epi8(BlockCodes::kCodeMax));
 }
 
 }  // namespace
@@ -41,18 +41,18 @@ void BlockCodes::finish(std::size_t row, const BlockScale& scale) {
     __m128i sums = zero;
     for (std::size_t i = 0; i < bytes_; i += sizeof(__m128i))
         sums = _mm_add_epi32(sums, _mm_sad_epu8(raised(codes + i), zero));
-    sums_[row] = sum_of(sums) - kMostCode * static_cast<std::int32_t>(bytes_);
+    sums_[row] = sum_of(sums) - kCodeMax * static_cast<std::int32_t>(bytes_);
     scales_[row] = scale.scale;
     biases_[row] = scale.bias;
 }
 
-void BlockCodes::lay() {
+void BlockCodes::build_tiles() {
     const std::size_t bytes = bytes_;
     const std::size_t rows = padded_size();
     if (tiles_.size() < rows * bytes) tiles_.resize(rows * bytes);
-    for (std::size_t row = 0; row < rows; row += kFour) {
+    for (std::size_t row = 0; row < rows; row += kStripVectors) {
         const std::int8_t* const from = codes(row);
-        std::uint8_t* const to = tiles_.data() + row / kTile * kTile * bytes + row % kTile * kFour;
+        std::uint8_t* const to = tiles_.data() + row / kTileSize * kTileSize * bytes + row % kTileSize * kStripVectors;
         for (std::size_t i = 0; i < bytes; i += sizeof(__m128i)) {
             // Four codes move together, as if they were a float.
             __m128 a = _mm_castsi128_ps(raised(from + i));
@@ -60,11 +60,11 @@ void BlockCodes::lay() {
             __m128 c = _mm_castsi128_ps(raised(from + 2 * bytes + i));
             __m128 d = _mm_castsi128_ps(raised(from + 3 * bytes + i));
             _MM_TRANSPOSE4_PS(a, b, c, d);
-            auto* const out = reinterpret_cast<float*>(to + i * kTile);
+            auto* const out = reinterpret_cast<float*>(to + i * kTileSize);
             _mm_storeu_ps(out, a);
-            _mm_storeu_ps(out + kTile, b);
-            _mm_storeu_ps(out + 2 * kTile, c);
-            _mm_storeu_ps(out + 3 * kTile, d);
+            _mm_storeu_ps(out + kTileSize, b);
+            _mm_storeu_ps(out + 2 * kTileSize, c);
+            _mm_storeu_ps(out + 3 * kTileSize, d);
         }
     }
 }

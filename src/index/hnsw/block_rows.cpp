@@ -16,7 +16,7 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-constexpr std::size_t kAhead = 4;
+constexpr std::size_t kPrefetchDistance = 4;
 constexpr float kQuarter = 4;  // a step of 6 bits is four of 8 bits
 constexpr float kMostBias = 1e37F;
 
@@ -41,11 +41,11 @@ std::int32_t squared_length_of_codes(const std::int8_t* codes, std::size_t count
 
 /// Returns the step of the codes. `count` is a multiple of 64.
 float code_numbers(const float* numbers, std::size_t count, std::int8_t* codes) {
-    const float largest = largest_of(numbers, count);
-    const float step = largest > 1e-30F ? largest / BlockCodes::kMostCode : 1;
+    const float largest = max_abs(numbers, count);
+    const float step = largest > 1e-30F ? largest / BlockCodes::kCodeMax : 1;
     std::array<std::int16_t, 64> values;
     for (std::size_t i = 0; i < count; i += values.size()) {
-        round_numbers(numbers + i, values.size(), 1 / step, BlockCodes::kMostCode, values.data());
+        round_and_clamp(numbers + i, values.size(), 1 / step, BlockCodes::kCodeMax, values.data());
         narrow_values(values.data(), values.size(), codes + i);
     }
     return step;
@@ -53,14 +53,14 @@ float code_numbers(const float* numbers, std::size_t count, std::int8_t* codes) 
 
 }  // namespace
 
-BlockRows::BlockRows(const CodedRows& rows, std::span<const Slot> slots, const RowLengths* inverted)
+ProjectedVectors::ProjectedVectors(const QuantizedVectors& rows, std::span<const Slot> slots, const VectorNorms* inverted)
     : rows_(rows),
       slots_(slots),
       inverted_(inverted),
-      full_bytes_(rows.coder().bytes()),
-      directions_(full_bytes_) {
+      full_bytes_(rows.quantizer().bytes()),
+      components_(full_bytes_) {
     if (inverted != nullptr && !slots.empty()) {
-        mean_ = rows.coder().coded_mean();
+        mean_ = rows.quantizer().rotated_mean();
         std::vector<float> inverses(std::min(kSample, slots.size()));
         for (std::size_t i = 0; i < inverses.size(); ++i)
             inverses[i] = inverted->inverse_square(slots[slots.size() * i / inverses.size()]);
@@ -69,10 +69,10 @@ BlockRows::BlockRows(const CodedRows& rows, std::span<const Slot> slots, const R
         typical_inverse_ = *median;
     }
     if (full_bytes_ < kLeastNumbers || full_bytes_ > kMostNumbers) return;
-    if (slots.size() >= kRowsPerNumber * full_bytes_) learn();
+    if (slots.size() >= kRowsPerNumber * full_bytes_) fit_projection();
 }
 
-void BlockRows::learn() {
+void ProjectedVectors::fit_projection() {
     std::vector<std::int8_t> codes(full_bytes_);
     std::vector<float> sample(kSample * full_bytes_);
     for (std::size_t i = 0; i < kSample; ++i) {
@@ -81,82 +81,82 @@ void BlockRows::learn() {
         for (std::size_t j = 0; j < full_bytes_; ++j)
             sample[i * full_bytes_ + j] = scale.scale * static_cast<float>(codes[j]);
     }
-    const std::size_t most = std::min(full_bytes_ * 2 / 3 / 64 * 64, kMostBytes);
-    const PrincipalDirections found = find_directions(sample, full_bytes_, most, kShare);
+    const std::size_t most = std::min(full_bytes_ * 2 / 3 / 64 * 64, kProjectedBytesMax);
+    const PrincipalComponents found = find_principal_components(sample, full_bytes_, most, kShare);
     if (found.count == 0) return;
-    directions_.reset(found.count);
+    components_.reset(found.count);
     for (std::size_t at = 0; at < found.count; ++at) {
         const float* const numbers = found.numbers.data() + at * full_bytes_;
-        directions_.finish(at, {code_numbers(numbers, full_bytes_, directions_.codes(at)), 0});
+        components_.finish(at, {code_numbers(numbers, full_bytes_, components_.codes(at)), 0});
     }
-    directions_.lay();
-    folded_.emplace(slots_.size() * found.count);
+    components_.build_tiles();
+    projected_.emplace(slots_.size() * found.count);
     scales_.resize(slots_.size());
-    folded_bytes_ = found.count;
+    projected_bytes_ = found.count;
 }
 
-void BlockRows::gather_full(std::span<const std::uint32_t> rows, BlockCodes& out) const {
+void ProjectedVectors::gather_full(std::span<const std::uint32_t> rows, BlockCodes& out) const {
     out.reset(rows.size());
     for (std::size_t r = 0; r < rows.size(); ++r) {
-        if (r + 2 * kAhead < rows.size()) prefetch(&slots_[rows[r + 2 * kAhead]]);
-        if (r + kAhead < rows.size()) {
-            const Slot slot = slots_[rows[r + kAhead]];
-            fetch_ahead(rows_.code(slot), full_bytes_);
+        if (r + 2 * kPrefetchDistance < rows.size()) prefetch(&slots_[rows[r + 2 * kPrefetchDistance]]);
+        if (r + kPrefetchDistance < rows.size()) {
+            const Slot slot = slots_[rows[r + kPrefetchDistance]];
+            prefetch_prefix(rows_.code(slot), full_bytes_);
             prefetch(&rows_.scale(slot));
         }
         out.finish(r, read_full(rows[r], out.codes(r)));
     }
 }
 
-void BlockRows::gather(std::span<const std::uint32_t> rows, BlockCodes& out) const {
-    if (!is_folded()) return gather_full(rows, out);
+void ProjectedVectors::gather(std::span<const std::uint32_t> rows, BlockCodes& out) const {
+    if (!is_projected()) return gather_full(rows, out);
     out.reset(rows.size());
     for (std::size_t r = 0; r < rows.size(); ++r) {
-        if (r + kAhead < rows.size()) {
-            fetch_ahead(&(*folded_)[rows[r + kAhead] * folded_bytes_], folded_bytes_);
-            prefetch(&scales_[rows[r + kAhead]]);
+        if (r + kPrefetchDistance < rows.size()) {
+            prefetch_prefix(&(*projected_)[rows[r + kPrefetchDistance] * projected_bytes_], projected_bytes_);
+            prefetch(&scales_[rows[r + kPrefetchDistance]]);
         }
-        std::memcpy(out.codes(r), &(*folded_)[rows[r] * folded_bytes_], folded_bytes_);
+        std::memcpy(out.codes(r), &(*projected_)[rows[r] * projected_bytes_], projected_bytes_);
         out.finish(r, scales_[rows[r]]);
     }
 }
 
-void BlockRows::fold(std::span<const std::uint32_t> rows) {
-    constexpr std::size_t kFour = BlockCodes::kFour;
+void ProjectedVectors::project(std::span<const std::uint32_t> rows) {
+    constexpr std::size_t kStripVectors = BlockCodes::kStripVectors;
     BlockCodes full(full_bytes_);
-    std::vector<float> places(kFour * folded_bytes_);  // of each row along the directions
-    for (std::size_t first = 0; first < rows.size(); first += kFour) {
-        const auto four = rows.subspan(first, std::min(kFour, rows.size() - first));
-        std::array<BlockScale, kFour> scales;
+    std::vector<float> places(kStripVectors * projected_bytes_);  // of each row along the directions
+    for (std::size_t first = 0; first < rows.size(); first += kStripVectors) {
+        const auto four = rows.subspan(first, std::min(kStripVectors, rows.size() - first));
+        std::array<BlockScale, kStripVectors> scales;
         full.reset(four.size());
         for (std::size_t r = 0; r < four.size(); ++r) {
             scales[r] = read_full(four[r], full.codes(r));
             full.finish(r, {scales[r].scale, 0});
         }
-        full.compare(0, directions_, places.data());
+        full.compare(0, components_, places.data());
         for (std::size_t r = 0; r < four.size(); ++r) {
-            const float* const own = places.data() + r * folded_bytes_;
+            const float* const own = places.data() + r * projected_bytes_;
             const float step =
-                code_numbers(own, folded_bytes_, &(*folded_)[four[r] * folded_bytes_]);
+                code_numbers(own, projected_bytes_, &(*projected_)[four[r] * projected_bytes_]);
             scales_[four[r]] = {step, scales[r].bias};
             const double length = static_cast<double>(scales[r].scale) * scales[r].scale *
                                   squared_length_of_codes(full.codes(r), full_bytes_);
-            if (vec::kernels().squared_length(own, folded_bytes_) < length / 2)
-                lost_.fetch_add(1, std::memory_order_relaxed);
+            if (vec::kernels().squared_length(own, projected_bytes_) < length / 2)
+                poorly_projected_.fetch_add(1, std::memory_order_relaxed);
         }
     }
 }
 
-void BlockRows::settle() {
-    if (lost_ * kRowsPerLost <= slots_.size()) return;
-    folded_bytes_ = 0;
-    folded_.reset();
+void ProjectedVectors::validate_projection() {
+    if (poorly_projected_ * kRowsPerLost <= slots_.size()) return;
+    projected_bytes_ = 0;
+    projected_.reset();
     scales_ = std::vector<BlockScale>();
 }
 
 /// With x = mean + r and a = 1 / |x|^2, this codes a * x - typical_inverse_ * mean. The shift is
 /// the same for all rows, so it keeps their distances and leaves the 6 bits for their differences.
-BlockScale BlockRows::read_inverted_residual(Slot slot, std::int8_t* codes) const {
+BlockScale ProjectedVectors::read_inverted_residual(Slot slot, std::int8_t* codes) const {
     constexpr std::size_t kUnit = 64;
     const float inverse = inverted_->inverse_square(slot);
     const float of_code = inverse * rows_.scale(slot).scale;
@@ -177,14 +177,14 @@ BlockScale BlockRows::read_inverted_residual(Slot slot, std::int8_t* codes) cons
     return {step * std::numbers::sqrt2_v<float>, -std::min(kMostBias, squared)};
 }
 
-BlockScale BlockRows::read_full(std::uint32_t row, std::int8_t* codes) const {
+BlockScale ProjectedVectors::read_full(std::uint32_t row, std::int8_t* codes) const {
     const Slot slot = slots_[row];
     if (!mean_.empty()) return read_inverted_residual(slot, codes);
     const std::uint8_t* const code = rows_.code(slot);
     const __m128i half = _mm_set1_epi8(2);
     const __m128i low = _mm_set1_epi8(0x3f);
     const __m128i one = _mm_set1_epi8(1);
-    const __m128i zero = _mm_set1_epi8(BlockCodes::kMostCode + 1);
+    const __m128i zero = _mm_set1_epi8(BlockCodes::kCodeMax + 1);
     for (std::size_t i = 0; i < full_bytes_; i += 16) {
         // A quarter of 1..255, rounded: 0..63, of which 32 stands for 0. 0 becomes 1.
         const __m128i sum =
@@ -199,7 +199,7 @@ BlockScale BlockRows::read_full(std::uint32_t row, std::int8_t* codes) const {
         return {scale.scale * inverse * kQuarter * std::numbers::sqrt2_v<float>, -inverse};
     }
     // Far too long rows have an endless bias; near to nothing, they would get no links.
-    return {scale.scale * kQuarter * std::sqrt(rows_.coder().gain()),
+    return {scale.scale * kQuarter * std::sqrt(rows_.quantizer().gain()),
             std::clamp(scale.bias, -kMostBias, kMostBias)};
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Many rows by their numbers, as codes of 6 bits for BlockCodes. Where rows differ in few
 // directions, codes have a number for each of these instead of one for each of the row: products
-// take half the time or less, and still tell who is near. How to use: fold() all rows, settle(),
-// then gather(). Thread safety: fold() of different rows, later gather(). Ownership: borrows all.
+// take half the time or less, and still tell who is near. How to use: project() all rows, validate_projection(),
+// then gather(). Thread safety: project() of different rows, later gather(). Ownership: borrows all.
 #pragma once
 
 #include <atomic>
@@ -19,25 +19,25 @@
 
 namespace qdrantd::index::hnsw {
 
-class BlockRows {
+class ProjectedVectors {
   public:
     /// That a folded row takes in memory, at most.
-    static constexpr std::size_t kMostBytes = 256;
+    static constexpr std::size_t kProjectedBytesMax = 256;
 
     /// REQUIRES: codes of 8 bits that are compared by products. With `inverted`, similarities are
     /// those of InvertedView.
-    BlockRows(const CodedRows& rows, std::span<const Slot> slots,
-              const RowLengths* inverted = nullptr);
+    ProjectedVectors(const QuantizedVectors& rows, std::span<const Slot> slots,
+              const VectorNorms* inverted = nullptr);
 
     [[nodiscard]] std::size_t size() const { return slots_.size(); }
     /// Of the codes of a row.
-    [[nodiscard]] std::size_t bytes() const { return is_folded() ? folded_bytes_ : full_bytes_; }
-    /// Whether fold() has anything to do.
-    [[nodiscard]] bool is_folded() const { return folded_bytes_ != 0; }
-    void fold(std::span<const std::uint32_t> rows);
+    [[nodiscard]] std::size_t bytes() const { return is_projected() ? projected_bytes_ : full_bytes_; }
+    /// Whether project() has anything to do.
+    [[nodiscard]] bool is_projected() const { return projected_bytes_ != 0; }
+    void project(std::span<const std::uint32_t> rows);
     /// Gives folding up where some rows lost too much by it: such as a few that differ from all
     /// others, whom nobody would find any more.
-    void settle();
+    void validate_projection();
     void gather(std::span<const std::uint32_t> rows, BlockCodes& out) const;
 
   private:
@@ -46,19 +46,19 @@ class BlockRows {
     BlockScale read_full(std::uint32_t row, std::int8_t* codes) const;
     /// read_full() for inverted rows whose codes are relative to a mean.
     BlockScale read_inverted_residual(Slot slot, std::int8_t* codes) const;
-    void learn();
+    void fit_projection();
 
-    const CodedRows& rows_;
+    const QuantizedVectors& rows_;
     const std::span<const Slot> slots_;
-    const RowLengths* const inverted_;
+    const VectorNorms* const inverted_;
     std::vector<float> mean_;  // of the codes, if rows are inverted
     float typical_inverse_ = 0;
     const std::size_t full_bytes_;
-    std::size_t folded_bytes_ = 0;
-    BlockCodes directions_;
-    std::optional<LargeArray<std::int8_t>> folded_;
+    std::size_t projected_bytes_ = 0;
+    BlockCodes components_;
+    std::optional<LargeArray<std::int8_t>> projected_;
     std::vector<BlockScale> scales_;
-    std::atomic<std::size_t> lost_{0};  // rows of which less than half is left
+    std::atomic<std::size_t> poorly_projected_{0};  // rows of which less than half is left
 };
 
 }  // namespace qdrantd::index::hnsw

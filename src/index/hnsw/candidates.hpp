@@ -20,10 +20,10 @@ namespace qdrantd::index::hnsw {
 using Candidate = std::uint64_t;
 
 /// Turns the bits of a float into a number that falls as it rises, and back.
-inline std::uint32_t turn_order(std::uint32_t bits) { return bits ^ ((bits >> 31) - 1) >> 1; }
+inline std::uint32_t flip_float_order(std::uint32_t bits) { return bits ^ ((bits >> 31) - 1) >> 1; }
 /// Smaller is closer.
 inline std::uint32_t similarity_rank(float similarity) {
-    return turn_order(std::bit_cast<std::uint32_t>(similarity));
+    return flip_float_order(std::bit_cast<std::uint32_t>(similarity));
 }
 inline std::uint32_t candidate_rank(Candidate candidate) {
     return static_cast<std::uint32_t>(candidate >> 32);
@@ -34,7 +34,7 @@ inline Candidate make_candidate(float similarity, Slot slot, Slot salt = 0) {
     return std::uint64_t{similarity_rank(similarity)} << 32 | std::uint64_t{(slot ^ salt) << 1};
 }
 inline float candidate_similarity(Candidate candidate) {
-    return std::bit_cast<float>(turn_order(candidate_rank(candidate)));
+    return std::bit_cast<float>(flip_float_order(candidate_rank(candidate)));
 }
 inline Slot candidate_slot(Candidate candidate, Slot salt = 0) {
     return (static_cast<std::uint32_t>(candidate) >> 1) ^ salt;
@@ -116,11 +116,11 @@ class BoundedHeap {
         entries_.clear();
     }
     [[nodiscard]] bool full() const { return entries_.size() >= capacity_; }
-    [[nodiscard]] bool would_take(Candidate candidate) const {
+    [[nodiscard]] bool would_accept(Candidate candidate) const {
         return !full() || candidate < entries_.front();
     }
     void insert(Candidate candidate) {
-        if (!would_take(candidate)) return;
+        if (!would_accept(candidate)) return;
         if (full()) {
             std::pop_heap(entries_.begin(), entries_.end());
             entries_.pop_back();

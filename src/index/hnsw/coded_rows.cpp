@@ -25,69 +25,69 @@ std::byte* piece_of(vec::PageArena& arena, std::size_t size) {
 
 }  // namespace
 
-CodedRows::CodedRows(const CodeOptions& options, const vec::RowCodec& codec,
-                     const vec::VectorRows& rows)
+QuantizedVectors::QuantizedVectors(const QuantizationOptions& options, const vec::VectorCodec& codec,
+                     const vec::VectorStorage& rows)
     : options_(options),
       rows_(rows),
       codec_(codec),
-      coder_(options, codec),
-      legends_at_(kBlockSlots * coder_.bytes()),
-      taken_at_(legends_at_ + kBlockSlots * sizeof(Legend)),
-      arena_(options.folder) {
+      quantizer_(options, codec),
+      metadata_offset_(kBlockSlots * quantizer_.bytes()),
+      claimed_offset_(metadata_offset_ + kBlockSlots * sizeof(CodeMetadata)),
+      arena_(options.directory) {
     // Zero bytes are null pointers.
     blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(piece_of(
         table_memory_, (std::size_t{Graph::kMaxSlots} >> kBlockShift) * sizeof(std::byte*)));
 }
 
-bool CodedRows::calibrate(std::span<const Slot> sample) {
-    if (!coder_.calibrate(rows_, sample)) return false;
-    if (options_.use != CodeOptions::Use::kWhereGood || options_.bits != 8 ||
+bool QuantizedVectors::calibrate(std::span<const Slot> sample) {
+    if (!quantizer_.calibrate(rows_, sample)) return false;
+    if (options_.use != QuantizationOptions::Use::kAuto || options_.bits != 8 ||
         rows_.dimension() < kCoarseDimension) {
         return true;
     }
-    CodeOptions options = options_;
+    QuantizationOptions options = options_;
     options.bits = 4;
     options.rotated = true;
-    coarse_ = std::make_unique<CodedRows>(options, codec_, rows_);
+    coarse_ = std::make_unique<QuantizedVectors>(options, codec_, rows_);
     if (!coarse_->calibrate(sample)) coarse_.reset();
     return true;
 }
 
-bool CodedRows::claim(Slot slot) {
+bool QuantizedVectors::claim(Slot slot) {
     std::atomic<std::byte*>& place = blocks_[slot >> kBlockShift];
     if (place.load(std::memory_order_acquire) == nullptr) {
         const std::lock_guard lock(grow_mutex_);
         if (place.load(std::memory_order_relaxed) == nullptr)
-            place.store(piece_of(arena_, taken_at_ + kBlockSlots), std::memory_order_release);
+            place.store(piece_of(arena_, claimed_offset_ + kBlockSlots), std::memory_order_release);
     }
     if (taken(slot).exchange(1, std::memory_order_relaxed) != 0) return false;
     count_.fetch_add(1, std::memory_order_relaxed);
     return true;
 }
 
-void CodedRows::encode(Slot slot) {
+void QuantizedVectors::encode(Slot slot) {
     if (coarse_ != nullptr) coarse_->encode(slot);
     if (!claim(slot)) return;
-    auto& its_legend = const_cast<Legend&>(legend(slot));
-    coder_.encode_row(rows_.encoded(slot), const_cast<std::uint8_t*>(code(slot)), its_legend.scale,
+    auto& its_legend = const_cast<CodeMetadata&>(code_metadata(slot));
+    quantizer_.quantize_vector(rows_.encoded(slot), const_cast<std::uint8_t*>(code(slot)), its_legend.scale,
                       its_legend.bound);
 }
 
-void CodedRows::put(Slot slot, const std::byte* code, const Legend& legend) {
+void QuantizedVectors::put(Slot slot, const std::byte* code, const CodeMetadata& code_metadata) {
     if (!claim(slot)) return;
-    const_cast<Legend&>(this->legend(slot)) = legend;
-    std::memcpy(const_cast<std::uint8_t*>(this->code(slot)), code, coder_.bytes());
+    const_cast<CodeMetadata&>(this->code_metadata(slot)) = code_metadata;
+    std::memcpy(const_cast<std::uint8_t*>(this->code(slot)), code, quantizer_.bytes());
 }
 
-void CodedRows::estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& query,
+void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const QuantizedQuery& query,
                          const Slot* slots, std::size_t count, float* out) const noexcept {
     constexpr std::size_t kBatch = 64;
-    constexpr std::size_t kFour = 4;
+    constexpr std::size_t kStripVectors = 4;
     const auto* const blocks = blocks_;
-    const std::size_t bytes = coder_.bytes();
-    const std::size_t legends_at = legends_at_;
+    const std::size_t bytes = quantizer_.bytes();
+    const std::size_t legends_at = metadata_offset_;
     std::array<const std::uint8_t*, kBatch> codes;
-    std::array<const Legend*, kBatch> legends;
+    std::array<const CodeMetadata*, kBatch> legends;
     std::array<std::int32_t, kBatch> products;
     for (; count > 0; slots += kBatch, out += kBatch) {
         const std::size_t batch = std::min(kBatch, count);
@@ -95,21 +95,21 @@ void CodedRows::estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& 
             const Slot slot = slots[i];
             const std::byte* block = blocks[slot >> kBlockShift].load(std::memory_order_acquire);
             codes[i] = reinterpret_cast<const std::uint8_t*>(block) + offset(slot) * bytes;
-            legends[i] = reinterpret_cast<const Legend*>(block + legends_at) + offset(slot);
+            legends[i] = reinterpret_cast<const CodeMetadata*>(block + legends_at) + offset(slot);
         }
         kernel(query.codes.data(), codes.data(), batch, bytes, products.data());
-        if (batch < kFour) {
+        if (batch < kStripVectors) {
             for (std::size_t i = 0; i < batch; ++i)
-                out[i] = coder_.estimate(query, products[i], legends[i]->scale);
+                out[i] = quantizer_.estimate(query, products[i], legends[i]->scale);
             return;
         }
         // The same as above, to the bit.
-        const int shift = coder_.bits() == 8 ? 0 : 1;
+        const int shift = quantizer_.bits() == 8 ? 0 : 1;
         const __m128i correction = _mm_set1_epi32(query.correction);
         const __m128 own_scale = _mm_set1_ps(query.scale.scale);
         const __m128 own_bias = _mm_set1_ps(query.scale.bias);
-        for (std::size_t next = 0; next < batch; next += kFour) {
-            const std::size_t i = std::min(next, batch - kFour);
+        for (std::size_t next = 0; next < batch; next += kStripVectors) {
+            const std::size_t i = std::min(next, batch - kStripVectors);
             const auto two = [&](std::size_t at) {
                 return _mm_castsi128_ps(_mm_unpacklo_epi32(_mm_loadu_si64(legends[at]),
                                                            _mm_loadu_si64(legends[at + 1])));
@@ -131,9 +131,9 @@ void CodedRows::estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& 
     }
 }
 
-std::size_t CodedRows::bytes() const {
+std::size_t QuantizedVectors::bytes() const {
     if (arena_.bytes() == 0) return 0;
-    return count_.load(std::memory_order_relaxed) * (coder_.bytes() + sizeof(Legend) + 1) +
+    return count_.load(std::memory_order_relaxed) * (quantizer_.bytes() + sizeof(CodeMetadata) + 1) +
            (coarse_ == nullptr ? 0 : coarse_->bytes());
 }
 

@@ -19,44 +19,44 @@
 
 namespace qdrantd::index::hnsw {
 
-class CodedRows {
+class QuantizedVectors {
   public:
     /// How to read a code: side by side, for who reads one mostly reads both.
-    struct Legend {
+    struct CodeMetadata {
         CodeScale scale;
-        CodeBound bound;
+        CodeErrorBound bound;
     };
-    /// REQUIRES: RowCoder::has_codes(options, codec).
-    CodedRows(const CodeOptions& options, const vec::RowCodec& codec, const vec::VectorRows& rows);
-    CodedRows(const CodedRows&) = delete;
-    CodedRows& operator=(const CodedRows&) = delete;
+    /// REQUIRES: Quantizer::uses_quantization(options, codec).
+    QuantizedVectors(const QuantizationOptions& options, const vec::VectorCodec& codec, const vec::VectorStorage& rows);
+    QuantizedVectors(const QuantizedVectors&) = delete;
+    QuantizedVectors& operator=(const QuantizedVectors&) = delete;
 
-    [[nodiscard]] const CodeOptions& options() const { return options_; }
-    [[nodiscard]] const RowCoder& coder() const { return coder_; }
-    /// See RowCoder.
+    [[nodiscard]] const QuantizationOptions& options() const { return options_; }
+    [[nodiscard]] const Quantizer& quantizer() const { return quantizer_; }
+    /// See Quantizer.
     bool calibrate(std::span<const Slot> sample);
-    /// In place of calibrate(), by what coder().save() wrote.
-    bool resume(ByteReader& in) { return coder_.resume(in); }
+    /// In place of calibrate(), by what quantizer().save() wrote.
+    bool resume(ByteReader& in) { return quantizer_.resume(in); }
     /// The same rows with fewer bits; null where they would not do.
-    [[nodiscard]] const CodedRows* coarse() const { return coarse_.get(); }
+    [[nodiscard]] const QuantizedVectors* coarse() const { return coarse_.get(); }
 
     /// Codes the row of a slot, once. Throws std::bad_alloc.
     void encode(Slot slot);
     /// The same for a code that is known.
-    void put(Slot slot, const std::byte* code, const Legend& legend);
+    void put(Slot slot, const std::byte* code, const CodeMetadata& code_metadata);
     /// Whether it was encoded, or is about to be.
     [[nodiscard]] bool has(Slot slot) const {
         return has_memory(slot) && taken(slot).load(std::memory_order_relaxed) != 0;
     }
     [[nodiscard]] const std::uint8_t* code(Slot slot) const {
-        return reinterpret_cast<const std::uint8_t*>(block(slot)) + offset(slot) * coder_.bytes();
+        return reinterpret_cast<const std::uint8_t*>(block(slot)) + offset(slot) * quantizer_.bytes();
     }
-    [[nodiscard]] const Legend& legend(Slot slot) const {
-        return reinterpret_cast<const Legend*>(block(slot) + legends_at_)[offset(slot)];
+    [[nodiscard]] const CodeMetadata& code_metadata(Slot slot) const {
+        return reinterpret_cast<const CodeMetadata*>(block(slot) + metadata_offset_)[offset(slot)];
     }
-    [[nodiscard]] const CodeScale& scale(Slot slot) const { return legend(slot).scale; }
+    [[nodiscard]] const CodeScale& scale(Slot slot) const { return code_metadata(slot).scale; }
     /// out[i] = what the coder estimates for slots[i]. `kernel`: the coder's.
-    void estimate(vec::KernelTable::CodeDotMany kernel, const QueryCode& query, const Slot* slots,
+    void estimate(vec::KernelTable::CodeDotMany kernel, const QuantizedQuery& query, const Slot* slots,
                   std::size_t count, float* out) const noexcept;
     /// Whether the slot or one near it was encoded: then all above may be read.
     [[nodiscard]] bool has_memory(Slot slot) const { return block(slot) != nullptr; }
@@ -71,25 +71,25 @@ class CodedRows {
     /// Makes room for the code of a slot. False: it has one, or is about to.
     bool claim(Slot slot);
     [[nodiscard]] std::atomic<std::uint8_t>& taken(Slot slot) const {
-        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + taken_at_)[offset(slot)];
+        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + claimed_offset_)[offset(slot)];
     }
     static std::size_t offset(Slot slot) { return slot & (kBlockSlots - 1); }
     [[nodiscard]] std::byte* block(Slot slot) const {
         return blocks_[slot >> kBlockShift].load(std::memory_order_acquire);
     }
 
-    const CodeOptions options_;
-    const vec::VectorRows& rows_;
-    const vec::RowCodec codec_;
-    RowCoder coder_;
-    const std::size_t legends_at_;
-    const std::size_t taken_at_;   // a byte for each slot that is encoded or about to be
+    const QuantizationOptions options_;
+    const vec::VectorStorage& rows_;
+    const vec::VectorCodec codec_;
+    Quantizer quantizer_;
+    const std::size_t metadata_offset_;
+    const std::size_t claimed_offset_;   // a byte for each slot that is encoded or about to be
     vec::PageArena table_memory_;  // of blocks_: untouched entries cost nothing
     vec::PageArena arena_;
     std::atomic<std::byte*>* blocks_ = nullptr;
     std::atomic<std::size_t> count_{0};
     std::mutex grow_mutex_;  // guards the growth of blocks_
-    std::unique_ptr<CodedRows> coarse_;
+    std::unique_ptr<QuantizedVectors> coarse_;
 };
 
 }  // namespace qdrantd::index::hnsw

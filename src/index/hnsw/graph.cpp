@@ -24,11 +24,11 @@ std::size_t aligned(std::size_t bytes) { return (bytes + 63) / 64 * 64; }
 Graph::Graph(std::uint32_t m) : m_(m) {
     QD_ASSERT(m >= 2);
     const std::size_t slots = kBlockSlots;
-    twins_at_ = aligned(slots * 2 * m * sizeof(Link));
-    uppers_at_ = twins_at_ + slots * sizeof(Link);
-    states_at_ = uppers_at_ + slots * sizeof(std::uint32_t);
-    locks_at_ = states_at_ + slots;
-    block_bytes_ = locks_at_ + slots;
+    duplicates_offset_ = aligned(slots * 2 * m * sizeof(Edge));
+    upper_indexes_offset_ = duplicates_offset_ + slots * sizeof(Edge);
+    states_offset_ = upper_indexes_offset_ + slots * sizeof(std::uint32_t);
+    locks_offset_ = states_offset_ + slots;
+    block_bytes_ = locks_offset_ + slots;
     // Zero bytes are null pointers. One piece, so that it lies in the first region, of small pages.
     blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(
         allocate(tables_, (kMaxBlocks + kMaxUpperBlocks) * sizeof(std::byte*)));
@@ -49,17 +49,17 @@ std::uint32_t Graph::allocate_upper(std::uint32_t rows) {
         const std::lock_guard lock(grow_mutex_);
         if (upper_blocks_[index].load(std::memory_order_relaxed) == nullptr) {
             upper_blocks_[index].store(
-                allocate(arena_, std::size_t{kUpperRows} * m_ * sizeof(Link)),
+                allocate(arena_, std::size_t{kUpperRows} * m_ * sizeof(Edge)),
                 std::memory_order_release);
         }
     }
     return first;
 }
 
-Link* Graph::upper_links(Slot slot, std::uint32_t level) const {
+Edge* Graph::upper_edges(Slot slot, std::uint32_t level) const {
     const std::uint32_t row = upper_index(slot) + level - 1;
     std::byte* base = upper_blocks_[row >> kUpperShift].load(std::memory_order_acquire);
-    return reinterpret_cast<Link*>(base) + std::size_t{row & (kUpperRows - 1)} * m_;
+    return reinterpret_cast<Edge*>(base) + std::size_t{row & (kUpperRows - 1)} * m_;
 }
 
 void Graph::make_block(Slot slot) {
@@ -85,7 +85,7 @@ void Graph::add(Slot slot, std::uint32_t level) {
     QD_ASSERT(state(slot).load(std::memory_order_relaxed) == 0);
     if (level > 0) upper_index(slot) = allocate_upper(level);
     for (std::uint32_t l = 0; l <= level; ++l) {
-        Link* row = links(slot, l);
+        Edge* row = edges(slot, l);
         for (std::uint32_t i = 0; i < width(l); ++i)
             row[i].store(kNoSlot, std::memory_order_relaxed);
     }
@@ -94,7 +94,7 @@ void Graph::add(Slot slot, std::uint32_t level) {
     raise_bound(slot);
 }
 
-void Graph::add_twin(Slot slot, Slot node) {
+void Graph::add_duplicate(Slot slot, Slot node) {
     make_block(slot);
     // Another thread may be about to add it.
     make_block(node);
@@ -103,14 +103,14 @@ void Graph::add_twin(Slot slot, Slot node) {
     state(slot).store(kTwinState, std::memory_order_relaxed);
     {
         const NodeLock lock(*this, node);
-        twin(slot).store(twin(node).load(std::memory_order_relaxed), std::memory_order_relaxed);
-        twin(node).store(slot + 1, std::memory_order_release);
+        duplicate(slot).store(duplicate(node).load(std::memory_order_relaxed), std::memory_order_relaxed);
+        duplicate(node).store(slot + 1, std::memory_order_release);
     }
-    twins_.fetch_add(1, std::memory_order_acq_rel);
+    duplicates_.fetch_add(1, std::memory_order_acq_rel);
     publish(slot);
 }
 
-bool Graph::is_twin(Slot slot) const {
+bool Graph::is_duplicate(Slot slot) const {
     return (state(slot).load(std::memory_order_relaxed) & 0x7f) == kTwinState;
 }
 
@@ -134,19 +134,19 @@ std::uint32_t Graph::levels(Slot slot) const {
     return (now & 0x80U) == 0 || (now & 0x7fU) == kTwinState ? 0 : now & 0x7fU;
 }
 
-Entry Graph::entry() const {
+EntryPoint Graph::entry() const {
     const std::uint64_t packed = entry_.load(std::memory_order_acquire);
     return {static_cast<Slot>(packed), static_cast<std::uint32_t>(packed >> 32)};
 }
 
-void Graph::set_entry(Entry entry) {
+void Graph::set_entry(EntryPoint entry) {
     entry_.store(std::uint64_t{entry.level} << 32 | entry.slot, std::memory_order_release);
 }
 
 std::size_t Graph::bytes() const {
-    const std::size_t node = (2 * m_ + 1) * sizeof(Link) + sizeof(std::uint32_t) + 2;
+    const std::size_t node = (2 * m_ + 1) * sizeof(Edge) + sizeof(std::uint32_t) + 2;
     return size() * node +
-           std::size_t{upper_used_.load(std::memory_order_relaxed)} * m_ * sizeof(Link);
+           std::size_t{upper_used_.load(std::memory_order_relaxed)} * m_ * sizeof(Edge);
 }
 
 }  // namespace qdrantd::index::hnsw

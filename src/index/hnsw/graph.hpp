@@ -23,10 +23,10 @@
 
 namespace qdrantd::index::hnsw {
 
-using Link = std::atomic<Slot>;
+using Edge = std::atomic<Slot>;
 
 /// Where searches start, and on which level.
-struct Entry {
+struct EntryPoint {
     Slot slot = kNoSlot;
     std::uint32_t level = 0;
 };
@@ -57,26 +57,26 @@ class Graph {
     void publish(Slot slot);
     /// Makes `slot` present as a twin of `node`, which was added or is about to be. Throws
     /// std::bad_alloc.
-    void add_twin(Slot slot, Slot node);
+    void add_duplicate(Slot slot, Slot node);
     /// On how many levels a published slot has links: none where it is a twin, or not contained.
     [[nodiscard]] std::uint32_t levels(Slot slot) const;
     /// REQUIRES: contains(slot).
-    [[nodiscard]] bool is_twin(Slot slot) const;
-    [[nodiscard]] bool has_twins() const { return twins_.load(std::memory_order_acquire) > 0; }
+    [[nodiscard]] bool is_duplicate(Slot slot) const;
+    [[nodiscard]] bool has_duplicates() const { return duplicates_.load(std::memory_order_acquire) > 0; }
     /// The next twin in the list of a node, from the node on; kNoSlot at the end.
-    [[nodiscard]] Slot next_twin(Slot slot) const {
-        return twin(slot).load(std::memory_order_acquire) - 1;
+    [[nodiscard]] Slot next_duplicate(Slot slot) const {
+        return duplicate(slot).load(std::memory_order_acquire) - 1;
     }
 
     /// The links of an added node; `width(level)` long.
-    [[nodiscard]] Link* links(Slot slot, std::uint32_t level) const {
-        return level == 0 ? links0(slot) : upper_links(slot, level);
+    [[nodiscard]] Edge* edges(Slot slot, std::uint32_t level) const {
+        return level == 0 ? base_edges(slot) : upper_edges(slot, level);
     }
-    [[nodiscard]] Link* links0(Slot slot) const {
-        return reinterpret_cast<Link*>(block(slot)) + std::size_t{offset(slot)} * 2 * m_;
+    [[nodiscard]] Edge* base_edges(Slot slot) const {
+        return reinterpret_cast<Edge*>(block(slot)) + std::size_t{offset(slot)} * 2 * m_;
     }
-    [[nodiscard]] Entry entry() const;
-    void set_entry(Entry entry);
+    [[nodiscard]] EntryPoint entry() const;
+    void set_entry(EntryPoint entry);
     /// Number of published nodes and twins.
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
     /// One more than the largest slot added; links read afterwards may exceed an older value.
@@ -91,30 +91,30 @@ class Graph {
         return blocks_[slot >> kBlockShift].load(std::memory_order_acquire);
     }
     [[nodiscard]] std::atomic<std::uint8_t>& state(Slot slot) const {
-        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + states_at_)[offset(slot)];
+        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + states_offset_)[offset(slot)];
     }
     [[nodiscard]] std::atomic<std::uint8_t>& lock_byte(Slot slot) const {
-        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + locks_at_)[offset(slot)];
+        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + locks_offset_)[offset(slot)];
     }
     /// The next twin, plus one.
-    [[nodiscard]] Link& twin(Slot slot) const {
-        return reinterpret_cast<Link*>(block(slot) + twins_at_)[offset(slot)];
+    [[nodiscard]] Edge& duplicate(Slot slot) const {
+        return reinterpret_cast<Edge*>(block(slot) + duplicates_offset_)[offset(slot)];
     }
     void make_block(Slot slot);
     void raise_bound(Slot slot);
     [[nodiscard]] std::uint32_t& upper_index(Slot slot) const {
-        return reinterpret_cast<std::uint32_t*>(block(slot) + uppers_at_)[offset(slot)];
+        return reinterpret_cast<std::uint32_t*>(block(slot) + upper_indexes_offset_)[offset(slot)];
     }
-    [[nodiscard]] Link* upper_links(Slot slot, std::uint32_t level) const;
+    [[nodiscard]] Edge* upper_edges(Slot slot, std::uint32_t level) const;
     static std::byte* allocate(vec::PageArena& arena, std::size_t size);
     std::uint32_t allocate_upper(std::uint32_t rows);
 
     // Constant.
     const std::uint32_t m_;
-    std::size_t twins_at_ = 0;
-    std::size_t uppers_at_ = 0;
-    std::size_t states_at_ = 0;
-    std::size_t locks_at_ = 0;
+    std::size_t duplicates_offset_ = 0;
+    std::size_t upper_indexes_offset_ = 0;
+    std::size_t states_offset_ = 0;
+    std::size_t locks_offset_ = 0;
     std::size_t block_bytes_ = 0;
     // Self-synchronized.
     vec::PageArena tables_;  // of blocks_ and upper_blocks_: large, and touched where used only
@@ -123,7 +123,7 @@ class Graph {
     std::atomic<std::byte*>* upper_blocks_ = nullptr;
     std::atomic<std::uint64_t> entry_{kNoSlot};
     std::atomic<std::size_t> size_{0};
-    std::atomic<std::size_t> twins_{0};
+    std::atomic<std::size_t> duplicates_{0};
     std::atomic<Slot> slot_bound_{0};
     std::atomic<std::uint32_t> upper_used_{0};
     std::mutex grow_mutex_;  // guards the growth of blocks_ and upper_blocks_

@@ -46,7 +46,7 @@ class File {
 Error io_error(std::string_view what, const std::string& path) {
     return store::file_error(errno, fmt::format("cannot {}", what), path);
 }
-Error damaged(const std::string& path, std::string_view what) {
+Error corrupt(const std::string& path, std::string_view what) {
     return {ErrorCode::kChecksum, fmt::format("{}: {}", path, what)};
 }
 Error mismatch(const std::string& path, std::string_view what) {
@@ -70,7 +70,7 @@ Status read_exactly(const File& file, std::size_t size, std::string& out, const 
         const ssize_t got = ::read(file.get(), out.data() + done, size - done);
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return io_error("read", path);
-        if (got == 0) return damaged(path, "the file is cut short");
+        if (got == 0) return corrupt(path, "the file is cut short");
         done += static_cast<std::size_t>(got);
     }
     return {};
@@ -79,7 +79,7 @@ Status read_exactly(const File& file, std::size_t size, std::string& out, const 
 struct Header {
     std::uint32_t m = 0;
     GraphFileKey key;
-    Entry entry;
+    EntryPoint entry;
     std::uint32_t nodes = 0;
     Slot slot_bound = 0;
     std::uint32_t blocks = 0;
@@ -112,7 +112,7 @@ Result<Header> decode_header(std::string_view bytes, const std::string& path) {
     if (!bytes.starts_with(kMagic)) return mismatch(path, "not a graph file");
     const std::string_view covered = bytes.substr(0, kHeaderBytes - sizeof(std::uint64_t));
     if (ByteReader(bytes.substr(covered.size())).u64() != checksum64(covered))
-        return damaged(path, "the header does not match its checksum");
+        return corrupt(path, "the header does not match its checksum");
     ByteReader in(covered.substr(kMagic.size()));
     const std::uint32_t version = in.u32();
     if (version < kVersion || version > kVersionInverted)
@@ -140,13 +140,13 @@ void encode_node(const Graph& graph, Slot slot, Slot delta, ByteWriter& out) {
     out.varint(delta);
     out.u8(static_cast<std::uint8_t>(level));
     for (std::uint32_t l = 0; l <= level; ++l) {
-        const Link* links = graph.links(slot, l);
+        const Edge* edges = graph.edges(slot, l);
         std::uint32_t count = 0;
-        while (count < graph.width(l) && links[count].load(std::memory_order_relaxed) != kNoSlot)
+        while (count < graph.width(l) && edges[count].load(std::memory_order_relaxed) != kNoSlot)
             ++count;
         out.varint(count);
         for (std::uint32_t i = 0; i < count; ++i)
-            out.u32(links[i].load(std::memory_order_relaxed));
+            out.u32(edges[i].load(std::memory_order_relaxed));
     }
 }
 
@@ -170,7 +170,7 @@ Status sync_directory(const std::string& path) {
 
 /// Adds the nodes of one block to `graph`. `next` is the lowest slot that may come.
 Status decode_block(std::string_view payload, Graph& graph, const Header& header,
-                    const vec::VectorRows& rows, std::uint64_t& next, const std::string& path) {
+                    const vec::VectorStorage& rows, std::uint64_t& next, const std::string& path) {
     ByteReader in(payload);
     while (!in.at_end()) {
         const std::uint64_t delta = in.varint();
@@ -185,11 +185,11 @@ Status decode_block(std::string_view payload, Graph& graph, const Header& header
         for (std::uint32_t l = 0; l <= level; ++l) {
             const std::uint64_t count = in.varint();
             if (count > graph.width(l)) return mismatch(path, "a row of links is too long");
-            Link* links = graph.links(slot, l);
+            Edge* edges = graph.edges(slot, l);
             for (std::uint64_t i = 0; i < count; ++i) {
-                const Slot link = in.u32();
-                if (link >= header.slot_bound) return mismatch(path, "a link leads nowhere");
-                links[i].store(link, std::memory_order_relaxed);
+                const Slot edge = in.u32();
+                if (edge >= header.slot_bound) return mismatch(path, "a link leads nowhere");
+                edges[i].store(edge, std::memory_order_relaxed);
             }
         }
         if (!in.ok()) return mismatch(path, "a node is cut short");
@@ -200,16 +200,16 @@ Status decode_block(std::string_view payload, Graph& graph, const Header& header
 
 /// Pairs of a node and a twin of it.
 Status decode_twins(std::string_view payload, Graph& graph, const Header& header,
-                    const vec::VectorRows& rows, const std::string& path) {
+                    const vec::VectorStorage& rows, const std::string& path) {
     ByteReader in(payload);
     while (!in.at_end()) {
         const Slot node = in.u32();
-        const Slot twin = in.u32();
-        if (!in.ok() || node >= header.slot_bound || twin >= header.slot_bound ||
-            !graph.contains(node) || graph.is_twin(node) || graph.contains(twin) ||
-            !rows.has_chunk(twin))
+        const Slot duplicate = in.u32();
+        if (!in.ok() || node >= header.slot_bound || duplicate >= header.slot_bound ||
+            !graph.contains(node) || graph.is_duplicate(node) || graph.contains(duplicate) ||
+            !rows.has_chunk(duplicate))
             return mismatch(path, "a twin of no node");
-        graph.add_twin(twin, node);
+        graph.add_duplicate(duplicate, node);
     }
     return {};
 }
@@ -222,11 +222,11 @@ Status check_links(const Graph& graph, const Header& header, const std::string& 
         levels[slot] = static_cast<std::uint8_t>(graph.levels(slot));
     for (Slot slot = 0; slot < header.slot_bound; ++slot) {
         for (std::uint32_t l = 0; l < levels[slot]; ++l) {
-            const Link* links = graph.links(slot, l);
+            const Edge* edges = graph.edges(slot, l);
             for (std::uint32_t i = 0; i < graph.width(l); ++i) {
-                const Slot link = links[i].load(std::memory_order_relaxed);
-                if (link == kNoSlot) break;
-                if (link == slot || link >= levels.size() || levels[link] <= l)
+                const Slot edge = edges[i].load(std::memory_order_relaxed);
+                if (edge == kNoSlot) break;
+                if (edge == slot || edge >= levels.size() || levels[edge] <= l)
                     return mismatch(path, fmt::format("a link of node {} leads nowhere", slot));
             }
         }
@@ -243,7 +243,7 @@ Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key
     ByteWriter out(payload);
     Slot next = 0;
     for (Slot slot = 0; slot < header.slot_bound; ++slot) {
-        if (!graph.contains(slot) || graph.is_twin(slot)) continue;
+        if (!graph.contains(slot) || graph.is_duplicate(slot)) continue;
         encode_node(graph, slot, slot - next, out);
         next = slot + 1;
         ++header.nodes;
@@ -253,11 +253,11 @@ Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key
     }
     if (!payload.empty()) QD_TRY(write_block(file, payload, header.blocks++, path));
     payload.clear();
-    for (Slot slot = 0; graph.has_twins() && slot < header.slot_bound; ++slot) {
-        if (!graph.contains(slot) || graph.is_twin(slot)) continue;
-        for (Slot twin = graph.next_twin(slot); twin != kNoSlot; twin = graph.next_twin(twin)) {
+    for (Slot slot = 0; graph.has_duplicates() && slot < header.slot_bound; ++slot) {
+        if (!graph.contains(slot) || graph.is_duplicate(slot)) continue;
+        for (Slot duplicate = graph.next_duplicate(slot); duplicate != kNoSlot; duplicate = graph.next_duplicate(duplicate)) {
             out.u32(slot);
-            out.u32(twin);
+            out.u32(duplicate);
             if (payload.size() < kBlockTarget) continue;
             QD_TRY(write_block(file, payload, header.blocks + header.twin_blocks++, path));
             payload.clear();
@@ -285,7 +285,7 @@ Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
     return written;
 }
 
-Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
+Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorStorage& rows,
                               const std::string& path) {
     const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file.open()) return io_error("open", path);
@@ -305,10 +305,10 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
         ByteReader head(bytes);
         const std::uint32_t size = head.u32();
         const std::uint64_t checksum = head.u64();
-        if (size > kMaxBlock) return damaged(path, "a block is too large");
+        if (size > kMaxBlock) return corrupt(path, "a block is too large");
         QD_TRY(read_exactly(file, size, bytes, path));
         if (checksum64(bytes, block + 1) != checksum)
-            return damaged(path, fmt::format("block {} does not match its checksum", block));
+            return corrupt(path, fmt::format("block {} does not match its checksum", block));
         if (block >= header.blocks) {
             if (block == header.blocks && graph.size() != header.nodes)
                 return mismatch(path, "nodes are missing");
@@ -318,7 +318,7 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
         }
     }
     char more = 0;
-    if (::read(file.get(), &more, 1) != 0) return damaged(path, "bytes follow the last block");
+    if (::read(file.get(), &more, 1) != 0) return corrupt(path, "bytes follow the last block");
     if (header.twin_blocks == 0 && graph.size() != header.nodes)
         return mismatch(path, "nodes are missing");
     QD_TRY(check_links(graph, header, path));

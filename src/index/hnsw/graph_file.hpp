@@ -28,7 +28,7 @@ enum class EdgeMetric : bool { kSimilarity, kInvertedDistance };
 
 Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
                   const std::string& path);
-Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorRows& rows,
+Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorStorage& rows,
                               const std::string& path);
 
 }  // namespace qdrantd::index::hnsw

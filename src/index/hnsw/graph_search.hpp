@@ -16,34 +16,34 @@
 namespace qdrantd::index::hnsw {
 
 // A wider one costs more by its order than a queue beside the results.
-inline constexpr std::size_t kMaxBeam = 2304;
+inline constexpr std::size_t kBeamWidthMax = 2304;
 // Standard deviations by which a beam may have fewer accepted nodes than it should, by chance.
-inline constexpr double kChance = 2.5;
+inline constexpr double kToleranceSigmas = 2.5;
 // Where a filter rejects some of what lies near the query, the walk that follows costs so many
 // times the first. Where it rejects nearly all of that, a scan takes as long, and misses nothing.
-inline constexpr std::size_t kDetour = 6;
-inline constexpr std::size_t kFarDetour = 40;
+inline constexpr std::size_t kRetryCostFactor = 6;
+inline constexpr std::size_t kFarRetryCostFactor = 40;
 // A walk among few accepted nodes starts from so many of the closest that there should be eight
 // accepted ones; with fewer than three the filter rejects what lies here.
 inline constexpr double kAcceptedSeeds = 8;
-inline constexpr double kMostSeeds = 1024;
-inline constexpr std::ptrdiff_t kFewestSeeds = 3;
+inline constexpr double kSeedsMax = 1024;
+inline constexpr std::ptrdiff_t kSeedsMin = 3;
 
 /// Where a walk begins, and the slots that it may meet.
-struct Place {
-    Entry entry;
+struct SearchStart {
+    EntryPoint entry;
     Slot bound = 0;
 };
 
 /// Walks over all nodes, and leaves out the rejected ones afterwards: that costs less than looking
 /// at the filter on the way. No nodes: a scan is better. Nothing: another walk is.
 template <typename View>
-std::optional<std::span<const Candidate>> walk_and_sort_out(const Graph& graph, View& view,
-                                                            Scored from, std::size_t k,
+std::optional<std::span<const Candidate>> search_with_post_filter(const Graph& graph, View& view,
+                                                            ScoredNode from, std::size_t k,
                                                             std::size_t ef, NodeFilter& accepts,
                                                             SearchContext& context) {
     const SlotFilter& filter = accepts.slots();
-    const std::size_t width = filtered_beam(k, ef, filter.selectivity);
+    const std::size_t width = filtered_ef(k, ef, filter.selectivity);
     if (width == 0) return std::nullopt;
     context.visited.start(context.visited.bound());
     beam(graph, view, from, 0, width, 0, context, filter);
@@ -52,87 +52,87 @@ std::optional<std::span<const Candidate>> walk_and_sort_out(const Graph& graph, 
     const auto found = static_cast<double>(left);
     const double share = std::min(filter.selectivity, 1.0);
     const double expected = static_cast<double>(width) * share;
-    const double missing = std::max(expected / 8, kChance * std::sqrt(expected * (1 - share)));
+    const double missing = std::max(expected / 8, kToleranceSigmas * std::sqrt(expected * (1 - share)));
     // Else the rejected lie just here.
     if (left >= k && found >= expected - missing)
         return std::span(context.beam.begin(), context.beam.end());
-    const std::size_t detour = found < expected / 4 ? kFarDetour : kDetour;
-    if (filter.most_work != 0 && detour * context.scored > filter.most_work)
+    const std::size_t detour = found < expected / 4 ? kFarRetryCostFactor : kRetryCostFactor;
+    if (filter.work_limit != 0 && detour * context.scored > filter.work_limit)
         return std::span<const Candidate>();
     return std::nullopt;
 }
 
 /// For filters that accept few nodes.
 template <typename View>
-std::span<const Candidate> walk_accepted(const Graph& graph, View& view, Scored from, std::size_t k,
+std::span<const Candidate> search_selective_filter(const Graph& graph, View& view, ScoredNode from, std::size_t k,
                                          std::size_t ef, NodeFilter& accepts,
                                          SearchContext& context) {
     const SlotFilter& filter = accepts.slots();
     const Slot bound = context.visited.bound();
-    const double seeds = kAcceptedSeeds / std::max(filter.selectivity, kAcceptedSeeds / kMostSeeds);
+    const double seeds = kAcceptedSeeds / std::max(filter.selectivity, kAcceptedSeeds / kSeedsMax);
     beam(graph, view, from, 0, static_cast<std::size_t>(std::ceil(seeds)), 0, context);
     context.chosen.assign(context.beam.begin(), context.beam.end());
     const auto accepted =
         std::count_if(context.chosen.begin(), context.chosen.end(),
                       [&](Candidate candidate) { return accepts(candidate_slot(candidate)); });
     // Where the filter rejects what lies near the query, paths lead to some of the others only.
-    const bool is_sure = filter.selectivity >= kAcceptedSeeds / kMostSeeds;
-    if (accepted < kFewestSeeds && is_sure && filter.most_work != 0) return {};
-    if (const auto found = walk_and_sort_out(graph, view, from, k, ef, accepts, context))
+    const bool is_sure = filter.selectivity >= kAcceptedSeeds / kSeedsMax;
+    if (accepted < kSeedsMin && is_sure && filter.work_limit != 0) return {};
+    if (const auto found = search_with_post_filter(graph, view, from, k, ef, accepts, context))
         return *found;
     // Fewer paths lead to each, so more of them are kept.
     const std::size_t width = ef + ef / 2;
     context.visited.start(bound);
-    accepted_beam(graph, view, context.chosen, width, accepts, context);
-    if (context.beam.size() < ef && !is_overworked(filter, context)) {
+    acorn_search(graph, view, context.chosen, width, accepts, context);
+    if (context.beam.size() < ef && !exceeds_work_limit(filter, context)) {
         // Or they are not connected well enough: walk through the others, too, then look around
         // what that has found.
         context.visited.start(bound);
-        filtered_walk(graph, view, from, ef, accepts, context);
+        filtered_search(graph, view, from, ef, accepts, context);
         context.chosen = context.results.sorted();
         context.visited.start(bound);
-        accepted_beam(graph, view, context.chosen, width, accepts, context);
+        acorn_search(graph, view, context.chosen, width, accepts, context);
     }
-    if (is_overworked(filter, context)) return {};
+    if (exceeds_work_limit(filter, context)) return {};
     return {context.beam.begin(), context.beam.end()};
 }
 
 /// The closest accepted nodes, closest first; none if the caller should scan instead. The search
 /// starts from the entry and from context.seeds.
 template <typename View>
-std::span<const Candidate> walk(const Graph& graph, View& view, Place start, std::size_t k,
+std::span<const Candidate> search_graph(const Graph& graph, View& view, SearchStart start, std::size_t k,
                                 std::size_t ef, const SlotFilter& filter, SearchContext& context) {
     const auto [entry, bound] = start;
     NodeFilter accepts(graph, filter);
     context.seed_scores.resize(context.seeds.size());
     view.score(context.seeds.data(), context.seeds.size(), context.seed_scores.data());
     context.scored += context.seeds.size();
-    Scored from{entry.slot, 0};
+    ScoredNode from{entry.slot, 0};
     view.score(&from.slot, 1, &from.similarity);
     context.visited.start(bound);
     context.visited.visit(from.slot);
     from = descend(graph, view, from, entry.level, 1, context);
     context.visited.start(bound);
-    if (filter.accepts == nullptr && ef <= kMaxBeam) {
+    if (filter.accepts == nullptr && ef <= kBeamWidthMax) {
         beam(graph, view, from, 0, ef, 0, context);
         return {context.beam.begin(), context.beam.end()};
     }
-    if (filter.accepts != nullptr && filter.selectivity >= kFewAskedFrom) {
-        const auto found = walk_and_sort_out(graph, view, from, k, ef, accepts, context);
+    if (filter.accepts != nullptr && filter.selectivity >= kPostFilterSelectivityMin) {
+        const auto found = search_with_post_filter(graph, view, from, k, ef, accepts, context);
         if (found) return *found;
         context.visited.start(bound);
     }
-    if (filter.accepts != nullptr && filter.selectivity < kFewAskedFrom && ef <= kMaxBeam)
-        return walk_accepted(graph, view, from, k, ef, accepts, context);
-    filtered_walk(graph, view, from, ef, accepts, context);
-    if (is_overworked(filter, context)) return {};
+    if (filter.accepts != nullptr && filter.selectivity < kPostFilterSelectivityMin && ef <= kBeamWidthMax)
+        return search_selective_filter(graph, view, from, k, ef, accepts, context);
+    filtered_search(graph, view, from, ef, accepts, context);
+    if (exceeds_work_limit(filter, context)) return {};
     return context.results.sorted();
 }
 
 /// Nodes as the slots that count: accepted ones, twins included.
-inline void unfold(const Graph& graph, std::span<const Candidate> nodes, std::size_t k,
+inline void expand_duplicates(const Graph& graph, std::span<const Candidate> nodes, std::size_t k,
                    const SlotFilter& filter, std::vector<Candidate>& out) {
-    if (!graph.has_twins()) {
+    if (!graph.has_duplicates()) {
         // Beside an insert that makes the first one, nodes alone are as right.
         out.assign(nodes.begin(), nodes.end());
         return;
@@ -142,7 +142,7 @@ inline void unfold(const Graph& graph, std::span<const Candidate> nodes, std::si
     for (const Candidate node : all) {
         std::size_t taken = 0;
         for (Slot slot = candidate_slot(node); slot != kNoSlot && taken < k;
-             slot = graph.next_twin(slot)) {
+             slot = graph.next_duplicate(slot)) {
             if (!filter(slot)) continue;
             out.push_back(make_candidate(candidate_similarity(node), slot));
             ++taken;
@@ -151,17 +151,17 @@ inline void unfold(const Graph& graph, std::span<const Candidate> nodes, std::si
 }
 
 /// Whether a Dot query is much less aligned with the `nodes` that it found than rows are with their
-/// neighbours. Its best rows are then scattered over the graph. REQUIRES: lengths.vary().
-inline bool is_unlike_rows(const Graph& graph, const vec::VectorRows& rows,
-                           const RowLengths& lengths, const float* query,
-                           std::span<const Candidate> nodes, vec::RowQuery& scratch) {
+/// neighbours. Its best rows are then scattered over the graph. REQUIRES: lengths.norms_vary().
+inline bool is_out_of_distribution(const Graph& graph, const vec::VectorStorage& rows,
+                           const VectorNorms& lengths, const float* query,
+                           std::span<const Candidate> nodes, vec::VectorScorer& scratch) {
     constexpr std::size_t kComparedNodes = 64;
     constexpr std::size_t kComparedNeighbours = 4;
     constexpr float kAlignedShare = 0.7F;
     // Below this cosine, the length of a row says more about its score than its direction does.
     constexpr float kAlignedCosine = 0.5F;
     const auto inverse_length = [&](Slot slot) { return std::sqrt(lengths.inverse_square(slot)); };
-    Scored aligned{candidate_slot(nodes.front()), 0};
+    ScoredNode aligned{candidate_slot(nodes.front()), 0};
     for (const Candidate node : nodes.first(std::min(nodes.size(), kComparedNodes))) {
         const float projection = candidate_similarity(node) * inverse_length(candidate_slot(node));
         if (projection > aligned.similarity) aligned = {candidate_slot(node), projection};
@@ -169,11 +169,11 @@ inline bool is_unlike_rows(const Graph& graph, const vec::VectorRows& rows,
     const float cosine =
         aligned.similarity / std::sqrt(vec::reference_dot(query, query, rows.dimension()));
     if (cosine >= kAlignedShare) return false;
-    if (cosine < kAlignedCosine && lengths.vary_widely()) return true;
-    scratch.set_linked_row(rows.encoded(aligned.slot));
-    const Link* const links = graph.links0(aligned.slot);
+    if (cosine < kAlignedCosine && lengths.norms_vary_widely()) return true;
+    scratch.set_stored_for_indexing(rows.encoded(aligned.slot));
+    const Edge* const edges = graph.base_edges(aligned.slot);
     for (std::size_t i = 0; i < kComparedNeighbours; ++i) {
-        const Slot other = links[i].load(std::memory_order_acquire);
+        const Slot other = edges[i].load(std::memory_order_acquire);
         if (other == kNoSlot) break;
         const float between =
             scratch.raw(rows.encoded(other)) * inverse_length(aligned.slot) * inverse_length(other);
@@ -191,9 +191,9 @@ std::span<const Candidate> scan_nodes(const Graph& graph, View& view, Slot bound
     std::array<Slot, kScoreBatch> nodes;
     std::array<float, kScoreBatch> scores;
     SlotFilter deadline_only = filter;
-    deadline_only.most_work = 0;
-    Patience patience(deadline_only, context);
-    for (Slot slot = 0; slot < bound && !patience.ended();) {
+    deadline_only.work_limit = 0;
+    EarlyExitCheck early_exit(deadline_only, context);
+    for (Slot slot = 0; slot < bound && !early_exit.ended();) {
         std::size_t count = 0;
         for (const Slot end = std::min<Slot>(bound, slot + kScoreBatch); slot < end; ++slot) {
             if (graph.levels(slot) > 0 && accepts(slot)) nodes[count++] = slot;

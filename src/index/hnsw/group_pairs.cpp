@@ -12,23 +12,23 @@ namespace {
 
 using vec::CodeBlock;
 
-Near near_of(float with_place) {
-    constexpr std::uint32_t kPlace = CodeBlock::kMostRows - 1;
+Neighbour near_of(float with_place) {
+    constexpr std::uint32_t kPlace = CodeBlock::kBlockVectorsMax - 1;
     const auto bits = std::bit_cast<std::uint32_t>(with_place);
     return {std::bit_cast<float>(bits & ~kPlace), bits & kPlace};
 }
 
 }  // namespace
 
-void GroupPairs::find(const BlockCodes& codes, std::size_t fresh) {
+void GroupNeighbours::find(const BlockCodes& codes, std::size_t fresh) {
     const std::size_t size = codes.size();
     const std::size_t stride = codes.padded_size();
-    QD_ASSERT(stride <= CodeBlock::kMostRows);
-    scratch_.resize(CodeBlock::kMostRows * CodeBlock::kScratch);
-    nearest_.resize(CodeBlock::kMostRows * CodeBlock::kNearest);
-    candidates_.resize(CodeBlock::kMostRows * kWidth);
-    counts_.assign(CodeBlock::kMostRows, 0);
-    vec::kernels().nearest_in_block(codes.block(), fresh, scratch_.data(), nearest_.data());
+    QD_ASSERT(stride <= CodeBlock::kBlockVectorsMax);
+    scratch_.resize(CodeBlock::kBlockVectorsMax * CodeBlock::kScratchPerVector);
+    nearest_.resize(CodeBlock::kBlockVectorsMax * CodeBlock::kNearest);
+    candidates_.resize(CodeBlock::kBlockVectorsMax * kWidth);
+    counts_.assign(CodeBlock::kBlockVectorsMax, 0);
+    vec::kernels().find_nearest_in_block(codes.block(), fresh, scratch_.data(), nearest_.data());
     for (std::size_t row = 0; row < size; ++row) {
         for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
             const float found = nearest_[i * stride + row];
@@ -44,7 +44,7 @@ void GroupPairs::find(const BlockCodes& codes, std::size_t fresh) {
         for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
             const float found = nearest_[i * stride + row];
             if (found == -FLT_MAX) break;
-            const Near near = near_of(found);
+            const Neighbour near = near_of(found);
             // Or it has this one already.
             const bool is_new = near.similarity < near_of(last[near.other]).similarity;
             add(near.other, {near.similarity, row}, is_new);

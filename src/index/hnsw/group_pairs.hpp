@@ -14,14 +14,14 @@
 
 namespace qdrantd::index::hnsw {
 
-class GroupPairs {
+class GroupNeighbours {
   public:
     /// Rows from `fresh` on need not be compared with each other. REQUIRES: at most
-    /// vec::CodeBlock::kMostRows codes, which were laid.
+    /// vec::CodeBlock::kBlockVectorsMax codes, which were laid.
     void find(const BlockCodes& codes, std::size_t fresh);
     /// Of a row, by their places in the group, its own nearest first. The stranger is less similar
     /// than any other.
-    [[nodiscard]] std::span<const Near> candidates(std::size_t row) const {
+    [[nodiscard]] std::span<const Neighbour> candidates(std::size_t row) const {
         return {candidates_.data() + row * kWidth, counts_[row]};
     }
 
@@ -30,7 +30,7 @@ class GroupPairs {
     static constexpr std::size_t kWidth = 24;
 
     /// Without a branch, which nobody could foretell.
-    void add(std::size_t row, Near near, bool counts) {
+    void add(std::size_t row, Neighbour near, bool counts) {
         std::uint32_t& count = counts_[row];
         candidates_[row * kWidth + count] = near;
         count +=
@@ -39,7 +39,7 @@ class GroupPairs {
 
     std::vector<float> scratch_;
     std::vector<float> nearest_;
-    std::vector<Near> candidates_;
+    std::vector<Neighbour> candidates_;
     std::vector<std::uint32_t> counts_;
 };
 

@@ -13,20 +13,20 @@
 namespace qdrantd::index::hnsw {
 
 template <typename T>
-class LendingPool {
+class ObjectPool {
   public:
     class Lease {
       public:
-        Lease(LendingPool& pool, std::unique_ptr<T> lent) : pool_(pool), lent_(std::move(lent)) {}
-        ~Lease() { pool_.give_back(std::move(lent_)); }
+        Lease(ObjectPool& pool, std::unique_ptr<T> lent) : pool_(pool), object_(std::move(lent)) {}
+        ~Lease() { pool_.give_back(std::move(object_)); }
         Lease(const Lease&) = delete;
         Lease& operator=(const Lease&) = delete;
-        T& operator*() const { return *lent_; }
-        T* operator->() const { return lent_.get(); }
+        T& operator*() const { return *object_; }
+        T* operator->() const { return object_.get(); }
 
       private:
-        LendingPool& pool_;
-        std::unique_ptr<T> lent_;
+        ObjectPool& pool_;
+        std::unique_ptr<T> object_;
     };
 
     [[nodiscard]] Lease borrow() {

@@ -3,7 +3,7 @@
 // 2602.21247): groups of near rows are compared all with all, each row keeps its nearest of each
 // group as candidates, and chooses among them as an inserted node does. Of nodes that the graph
 // has, the links there are candidates, too. How to use: add_stages(), work, then row() of each
-// node. Thread safety: that of StagedWork. Ownership: borrows all but the codes.
+// node. Thread safety: that of StagedJob. Ownership: borrows all but the codes.
 #pragma once
 
 #include <atomic>
@@ -26,7 +26,7 @@
 
 namespace qdrantd::index::hnsw {
 
-class LevelLinks {
+class LevelBuilder {
   public:
     /// The nodes of the level: new ones first, then those that the graph has.
     struct Nodes {
@@ -38,27 +38,27 @@ class LevelLinks {
         std::size_t groups = 8;  // that each row is compared in, at least
         std::uint64_t seed = 0;
         double weight = 1;                     // of the work, beside that of others
-        const RowLengths* inverted = nullptr;  // set if edges are selected between inverted rows
+        const VectorNorms* inverted = nullptr;  // set if edges are selected between inverted rows
     };
 
-    LevelLinks(Graph& graph, std::shared_ptr<const CodedRows> codes, ContextPool& contexts,
+    LevelBuilder(Graph& graph, std::shared_ptr<const QuantizedVectors> codes, ContextPool& contexts,
                const Options& options)
         : graph_(graph), codes_(std::move(codes)), contexts_(contexts), options_(options) {}
 
     /// `nodes` is asked when the work gets there. `*this` must not move from now on.
-    void add_stages(StagedWork& work, std::function<Nodes()> nodes);
+    void add_stages(StagedJob& work, std::function<Nodes()> nodes);
 
     [[nodiscard]] const Nodes& nodes() const { return nodes_; }
     /// The links of a node, as numbers in nodes().slots.
     [[nodiscard]] std::span<const std::uint32_t> row(std::size_t node) const {
-        return {&(*links_)[node * width()], counts_[node]};
+        return {&(*edges_)[node * width()], counts_[node]};
     }
 
   private:
     /// Of one thread, while groups are compared.
     struct Scratch {
         std::optional<BlockCodes> codes;
-        GroupPairs pairs;
+        GroupNeighbours pairs;
         std::vector<Slot> slots;
     };
 
@@ -71,22 +71,22 @@ class LevelLinks {
     void compare(std::span<const std::uint32_t> group);
     [[nodiscard]] std::span<const std::uint32_t> nodes_of(std::size_t part) const;
     void candidates_of(std::size_t node, std::vector<Slot>& out) const;
-    void choose(std::size_t part);
-    void link_back(std::size_t part);
+    void select_neighbours(std::size_t part);
+    void add_reverse_edges(std::size_t part);
 
     Graph& graph_;
-    const std::shared_ptr<const CodedRows> codes_;
+    const std::shared_ptr<const QuantizedVectors> codes_;
     ContextPool& contexts_;
     const Options options_;
     Nodes nodes_;
-    std::optional<BlockRows> rows_;
-    std::optional<Carver> carver_;
-    std::optional<NearTable> near_;
-    LendingPool<Scratch> scratches_;
+    std::optional<ProjectedVectors> rows_;
+    std::optional<Partitioner> partitioner_;
+    std::optional<CandidateTable> candidate_table_;
+    ObjectPool<Scratch> scratches_;
     std::vector<std::uint32_t> numbers_;  // of slots, where they are nodes of the level
     std::vector<std::uint32_t>
         order_;  // of nodes: who follow each other share much of what they read
-    std::optional<LargeArray<std::uint32_t>> links_;
+    std::optional<LargeArray<std::uint32_t>> edges_;
     std::vector<std::uint16_t> chosen_;
     std::vector<std::uint16_t> counts_;  // chosen ones, then links back
     std::vector<std::atomic<std::uint8_t>> locks_;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of LinkBatch, each against a plain way to the same.
+// The parts of BulkBuild, each against a plain way to the same.
 #include <algorithm>
 #include <atomic>
 #include <cfloat>
@@ -24,9 +24,9 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-TEST(StagedWork, StagesFollowEachOther) {
+TEST(StagedJob, StagesFollowEachOther) {
     constexpr std::size_t kParts = 40;
-    StagedWork work;
+    StagedJob work;
     std::atomic<std::size_t> done{0};
     std::atomic<bool> in_order{true};
     for (std::size_t stage = 0; stage < 4; ++stage) {
@@ -58,8 +58,8 @@ TEST(StagedWork, StagesFollowEachOther) {
     EXPECT_EQ(work.work(), std::nullopt);
 }
 
-TEST(StagedWork, EndsWhereMemoryDoes) {
-    StagedWork work;
+TEST(StagedJob, EndsWhereMemoryDoes) {
+    StagedJob work;
     bool went_on = false;
     work.add({[] { return 3; },
               [](std::size_t part) {
@@ -90,7 +90,7 @@ TEST(FindNearest, FindsWhatSortingWould) {
                 if (values[i] == values[i]) sorted.push_back(values[i]);
             }
             std::sort(sorted.begin(), sorted.end(), std::greater<>());
-            std::vector<Near> near(few);
+            std::vector<Neighbour> near(few);
             const std::size_t found = find_nearest(values.data(), count, few, near.data());
             ASSERT_EQ(found, std::min(few, sorted.size())) << few << " of " << count;
             std::set<std::uint32_t> places;
@@ -104,13 +104,13 @@ TEST(FindNearest, FindsWhatSortingWould) {
     }
     const std::vector<float> values = {-std::numeric_limits<float>::max(),
                                        std::numeric_limits<float>::infinity(), 1, 2};
-    std::vector<Near> near(4);
+    std::vector<Neighbour> near(4);
     ASSERT_EQ(find_nearest(values.data(), 4, 4, near.data()), 3U);
     EXPECT_EQ(near[0].other, 1U);
 }
 
 /// Rows that differ in a quarter of their numbers, and a little in all others.
-void append_flat(test::TestRows& data, std::size_t count) {
+void append_flat(test::TestVectors& data, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) {
         data.append([&](float* row) {
             for (std::size_t at = 0; at < data.rows().dimension(); ++at) {
@@ -122,10 +122,10 @@ void append_flat(test::TestRows& data, std::size_t count) {
 }
 
 /// Codes of the first rows of `data`.
-std::unique_ptr<CodedRows> coded(const test::TestRows& data, std::vector<Slot>& slots) {
-    const vec::RowCodec codec(data.rows().dimension(), model::Distance::kCosine,
+std::unique_ptr<QuantizedVectors> coded(const test::TestVectors& data, std::vector<Slot>& slots) {
+    const vec::VectorCodec codec(data.rows().dimension(), model::Distance::kCosine,
                               model::Datatype::kFloat32);
-    auto rows = std::make_unique<CodedRows>(CodeOptions(), codec, data.rows());
+    auto rows = std::make_unique<QuantizedVectors>(QuantizationOptions(), codec, data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
         slots.push_back(slot);
     rows->calibrate(slots);
@@ -140,19 +140,19 @@ std::vector<std::uint32_t> numbers_below(std::size_t count) {
     return numbers;
 }
 
-TEST(GroupPairs, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
+TEST(GroupNeighbours, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    GroupPairs pairs;
+    GroupNeighbours pairs;
     for (const Slot count : {2U, 61U, 203U}) {
-        test::TestRows data(72, model::Distance::kCosine, seed);
+        test::TestVectors data(72, model::Distance::kCosine, seed);
         data.append_random(count);
         std::vector<Slot> slots;
         const auto coded_rows = coded(data, slots);
-        const BlockRows rows(*coded_rows, slots);
+        const ProjectedVectors rows(*coded_rows, slots);
         BlockCodes codes(rows.bytes());
         rows.gather(numbers_below(count), codes);
-        codes.lay();
+        codes.build_tiles();
         for (const Slot fresh : {count, count / 2}) {
             pairs.find(codes, fresh);
             Slot answered = 0;
@@ -165,7 +165,7 @@ TEST(GroupPairs, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
                 for (Slot other = 0; other < (row < fresh ? count : fresh); ++other)
                     EXPECT_TRUE(other == row || near[0].similarity > exact(other) - 0.05F);
                 std::size_t strangers = 0;
-                for (const Near one : near) {
+                for (const Neighbour one : near) {
                     ASSERT_LT(one.other, count);
                     EXPECT_NE(one.other, row);
                     if (one.similarity == -FLT_MAX) {
@@ -177,25 +177,25 @@ TEST(GroupPairs, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
                 EXPECT_EQ(strangers, row < fresh ? 1U : 0U);
                 const auto theirs = pairs.candidates(near[0].other);
                 answered += std::any_of(theirs.begin(), theirs.end(),
-                                        [&](Near one) { return one.other == row; });
+                                        [&](Neighbour one) { return one.other == row; });
             }
             EXPECT_GE(answered, count * 3 / 4) << "the nearest of a row has it for a candidate";
         }
     }
 }
 
-TEST(NearTable, KeepsTheNearestEachOnce) {
+TEST(CandidateTable, KeepsTheNearestEachOnce) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     Random random(seed);
     const std::vector<Slot> slots = numbers_below(1000);
     // The lower the nearer, on both sides of zero; the last is a stranger.
-    std::vector<Near> offers;
+    std::vector<Neighbour> offers;
     for (std::uint32_t other = 0; other < 2000; ++other)
         offers.push_back({static_cast<float>(3 - static_cast<int>(other % 1000)), other % 1000});
     std::shuffle(offers.begin(), offers.end(), random);
-    const Near stranger{-FLT_MAX, 999};
-    NearTable table(3, 64);
+    const Neighbour stranger{-FLT_MAX, 999};
+    CandidateTable table(3, 64);
     table.offer(0, offers, slots.data());
     table.offer(2, std::span(&stranger, 1), slots.data());
     std::vector<Slot> kept;
@@ -217,23 +217,23 @@ class FoldedRows : public testing::Test {
     static constexpr std::size_t kCount = 8200;
 
     /// Folds all rows, and compares some with their exact similarities.
-    void fold(bool stays_folded) {
+    void project(bool stays_folded) {
         std::vector<Slot> slots;
         const auto coded_rows = coded(data_, slots);
-        BlockRows rows(*coded_rows, slots);
-        ASSERT_TRUE(rows.is_folded());
+        ProjectedVectors rows(*coded_rows, slots);
+        ASSERT_TRUE(rows.is_projected());
         EXPECT_LE(rows.bytes(), kSize / 2);
         const auto numbers = numbers_below(slots.size());
         for (std::size_t begin = 0; begin < numbers.size(); begin += 500)
-            rows.fold(std::span(numbers).subspan(
+            rows.project(std::span(numbers).subspan(
                 begin, std::min<std::size_t>(500, numbers.size() - begin)));
-        rows.settle();
-        EXPECT_EQ(rows.is_folded(), stays_folded);
+        rows.validate_projection();
+        EXPECT_EQ(rows.is_projected(), stays_folded);
         EXPECT_EQ(rows.bytes() == kSize, !stays_folded);
         BlockCodes codes(rows.bytes());
         rows.gather(std::span(numbers).last(100), codes);
         std::vector<float> similarities(4 * codes.padded_size());
-        codes.lay();
+        codes.build_tiles();
         codes.compare(96, codes, similarities.data());
         const Slot first = slots[slots.size() - 100];
         for (Slot q = 0; q < 4; ++q) {
@@ -246,12 +246,12 @@ class FoldedRows : public testing::Test {
 
     const std::uint64_t seed_ = test::test_seed();
     const testing::ScopedTrace trace_{__FILE__, __LINE__, test::replay(seed_)};
-    test::TestRows data_{kSize, model::Distance::kCosine, seed_};
+    test::TestVectors data_{kSize, model::Distance::kCosine, seed_};
 };
 
 TEST_F(FoldedRows, KeepSimilarities) {
     append_flat(data_, kCount);
-    fold(true);
+    project(true);
 }
 
 TEST_F(FoldedRows, AreGivenUpForAFewThatDifferFromAll) {
@@ -262,10 +262,10 @@ TEST_F(FoldedRows, AreGivenUpForAFewThatDifferFromAll) {
                 row[at] = at % 4 == 1 ? static_cast<float>(data_.random().unit() * 2 - 1) : 0;
         });
     }
-    fold(false);
+    project(false);
 }
 
-TEST(PrincipalDirections, AreThoseInWhichRowsDiffer) {
+TEST(PrincipalComponents, AreThoseInWhichRowsDiffer) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     constexpr std::size_t kSize = 192;
@@ -283,7 +283,7 @@ TEST(PrincipalDirections, AreThoseInWhichRowsDiffer) {
                 rows[i + at] += size * parts[part * kSize + at];
         }
     }
-    const auto found = find_directions(rows, kSize, 128, 0.99);
+    const auto found = find_principal_components(rows, kSize, 128, 0.99);
     ASSERT_EQ(found.count, 64U);
     for (std::size_t i = 0; i < rows.size(); i += kSize) {
         const float* const row = rows.data() + i;
@@ -297,20 +297,20 @@ TEST(PrincipalDirections, AreThoseInWhichRowsDiffer) {
     }
     for (float& number : rows)
         number = static_cast<float>(random.unit() - 0.5);
-    EXPECT_EQ(find_directions(rows, kSize, 128, 0.9).count, 0U) << "they differ in all directions";
+    EXPECT_EQ(find_principal_components(rows, kSize, 128, 0.9).count, 0U) << "they differ in all directions";
     // Nearly all of what rows are lies between clusters, and nothing of what tells near ones apart.
     std::vector<float> centres(20 * kSize);
     for (float& number : centres)
         number = 10 * static_cast<float>(random.unit() - 0.5);
     for (std::size_t i = 0; i < rows.size(); ++i)
         rows[i] += centres[i / kSize % 20 * kSize + i % kSize];
-    EXPECT_EQ(find_directions(rows, kSize, 64, 0.8).count, 0U) << "clusters";
+    EXPECT_EQ(find_principal_components(rows, kSize, 64, 0.8).count, 0U) << "clusters";
 }
 
-TEST(Carver, PutsEveryRowIntoSmallGroups) {
+TEST(Partitioner, PutsEveryRowIntoSmallGroups) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
-    test::TestRows data(72, model::Distance::kCosine, seed);
+    test::TestVectors data(72, model::Distance::kCosine, seed);
     data.append_random(3000);
     // What no cut tells apart.
     const std::vector<float> crowd(data.rows().row(0), data.rows().row(0) + 72);
@@ -318,19 +318,19 @@ TEST(Carver, PutsEveryRowIntoSmallGroups) {
         data.append([&](float* row) { std::copy(crowd.begin(), crowd.end(), row); });
     std::vector<Slot> slots;
     const auto coded_rows = coded(data, slots);
-    const BlockRows rows(*coded_rows, slots);
-    Carver carver(rows, 4, seed);
+    const ProjectedVectors rows(*coded_rows, slots);
+    Partitioner carver(rows, 4, seed);
     BlockCodes codes(rows.bytes());
     rows.gather(numbers_below(slots.size()), codes);
     carver.assign(0, codes);
-    auto order = carver.near_together();
+    auto order = carver.locality_order();
     std::sort(order.begin(), order.end());
     EXPECT_EQ(order, numbers_below(slots.size()));
     std::vector<int> times(slots.size());
     const std::size_t groups = carver.groups();
     for (std::size_t i = 0; i < groups; ++i) {
         carver.group(i, [&](std::span<const std::uint32_t> group) {
-            EXPECT_LE(group.size(), Carver::kMostRows);
+            EXPECT_LE(group.size(), Partitioner::kBlockVectorsMax);
             EXPECT_TRUE(std::is_sorted(group.begin(), group.end()));
             EXPECT_EQ(std::adjacent_find(group.begin(), group.end()), group.end());
             for (const std::uint32_t row : group)

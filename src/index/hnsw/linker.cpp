@@ -38,7 +38,7 @@ std::uint32_t draw_level(std::uint64_t seed, Slot slot, std::uint32_t m) {
 }
 
 template <typename View>
-void Linker<View>::choose(std::span<Candidate> candidates, Slot salt, std::size_t limit) {
+void NodeInserter<View>::select_neighbours(std::span<Candidate> candidates, Slot salt, std::size_t limit) {
     chosen_.clear();
     const std::size_t all = candidates.size();
     open_.assign(candidates.begin(), candidates.end());
@@ -52,7 +52,7 @@ void Linker<View>::choose(std::span<Candidate> candidates, Slot salt, std::size_
     while (closest != kNoCandidate) {
         chosen_.push_back(candidate_slot(closest, salt));
         if (chosen_.size() == limit) break;
-        closest = leave_out_hidden(closest, chosen_.back());
+        closest = prune_occluded(closest, chosen_.back());
     }
     const std::size_t least = std::min(std::max<std::size_t>(limit / 4, 2), all);
     if (chosen_.size() >= least) return;
@@ -67,11 +67,11 @@ void Linker<View>::choose(std::span<Candidate> candidates, Slot salt, std::size_
 }
 
 template <typename View>
-Candidate Linker<View>::leave_out_hidden(Candidate taken, Slot slot) {
+Candidate NodeInserter<View>::prune_occluded(Candidate taken, Slot slot) {
     const std::size_t count = open_.size();
     if (count == 1) return kNoCandidate;
-    pair_.bind_row(slot);
-    pair_.score_fetched(slots_.data(), count, scores_.data());
+    pair_.bind_stored(slot);
+    pair_.score_prefetched(slots_.data(), count, scores_.data());
     Candidate* const open = open_.data();
     Slot* const slots = slots_.data();
     const float* const scores = scores_.data();
@@ -96,32 +96,32 @@ Candidate Linker<View>::leave_out_hidden(Candidate taken, Slot slot) {
 }
 
 template <typename View>
-void Linker<View>::store_row(Slot slot, std::uint32_t level) {
-    Link* row = graph_.links(slot, level);
+void NodeInserter<View>::store_edges(Slot slot, std::uint32_t level) {
+    Edge* row = graph_.edges(slot, level);
     const std::uint32_t width = graph_.width(level);
     for (std::uint32_t i = 0; i < width; ++i)
         row[i].store(i < chosen_.size() ? chosen_[i] : kNoSlot, std::memory_order_release);
 }
 
 template <typename View>
-std::span<const Slot> Linker<View>::choose_among(Slot slot, std::span<const Slot> near,
+std::span<const Slot> NodeInserter<View>::select_neighbours_among(Slot slot, std::span<const Slot> near,
                                                  std::size_t limit) {
     if (context_.scores.size() < near.size()) context_.scores.resize(near.size());
-    query_.bind_row(slot);
+    query_.bind_stored(slot);
     query_.score(near.data(), near.size(), context_.scores.data());
     const Slot salt = salt_of(slot);
     auto& candidates = context_.chosen;
     candidates.resize(near.size());
     for (std::size_t i = 0; i < near.size(); ++i)
         candidates[i] = make_candidate(context_.scores[i], near[i], salt);
-    choose(candidates, salt, limit);
+    select_neighbours(candidates, salt, limit);
     return chosen_;
 }
 
 template <typename View>
-void Linker<View>::add_link_back(Slot base, std::uint32_t level, Slot slot) {
+void NodeInserter<View>::add_reverse_edge(Slot base, std::uint32_t level, Slot slot) {
     const NodeLock lock(graph_, base);
-    Link* row = graph_.links(base, level);
+    Edge* row = graph_.edges(base, level);
     const std::uint32_t width = graph_.width(level);
     auto& slots = context_.fresh;
     std::size_t count = 0;
@@ -134,30 +134,30 @@ void Linker<View>::add_link_back(Slot base, std::uint32_t level, Slot slot) {
         }
     }
     slots[count++] = slot;
-    choose_among(base, std::span(slots).first(count), width);
-    store_row(base, level);
+    select_neighbours_among(base, std::span(slots).first(count), width);
+    store_edges(base, level);
 }
 
 /// The nearest of an outlier are near to many: their rows fill again and again, and each time lose
 /// their farthest links. Nothing would lead to it without a link from a row that has much room.
 template <typename View>
-void Linker<View>::add_lasting_link(Slot slot, Slot salt) {
+void NodeInserter<View>::add_permanent_edge(Slot slot, Slot salt) {
     const std::uint32_t half = graph_.width(0) / 2;
-    const auto is_own = [slot](const Link& link) {
-        return link.load(std::memory_order_relaxed) == slot;
+    const auto is_own = [slot](const Edge& insert_node) {
+        return insert_node.load(std::memory_order_relaxed) == slot;
     };
     for (const Candidate candidate : context_.beam) {
         const Slot base = candidate_slot(candidate, salt);
-        const Link* const row = graph_.links0(base);
+        const Edge* const row = graph_.base_edges(base);
         if (row[half].load(std::memory_order_relaxed) != kNoSlot) continue;
-        if (std::none_of(row, row + half, is_own)) return add_link_back(base, 0, slot);
+        if (std::none_of(row, row + half, is_own)) return add_reverse_edge(base, 0, slot);
     }
 }
 
 /// Any node of the level: where many are much alike, nothing would lead from them to others if they
 /// knew each other alone.
 template <typename View>
-Slot Linker<View>::draw_stranger(Slot slot, std::uint32_t level) const {
+Slot NodeInserter<View>::pick_random_neighbour(Slot slot, std::uint32_t level) const {
     // So many that one of them should be on the level, most often.
     std::uint64_t tries = 2;
     for (std::uint32_t l = 0; l < level && tries < kMostDraws; ++l)
@@ -171,12 +171,12 @@ Slot Linker<View>::draw_stranger(Slot slot, std::uint32_t level) const {
 }
 
 template <typename View>
-void Linker<View>::link(Slot slot, std::uint32_t ef_construct) {
-    const Entry entry = graph_.entry();
+void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
+    const EntryPoint entry = graph_.entry();
     const std::uint32_t level = graph_.level(slot);
     const Slot salt = salt_of(slot);
     const std::uint32_t linked = std::min(level, entry.level);
-    Scored from{entry.slot, 0};
+    ScoredNode from{entry.slot, 0};
     query_.score(&from.slot, 1, &from.similarity);
     context_.visited.start(graph_.slot_bound());
     context_.visited.visit(slot);
@@ -193,28 +193,28 @@ void Linker<View>::link(Slot slot, std::uint32_t ef_construct) {
                 candidate_similarity(*context_.beam.begin())};
         auto& candidates = context_.chosen;
         candidates.assign(context_.beam.begin(), context_.beam.end());
-        const Slot stranger = draw_stranger(slot, l);
+        const Slot stranger = pick_random_neighbour(slot, l);
         if (stranger != kNoSlot && context_.visited.visit(stranger)) {
             float similarity = 0;
             query_.score(&stranger, 1, &similarity);
             candidates.push_back(make_candidate(similarity, stranger, salt));
         }
-        choose(candidates, salt, graph_.m());
-        store_row(slot, l);
+        select_neighbours(candidates, salt, graph_.m());
+        store_edges(slot, l);
         neighbours.insert(neighbours.end(), chosen_.begin(), chosen_.end());
         ends[l] = neighbours.size();
     }
     graph_.publish(slot);
     for (std::uint32_t l = 0; l <= linked; ++l) {
         for (std::size_t i = l == linked ? 0 : ends[l + 1]; i < ends[l]; ++i)
-            add_link_back(neighbours[i], l, slot);
+            add_reverse_edge(neighbours[i], l, slot);
     }
-    if (graph_.size() > kScannedNodes) add_lasting_link(slot, salt);
+    if (graph_.size() > kScannedNodes) add_permanent_edge(slot, salt);
 }
 
-template class Linker<RowView>;
-template class Linker<CodeView>;
-template class Linker<InvertedView<RowView>>;
-template class Linker<InvertedView<CodeView>>;
+template class NodeInserter<ExactView>;
+template class NodeInserter<QuantizedView>;
+template class NodeInserter<InvertedView<ExactView>>;
+template class NodeInserter<InvertedView<QuantizedView>>;
 
 }  // namespace qdrantd::index::hnsw

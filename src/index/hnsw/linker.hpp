@@ -7,7 +7,7 @@
 // equals the order is by slot xor a salt that differs from node to node, so the duplicates of one
 // vector link to each other at random instead of all to the same few.
 //
-// Thread safety: link() from any threads, for different slots.
+// Thread safety: insert_node() from any threads, for different slots.
 #pragma once
 
 #include <cstddef>
@@ -25,29 +25,29 @@
 namespace qdrantd::index::hnsw {
 
 template <typename View>
-class Linker {
+class NodeInserter {
   public:
     /// `query` and `pair` are two views of the same rows, for two vectors at a time.
-    Linker(Graph& graph, View& query, View& pair, SearchContext& context)
+    NodeInserter(Graph& graph, View& query, View& pair, SearchContext& context)
         : graph_(graph), query_(query), pair_(pair), context_(context) {}
 
     /// REQUIRES: graph.add(slot), the node's code complete, an entry exists, `query` bound to it.
-    void link(Slot slot, std::uint32_t ef_construct);
+    void insert_node(Slot slot, std::uint32_t ef_construct);
 
-    /// At most `limit` of `near`, as link() chooses the links of `slot`; valid until the next call.
-    std::span<const Slot> choose_among(Slot slot, std::span<const Slot> near, std::size_t limit);
+    /// At most `limit` of `near`, as insert_node() chooses the links of `slot`; valid until the next call.
+    std::span<const Slot> select_neighbours_among(Slot slot, std::span<const Slot> near, std::size_t limit);
 
   private:
     /// Candidates in any order, which changes -> at most `limit` chosen slots in chosen_.
-    void choose(std::span<Candidate> candidates, Slot salt, std::size_t limit);
+    void select_neighbours(std::span<Candidate> candidates, Slot salt, std::size_t limit);
     /// Takes an open candidate away, and all that are closer to it than to the base. Returns the
     /// closest of those that are left.
-    Candidate leave_out_hidden(Candidate taken, Slot slot);
-    Slot draw_stranger(Slot slot, std::uint32_t level) const;
-    void add_link_back(Slot base, std::uint32_t level, Slot slot);
+    Candidate prune_occluded(Candidate taken, Slot slot);
+    Slot pick_random_neighbour(Slot slot, std::uint32_t level) const;
+    void add_reverse_edge(Slot base, std::uint32_t level, Slot slot);
     /// REQUIRES: the beam is that of level 0.
-    void add_lasting_link(Slot slot, Slot salt);
-    void store_row(Slot slot, std::uint32_t level);
+    void add_permanent_edge(Slot slot, Slot salt);
+    void store_edges(Slot slot, std::uint32_t level);
 
     Graph& graph_;
     View& query_;
@@ -62,16 +62,16 @@ class Linker {
 /// Calls `work(linker, query)` with a linker over the two views, or over their inversions if
 /// `inverted` is not null.
 template <typename View, typename Work>
-void with_linker(Graph& graph, View query, View pair, const RowLengths* inverted,
+void with_inserter(Graph& graph, View query, View pair, const VectorNorms* inverted,
                  SearchContext& context, const Work& work) {
     if (inverted == nullptr) {
-        Linker<View> linker(graph, query, pair, context);
-        return work(linker, query);
+        NodeInserter<View> inserter(graph, query, pair, context);
+        return work(inserter, query);
     }
     InvertedView<View> inverted_query(query, *inverted);
     InvertedView<View> inverted_pair(pair, *inverted);
-    Linker<InvertedView<View>> linker(graph, inverted_query, inverted_pair, context);
-    work(linker, inverted_query);
+    NodeInserter<InvertedView<View>> inserter(graph, inverted_query, inverted_pair, context);
+    work(inserter, inverted_query);
 }
 
 /// A number per slot, evenly spread, the same on every machine.

@@ -41,10 +41,10 @@ bool has_other(const std::uint32_t* others, std::uint32_t other) {
 
 }  // namespace
 
-void NearTable::offer(std::size_t row, std::span<const Near> offers, const Slot* slots) {
+void CandidateTable::offer(std::size_t row, std::span<const Neighbour> offers, const Slot* slots) {
     Set* const sets = &sets_[row * sets_of_row_];
     const std::uint64_t count = sets_of_row_;
-    for (const Near near : offers) {
+    for (const Neighbour near : offers) {
         const std::uint32_t other = slots[near.other] + 1;
         const std::uint32_t hash = other * 0x9E3779B1U;
         Set& set = sets[hash * count >> 32];
@@ -57,8 +57,8 @@ void NearTable::offer(std::size_t row, std::span<const Near> offers, const Slot*
     }
 }
 
-void NearTable::read(std::size_t row, std::vector<Slot>& out) const {
-    out.resize(sets_of_row_ * kPlaces);
+void CandidateTable::read(std::size_t row, std::vector<Slot>& out) const {
+    out.resize(sets_of_row_ * kWays);
     Slot* next = out.data();
     for (const Set& set : std::span(&sets_[row * sets_of_row_], sets_of_row_)) {
         for (const std::uint32_t other : set.others) {

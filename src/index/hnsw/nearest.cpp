@@ -14,12 +14,12 @@ namespace {
 
 constexpr std::size_t kStep = 4;
 constexpr std::size_t kWord = 64;
-constexpr std::uint32_t kPlaceBits = kMostValues - 1;
+constexpr std::uint32_t kPlaceBits = kSelectInputMax - 1;
 
 /// No more than the 4 * kSteps-th largest: values are dealt out in turn to so many hands, and each
 /// has one that is as large.
 template <std::size_t kSteps>
-__m128 floor_of(const float* values, std::size_t count) {
+__m128 indexed_end_of(const float* values, std::size_t count) {
     __m128 most[kSteps];
     std::fill_n(most, kSteps, _mm_set1_ps(-FLT_MAX));
     for (std::size_t i = 0; i + kStep * kSteps <= count; i += kStep * kSteps) {
@@ -65,7 +65,7 @@ class Largest {
         }
     }
 
-    std::size_t take(const float* values, std::size_t few, Near* out) const {
+    std::size_t take(const float* values, std::size_t few, Neighbour* out) const {
         alignas(16) float all[kStep * kSteps];
         for (std::size_t at = 0; at < kSteps; ++at)
             _mm_store_ps(all + kStep * at, fours_[at]);
@@ -82,8 +82,8 @@ class Largest {
 };
 
 template <std::size_t kSteps>
-std::size_t find_few(const float* values, std::size_t count, std::size_t few, Near* out) {
-    const __m128 floor = floor_of<kSteps>(values, count);
+std::size_t find_few(const float* values, std::size_t count, std::size_t few, Neighbour* out) {
+    const __m128 floor = indexed_end_of<kSteps>(values, count);
     Largest<kSteps> largest;
     for (std::size_t begin = 0; begin < count; begin += kWord) {
         std::uint64_t close = close_ones(values + begin, std::min(kWord, count - begin), floor);
@@ -97,14 +97,14 @@ std::size_t find_few(const float* values, std::size_t count, std::size_t few, Ne
 
 }  // namespace
 
-std::size_t find_nearest(const float* values, std::size_t count, std::size_t few, Near* out) {
-    QD_ASSERT(count <= kMostValues && few <= kMostNearest);
+std::size_t find_nearest(const float* values, std::size_t count, std::size_t few, Neighbour* out) {
+    QD_ASSERT(count <= kSelectInputMax && few <= kSelectOutputMax);
     if (few <= kStep) return find_few<1>(values, count, few, out);
     if (few <= 2 * kStep) return find_few<2>(values, count, few, out);
     if (few <= 4 * kStep) return find_few<4>(values, count, few, out);
     if (few <= 8 * kStep) return find_few<8>(values, count, few, out);
     if (few <= 16 * kStep) return find_few<16>(values, count, few, out);
-    return find_few<kMostNearest / kStep>(values, count, few, out);
+    return find_few<kSelectOutputMax / kStep>(values, count, few, out);
 }
 
 }  // namespace qdrantd::index::hnsw

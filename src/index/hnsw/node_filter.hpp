@@ -14,35 +14,35 @@ namespace qdrantd::index::hnsw {
 class NodeFilter {
   public:
     NodeFilter(const Graph& graph, const SlotFilter& slots)
-        : graph_(graph), slots_(slots), has_twins_(graph.has_twins()) {}
+        : graph_(graph), slots_(slots), has_duplicates_(graph.has_duplicates()) {}
 
     [[nodiscard]] const SlotFilter& slots() const { return slots_; }
     bool operator()(Slot node) noexcept {
         if (slots_(node)) return true;
-        return has_twins_ && graph_.next_twin(node) != kNoSlot && accepts_twin(node);
+        return has_duplicates_ && graph_.next_duplicate(node) != kNoSlot && accepts_duplicate(node);
     }
 
   private:
-    struct Known {
+    struct CacheEntry {
         Slot node = kNoSlot;
         bool accepted = false;
     };
 
     /// Crowds may have thousands of twins, and walks may ask again: the answer is kept.
-    bool accepts_twin(Slot node) noexcept {
-        Known& known = known_[node % known_.size()];
+    bool accepts_duplicate(Slot node) noexcept {
+        CacheEntry& known = cache_[node % cache_.size()];
         if (known.node == node) return known.accepted;
-        Slot twin = graph_.next_twin(node);
-        while (twin != kNoSlot && !slots_(twin))
-            twin = graph_.next_twin(twin);
-        known = {node, twin != kNoSlot};
+        Slot duplicate = graph_.next_duplicate(node);
+        while (duplicate != kNoSlot && !slots_(duplicate))
+            duplicate = graph_.next_duplicate(duplicate);
+        known = {node, duplicate != kNoSlot};
         return known.accepted;
     }
 
     const Graph& graph_;
     const SlotFilter& slots_;
-    const bool has_twins_;
-    std::array<Known, 64> known_;
+    const bool has_duplicates_;
+    std::array<CacheEntry, 64> cache_;
 };
 
 }  // namespace qdrantd::index::hnsw

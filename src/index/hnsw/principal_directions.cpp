@@ -139,7 +139,7 @@ std::vector<double> shares_kept(const std::vector<float>& rows, std::size_t size
 
 }  // namespace
 
-PrincipalDirections find_directions(const std::vector<float>& rows, std::size_t size,
+PrincipalComponents find_principal_components(const std::vector<float>& rows, std::size_t size,
                                     std::size_t most, double share) {
     const std::vector<float> products = products_of_columns(rows, size);
     // Rows lie along the wanted directions more than along others.

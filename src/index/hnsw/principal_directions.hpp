@@ -9,7 +9,7 @@
 
 namespace qdrantd::index::hnsw {
 
-struct PrincipalDirections {
+struct PrincipalComponents {
     std::size_t count = 0;
     std::vector<float> numbers;  // of each, one after the other; orthonormal
 };
@@ -18,7 +18,7 @@ struct PrincipalDirections {
 /// other one: rows of tight clusters differ little by the directions between clusters. None where
 /// more than `most` would be needed. `rows`: one after the other, `size` numbers each; both counts
 /// are multiples of 64, and there are at least `most` rows.
-PrincipalDirections find_directions(const std::vector<float>& rows, std::size_t size,
+PrincipalComponents find_principal_components(const std::vector<float>& rows, std::size_t size,
                                     std::size_t most, double share);
 
 }  // namespace qdrantd::index::hnsw

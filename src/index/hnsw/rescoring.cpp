@@ -18,11 +18,11 @@ constexpr std::size_t kAskedAhead = 2 * kBlock;
 
 }  // namespace
 
-std::size_t rescore(const vec::RowQuery& query, const vec::VectorRows& rows,
+std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
                     std::span<const Candidate> candidates, std::size_t k, std::size_t least,
                     BoundedHeap& best) {
     const std::size_t certain = std::max({k, kBlock, least});
-    const vec::RowReads reads;
+    const vec::DiskPrefetcher reads;
     std::size_t asked = reads.from_disk() ? 0 : candidates.size();
     best.reset(k);
     double squared_errors = 0;
@@ -43,12 +43,12 @@ std::size_t rescore(const vec::RowQuery& query, const vec::VectorRows& rows,
             const std::size_t end =
                 std::min(std::max(certain, done + kAskedAhead), candidates.size());
             for (; asked < end; ++asked)
-                reads.ask_for(
-                    {rows.encoded(candidate_slot(candidates[asked])), rows.codec().row_bytes()});
+                reads.read_ahead(
+                    {rows.encoded(candidate_slot(candidates[asked])), rows.codec().encoded_bytes()});
         }
         for (std::size_t i = 0; i < batch; ++i)
             pointers[i] = rows.encoded(candidate_slot(candidates[done + i]));
-        query.raw_many(pointers.data(), batch, exact.data());
+        query.score_batch(pointers.data(), batch, exact.data());
         for (std::size_t i = 0; i < batch; ++i) {
             const Candidate estimate = candidates[done + i];
             const double error =

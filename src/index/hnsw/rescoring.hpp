@@ -16,7 +16,7 @@ namespace qdrantd::index::hnsw {
 
 /// Leaves the `k` closest of `candidates` (closest estimate first) in `best`, scored by the rows.
 /// `least`: so many are scored at any rate. Returns how many were.
-std::size_t rescore(const vec::RowQuery& query, const vec::VectorRows& rows,
+std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
                     std::span<const Candidate> candidates, std::size_t k, std::size_t least,
                     BoundedHeap& best);
 

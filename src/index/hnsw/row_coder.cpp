@@ -42,14 +42,14 @@ std::size_t padded_to(std::size_t value, std::size_t unit) {
 }
 
 /// Bytes of a code: whole units of the kernels, which leaves room for some more numbers.
-std::size_t code_bytes(const CodeOptions& options, std::uint32_t dimension) {
+std::size_t code_bytes(const QuantizationOptions& options, std::uint32_t dimension) {
     const auto wanted =
         static_cast<std::size_t>(std::ceil(options.numbers * static_cast<double>(dimension)));
     return options.bits == 8 ? padded_to(wanted, 64) : padded_to(wanted * options.bits, 128) / 8;
 }
 
 /// What rows of this kind can have.
-CodeOptions possible(CodeOptions options, const vec::RowCodec& rows) {
+QuantizationOptions possible(QuantizationOptions options, const vec::VectorCodec& rows) {
     if (rows.distance() != Distance::kManhattan) return options;
     options.bits = 8;
     options.numbers = 1;
@@ -106,7 +106,7 @@ double squared_length_of(const std::vector<float>& numbers) {
 /// What numbers and the values of their code have in common.
 struct CodedSums {
     CodedSums(const float* numbers, const std::vector<std::int16_t>& values)
-        : product(vec::kernels().dot_values(numbers, values.data(), values.size())),
+        : product(vec::kernels().dot_f32_i16(numbers, values.data(), values.size())),
           squared_numbers(vec::kernels().squared_length(numbers, values.size())),
           squared_values(hnsw::squared_length_of(values.data(), values.size())) {}
 
@@ -133,48 +133,48 @@ double agreement_of(const float* numbers, const std::vector<std::int16_t>& value
 
 }  // namespace
 
-RowCoder::RowCoder(const CodeOptions& options, const vec::RowCodec& rows)
+Quantizer::Quantizer(const QuantizationOptions& options, const vec::VectorCodec& rows)
     : options_(possible(options, rows)),
       rows_(rows),
       bytes_(code_bytes(options_, rows.dimension())),
-      numbers_(bytes_ * 8 / options_.bits),
+      quantized_dimension_(bytes_ * 8 / options_.bits),
       gain_(rows.distance() == Distance::kEuclid ? 2.0F : 1.0F),
       // A sum goes over four lanes at least, and some more steps.
       rounding_((static_cast<float>(rows.dimension()) / 4 + 64) * 0x1p-24F) {
     QD_ASSERT(options_.rotated || (options_.bits == 8 && options_.numbers == 1));
-    if (options_.rotated) rotation_.emplace(std::max(numbers_, padded_to(rows.dimension(), 16)));
+    if (options_.rotated) rotation_.emplace(std::max(quantized_dimension_, padded_to(rows.dimension(), 16)));
 }
 
-bool RowCoder::has_codes(const CodeOptions& options, const vec::RowCodec& rows) {
+bool Quantizer::uses_quantization(const QuantizationOptions& options, const vec::VectorCodec& rows) {
     if (rows.dimension() > kMaxDimension) return false;
     switch (options.use) {
-        case CodeOptions::Use::kNever:
+        case QuantizationOptions::Use::kNever:
             return false;
-        case CodeOptions::Use::kWhereGood:
+        case QuantizationOptions::Use::kAuto:
             return rows.distance() != Distance::kManhattan && rows.dimension() >= kMinDimension &&
-                   rows.row_bytes() * 2 > code_bytes(options, rows.dimension()) * 3;
-        case CodeOptions::Use::kAlways:
+                   rows.encoded_bytes() * 2 > code_bytes(options, rows.dimension()) * 3;
+        case QuantizationOptions::Use::kAlways:
             return true;
     }
     return false;
 }
 
-vec::KernelTable::CodeDotMany RowCoder::kernel() const {
-    if (takes_differences()) return differ_many;
-    return takes_small_codes() ? vec::kernels().dot_small_u8_many
+vec::KernelTable::CodeDotMany Quantizer::kernel() const {
+    if (is_manhattan()) return differ_many;
+    return uses_small_codes() ? vec::kernels().dot_small_u8_many
                                : vec::kernels().dot_codes_many(options_.bits);
 }
 
-bool RowCoder::has_bounds() const {
+bool Quantizer::has_bounds() const {
     // Rows of other datatypes are compared by their own codes.
     const bool is_plain = rows_.datatype() == model::Datatype::kFloat32 ||
                           rows_.datatype() == model::Datatype::kFloat16;
-    return options_.bits >= 4 && is_plain && !takes_differences();
+    return options_.bits >= 4 && is_plain && !is_manhattan();
 }
 
-float RowCoder::step_codes(const Turned& turned, std::uint8_t* code) const {
+float Quantizer::quantize_uniform(const RotatedVector& turned, std::uint8_t* code) const {
     float clipped = 0;
-    for (std::size_t i = 0; i < numbers_; ++i) {
+    for (std::size_t i = 0; i < quantized_dimension_; ++i) {
         const float exact = turned.numbers[i] / step_;
         const float steps = std::clamp(exact, -127.0F, 127.0F);
         clipped += std::fabs(exact - steps);
@@ -183,10 +183,10 @@ float RowCoder::step_codes(const Turned& turned, std::uint8_t* code) const {
     return clipped;
 }
 
-RowCoder::Turned RowCoder::turn(const float* vector) const {
-    Turned out;
+Quantizer::RotatedVector Quantizer::center_and_rotate(const float* vector) const {
+    RotatedVector out;
     const std::size_t n = rows_.dimension();
-    out.numbers.resize(rotation_ ? rotation_->size() : numbers_);
+    out.numbers.resize(rotation_ ? rotation_->size() : quantized_dimension_);
     std::copy(vector, vector + n, out.numbers.begin());
     if (rows_.datatype() == model::Datatype::kUint8 && rows_.distance() == Distance::kCosine) {
         // Such rows are compared as if they were normalised.
@@ -201,46 +201,46 @@ RowCoder::Turned RowCoder::turn(const float* vector) const {
     return out;
 }
 
-float RowCoder::bias_of(const Turned& turned) const {
+float Quantizer::bias_of(const RotatedVector& turned) const {
     if (rows_.distance() == Distance::kEuclid) return static_cast<float>(-turned.squared_centred);
     return centred_ ? static_cast<float>((turned.squared_length - turned.squared_centred) / 2)
                     : 0.0F;
 }
 
-void RowCoder::choose_grid(const Turned& turned, std::vector<std::int16_t>& values) const {
+void Quantizer::choose_grid(const RotatedVector& turned, std::vector<std::int16_t>& values) const {
     const float* numbers = turned.numbers.data();
-    values.assign(numbers_, 0);
-    const float largest = largest_of(numbers, numbers_);
+    values.assign(quantized_dimension_, 0);
+    const float largest = max_abs(numbers, quantized_dimension_);
     // Rows too small or too large to be coded count as zero; they are found by their own scores.
     if (!(largest > 1e-30F && largest < 1e30F)) return;
     if (options_.bits == 8) {
         const auto fill = [&](float reach, std::vector<std::int16_t>& out) {
-            round_numbers(numbers, numbers_, 127.0F / reach, 127, out.data());
+            round_and_clamp(numbers, quantized_dimension_, 127.0F / reach, 127, out.data());
         };
         fill(largest, values);
         if (options_.reach >= 1) return;
-        const float reach = reach_of(numbers, numbers_, options_.reach);
+        const float reach = reach_of(numbers, quantized_dimension_, options_.reach);
         if (!(reach > 1e-30F)) return;
-        std::vector<std::int16_t> cut(numbers_);
+        std::vector<std::int16_t> cut(quantized_dimension_);
         fill(reach, cut);
         if (agreement_of(numbers, cut) > agreement_of(numbers, values)) values.swap(cut);
         return;
     }
     if (options_.bits == 1) {
-        for (std::size_t i = 0; i < numbers_; ++i)
+        for (std::size_t i = 0; i < quantized_dimension_; ++i)
             values[i] = numbers[i] > 0 ? 1 : -1;
         return;
     }
     // Steps of the best even grid for a normal distribution (Max, 1960).
     const double deviation =
-        std::sqrt(vec::kernels().squared_length(numbers, numbers_) / static_cast<double>(numbers_));
+        std::sqrt(vec::kernels().squared_length(numbers, quantized_dimension_) / static_cast<double>(quantized_dimension_));
     const double step = (options_.bits == 2 ? 0.9957 : 0.3352) * deviation;
     const auto inverse_step = static_cast<float>(1 / std::max(step, 1e-35));
-    round_to_odd(numbers, numbers_, inverse_step, options_.bits == 2 ? 1 : 7, values.data());
+    round_to_odd(numbers, quantized_dimension_, inverse_step, options_.bits == 2 ? 1 : 7, values.data());
 }
 
-void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& scale,
-                          CodeBound& bound) const {
+void Quantizer::quantize_vector(const std::byte* row, std::uint8_t* code, CodeScale& scale,
+                          CodeErrorBound& bound) const {
     std::vector<float> decoded;
     const auto* vector = reinterpret_cast<const float*>(row);
     if (rows_.datatype() != model::Datatype::kFloat32) {
@@ -248,9 +248,9 @@ void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& s
         rows_.decode(row, decoded.data());
         vector = decoded.data();
     }
-    const Turned turned = turn(vector);
-    if (takes_differences()) {
-        bound.error = step_codes(turned, code);
+    const RotatedVector turned = center_and_rotate(vector);
+    if (is_manhattan()) {
+        bound.error = quantize_uniform(turned, code);
         scale = {1, 0};
         return;
     }
@@ -267,35 +267,35 @@ void RowCoder::encode_row(const std::byte* row, std::uint8_t* code, CodeScale& s
     pack_values(values.data(), bytes_, options_.bits, code);
 }
 
-void RowCoder::encode_query(const float* query, QueryCode& out) const {
+void Quantizer::quantize_query(const float* query, QuantizedQuery& out) const {
     std::vector<float> unit;
     if (rows_.distance() == Distance::kCosine) {
         unit.assign(query, query + rows_.dimension());
         vec::scale_for_cosine(unit, rows_.datatype());
         query = unit.data();
     }
-    const Turned turned = turn(query);
-    out.codes.assign(numbers_, 0);
-    if (takes_differences()) {
-        step_codes(turned, reinterpret_cast<std::uint8_t*>(out.codes.data()));
+    const RotatedVector turned = center_and_rotate(query);
+    out.codes.assign(quantized_dimension_, 0);
+    if (is_manhattan()) {
+        quantize_uniform(turned, reinterpret_cast<std::uint8_t*>(out.codes.data()));
         out.scale = {-step_, 0};
         out.correction = 0;
         return;
     }
-    const float largest = largest_of(turned.numbers.data(), numbers_);
-    const std::int32_t finest = takes_small_codes() ? vec::kernels().small_code_max : 127;
+    const float largest = max_abs(turned.numbers.data(), quantized_dimension_);
+    const std::int32_t finest = uses_small_codes() ? vec::kernels().small_code_max : 127;
     const auto most = static_cast<std::int16_t>(options_.query_bits == 8 ? finest : 7);
-    std::vector<std::int16_t> values(numbers_, 0);
+    std::vector<std::int16_t> values(quantized_dimension_, 0);
     if (largest > 1e-30F && largest < 1e30F) {
         if (options_.query_bits == 1) {
-            for (std::size_t i = 0; i < numbers_; ++i)
+            for (std::size_t i = 0; i < quantized_dimension_; ++i)
                 values[i] = turned.numbers[i] > 0 ? 1 : -1;
         } else {
-            round_numbers(turned.numbers.data(), numbers_, static_cast<float>(most) / largest, most,
+            round_and_clamp(turned.numbers.data(), quantized_dimension_, static_cast<float>(most) / largest, most,
                           values.data());
         }
     }
-    const std::int32_t sum = narrow_values(values.data(), numbers_, out.codes.data());
+    const std::int32_t sum = narrow_values(values.data(), quantized_dimension_, out.codes.data());
     const CodedSums sums(turned.numbers.data(), values);
     // The multiple of the code that lies nearest to the query.
     const auto scale =
@@ -306,10 +306,10 @@ void RowCoder::encode_query(const float* query, QueryCode& out) const {
     out.correction = sum * (options_.bits == 8 ? 128 : (1 << options_.bits) - 1);
 }
 
-void RowCoder::query_from_code(const std::uint8_t* code, const CodeScale& scale,
-                               QueryCode& out) const {
+void Quantizer::query_from_code(const std::uint8_t* code, const CodeScale& scale,
+                               QuantizedQuery& out) const {
     out.codes.resize(bytes_);
-    if (takes_differences()) {
+    if (is_manhattan()) {
         std::copy(code, code + bytes_, reinterpret_cast<std::uint8_t*>(out.codes.data()));
         out.scale = {-step_, 0};
         out.correction = 0;
@@ -317,7 +317,7 @@ void RowCoder::query_from_code(const std::uint8_t* code, const CodeScale& scale,
     }
     // Takes the offset away and sums the codes, 16 at a time. For the kernel of small codes they
     // are halved first, one up and the next one down, so that sums keep their middle.
-    const bool halves = takes_small_codes() && vec::kernels().small_code_max < 127;
+    const bool halves = uses_small_codes() && vec::kernels().small_code_max < 127;
     const int middle = halves ? 64 : 128;
     const __m128i offset = _mm_set1_epi8(static_cast<char>(middle));
     const __m128i every_other = _mm_set1_epi16(1);
@@ -337,7 +337,7 @@ void RowCoder::query_from_code(const std::uint8_t* code, const CodeScale& scale,
     out.scale = {scale.scale * gain_ * (halves ? 2.0F : 1.0F), scale.bias};
 }
 
-RowCoder::MostTerms RowCoder::most_terms(const QueryCode& query) const noexcept {
+Quantizer::UpperBoundTerms Quantizer::upper_bound_terms(const QuantizedQuery& query) const noexcept {
     return {options_.bits == 8 ? 0 : 1,
             query.correction,
             query.scale.scale,
@@ -348,7 +348,7 @@ RowCoder::MostTerms RowCoder::most_terms(const QueryCode& query) const noexcept 
             rounding_};
 }
 
-std::vector<float> RowCoder::magnitudes_of(const vec::VectorRows& rows,
+std::vector<float> Quantizer::magnitudes_of(const vec::VectorStorage& rows,
                                            std::span<const Slot> sample) const {
     constexpr std::size_t kSampledNumbers = std::size_t{1} << 20;
     const std::size_t n = rows_.dimension();
@@ -363,14 +363,14 @@ std::vector<float> RowCoder::magnitudes_of(const vec::VectorRows& rows,
     return magnitudes;
 }
 
-float RowCoder::common_step(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+float Quantizer::common_step(const vec::VectorStorage& rows, std::span<const Slot> sample) const {
     const auto magnitudes = magnitudes_of(rows, sample);
     const float reach =
         reach_of(magnitudes.data(), magnitudes.size(), kCoveredShare) * kRangeHeadroom;
     return reach > 1e-30F && reach < 1e30F ? reach / 127 : 1.0F;
 }
 
-bool RowCoder::has_short_rows(const vec::VectorRows& rows, std::span<const Slot> sample,
+bool Quantizer::has_short_vectors(const vec::VectorStorage& rows, std::span<const Slot> sample,
                               const std::vector<float>& mean) const {
     constexpr std::size_t kRowsPerShortRow = 50;
     std::vector<float> row(padded_to(mean.size(), 16));
@@ -384,7 +384,7 @@ bool RowCoder::has_short_rows(const vec::VectorRows& rows, std::span<const Slot>
     return short_rows * kRowsPerShortRow > sample.size();
 }
 
-RowCoder::Distribution RowCoder::distribution_of(const vec::VectorRows& rows,
+Quantizer::Distribution Quantizer::distribution_of(const vec::VectorStorage& rows,
                                                  std::span<const Slot> sample) const {
     const std::size_t n = rows_.dimension();
     std::vector<double> sums(n, 0.0);
@@ -410,25 +410,25 @@ RowCoder::Distribution RowCoder::distribution_of(const vec::VectorRows& rows,
     }
     found.variance = std::max(squared / count - found.squared_mean, 0.0);
     // Few bits gain by the smallest mean.
-    const bool is_demanded = options_.use == CodeOptions::Use::kAlways;
+    const bool is_demanded = options_.use == QuantizationOptions::Use::kAlways;
     const double least = is_demanded || options_.bits < 8 ? 0.0 : kMeanShare * squared / count;
     found.centres = std::isfinite(found.squared_mean) && found.squared_mean > least;
     // The inner products of a short row would drown in the error of its long residual.
     if (found.centres && rows_.distance() == Distance::kDot)
-        found.centres = !has_short_rows(rows, sample, found.mean);
+        found.centres = !has_short_vectors(rows, sample, found.mean);
     return found;
 }
 
-bool RowCoder::calibrate(const vec::VectorRows& rows, std::span<const Slot> sample) {
+bool Quantizer::calibrate(const vec::VectorStorage& rows, std::span<const Slot> sample) {
     Distribution found = distribution_of(rows, sample);
     mean_ = std::move(found.mean);
     centred_ = found.centres;
     mean_length_ = centred_ ? rounded_up(found.squared_mean) : 0.0F;
-    if (takes_differences()) step_ = common_step(rows, sample);
-    return options_.use == CodeOptions::Use::kAlways || agreement(rows, sample) >= kMinAgreement;
+    if (is_manhattan()) step_ = common_step(rows, sample);
+    return options_.use == QuantizationOptions::Use::kAlways || sample_recall(rows, sample) >= kMinAgreement;
 }
 
-bool RowCoder::fits(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+bool Quantizer::fits(const vec::VectorStorage& rows, std::span<const Slot> sample) const {
     const Distribution found = distribution_of(rows, sample);
     double shift = 0;
     for (std::size_t i = 0; i < mean_.size(); ++i) {
@@ -436,9 +436,9 @@ bool RowCoder::fits(const vec::VectorRows& rows, std::span<const Slot> sample) c
                                   static_cast<double>(centred_ ? mean_[i] : 0.0F);
         shift += difference * difference;
     }
-    const bool is_demanded = options_.use == CodeOptions::Use::kAlways;
+    const bool is_demanded = options_.use == QuantizationOptions::Use::kAlways;
     if (shift > (is_demanded ? kQuantizerDrift : kAutomaticDrift) * found.variance) return false;
-    if (!takes_differences()) return true;
+    if (!is_manhattan()) return true;
     // The range is stale if it clips four times as much as it should, or could be halved.
     const auto magnitudes = magnitudes_of(rows, sample);
     const auto count_above = [&](float limit) {
@@ -451,15 +451,15 @@ bool RowCoder::fits(const vec::VectorRows& rows, std::span<const Slot> sample) c
            count_above(reach / kRangeHeadroom / 2) >= expected;
 }
 
-std::vector<float> RowCoder::coded_mean() const {
+std::vector<float> Quantizer::rotated_mean() const {
     if (!centred_) return {};
     std::vector<float> mean = mean_;
-    mean.resize(rotation_ ? rotation_->size() : numbers_);
+    mean.resize(rotation_ ? rotation_->size() : quantized_dimension_);
     if (rotation_) rotation_->apply(mean.data());
     return mean;
 }
 
-std::string RowCoder::kind() const {
+std::string Quantizer::kind() const {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(static_cast<std::uint8_t>(rows_.distance()));
@@ -472,7 +472,7 @@ std::string RowCoder::kind() const {
     return bytes;
 }
 
-void RowCoder::save(ByteWriter& out) const {
+void Quantizer::save(ByteWriter& out) const {
     out.str(kind());
     out.u8(centred_ ? 1 : 0);
     out.f32(mean_length_);
@@ -480,7 +480,7 @@ void RowCoder::save(ByteWriter& out) const {
     out.floats(mean_);
 }
 
-bool RowCoder::resume(ByteReader& in) {
+bool Quantizer::resume(ByteReader& in) {
     if (in.str() != kind()) return false;
     const bool centred = in.u8() != 0;
     const float mean_length = in.f32();
@@ -495,17 +495,17 @@ bool RowCoder::resume(ByteReader& in) {
     return true;
 }
 
-double RowCoder::agreement(const vec::VectorRows& rows, std::span<const Slot> sample) const {
+double Quantizer::sample_recall(const vec::VectorStorage& rows, std::span<const Slot> sample) const {
     std::vector<std::uint8_t> codes(sample.size() * bytes_);
     std::vector<CodeScale> scales(sample.size());
-    CodeBound unused;
+    CodeErrorBound unused;
     for (std::size_t i = 0; i < sample.size(); ++i)
-        encode_row(rows.encoded(sample[i]), codes.data() + i * bytes_, scales[i], unused);
-    vec::RowQuery exact_query(rows_);
+        quantize_vector(rows.encoded(sample[i]), codes.data() + i * bytes_, scales[i], unused);
+    vec::VectorScorer exact_query(rows_);
     const auto kernel = this->kernel();
     std::size_t found = 0;
     std::size_t wanted = 0;
-    QueryCode query;
+    QuantizedQuery query;
     std::vector<float> row(rows_.dimension());
     std::vector<float> exact(sample.size());
     std::vector<float> coded(sample.size());
@@ -515,9 +515,9 @@ double RowCoder::agreement(const vec::VectorRows& rows, std::span<const Slot> sa
             query_from_code(codes.data() + probe * bytes_, scales[probe], query);
         } else {
             rows_.decode(rows.encoded(sample[probe]), row.data());
-            encode_query(row.data(), query);
+            quantize_query(row.data(), query);
         }
-        exact_query.set_row(rows.encoded(sample[probe]));
+        exact_query.set_stored_vector(rows.encoded(sample[probe]));
         for (std::size_t i = 0; i < sample.size(); ++i) {
             exact[i] = exact_query.raw(rows.encoded(sample[i]));
             const std::uint8_t* code = codes.data() + i * bytes_;

@@ -29,7 +29,7 @@ T* zeroed_array(vec::PageArena& arena, std::size_t count) {
 
 }  // namespace
 
-double RowLengths::squared_length(Slot slot) const {
+double VectorNorms::squared_length(Slot slot) const {
     constexpr std::size_t kKernelUnit = 16;
     const std::size_t padded = (rows_.dimension() + kKernelUnit - 1) / kKernelUnit * kKernelUnit;
     std::vector<float> row(padded);
@@ -37,13 +37,13 @@ double RowLengths::squared_length(Slot slot) const {
     return vec::kernels().squared_length(row.data(), padded);
 }
 
-void RowLengths::observe(Slot slot) {
+void VectorNorms::observe(Slot slot) {
     const double squared = squared_length(slot);
     if (!(squared > 0)) return;
     const std::lock_guard lock(mutex_);
-    least_ = std::min(least_, squared);
-    most_ = std::max(most_, squared);
-    if (most_ > kEqualLengthsRatio * least_) start_varying();
+    squared_norm_min_ = std::min(squared_norm_min_, squared);
+    squared_norm_max_ = std::max(squared_norm_max_, squared);
+    if (squared_norm_max_ > kEqualLengthsRatio * squared_norm_min_) start_varying();
     if (longest_.size() == kLongestRows) {
         if (squared <= longest_.front().first) return;
         std::pop_heap(longest_.begin(), longest_.end(), std::greater<>{});
@@ -53,29 +53,29 @@ void RowLengths::observe(Slot slot) {
     std::push_heap(longest_.begin(), longest_.end(), std::greater<>{});
 }
 
-void RowLengths::assume_varying() {
+void VectorNorms::assume_varying() {
     const std::lock_guard lock(mutex_);
     start_varying();
 }
 
-bool RowLengths::vary_widely() const {
+bool VectorNorms::norms_vary_widely() const {
     const std::lock_guard lock(mutex_);
-    return most_ > kWideLengthsRatio * least_;
+    return squared_norm_max_ > kWideLengthsRatio * squared_norm_min_;
 }
 
-void RowLengths::start_varying() {
+void VectorNorms::start_varying() {
     if (blocks_ != nullptr) return;
     blocks_ = zeroed_array<std::atomic<Cell*>>(table_, Graph::kMaxSlots >> kBlockShift);
-    vary_.store(true, std::memory_order_release);
+    norms_vary_.store(true, std::memory_order_release);
 }
 
-void RowLengths::append_longest(std::vector<Slot>& out) const {
+void VectorNorms::append_longest(std::vector<Slot>& out) const {
     const std::lock_guard lock(mutex_);
     for (const auto& row : longest_)
         out.push_back(row.second);
 }
 
-float RowLengths::compute(Slot slot) const {
+float VectorNorms::compute(Slot slot) const {
     if (cell_of(slot) == nullptr) {
         const std::lock_guard lock(mutex_);
         auto& block = blocks_[slot >> kBlockShift];

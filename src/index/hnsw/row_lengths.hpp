@@ -3,7 +3,7 @@
 // by inner product, because a few long rows would prune all others. They are selected by Euclidean
 // distance after the inversion x -> x / |x|^2 instead (Zhou and others, "Möbius transformation for
 // fast inner product search on graph", 2019). For equal lengths both give the same graph.
-// How to use: observe() each row before it is linked; once vary() holds, link through InvertedView.
+// How to use: observe() each row before it is linked; once norms_vary() holds, link through InvertedView.
 // Thread safety: all methods. Ownership: borrows the rows. Errors: std::bad_alloc.
 #pragma once
 
@@ -22,27 +22,27 @@
 
 namespace qdrantd::index::hnsw {
 
-class RowLengths {
+class VectorNorms {
   public:
-    explicit RowLengths(const vec::VectorRows& rows) : rows_(rows) {}
+    explicit VectorNorms(const vec::VectorStorage& rows) : rows_(rows) {}
 
     void observe(Slot slot);
     /// Whether the observed lengths, apart from zero, differ by more than a tenth. Stays true.
-    [[nodiscard]] bool vary() const { return vary_.load(std::memory_order_acquire); }
+    [[nodiscard]] bool norms_vary() const { return norms_vary_.load(std::memory_order_acquire); }
     void assume_varying();
     /// Whether some observed row is more than four times as long as another.
-    [[nodiscard]] bool vary_widely() const;
+    [[nodiscard]] bool norms_vary_widely() const;
     /// Appends the slots of the longest observed rows.
     void append_longest(std::vector<Slot>& out) const;
 
-    /// 1 / |x|^2, positive and finite; computed on first use. REQUIRES: vary().
+    /// 1 / |x|^2, positive and finite; computed on first use. REQUIRES: norms_vary().
     [[nodiscard]] float inverse_square(Slot slot) const {
         const Cell* cell = cell_of(slot);
         const float known = cell == nullptr ? 0.0F : cell->load(std::memory_order_relaxed);
         return known > 0 ? known : compute(slot);
     }
-    /// REQUIRES: vary().
-    void fetch(Slot slot) const {
+    /// REQUIRES: norms_vary().
+    void prefetch_data(Slot slot) const {
         if (const Cell* cell = cell_of(slot)) prefetch(cell);
     }
     [[nodiscard]] std::size_t bytes() const { return cells_.bytes(); }
@@ -61,50 +61,50 @@ class RowLengths {
     /// REQUIRES: mutex_ is held.
     void start_varying();
 
-    const vec::VectorRows& rows_;
-    std::atomic<bool> vary_{false};
+    const vec::VectorStorage& rows_;
+    std::atomic<bool> norms_vary_{false};
     // The table exists only once lengths vary, so that graphs of unit vectors pay nothing.
     std::atomic<Cell*>* blocks_ = nullptr;
     vec::PageArena table_;
     mutable vec::PageArena cells_;
     mutable std::mutex mutex_;  // guards the growth of blocks_, and the members below
-    double least_ = std::numeric_limits<double>::infinity();  // squared lengths
-    double most_ = 0;
+    double squared_norm_min_ = std::numeric_limits<double>::infinity();  // squared lengths
+    double squared_norm_max_ = 0;
     std::vector<std::pair<double, Slot>> longest_;  // a heap with the shortest in front
 };
 
 /// Turns the inner products of a view into negative squared distances between the inverted rows.
-/// REQUIRES: lengths.vary().
+/// REQUIRES: lengths.norms_vary().
 template <typename View>
 class InvertedView {
   public:
-    InvertedView(View& view, const RowLengths& lengths) : view_(view), lengths_(lengths) {}
+    InvertedView(View& view, const VectorNorms& lengths) : view_(view), lengths_(lengths) {}
 
-    void bind_row(Slot slot) {
-        view_.bind_row(slot);
-        own_ = lengths_.inverse_square(slot);
+    void bind_stored(Slot slot) {
+        view_.bind_stored(slot);
+        bound_inverse_square_ = lengths_.inverse_square(slot);
     }
-    void fetch(Slot slot) const {
-        view_.fetch(slot);
-        lengths_.fetch(slot);
+    void prefetch_data(Slot slot) const {
+        view_.prefetch_data(slot);
+        lengths_.prefetch_data(slot);
     }
     void score(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
-            fetch(slots[i]);
-        score_fetched(slots, count, out);
+            prefetch_data(slots[i]);
+        score_prefetched(slots, count, out);
     }
-    void score_fetched(const Slot* slots, std::size_t count, float* out) const {
-        view_.score_fetched(slots, count, out);
+    void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
+        view_.score_prefetched(slots, count, out);
         for (std::size_t i = 0; i < count; ++i) {
             const float other = lengths_.inverse_square(slots[i]);
-            out[i] = vec::finite_raw(out[i] * own_ * other * 2 - own_ - other);
+            out[i] = vec::clamp_similarity(out[i] * bound_inverse_square_ * other * 2 - bound_inverse_square_ - other);
         }
     }
 
   private:
     View& view_;
-    const RowLengths& lengths_;
-    float own_ = 0;
+    const VectorNorms& lengths_;
+    float bound_inverse_square_ = 0;
 };
 
 }  // namespace qdrantd::index::hnsw

@@ -11,7 +11,7 @@
 namespace qdrantd::index::hnsw {
 
 /// The largest size of a number; NaN counts as nothing.
-inline float largest_of(const float* numbers, std::size_t n) {
+inline float max_abs(const float* numbers, std::size_t n) {
     const __m128 sign = _mm_set1_ps(-0.0F);
     __m128 first = _mm_setzero_ps();
     __m128 second = first;
@@ -39,7 +39,7 @@ inline std::int32_t sum_of(__m128i four) {
 }
 
 /// Numbers times `factor`, rounded to the nearest and cut to -most..most; NaN becomes -most.
-inline void round_numbers(const float* numbers, std::size_t n, float factor, std::int16_t most,
+inline void round_and_clamp(const float* numbers, std::size_t n, float factor, std::int16_t most,
                           std::int16_t* out) {
     const __m128 by = _mm_set1_ps(factor);
     const __m128i top = _mm_set1_epi16(most);

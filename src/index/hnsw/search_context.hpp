@@ -19,7 +19,7 @@
 namespace qdrantd::index::hnsw {
 
 /// One byte per slot holds the number of the walk that saw it last; wiped every 255 walks.
-class VisitedMarks {
+class VisitedSet {
   public:
     /// Starts a walk over slots below `bound`; others count as visited.
     void start(Slot bound) {
@@ -57,7 +57,7 @@ class VisitedMarks {
 };
 
 struct SearchContext {
-    VisitedMarks visited;
+    VisitedSet visited;
     BeamPool beam;
     BoundedHeap results;
     std::vector<Candidate> queue;
@@ -65,17 +65,17 @@ struct SearchContext {
     std::vector<Slot> seeds;  // further nodes that walks of level 0 start from
     std::vector<float> seed_scores;
     std::vector<Slot> fresh;     // neighbours collected before scoring
-    std::vector<Slot> coming;    // those of the next node, being fetched
+    std::vector<Slot> upcoming;    // those of the next node, being fetched
     std::vector<Slot> rejected;  // neighbours to look past
     std::vector<float> scores;
     std::size_t scored = 0;  // neighbours, since it was set to 0
     std::size_t passed = 0;  // rejected nodes whose links were read, likewise
-    QueryCode query_code;
-    QueryCode row_code;
-    std::optional<vec::RowQuery> query_row;
-    std::optional<vec::RowQuery> other_row;
+    QuantizedQuery quantized_query;
+    QuantizedQuery quantized_stored;
+    std::optional<vec::VectorScorer> query_scorer;
+    std::optional<vec::VectorScorer> pair_scorer;
 };
 
-using ContextPool = LendingPool<SearchContext>;
+using ContextPool = ObjectPool<SearchContext>;
 
 }  // namespace qdrantd::index::hnsw

@@ -11,9 +11,9 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-using Legend = CodedRows::Legend;
+using CodeMetadata = QuantizedVectors::CodeMetadata;
 
-constexpr std::size_t kFour = 4;  // rows that the kernels take at once
+constexpr std::size_t kStripVectors = 4;  // rows that the kernels take at once
 
 /// The legends of four rows, by number.
 struct FourLegends {
@@ -23,8 +23,8 @@ struct FourLegends {
     __m128 length;
 };
 
-FourLegends load_four(const Legend* const* legends) noexcept {
-    static_assert(sizeof(Legend) == sizeof(__m128));
+FourLegends load_four(const CodeMetadata* const* legends) noexcept {
+    static_assert(sizeof(CodeMetadata) == sizeof(__m128));
     const auto load = [&](int i) {
         return _mm_loadu_ps(reinterpret_cast<const float*>(legends[i]));
     };
@@ -35,38 +35,38 @@ FourLegends load_four(const Legend* const* legends) noexcept {
 
 }  // namespace
 
-std::size_t sift(const CodedRows& codes, const QueryCode& query, float floor, Slot* slots,
-                 std::size_t count, std::size_t coming) noexcept {
-    const RowCoder& coder = codes.coder();
-    const auto kernel = coder.kernel();
-    const std::size_t bytes = coder.bytes();
+std::size_t prune(const QuantizedVectors& codes, const QuantizedQuery& query, float floor, Slot* slots,
+                 std::size_t count, std::size_t upcoming) noexcept {
+    const Quantizer& quantizer = codes.quantizer();
+    const auto kernel = quantizer.kernel();
+    const std::size_t bytes = quantizer.bytes();
     // Rows that are not there are read like this one, which nothing rules out.
-    static constexpr Legend kNone{};
-    std::array<const std::uint8_t*, kMostSifted + kSiftedAhead> rows;
-    std::array<const Legend*, kMostSifted + kSiftedAhead> legends;
+    static constexpr CodeMetadata kNone{};
+    std::array<const std::uint8_t*, kPruneBatchMax + kPrunePrefetchDistance> rows;
+    std::array<const CodeMetadata*, kPruneBatchMax + kPrunePrefetchDistance> legends;
     legends.fill(&kNone);
-    const std::size_t known = count + std::min(coming, kSiftedAhead);
+    const std::size_t known = count + std::min(upcoming, kPrunePrefetchDistance);
     for (std::size_t i = 0; i < known; ++i) {
         rows[i] = reinterpret_cast<const std::uint8_t*>(query.codes.data());
         if (!codes.has_memory(slots[i])) continue;
         rows[i] = codes.code(slots[i]);
-        legends[i] = &codes.legend(slots[i]);
+        legends[i] = &codes.code_metadata(slots[i]);
     }
-    alignas(16) std::array<std::int32_t, kMostSifted> products;
-    for (std::size_t i = 0; i < count; i += kFour) {
+    alignas(16) std::array<std::int32_t, kPruneBatchMax> products;
+    for (std::size_t i = 0; i < count; i += kStripVectors) {
         // A few at a time, with work in between: many at once have to wait for each other.
-        for (std::size_t next = i + kSiftedAhead; next < std::min(known, i + kSiftedAhead + kFour);
+        for (std::size_t next = i + kPrunePrefetchDistance; next < std::min(known, i + kPrunePrefetchDistance + kStripVectors);
              ++next) {
             prefetch(legends[next]);
             prefetch(rows[next], bytes);
         }
-        kernel(query.codes.data(), rows.data() + i, std::min(kFour, count - i), bytes,
+        kernel(query.codes.data(), rows.data() + i, std::min(kStripVectors, count - i), bytes,
                products.data() + i);
     }
 
-    const RowCoder::MostTerms terms = coder.most_terms(query);
+    const Quantizer::UpperBoundTerms terms = quantizer.upper_bound_terms(query);
     std::size_t left = 0;
-    for (std::size_t i = 0; i < count; i += kFour) {
+    for (std::size_t i = 0; i < count; i += kStripVectors) {
         const auto [scale, bias, error, length] = load_four(legends.data() + i);
         const __m128i product =
             _mm_load_si128(reinterpret_cast<const __m128i*>(products.data() + i));
@@ -88,7 +88,7 @@ std::size_t sift(const CodedRows& codes, const QueryCode& query, float floor, Sl
             _mm_and_ps(_mm_cmplt_ps(_mm_add_ps(raw, margin), _mm_set1_ps(floor)), is_known);
         const auto far = static_cast<unsigned>(_mm_movemask_ps(is_far));
         if (far == 15) continue;
-        for (std::size_t j = 0; j < kFour && i + j < count; ++j) {
+        for (std::size_t j = 0; j < kStripVectors && i + j < count; ++j) {
             slots[left] = slots[i + j];
             left += (far >> j & 1) == 0 ? 1U : 0U;
         }

@@ -10,15 +10,15 @@
 
 namespace qdrantd::index::hnsw {
 
-inline constexpr std::size_t kMostSifted = 64;
+inline constexpr std::size_t kPruneBatchMax = 64;
 /// So many slots further on are fetched from memory.
-inline constexpr std::size_t kSiftedAhead = 8;
+inline constexpr std::size_t kPrunePrefetchDistance = 8;
 
 /// Moves the slots whose raw similarity may reach `floor` to the front, in order, and returns how
 /// many these are. Slots without a code are among them. Behind the `count` slots stand some that
-/// are `coming` next, and stay. REQUIRES: count <= kMostSifted; the coder of `codes` has bounds,
+/// are `upcoming` next, and stay. REQUIRES: count <= kPruneBatchMax; the coder of `codes` has bounds,
 /// and made `query`.
-std::size_t sift(const CodedRows& codes, const QueryCode& query, float floor, Slot* slots,
-                 std::size_t count, std::size_t coming) noexcept;
+std::size_t prune(const QuantizedVectors& codes, const QuantizedQuery& query, float floor, Slot* slots,
+                 std::size_t count, std::size_t upcoming) noexcept;
 
 }  // namespace qdrantd::index::hnsw

@@ -5,15 +5,15 @@
 
 namespace qdrantd::index::hnsw {
 
-void StagedWork::add(Stage stage) {
+void StagedJob::add(Stage stage) {
     weights_ += stage.weight;
     stages_.push_back(std::move(stage));
 }
 
-std::optional<double> StagedWork::work() {
+std::optional<double> StagedJob::work() {
     std::unique_lock lock(mutex_);
     if (!begun_) enter(0, lock);
-    changed_.wait(lock, [&] { return next_ < parts_ || over(); });
+    changed_.wait(lock, [&] { return next_ < parts_ || is_finished(); });
     if (next_ >= parts_) return std::nullopt;
     const std::size_t part = next_++;
     const Stage& stage = stages_[stage_];
@@ -28,14 +28,14 @@ std::optional<double> StagedWork::work() {
     }
     lock.lock();
     --running_;
-    if (!done) give_up();
+    if (!done) abort_job();
     if (!failed_ && ++done_ == parts_) enter(stage_ + 1, lock);
     if (failed_) changed_.notify_all();
     return share;
 }
 
 /// Begins the next stage that has parts. Nobody else gets past the lock's condition meanwhile.
-void StagedWork::enter(std::size_t stage, std::unique_lock<std::mutex>& lock) {
+void StagedJob::enter(std::size_t stage, std::unique_lock<std::mutex>& lock) {
     begun_ = true;
     parts_ = next_ = done_ = 0;
     for (; stage < stages_.size() && parts_ == 0 && !failed_; ++stage) {
@@ -52,19 +52,19 @@ void StagedWork::enter(std::size_t stage, std::unique_lock<std::mutex>& lock) {
         lock.lock();
         --running_;
         parts_ = parts;
-        if (!done) give_up();
+        if (!done) abort_job();
     }
     if (parts_ == 0) stage_ = stages_.size();
     changed_.notify_all();
 }
 
-void StagedWork::give_up() {
+void StagedJob::abort_job() {
     failed_ = true;
     stage_ = stages_.size();
     parts_ = next_ = done_ = 0;
 }
 
-bool StagedWork::failed() const {
+bool StagedJob::failed() const {
     const std::lock_guard lock(mutex_);
     return failed_;
 }

@@ -13,7 +13,7 @@
 
 namespace qdrantd::index::hnsw {
 
-class StagedWork {
+class StagedJob {
   public:
     struct Stage {
         /// Called once, by one thread; returns the number of parts.
@@ -31,8 +31,8 @@ class StagedWork {
 
   private:
     void enter(std::size_t stage, std::unique_lock<std::mutex>& lock);
-    void give_up();
-    [[nodiscard]] bool over() const { return stage_ == stages_.size() && running_ == 0; }
+    void abort_job();
+    [[nodiscard]] bool is_finished() const { return stage_ == stages_.size() && running_ == 0; }
 
     std::vector<Stage> stages_;
     mutable std::mutex mutex_;

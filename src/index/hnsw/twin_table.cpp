@@ -18,7 +18,7 @@ constexpr float kTolerance = 4e-6F;
 constexpr std::size_t kFirstEntries = 1024;
 
 /// The row of a slot, with zeros up to a whole step of row_sums.hpp.
-std::vector<float> decoded(const vec::VectorRows& rows, Slot slot) {
+std::vector<float> decoded(const vec::VectorStorage& rows, Slot slot) {
     std::vector<float> vector((std::size_t{rows.dimension()} + 7) / 8 * 8);
     rows.codec().decode(rows.encoded(slot), vector.data());
     return vector;
@@ -27,23 +27,23 @@ std::vector<float> decoded(const vec::VectorRows& rows, Slot slot) {
 }  // namespace
 
 /// Coarse enough that most equal vectors share it.
-std::uint32_t TwinTable::fingerprint(const std::vector<float>& vector) const {
-    const float largest = largest_of(vector.data(), vector.size());
+std::uint32_t DuplicateTable::fingerprint(const std::vector<float>& vector) const {
+    const float largest = max_abs(vector.data(), vector.size());
     std::vector<std::int16_t> rough(vector.size());
     const float scale = largest > 1e-30F ? 127.0F / largest : 0.0F;
-    round_numbers(vector.data(), vector.size(), scale, 127, rough.data());
+    round_and_clamp(vector.data(), vector.size(), scale, 127, rough.data());
     const std::uint32_t size = (std::bit_cast<std::uint32_t>(largest) + 0x2000U) >> 14;
     return static_cast<std::uint32_t>(checksum64(std::as_bytes(std::span(rough)), size));
 }
 
-bool TwinTable::equals(const std::vector<float>& vector, Slot node) const {
+bool DuplicateTable::equals(const std::vector<float>& vector, Slot node) const {
     const std::vector<float> other = decoded(rows_, node);
-    const float most = kTolerance * largest_of(vector.data(), vector.size());
+    const float most = kTolerance * max_abs(vector.data(), vector.size());
     return std::equal(vector.begin(), vector.end(), other.begin(),
                       [most](float a, float b) { return std::fabs(a - b) <= most; });
 }
 
-void TwinTable::grow() {
+void DuplicateTable::grow() {
     std::vector<std::uint64_t> larger(std::max(kFirstEntries, entries_.size() * 2));
     for (const std::uint64_t entry : entries_) {
         if (entry == 0) continue;
@@ -55,7 +55,7 @@ void TwinTable::grow() {
     entries_.swap(larger);
 }
 
-Slot TwinTable::node_of(Slot slot) {
+Slot DuplicateTable::node_of(Slot slot) {
     const std::vector<float> vector = decoded(rows_, slot);
     const std::uint32_t print = fingerprint(vector);
     const std::lock_guard lock(mutex_);
@@ -71,13 +71,13 @@ Slot TwinTable::node_of(Slot slot) {
     return slot;
 }
 
-void TwinTable::forget() {
+void DuplicateTable::forget() {
     const std::lock_guard lock(mutex_);
     entries_ = std::vector<std::uint64_t>();
     count_ = 0;
 }
 
-std::size_t TwinTable::bytes() const {
+std::size_t DuplicateTable::bytes() const {
     const std::lock_guard lock(mutex_);
     return entries_.size() * sizeof(std::uint64_t);
 }

@@ -14,9 +14,9 @@
 
 namespace qdrantd::index::hnsw {
 
-class TwinTable {
+class DuplicateTable {
   public:
-    explicit TwinTable(const vec::VectorRows& rows) : rows_(rows) {}
+    explicit DuplicateTable(const vec::VectorStorage& rows) : rows_(rows) {}
 
     /// The node with the vector of `slot`, or else `slot`, which is the node of its vector now.
     Slot node_of(Slot slot);
@@ -29,7 +29,7 @@ class TwinTable {
     [[nodiscard]] bool equals(const std::vector<float>& vector, Slot node) const;
     void grow();
 
-    const vec::VectorRows& rows_;
+    const vec::VectorStorage& rows_;
     mutable std::mutex mutex_;
     /// Open addressing; an entry is the fingerprint above the slot plus one, or 0.
     std::vector<std::uint64_t> entries_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two ways to score rows against one vector: by the rows themselves, or by their codes. The
 // walks are templates over a view, so nothing is decided inside them. How to use: bind a query or a
-// row, then score batches of slots; or fetch() slots, do something else, and score_fetched().
+// row, then score batches of slots; or prefetch_data() slots, do something else, and score_prefetched().
 // Thread safety: none; the graph, codes and rows are shared, a view is not. Ownership: borrows
 // everything.
 #pragma once
@@ -27,92 +27,92 @@ inline constexpr std::size_t kScoreBatch = 32;
 
 /// Fetches the start of a row or code that is read soon. A batch of them fills half of a
 /// first-level cache; what lies behind the start the processor fetches by itself.
-inline void fetch_ahead(const void* memory, std::size_t bytes) {
+inline void prefetch_prefix(const void* memory, std::size_t bytes) {
     constexpr std::size_t kMost = 512;
     prefetch(memory, std::min(bytes, kMost));
 }
 
-class RowView {
+class ExactView {
   public:
-    RowView(const vec::VectorRows& rows, vec::RowQuery& query) : rows_(rows), query_(query) {}
+    ExactView(const vec::VectorStorage& rows, vec::VectorScorer& query) : rows_(rows), query_(query) {}
 
     void bind_query(const float* query) { query_.set_vector(query); }
-    void bind_row(Slot slot) { query_.set_linked_row(rows_.encoded(slot)); }
+    void bind_stored(Slot slot) { query_.set_stored_for_indexing(rows_.encoded(slot)); }
 
-    void fetch(Slot slot) const {
-        const std::span row(rows_.encoded(slot), rows_.codec().row_bytes());
-        reads_.ask_for(row);
-        fetch_ahead(row.data(), row.size());
+    void prefetch_data(Slot slot) const {
+        const std::span row(rows_.encoded(slot), rows_.codec().encoded_bytes());
+        prefetcher_.read_ahead(row);
+        prefetch_prefix(row.data(), row.size());
     }
     void score(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
-            fetch(slots[i]);
-        score_fetched(slots, count, out);
+            prefetch_data(slots[i]);
+        score_prefetched(slots, count, out);
     }
-    void score_fetched(const Slot* slots, std::size_t count, float* out) const {
+    void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
         std::array<const std::byte*, kScoreBatch> pointers;
         for (std::size_t done = 0; done < count; done += kScoreBatch) {
             const std::size_t batch = std::min(kScoreBatch, count - done);
             for (std::size_t i = 0; i < batch; ++i)
                 pointers[i] = rows_.encoded(slots[done + i]);
-            query_.raw_many(pointers.data(), batch, out + done);
+            query_.score_batch(pointers.data(), batch, out + done);
         }
     }
 
   private:
-    const vec::VectorRows& rows_;
-    vec::RowQuery& query_;
-    const vec::RowReads reads_;
+    const vec::VectorStorage& rows_;
+    vec::VectorScorer& query_;
+    const vec::DiskPrefetcher prefetcher_;
 };
 
-class CodeView {
+class QuantizedView {
   public:
-    CodeView(const CodedRows& codes, QueryCode& scratch)
-        : codes_(codes), coder_(codes.coder()), kernel_(coder_.kernel()), query_(scratch) {}
+    QuantizedView(const QuantizedVectors& codes, QuantizedQuery& scratch)
+        : codes_(codes), quantizer_(codes.quantizer()), kernel_(quantizer_.kernel()), query_(scratch) {}
 
-    void bind_query(const float* query) { coder_.encode_query(query, query_); }
+    void bind_query(const float* query) { quantizer_.quantize_query(query, query_); }
     /// REQUIRES: codes of 8 bits.
-    void bind_row(Slot slot) {
-        coder_.query_from_code(codes_.code(slot), codes_.scale(slot), query_);
+    void bind_stored(Slot slot) {
+        quantizer_.query_from_code(codes_.code(slot), codes_.scale(slot), query_);
     }
 
-    void fetch(Slot slot) const {
-        fetch_ahead(codes_.code(slot), coder_.bytes());
+    void prefetch_data(Slot slot) const {
+        prefetch_prefix(codes_.code(slot), quantizer_.bytes());
         prefetch(&codes_.scale(slot));
     }
     void score(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
-            fetch(slots[i]);
-        score_fetched(slots, count, out);
+            prefetch_data(slots[i]);
+        score_prefetched(slots, count, out);
     }
-    void score_fetched(const Slot* slots, std::size_t count, float* out) const {
+    void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
         codes_.estimate(kernel_, query_, slots, count, out);
     }
 
   private:
-    const CodedRows& codes_;
-    const RowCoder& coder_;
+    const QuantizedVectors& codes_;
+    const Quantizer& quantizer_;
     const vec::KernelTable::CodeDotMany kernel_;
-    QueryCode& query_;
+    QuantizedQuery& query_;
 };
 
 /// Scores rows by any function of their slots, for rankings that are not a distance to one vector.
 class FunctionView {
   public:
-    FunctionView(const vec::VectorRows& rows, const std::function<float(Slot)>& function)
+    FunctionView(const vec::VectorStorage& rows, const std::function<float(Slot)>& function)
         : rows_(rows), function_(function) {}
 
-    void fetch(Slot slot) const { fetch_ahead(rows_.encoded(slot), rows_.codec().row_bytes()); }
+    void prefetch_data(Slot slot) const { prefetch_prefix(rows_.encoded(slot), rows_.codec().encoded_bytes()); }
     void score(const Slot* slots, std::size_t count, float* out) const {
-        score_fetched(slots, count, out);
+        score_prefetched(slots, count, out);
     }
-    void score_fetched(const Slot* slots, std::size_t count, float* out) const {
+    void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
             out[i] = function_(slots[i]);
     }
 
   private:
-    const vec::VectorRows& rows_;
+    const vec::VectorStorage& rows_;
     const std::function<float(Slot)>& function_;
 };
 

@@ -44,7 +44,7 @@ DimensionCounts::Cell& DimensionCounts::cell_of(std::uint32_t dimension) {
     return cells_[at];
 }
 
-void DimensionCounts::change(const SparseRow& row, int by) {
+void DimensionCounts::change(const SparseVectorView& row, int by) {
     for (const auto dimension : row.dimensions)
         cell_of(dimension).count += static_cast<std::uint32_t>(by);
 }

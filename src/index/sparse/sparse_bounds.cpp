@@ -64,14 +64,14 @@ SparseColumn::SparseColumn(std::size_t slots, std::span<const std::uint16_t> pla
     }
 }
 
-bool SparseBounds::are_fast() { return vec::kernels().add_looked_up != nullptr; }
+bool SparseBounds::is_accelerated() { return vec::kernels().add_table_lookups != nullptr; }
 
 bool SparseBounds::reset(Slot begin, std::size_t slots, float reach) {
     if (!(reach > 1e-15F && reach < 1e15F)) return false;
     begin_ = begin;
-    steps_ = kMostSum / reach;
+    steps_ = kSumMax / reach;
     sums_.assign(slots, 0);
-    taken_ = before_ = kMostSum + 1;
+    taken_ = before_ = kSumMax + 1;
     waiting_ = 0;
     return true;
 }
@@ -83,21 +83,21 @@ void SparseBounds::add(const SparseColumn& column, float weight) {
     table[0] = 0;
     columns_[waiting_] = column.codes().data();
     prefetch(columns_[waiting_], 4 * kCacheLine);
-    if (++waiting_ == kAtOnce) add_waiting();
+    if (++waiting_ == kColumnBatch) flush_columns();
 }
 
-void SparseBounds::add_waiting() {
-    for (; waiting_ < kAtOnce; ++waiting_) {
+void SparseBounds::flush_columns() {
+    for (; waiting_ < kColumnBatch; ++waiting_) {
         columns_[waiting_] = columns_[0];
         std::fill_n(tables_.data() + waiting_ * SparseColumn::kLevels, SparseColumn::kLevels, 0);
     }
-    vec::kernels().add_looked_up(columns_.data(), tables_.data(), sums_.size() / 2, sums_.data());
+    vec::kernels().add_table_lookups(columns_.data(), tables_.data(), sums_.size() / 2, sums_.data());
     waiting_ = 0;
 }
 
 void SparseBounds::add(std::span<const std::uint16_t> places, std::span<const float> weights,
                        float weight) {
-    constexpr std::size_t kAhead = 128;
+    constexpr std::size_t kPrefetchDistance = 128;
     const float steps = weight * steps_ * kRounding;
     std::uint8_t* const sums = sums_.data();
     alignas(kSixteen) std::array<std::uint8_t, kSixteen> parts;
@@ -112,7 +112,7 @@ void SparseBounds::add(std::span<const std::uint16_t> places, std::span<const fl
     };
     std::size_t at = 0;
     for (; at + kSixteen <= places.size(); at += kSixteen) {
-        const std::size_t ahead = std::min(at + kAhead, places.size() - 1);
+        const std::size_t ahead = std::min(at + kPrefetchDistance, places.size() - 1);
         prefetch(&weights[ahead]);
         prefetch(&places[ahead]);
         add_some(weights.data() + at, places.data() + at, kSixteen);
@@ -123,8 +123,8 @@ void SparseBounds::add(std::span<const std::uint16_t> places, std::span<const fl
 }
 
 bool SparseBounds::take(float bar, std::vector<Slot>& slots) {
-    if (waiting_ > 0) add_waiting();
-    const float needed = std::ceil(std::min(bar * steps_, static_cast<float>(kMostSum)));
+    if (waiting_ > 0) flush_columns();
+    const float needed = std::ceil(std::min(bar * steps_, static_cast<float>(kSumMax)));
     const unsigned least = std::max(static_cast<unsigned>(needed), 1U);
     if (taken_ <= least) return false;
     // The bar rises with the first ones, and spares most of the others.

@@ -20,7 +20,7 @@ constexpr std::size_t kSlotsPerColumnEntry = 16;
 
 }  // namespace
 
-SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype weights, Bounds bounds)
+SparsePostings::SparsePostings(Slot begin, Slot end, const RowOf& row_of, Datatype weights, Bounds bounds)
     : begin_(begin), end_(end), datatype_(weights) {
     QD_ASSERT(begin <= end && end - begin <= kSlotsMax);
     // Counted first, then filled: each list has the room it needs, and slots ascend in it.
@@ -41,7 +41,7 @@ SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype wei
     for (const auto dimension : dimensions_)
         starts_.push_back(starts_.back() + counts.of(dimension));
     QD_ASSERT(starts_.back() == postings);
-    places_.resize(postings);
+    slot_offsets_.resize(postings);
     weights_.resize(postings);
     // Where the next entry of each dimension goes: found by its hash, which is faster than in
     // order.
@@ -52,31 +52,31 @@ SparseLists::SparseLists(Slot begin, Slot end, const RowOf& row_of, Datatype wei
         const auto row = row_of(slot);
         for (std::size_t i = 0; i < row.dimensions.size(); ++i) {
             const auto at = next[counts.place_of(row.dimensions[i])]++;
-            places_[at] = static_cast<std::uint16_t>(slot - begin);
+            slot_offsets_[at] = static_cast<std::uint16_t>(slot - begin);
             weights_[at] = row.weights[i];
         }
     }
     if (datatype_ != Datatype::kFloat32) {
-        shorten_weights();
-    } else if (bounds == Bounds::kWhereGood) {
+        compress_weights();
+    } else if (bounds == Bounds::kAuto) {
         make_columns();
     }
 }
 
-void SparseLists::make_columns() {
-    if (padded_size() < kFewestInColumns || !SparseBounds::are_fast()) return;
+void SparsePostings::make_columns() {
+    if (padded_size() < kFewestInColumns || !SparseBounds::is_accelerated()) return;
     for (std::size_t list = 0; list < dimensions_.size(); ++list) {
         const auto size = starts_[list + 1] - starts_[list];
         if (size * kSlotsPerColumnEntry < padded_size()) continue;
-        columns_.try_emplace(list, padded_size(), std::span(places_).subspan(starts_[list], size),
+        columns_.try_emplace(list, padded_size(), std::span(slot_offsets_).subspan(starts_[list], size),
                              std::span(weights_).subspan(starts_[list], size));
     }
 }
 
-void SparseLists::shorten_weights() {
+void SparsePostings::compress_weights() {
     if (datatype_ == Datatype::kFloat16) {
         halves_.resize(weights_.size());
-        std::transform(weights_.begin(), weights_.end(), halves_.begin(), vec::half_of);
+        std::transform(weights_.begin(), weights_.end(), halves_.begin(), vec::float_to_half);
     } else {
         QD_ASSERT(datatype_ == Datatype::kUint8);
         bytes_.resize(weights_.size());
@@ -98,18 +98,18 @@ void SparseLists::shorten_weights() {
     std::vector<float>().swap(weights_);
 }
 
-std::size_t SparseLists::guess(std::uint32_t dimension) const noexcept {
+std::size_t SparsePostings::interpolate_position(std::uint32_t dimension) const noexcept {
     if (dimensions_.empty() || dimension <= dimensions_.front()) return 0;
     if (dimension >= dimensions_.back()) return dimensions_.size() - 1;
     const std::uint64_t ahead = dimension - dimensions_.front();
     return ahead * (dimensions_.size() - 1) / (dimensions_.back() - dimensions_.front());
 }
 
-SparseLists::List SparseLists::list_of(std::uint32_t dimension) const noexcept {
+SparsePostings::List SparsePostings::list_of(std::uint32_t dimension) const noexcept {
     if (dimensions_.empty()) return {};
     const auto begin = dimensions_.begin();
     const auto last = dimensions_.end() - 1;
-    auto low = begin + static_cast<std::ptrdiff_t>(guess(dimension));
+    auto low = begin + static_cast<std::ptrdiff_t>(interpolate_position(dimension));
     auto high = low;
     for (std::ptrdiff_t step = 8; *low > dimension && low != begin; step *= 2)
         low -= std::min(step, low - begin);
@@ -121,12 +121,12 @@ SparseLists::List SparseLists::list_of(std::uint32_t dimension) const noexcept {
     return {starts_[at], starts_[at + 1], at};
 }
 
-SparseLists::Walk SparseLists::walk(const SparseRow& query) const {
-    Walk walk;
-    walk.lists.reserve(query.dimensions.size());
+SparsePostings::QueryLists SparsePostings::query_lists(const SparseVectorView& query) const {
+    QueryLists query_lists;
+    query_lists.lists.reserve(query.dimensions.size());
     // All are on their way from memory before the first is needed.
     for (const auto dimension : query.dimensions) {
-        const auto at = guess(dimension);
+        const auto at = interpolate_position(dimension);
         prefetch(dimensions_.data() + at);
         prefetch(starts_.data() + at);
     }
@@ -135,24 +135,24 @@ SparseLists::Walk SparseLists::walk(const SparseRow& query) const {
         if (list.begin == list.end) continue;
         list.weight = query.weights[i];
         const auto size = list.end - list.begin;
-        walk.entries += size;
+        query_lists.entries += size;
         if (list.weight > 0 && size * kSlotsPerColumnEntry >= padded_size() && !columns_.empty()) {
             list.column = &columns_.at(list.number);
-            walk.in_columns += size;
+            query_lists.in_columns += size;
         }
-        walk.lists.push_back(list);
+        query_lists.lists.push_back(list);
     }
-    return walk;
+    return query_lists;
 }
 
-std::size_t SparseLists::count(std::uint32_t dimension) const noexcept {
+std::size_t SparsePostings::count(std::uint32_t dimension) const noexcept {
     const auto list = list_of(dimension);
     return list.end - list.begin;
 }
 
-std::size_t SparseLists::bytes() const {
+std::size_t SparsePostings::bytes() const {
     return dimensions_.size() * sizeof(std::uint32_t) + starts_.size() * sizeof(std::size_t) +
-           places_.size() * sizeof(std::uint16_t) + weights_.size() * sizeof(float) +
+           slot_offsets_.size() * sizeof(std::uint16_t) + weights_.size() * sizeof(float) +
            halves_.size() * sizeof(std::uint16_t) + bytes_.size() + ranges_.size() * sizeof(Range) +
            columns_.size() * (sizeof(SparseColumn) + padded_size() / 2);
 }

@@ -6,7 +6,7 @@
 
 namespace qdrantd::index {
 
-SparseQuery::SparseQuery(SparseRow row) : row_(row) {
+SparseQuery::SparseQuery(SparseVectorView row) : row_(row) {
     const auto size = std::bit_ceil(std::max<std::size_t>(row.dimensions.size() * 2, 2));
     cells_.resize(size);
     shift_ = 32U - static_cast<std::uint32_t>(std::countr_zero(size));
@@ -15,7 +15,7 @@ SparseQuery::SparseQuery(SparseRow row) : row_(row) {
     mark_shift_ = shift_ - std::min(shift_, kMarksPerCell);
     marks_.resize((std::size_t{1} << (32U - mark_shift_)) / 64);
     for (std::size_t i = 0; i < row.dimensions.size(); ++i) {
-        auto at = home(row.dimensions[i]);
+        auto at = home_bucket(row.dimensions[i]);
         while (cells_[at].used)
             at = (at + 1) & (size - 1);
         cells_[at] = {row.dimensions[i], row.weights[i], true};
@@ -24,7 +24,7 @@ SparseQuery::SparseQuery(SparseRow row) : row_(row) {
     }
 }
 
-bool SparseQuery::dot(const SparseRow& other, float& product) const noexcept {
+bool SparseQuery::dot(const SparseVectorView& other, float& product) const noexcept {
     float sum = 0;
     bool shared = false;
     const auto own = row_.dimensions.size();
@@ -45,7 +45,7 @@ bool SparseQuery::dot(const SparseRow& other, float& product) const noexcept {
         for (std::size_t i = 0; i < many; ++i) {
             const auto dimension = other.dimensions[i];
             if (!may_have(dimension)) continue;
-            for (auto at = home(dimension); cells_[at].used; at = (at + 1) & mask) {
+            for (auto at = home_bucket(dimension); cells_[at].used; at = (at + 1) & mask) {
                 if (cells_[at].dimension != dimension) continue;
                 sum += other.weights[i] * cells_[at].weight;
                 shared = true;

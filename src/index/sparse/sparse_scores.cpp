@@ -18,10 +18,10 @@ using model::Datatype;
 namespace {
 
 /// More than all but a few products are: what is usual, and what a few dimensions give at most.
-float guess_best(const SparseLists::Walk& walk) {
+float guess_best(const SparsePostings::QueryLists& query_lists) {
     float usual = 0;
     float most = 0;
-    for (const auto& list : walk.lists) {
+    for (const auto& list : query_lists.lists) {
         if (list.column == nullptr) continue;
         usual += list.weight * list.column->mean();
         most = std::max(most, list.weight * list.column->levels().back());
@@ -31,7 +31,7 @@ float guess_best(const SparseLists::Walk& walk) {
 
 }  // namespace
 
-std::size_t SparseLists::Scores::clear_below(float bar, std::size_t at, std::size_t end,
+std::size_t SparsePostings::Scores::clear_below(float bar, std::size_t at, std::size_t end,
                                              std::size_t& others) {
     const __m128 least = _mm_set1_ps(bar);
     const __m128 zero = _mm_setzero_ps();
@@ -67,11 +67,11 @@ std::size_t SparseLists::Scores::clear_below(float bar, std::size_t at, std::siz
 }
 
 template <typename WeightAt>
-void SparseLists::add_list(const List& list, const WeightAt& weight_at, Scores& scores,
+void SparsePostings::add_list(const List& list, const WeightAt& weight_at, Scores& scores,
                            Touched touched) const {
     const float weight = list.weight;
     auto* const sums = scores.sums.data();
-    const auto* const places = places_.data();
+    const auto* const places = slot_offsets_.data();
     auto at = list.begin;
     if (touched == Touched::kMark) {
         auto* const marks = scores.touched.data();
@@ -99,7 +99,7 @@ void SparseLists::add_list(const List& list, const WeightAt& weight_at, Scores& 
         sums[places[at]] += weight_at(at) * weight;
 }
 
-void SparseLists::fetch(const List& list) const noexcept {
+void SparsePostings::prefetch_data(const List& list) const noexcept {
     // Processors go on by themselves after some lines.
     constexpr std::size_t kEntries = 128;
     const auto ask = [&](const auto& entries) {
@@ -107,52 +107,52 @@ void SparseLists::fetch(const List& list) const noexcept {
         prefetch(&entries[list.begin],
                  std::min(list.end - list.begin, kEntries) * sizeof(entries[0]));
     };
-    ask(places_);
+    ask(slot_offsets_);
     ask(weights_);
     ask(halves_);
     ask(bytes_);
 }
 
-bool SparseLists::bound(const Walk& walk, float bar, SparseBounds& out) const {
+bool SparsePostings::bound(const QueryLists& query_lists, float bar, SparseBounds& out) const {
     // Better products than the bar need not be told apart much farther.
     constexpr float kAboveBar = 1.6F;
-    if (!out.reset(begin_, padded_size(), bar > 0 ? kAboveBar * bar : guess_best(walk)))
+    if (!out.reset(begin_, padded_size(), bar > 0 ? kAboveBar * bar : guess_best(query_lists)))
         return false;
     const List* last = nullptr;
     const auto add_last = [&] {
         if (last == nullptr) return;
         const auto size = last->end - last->begin;
-        out.add(std::span(places_).subspan(last->begin, size),
+        out.add(std::span(slot_offsets_).subspan(last->begin, size),
                 std::span(weights_).subspan(last->begin, size), last->weight);
     };
-    for (const auto& list : walk.lists) {
+    for (const auto& list : query_lists.lists) {
         if (list.column != nullptr) continue;
-        fetch(list);
+        prefetch_data(list);
         add_last();
         last = &list;
     }
     add_last();
-    for (const auto& list : walk.lists) {
+    for (const auto& list : query_lists.lists) {
         if (list.column != nullptr) out.add(*list.column, list.weight);
     }
     return true;
 }
 
-void SparseLists::add(const Walk& walk, Scores& scores, Touched touched) const {
+void SparsePostings::add(const QueryLists& query_lists, Scores& scores, Touched touched) const {
     if (scores.sums.size() < padded_size()) {
         scores.touched.resize(padded_size() / 64);
         scores.sums.resize(padded_size());
     }
-    for (std::size_t i = 0; i < walk.lists.size(); ++i) {
-        const auto& list = walk.lists[i];
-        if (i + 1 < walk.lists.size()) fetch(walk.lists[i + 1]);
+    for (std::size_t i = 0; i < query_lists.lists.size(); ++i) {
+        const auto& list = query_lists.lists[i];
+        if (i + 1 < query_lists.lists.size()) prefetch_data(query_lists.lists[i + 1]);
         const auto add_weights = [&](const auto& weight_at) {
             add_list(list, weight_at, scores, touched);
         };
         if (datatype_ == Datatype::kFloat32) {
             add_weights([weights = weights_.data()](std::size_t at) { return weights[at]; });
         } else if (datatype_ == Datatype::kFloat16) {
-            add_weights([this](std::size_t at) { return vec::float_of(halves_[at]); });
+            add_weights([this](std::size_t at) { return vec::half_to_float(halves_[at]); });
         } else {
             const auto range = ranges_[list.number];
             add_weights([this, range](std::size_t at) {

@@ -71,8 +71,8 @@ TEST(PostingList, BoundsHoldForEveryDocumentOfABlock) {
     }
 }
 
-TEST(TextLengths, KeepTheirLeadingDigits) {
-    TextLengths lengths;
+TEST(DocumentLengths, KeepTheirLeadingDigits) {
+    DocumentLengths lengths;
     for (const std::uint32_t exact : {0U, 1U, 4095U, 8191U, 8192U, 16'382U, 16'384U, 1U << 20}) {
         lengths.set(3, exact);
         EXPECT_EQ(lengths.of(3), exact);
@@ -82,7 +82,7 @@ TEST(TextLengths, KeepTheirLeadingDigits) {
     lengths.set(3, 16'387);
     EXPECT_EQ(lengths.of(3), 16'384U);
     lengths.set(3, UINT32_MAX);
-    EXPECT_EQ(lengths.of(3), TextLengths::kLongest);
+    EXPECT_EQ(lengths.of(3), DocumentLengths::kLongest);
     EXPECT_EQ(lengths.of(4), 0U);
 }
 

@@ -10,7 +10,7 @@ void TextDocument::read(std::span<const model::ValueView> values, const text::An
     words.clear();
     sequence.clear();
     length = 0;
-    WordTable<std::uint32_t> places;
+    TermMap<std::uint32_t> places;
     const auto take = [&](std::string_view token, std::uint32_t position) {
         auto place = places.find(token);
         if (place == places.end()) {
@@ -19,12 +19,12 @@ void TextDocument::read(std::span<const model::ValueView> values, const text::An
         }
         ++words[place->second].count;
         ++length;
-        if (phrases && position != text::Analyzer::Token::kApart) sequence.push_back(place->second);
+        if (phrases && position != text::Analyzer::Token::kNoPosition) sequence.push_back(place->second);
     };
     for (const auto& value : values) {
         if (value.kind != model::ValueView::Kind::kString) continue;
         if (!sequence.empty()) sequence.push_back(kBreak);
-        analyzer.each(value.string, text::Use::kDocument, take);
+        analyzer.for_each_token(value.string, text::AnalysisMode::kDocument, take);
     }
 }
 

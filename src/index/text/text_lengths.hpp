@@ -12,7 +12,7 @@
 
 namespace qdrantd::index {
 
-class TextLengths {
+class DocumentLengths {
   public:
     /// 0 for a document without words.
     [[nodiscard]] std::uint32_t of(Document document) const {

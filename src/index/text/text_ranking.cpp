@@ -22,14 +22,14 @@ Bm25Weights Bm25Weights::of(float k, float b, double mean_length) {
     return {k, k * (1 - b), static_cast<float>(k * b / mean_length)};
 }
 
-float inverse_frequency(std::uint64_t documents, std::uint64_t having) {
+float inverse_document_frequency(std::uint64_t documents, std::uint64_t having) {
     const auto with = static_cast<double>(having);
     const auto without = static_cast<double>(documents) - with;
     return static_cast<float>(std::log1p((without + 0.5) / (with + 0.5)));
 }
 
-TextRanking::TextRanking(std::span<const RankedWord> words, const Bm25Weights& weights,
-                         const TextLengths& lengths, const Options& options)
+Bm25Search::Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
+                         const DocumentLengths& lengths, const Options& options)
     : weights_(weights), lengths_(lengths), options_(options), sums_(kWindow, 0.0F) {
     words_.reserve(words.size());
     for (const auto& word : words) {
@@ -39,10 +39,10 @@ TextRanking::TextRanking(std::span<const RankedWord> words, const Bm25Weights& w
         known.weight = word.weight;
     }
     for (auto& word : words_)
-        by_most_.push_back(&word);
+        by_upper_bound_.push_back(&word);
 }
 
-bool TextRanking::may_enter(float most) const {
+bool Bm25Search::may_enter(float most) const {
     // Sums in another order differ in their last digits.
     constexpr float kSlack = 1.00001F;
     most *= kSlack;
@@ -50,27 +50,27 @@ bool TextRanking::may_enter(float most) const {
     return best_.size() < options_.limit || most > best_.front().score;
 }
 
-std::vector<ScoredDocument> TextRanking::run() {
+std::vector<ScoredDocument> Bm25Search::run() {
     if (options_.limit == 0) return {};
-    for (auto begin = next_begin(0); begin && options_.go_on();
+    for (auto begin = next_begin(0); begin && options_.should_continue();
          begin = next_begin(*begin + kWindow)) {
-        bound_words(*begin);
+        compute_window_bounds(*begin);
         search_window(*begin);
     }
     return take_best();
 }
 
-std::vector<ScoredDocument> TextRanking::run_over(const Roaring& documents) {
+std::vector<ScoredDocument> Bm25Search::run_over(const Roaring& documents) {
     if (options_.limit == 0) return {};
     std::uint32_t asked = 0;
     for (const auto document : documents) {
-        if (++asked % kWindow == 0 && !options_.go_on()) break;
+        if (++asked % kWindow == 0 && !options_.should_continue()) break;
         consider(document);
     }
     return take_best();
 }
 
-std::optional<std::uint64_t> TextRanking::next_begin(std::uint64_t from) const {
+std::optional<std::uint64_t> Bm25Search::next_begin(std::uint64_t from) const {
     std::optional<std::uint64_t> next;
     if (from > UINT32_MAX) return next;
     for (const auto& word : words_) {
@@ -82,7 +82,7 @@ std::optional<std::uint64_t> TextRanking::next_begin(std::uint64_t from) const {
     return next;
 }
 
-void TextRanking::bound_words(std::uint64_t begin) {
+void Bm25Search::compute_window_bounds(std::uint64_t begin) {
     for (auto& word : words_) {
         const auto& postings = *word.postings;
         word.block = postings.block_at(static_cast<Document>(begin), word.block);
@@ -94,19 +94,19 @@ void TextRanking::bound_words(std::uint64_t begin) {
                 std::max(word.most, word.weight * weights_.score(bounds.most, bounds.shortest));
         }
     }
-    std::sort(by_most_.begin(), by_most_.end(),
+    std::sort(by_upper_bound_.begin(), by_upper_bound_.end(),
               [](const Word* a, const Word* b) { return a->most < b->most; });
 }
 
-void TextRanking::search_window(std::uint64_t begin) {
+void Bm25Search::search_window(std::uint64_t begin) {
     // Documents that have only the first words, up to here, are not among the best.
     float rest = 0;
     std::size_t needed = 0;
-    while (needed < by_most_.size() && !may_enter(rest + by_most_[needed]->most))
-        rest += by_most_[needed++]->most;
-    if (needed == by_most_.size()) return;
-    for (auto i = needed; i < by_most_.size(); ++i) {
-        if (by_most_[i]->most > 0) add_up(*by_most_[i], begin);
+    while (needed < by_upper_bound_.size() && !may_enter(rest + by_upper_bound_[needed]->most))
+        rest += by_upper_bound_[needed++]->most;
+    if (needed == by_upper_bound_.size()) return;
+    for (auto i = needed; i < by_upper_bound_.size(); ++i) {
+        if (by_upper_bound_[i]->most > 0) accumulate_term(*by_upper_bound_[i], begin);
     }
     for (std::size_t i = 0; i < touched_.size(); ++i) {
         for (auto& bits = touched_[i]; bits != 0; bits &= bits - 1) {
@@ -117,7 +117,7 @@ void TextRanking::search_window(std::uint64_t begin) {
     }
 }
 
-void TextRanking::add_up(Word& word, std::uint64_t begin) {
+void Bm25Search::accumulate_term(Word& word, std::uint64_t begin) {
     const auto& postings = *word.postings;
     const auto end = begin + kWindow;
     for (auto at = word.block; at < postings.blocks(); ++at) {
@@ -136,7 +136,7 @@ void TextRanking::add_up(Word& word, std::uint64_t begin) {
     }
 }
 
-float TextRanking::score_of(Document document) {
+float Bm25Search::score_of(Document document) {
     float sum = 0;
     const auto length = lengths_.of(document);
     for (auto& word : words_) {
@@ -154,7 +154,7 @@ float TextRanking::score_of(Document document) {
     return sum;
 }
 
-void TextRanking::consider(Document document) {
+void Bm25Search::consider(Document document) {
     if (!options_.wanted(document)) return;
     const ScoredDocument scored{document, score_of(document)};
     if (!(scored.score > 0) || (options_.has_threshold && !(scored.score > options_.above))) return;
@@ -167,7 +167,7 @@ void TextRanking::consider(Document document) {
     std::push_heap(best_.begin(), best_.end(), ranks_before);
 }
 
-std::vector<ScoredDocument> TextRanking::take_best() {
+std::vector<ScoredDocument> Bm25Search::take_best() {
     std::sort_heap(best_.begin(), best_.end(), ranks_before);
     return std::move(best_);
 }

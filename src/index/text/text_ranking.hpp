@@ -38,14 +38,14 @@ struct Bm25Weights {
 };
 
 /// ln(1 + (documents - having + 0.5) / (having + 0.5)).
-float inverse_frequency(std::uint64_t documents, std::uint64_t having);
+float inverse_document_frequency(std::uint64_t documents, std::uint64_t having);
 
-struct RankedWord {
+struct QueryTerm {
     const PostingList* postings = nullptr;
     float weight = 0;  // its inverse frequency
 };
 
-class TextRanking {
+class Bm25Search {
   public:
     struct Options {
         std::size_t limit = 10;
@@ -55,10 +55,10 @@ class TextRanking {
         /// Asked of documents that could be among the best; never null.
         std::function<bool(Document)> wanted;
         /// Asked now and then; false ends the search with what there is. Never null.
-        std::function<bool()> go_on;
+        std::function<bool()> should_continue;
     };
-    TextRanking(std::span<const RankedWord> words, const Bm25Weights& weights,
-                const TextLengths& lengths, const Options& options);
+    Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
+                const DocumentLengths& lengths, const Options& options);
 
     /// Best first; of equal scores the lower document.
     std::vector<ScoredDocument> run();
@@ -78,9 +78,9 @@ class TextRanking {
     };
 
     /// What the words can add in the window from `begin` on, the least first.
-    void bound_words(std::uint64_t begin);
+    void compute_window_bounds(std::uint64_t begin);
     void search_window(std::uint64_t begin);
-    void add_up(Word& word, std::uint64_t begin);
+    void accumulate_term(Word& word, std::uint64_t begin);
     /// The next document behind `from` that has a word; nothing at the end.
     [[nodiscard]] std::optional<std::uint64_t> next_begin(std::uint64_t from) const;
     [[nodiscard]] float score_of(Document document);
@@ -89,9 +89,9 @@ class TextRanking {
     std::vector<ScoredDocument> take_best();
 
     std::vector<Word> words_;  // in a fixed order, so that equal texts have equal sums
-    std::vector<Word*> by_most_;
+    std::vector<Word*> by_upper_bound_;
     const Bm25Weights weights_;
-    const TextLengths& lengths_;
+    const DocumentLengths& lengths_;
     const Options& options_;
     std::vector<ScoredDocument> best_;  // a heap, the worst first
     std::vector<float> sums_;           // of the window

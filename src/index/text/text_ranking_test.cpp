@@ -36,20 +36,20 @@ class TextRankingTest : public ::testing::Test {
         }
     }
 
-    std::vector<RankedWord> ranked() const {
-        std::vector<RankedWord> all;
+    std::vector<QueryTerm> ranked() const {
+        std::vector<QueryTerm> all;
         for (const auto& word : words_)
-            all.push_back({&word, inverse_frequency(kDocuments, word.size())});
+            all.push_back({&word, inverse_document_frequency(kDocuments, word.size())});
         return all;
     }
-    TextRanking::Options options(std::size_t limit) const {
-        TextRanking::Options options;
+    Bm25Search::Options options(std::size_t limit) const {
+        Bm25Search::Options options;
         options.limit = limit;
         options.wanted = [this](Document document) { return document % every_ == 0; };
-        options.go_on = [] { return true; };
+        options.should_continue = [] { return true; };
         return options;
     }
-    std::vector<ScoredDocument> by_hand(const TextRanking::Options& options,
+    std::vector<ScoredDocument> by_hand(const Bm25Search::Options& options,
                                         const Bm25Weights& weights) const {
         std::vector<ScoredDocument> all;
         for (Document document = 0; document < kDocuments; document += every_) {
@@ -76,7 +76,7 @@ class TextRankingTest : public ::testing::Test {
     }
 
     std::uint64_t seed_ = 0;
-    TextLengths lengths_;
+    DocumentLengths lengths_;
     std::array<PostingList, kWords> words_;
     Document every_ = 1;
 };
@@ -91,12 +91,12 @@ TEST_F(TextRankingTest, FindsTheSameAsScoringEverything) {
                 const auto asked = options(limit);
                 const auto wanted = by_hand(asked, weights);
                 ASSERT_NO_FATAL_FAILURE(
-                    expect_same(TextRanking(words, weights, lengths_, asked).run(), wanted));
+                    expect_same(Bm25Search(words, weights, lengths_, asked).run(), wanted));
                 Roaring few;
                 for (Document document = 0; document < kDocuments; document += every)
                     few.add(document);
                 ASSERT_NO_FATAL_FAILURE(expect_same(
-                    TextRanking(words, weights, lengths_, asked).run_over(few), wanted));
+                    Bm25Search(words, weights, lengths_, asked).run_over(few), wanted));
             }
         }
     }
@@ -109,7 +109,7 @@ TEST_F(TextRankingTest, LeavesOutWhatDoesNotPassTheThreshold) {
     const auto best = by_hand(asked, weights);
     asked.has_threshold = true;
     asked.above = best[40].score;
-    const auto found = TextRanking(words, weights, lengths_, asked).run();
+    const auto found = Bm25Search(words, weights, lengths_, asked).run();
     ASSERT_NO_FATAL_FAILURE(expect_same(found, by_hand(asked, weights)));
     EXPECT_LE(found.size(), 40U);
 }
@@ -117,8 +117,8 @@ TEST_F(TextRankingTest, LeavesOutWhatDoesNotPassTheThreshold) {
 TEST_F(TextRankingTest, EndsWhenToldTo) {
     const auto words = ranked();
     auto asked = options(10);
-    asked.go_on = [] { return false; };
-    EXPECT_TRUE(TextRanking(words, Bm25Weights::of(1, 1, 1), lengths_, asked).run().empty());
+    asked.should_continue = [] { return false; };
+    EXPECT_TRUE(Bm25Search(words, Bm25Weights::of(1, 1, 1), lengths_, asked).run().empty());
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 
 namespace qdrantd::index {
 
-struct WordHash {
+struct TermHash {
     using is_transparent = void;
     std::size_t operator()(std::string_view word) const {
         return std::hash<std::string_view>{}(word);
@@ -17,6 +17,6 @@ struct WordHash {
 };
 
 template <typename Value>
-using WordTable = std::unordered_map<std::string, Value, WordHash, std::equal_to<>>;
+using TermMap = std::unordered_map<std::string, Value, TermHash, std::equal_to<>>;
 
 }  // namespace qdrantd::index

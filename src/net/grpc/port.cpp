@@ -31,7 +31,7 @@ void tell(gpr_log_func_args* said) {
 
 GrpcPort::GrpcPort(GrpcPortOptions options)
     : options_(std::move(options)),
-      credentials_(make_server_credentials(options_.certificates, options_.demand_of_clients)),
+      credentials_(make_server_credentials(options_.certificates, options_.require_client_certificate)),
       listener_(context_, {.host = options_.host, .port = options_.port},
                 {.choose = [this] { return &context_; },
                  .accepted = [this](tcp::socket socket,

@@ -10,9 +10,9 @@ namespace {
 
 class RenewedCredentials final : public grpc::ServerCredentials {
   public:
-    RenewedCredentials(std::shared_ptr<const Certificates> certificates, bool demand_of_clients)
-        : certificates_(std::move(certificates)), with_authorities_(demand_of_clients) {
-        const auto asked = demand_of_clients
+    RenewedCredentials(std::shared_ptr<const Certificates> certificates, bool require_client_certificate)
+        : certificates_(std::move(certificates)), with_authorities_(require_client_certificate) {
+        const auto asked = require_client_certificate
                                ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
                                : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
         credentials_ = grpc_ssl_server_credentials_create_with_options(
@@ -39,24 +39,24 @@ class RenewedCredentials final : public grpc::ServerCredentials {
         if (texts == self.given_) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
         const grpc_ssl_pem_key_cert_pair pair{texts->key.c_str(), texts->certificate.c_str()};
         // gRPC insists on some, also where it asks nobody.
-        const auto& authorities = self.with_authorities_ ? texts->authorities : texts->certificate;
-        *config = grpc_ssl_server_certificate_config_create(authorities.c_str(), &pair, 1);
+        const auto& ca_certificates = self.with_authorities_ ? texts->ca_certificates : texts->certificate;
+        *config = grpc_ssl_server_certificate_config_create(ca_certificates.c_str(), &pair, 1);
         self.given_ = std::move(texts);
         return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
     }
 
     const std::shared_ptr<const Certificates> certificates_;
     const bool with_authorities_;
-    std::shared_ptr<const CertificateTexts> given_;
+    std::shared_ptr<const PemBundle> given_;
     grpc_server_credentials* credentials_ = nullptr;
 };
 
 }  // namespace
 
 std::shared_ptr<grpc::ServerCredentials> make_server_credentials(
-    std::shared_ptr<const Certificates> certificates, bool demand_of_clients) {
+    std::shared_ptr<const Certificates> certificates, bool require_client_certificate) {
     if (!certificates) return grpc::InsecureServerCredentials();
-    return std::make_shared<RenewedCredentials>(std::move(certificates), demand_of_clients);
+    return std::make_shared<RenewedCredentials>(std::move(certificates), require_client_certificate);
 }
 
 }  // namespace qdrantd::net

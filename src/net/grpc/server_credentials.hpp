@@ -14,6 +14,6 @@ namespace qdrantd::net {
 
 /// Without certificates: no TLS.
 std::shared_ptr<grpc::ServerCredentials> make_server_credentials(
-    std::shared_ptr<const Certificates> certificates, bool demand_of_clients);
+    std::shared_ptr<const Certificates> certificates, bool require_client_certificate);
 
 }  // namespace qdrantd::net

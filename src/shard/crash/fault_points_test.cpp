@@ -16,10 +16,10 @@
 namespace qdrantd::shard {
 namespace {
 
-using store::UnreliableDisk;
+using store::FaultInjectionDisk;
 
-ShardOptions busy(ShardHome& home, const std::string& folder) {
-    auto options = home.options(folder);
+ShardOptions busy(ShardTestEnv& home, const std::string& directory) {
+    auto options = home.options(directory);
     options.checkpoint_log_bytes = 8192;
     options.log_tail_bytes = 1024;
     options.config.optimizers.vacuum_min_vector_number = 20;
@@ -27,16 +27,16 @@ ShardOptions busy(ShardHome& home, const std::string& folder) {
     return options;
 }
 
-ShardOptions modelled(ShardHome& home, const std::string& folder) {
-    auto options = busy(home, folder);
-    fit_model(options);
+ShardOptions modelled(ShardTestEnv& home, const std::string& directory) {
+    auto options = busy(home, directory);
+    configure_for_model(options);
     return options;
 }
 
 /// Opens again until the disk lets it, and compares.
-void expect_state(const std::string& folder, ShardModel& model, std::uint64_t acknowledged) {
-    ShardHome home;
-    auto opened = Shard::open(modelled(home, folder));
+void expect_state(const std::string& directory, ShardModel& model, std::uint64_t acknowledged) {
+    ShardTestEnv home;
+    auto opened = Shard::open(modelled(home, directory));
     ASSERT_TRUE(opened.ok()) << describe(opened.error());
     ASSERT_EQ(opened.value()->info().failure, "");
     const auto applied = opened.value()->info().applied.value;
@@ -71,8 +71,8 @@ TEST_P(FaultPointTest, CrashLosesNothingAcknowledged) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
-    const std::string folder = fast_folder("fault_point");
-    auto disk = std::make_unique<UnreliableDisk>(folder);
+    const std::string directory = fast_directory("fault_point");
+    auto disk = std::make_unique<FaultInjectionDisk>(directory);
     ShardModel model(60);
     std::uint64_t acknowledged = 0;
     std::atomic<int> left = random.chance(0.5) ? 0 : static_cast<int>(random.below(3));
@@ -82,8 +82,8 @@ TEST_P(FaultPointTest, CrashLosesNothingAcknowledged) {
         return true;
     });
     {
-        ShardHome home(disk->env());
-        auto opened = Shard::open(modelled(home, folder));
+        ShardTestEnv home(disk->env());
+        auto opened = Shard::open(modelled(home, directory));
         if (opened.ok()) {
             const auto deadline = Deadline::after(std::chrono::seconds(20));
             while (!disk->is_off() && !deadline.passed()) {
@@ -97,11 +97,11 @@ TEST_P(FaultPointTest, CrashLosesNothingAcknowledged) {
         disk->power_off();
     }
     install_fault_handler({});
-    disk->write_image(folder + ".image", random);
+    disk->write_image(directory + ".image", random);
     disk.reset();
-    expect_state(folder + ".image", model, acknowledged);
-    std::filesystem::remove_all(folder);
-    std::filesystem::remove_all(folder + ".image");
+    expect_state(directory + ".image", model, acknowledged);
+    std::filesystem::remove_all(directory);
+    std::filesystem::remove_all(directory + ".image");
 }
 
 /// With a record for each point or two, most operations are several; a crash leaves whole ones.
@@ -119,12 +119,12 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
-    const std::string folder = fast_folder("several_records");
-    auto disk = std::make_unique<UnreliableDisk>(folder);
-    const auto options = [&](ShardHome& home, const std::string& at) {
+    const std::string directory = fast_directory("several_records");
+    auto disk = std::make_unique<FaultInjectionDisk>(directory);
+    const auto options = [&](ShardTestEnv& home, const std::string& at) {
         auto made = modelled(home, at);
-        made.effect_points_max = 1;
-        made.effect_bytes_max = 1;
+        made.mutation_points_max = 1;
+        made.mutation_bytes_max = 1;
         return made;
     };
     ShardModel model(60);
@@ -136,8 +136,8 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
         return true;
     });
     {
-        ShardHome home(disk->env());
-        auto opened = Shard::open(options(home, folder));
+        ShardTestEnv home(disk->env());
+        auto opened = Shard::open(options(home, directory));
         ASSERT_TRUE(opened.ok());
         const auto deadline = Deadline::after(std::chrono::seconds(20));
         while (!disk->is_off() && !deadline.passed()) {
@@ -148,11 +148,11 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
         disk->power_off();
     }
     install_fault_handler({});
-    disk->write_image(folder + ".image", random);
+    disk->write_image(directory + ".image", random);
     disk.reset();
     {
-        ShardHome home;
-        auto opened = Shard::open(options(home, folder + ".image"));
+        ShardTestEnv home;
+        auto opened = Shard::open(options(home, directory + ".image"));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         EXPECT_GT(opened.value()->info().applied.value, acknowledged);
         const auto found = ShardModel::of(*opened.value());
@@ -164,8 +164,8 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
                 << missing;
         }
     }
-    std::filesystem::remove_all(folder);
-    std::filesystem::remove_all(folder + ".image");
+    std::filesystem::remove_all(directory);
+    std::filesystem::remove_all(directory + ".image");
 }
 
 /// One operation at a time while the n-th disk step fails. An operation that was refused is there
@@ -173,13 +173,13 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
 class FailingDisk {
   public:
     FailingDisk(std::uint64_t seed, int error_number)
-        : random_(seed), error_number_(error_number), folder_(fast_folder("failing_disk")) {}
+        : random_(seed), error_number_(error_number), directory_(fast_directory("failing_disk")) {}
 
     /// False when the step was never reached.
     bool run(std::uint64_t step) {
-        UnreliableDisk disk(folder_);
-        ShardHome home(disk.env());
-        auto opened = Shard::open(modelled(home, folder_));
+        FaultInjectionDisk disk(directory_);
+        ShardTestEnv home(disk.env());
+        auto opened = Shard::open(modelled(home, directory_));
         EXPECT_TRUE(opened.ok());
         if (!opened.ok()) return false;
         auto& shard = *opened.value();
@@ -226,7 +226,7 @@ class FailingDisk {
 
     Random random_;
     const int error_number_;
-    const std::string folder_;
+    const std::string directory_;
     ShardModel model_{40};
 };
 
@@ -248,11 +248,11 @@ TEST_P(FailingStepTest, EveryStepMayFailOnce) {
 }
 
 TEST(FullDiskTest, RefusesAndResumesByItself) {
-    const std::string folder = fast_folder("full_disk");
+    const std::string directory = fast_directory("full_disk");
     {
-        UnreliableDisk disk(folder);
-        ShardHome home(disk.env());
-        auto opened = Shard::open(busy(home, folder));
+        FaultInjectionDisk disk(directory);
+        ShardTestEnv home(disk.env());
+        auto opened = Shard::open(busy(home, directory));
         ASSERT_TRUE(opened.ok());
         auto& shard = *opened.value();
         ASSERT_TRUE(apply(shard, upsert({test_point(1, 1)})).ok());
@@ -269,12 +269,12 @@ TEST(FullDiskTest, RefusesAndResumesByItself) {
             ASSERT_TRUE(wait_until([&] { return apply(shard, upsert({test_point(3, 1)})).ok(); }));
         }
     }
-    ShardHome home;
-    auto opened = Shard::open(busy(home, folder));
+    ShardTestEnv home;
+    auto opened = Shard::open(busy(home, directory));
     ASSERT_TRUE(opened.ok());
     EXPECT_EQ(opened.value()->count({}, Deadline::never()).value(), 2U);
     opened.value().reset();
-    std::filesystem::remove_all(folder);
+    std::filesystem::remove_all(directory);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 namespace qdrantd::shard {
 namespace {
 
-using store::UnreliableDisk;
+using store::FaultInjectionDisk;
 
 struct Totals {
     std::uint64_t runs = 0;
@@ -23,8 +23,8 @@ struct Totals {
     std::uint64_t in_recovery = 0;
 };
 
-ShardOptions stressed(ShardHome& home, const std::string& folder, Random& random) {
-    auto options = home.options(folder);
+ShardOptions stressed(ShardTestEnv& home, const std::string& directory, Random& random) {
+    auto options = home.options(directory);
     options.checkpoint_log_bytes = random.chance(0.7) ? 4096 + random.below(60'000) : 1UL << 30;
     options.log_tail_bytes = random.below(10'000);
     options.config.optimizers.vacuum_min_vector_number = 20;
@@ -32,39 +32,39 @@ ShardOptions stressed(ShardHome& home, const std::string& folder, Random& random
     options.config.optimizers.indexing_threshold = random.chance(0.5) ? 1 : 0;
     options.config.hnsw.m = 4;
     options.config.hnsw.ef_construct = 8;
-    fit_model(options, random.chance(0.7));
+    configure_for_model(options, random.chance(0.7));
     return options;
 }
 
 class PowerLoss {
   public:
     explicit PowerLoss(std::uint64_t seed)
-        : random_(seed), folder_(fast_folder("power_loss")), image_(folder_ + ".image") {}
+        : random_(seed), directory_(fast_directory("power_loss")), image_(directory_ + ".image") {}
 
     /// One life after another on the same data, until the power stays on.
     void run(Totals& totals) {
         ShardModel model(30 + random_.below(100));
-        auto content = UnreliableDisk::Content::kNone;
+        auto content = FaultInjectionDisk::Content::kNone;
         for (int life = 0; life < 3 && !::testing::Test::HasFailure(); ++life) {
             live(model, content, totals);
-            std::filesystem::remove_all(folder_);
-            std::filesystem::rename(image_, folder_);
-            content = UnreliableDisk::Content::kKeep;
+            std::filesystem::remove_all(directory_);
+            std::filesystem::rename(image_, directory_);
+            content = FaultInjectionDisk::Content::kKeep;
             if (random_.chance(0.5)) break;
         }
         verify(model, totals);
         ++totals.runs;
-        std::filesystem::remove_all(folder_);
+        std::filesystem::remove_all(directory_);
     }
 
   private:
     /// Works until the power goes.
-    void live(ShardModel& model, UnreliableDisk::Content content, Totals& totals) {
-        UnreliableDisk disk(folder_, content);
+    void live(ShardModel& model, FaultInjectionDisk::Content content, Totals& totals) {
+        FaultInjectionDisk disk(directory_, content);
         {
-            ShardHome home(disk.env());
+            ShardTestEnv home(disk.env());
             disk.power_off_at(random_.chance(0.15) ? random_.below(60) : random_.below(1200));
-            auto opened = Shard::open(stressed(home, folder_, random_));
+            auto opened = Shard::open(stressed(home, directory_, random_));
             if (opened.ok() && opened.value()->info().failure.empty()) {
                 auto& shard = *opened.value();
                 check(shard, model, totals);
@@ -80,7 +80,7 @@ class PowerLoss {
         disk.write_image(image_, random_);
     }
 
-    void work(Shard& shard, UnreliableDisk& disk, ShardModel& model, Totals& totals) {
+    void work(Shard& shard, FaultInjectionDisk& disk, ShardModel& model, Totals& totals) {
         std::vector<std::future<Result<model::UpdateResult>>> answers;
         while (!disk.is_off() && answers.size() < 400) {
             const auto burst = 1 + random_.below(5);
@@ -116,8 +116,8 @@ class PowerLoss {
     }
 
     void verify(ShardModel& model, Totals& totals) {
-        ShardHome home;
-        auto opened = Shard::open(stressed(home, folder_, random_));
+        ShardTestEnv home;
+        auto opened = Shard::open(stressed(home, directory_, random_));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         ASSERT_EQ(opened.value()->info().failure, "");
         check(*opened.value(), model, totals);
@@ -132,7 +132,7 @@ class PowerLoss {
     }
 
     Random random_;
-    const std::string folder_;
+    const std::string directory_;
     const std::string image_;
     std::uint64_t acknowledged_ = 0;
 };

@@ -14,8 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-ShardOptions small_steps(ShardHome& home, const std::string& folder, Random& random) {
-    auto options = home.options(folder);
+ShardOptions small_steps(ShardTestEnv& home, const std::string& directory, Random& random) {
+    auto options = home.options(directory);
     options.durability = static_cast<Durability>(random.below(3));
     options.sync_interval_ms = 1 + static_cast<std::uint32_t>(random.below(20));
     options.checkpoint_log_bytes = 4096 + random.below(100'000);
@@ -24,7 +24,7 @@ ShardOptions small_steps(ShardHome& home, const std::string& folder, Random& ran
     options.config.optimizers.indexing_threshold = 1;
     options.config.hnsw.m = 4;
     options.config.hnsw.ef_construct = 8;
-    fit_model(options, random.chance(0.5));
+    configure_for_model(options, random.chance(0.5));
     return options;
 }
 
@@ -32,12 +32,12 @@ TEST(RandomOperationsTest, TheShardAgreesWithTheModelOverReopenings) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
-    const std::string folder = fast_folder("random_operations");
-    fs::remove_all(folder);
+    const std::string directory = fast_directory("random_operations");
+    fs::remove_all(directory);
     ShardModel model(150);
     for (int life = 0; life < 12 && !HasFailure(); ++life) {
-        ShardHome home;
-        auto opened = Shard::open(small_steps(home, folder, random));
+        ShardTestEnv home;
+        auto opened = Shard::open(small_steps(home, directory, random));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         ASSERT_EQ(opened.value()->info().failure, "");
         const auto operations = random.below(300);
@@ -52,7 +52,7 @@ TEST(RandomOperationsTest, TheShardAgreesWithTheModelOverReopenings) {
         ASSERT_TRUE(found.ok()) << describe(found.error());
         EXPECT_EQ(ShardModel::difference(model.after(model.operations()), *found), "");
     }
-    fs::remove_all(folder);
+    fs::remove_all(directory);
 }
 
 /// The states of the shard's life, so that a harmless change can be told from a wrong answer.
@@ -60,15 +60,15 @@ TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
-    const std::string folder = fast_folder("damage");
-    const std::string whole = folder + ".whole";
+    const std::string directory = fast_directory("damage");
+    const std::string whole = directory + ".whole";
     fs::remove_all(whole);
     ShardModel model(100);
     {
-        ShardHome home;
+        ShardTestEnv home;
         for (int life = 0; life < 2; ++life) {
             auto options = home.options(whole);
-            fit_model(options);
+            configure_for_model(options);
             if (life == 0) options.checkpoint_log_bytes = 10'000;
             auto opened = Shard::open(std::move(options));
             ASSERT_TRUE(opened.ok()) << describe(opened.error());
@@ -85,9 +85,9 @@ TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
     }
     std::uint64_t found_out = 0;
     for (int round = 0; round < 120 && !HasFailure(); ++round) {
-        fs::remove_all(folder);
-        fs::copy(whole, folder, fs::copy_options::recursive);
-        const auto path = fs::path(folder) / files[random.below(files.size())];
+        fs::remove_all(directory);
+        fs::copy(whole, directory, fs::copy_options::recursive);
+        const auto path = fs::path(directory) / files[random.below(files.size())];
         const auto size = fs::file_size(path);
         std::string what;
         if (random.chance(0.2)) {
@@ -106,9 +106,9 @@ TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
             file.put(static_cast<char>(byte ^ (1 << random.below(8))));
         }
         SCOPED_TRACE(what);
-        ShardHome home;
-        auto options = home.options(folder);
-        fit_model(options);
+        ShardTestEnv home;
+        auto options = home.options(directory);
+        configure_for_model(options);
         auto opened = Shard::open(std::move(options));
         if (!opened.ok() || !opened.value()->info().failure.empty()) {
             ++found_out;
@@ -123,7 +123,7 @@ TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
         EXPECT_EQ(ShardModel::difference(model.after(model.operations()), *state), "");
     }
     EXPECT_GT(found_out, 20U);
-    fs::remove_all(folder);
+    fs::remove_all(directory);
     fs::remove_all(whole);
 }
 

@@ -90,7 +90,7 @@ std::vector<model::PointId> ids_with_tag(const ShardModel::State& state, std::ui
 
 }  // namespace
 
-void fit_model(ShardOptions& options, bool on_disk) {
+void configure_for_model(ShardOptions& options, bool on_disk) {
     model::VectorParams a;
     a.size = kTestDimension;
     a.distance = model::Distance::kDot;
@@ -106,7 +106,7 @@ void fit_model(ShardOptions& options, bool on_disk) {
     options.schema = {{path("tag"), keyword}, {path("n"), integer}};
 }
 
-std::string fast_folder(const std::string& name) {
+std::string fast_directory(const std::string& name) {
     std::error_code error;
     const auto space = std::filesystem::space("/dev/shm", error);
     const bool roomy = !error && space.available > (1UL << 30);

@@ -13,10 +13,10 @@
 namespace qdrantd::shard {
 
 /// A folder in memory where there is one with room: what these tests lose, they lose by themselves.
-std::string fast_folder(const std::string& name);
+std::string fast_directory(const std::string& name);
 
 /// Makes `options` those of a shard that the model describes. `on_disk`: of vector "a".
-void fit_model(ShardOptions& options, bool on_disk = true);
+void configure_for_model(ShardOptions& options, bool on_disk = true);
 
 class ShardModel {
   public:

@@ -12,11 +12,11 @@ namespace {
 
 using namespace qdrantd;
 
-Result<int> alter(const std::string& folder) {
+Result<int> alter(const std::string& directory) {
     store::SharedResources shared(
         {.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 8UL << 20});
     QD_ASSIGN(const auto store,
-              store::open_rocksdb(fmt::format("{}/{}", folder, shard::kStoreFolder),
+              store::open_rocksdb(fmt::format("{}/{}", directory, shard::kStoreDirectory),
                                   shard::store_families(), shared, store::OpenMode::kMustExist));
     store::WriteBatch batch;
     int altered = 0;

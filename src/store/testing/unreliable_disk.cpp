@@ -51,7 +51,7 @@ IOStatus io_error(int error_number) {
 
 }  // namespace
 
-struct UnreliableDisk::Impl final : public FileObserver {
+struct FaultInjectionDisk::Impl final : public FileObserver {
     enum class Kind { kWrite, kSync, kOther };
 
     explicit Impl(const std::string& given) : root(given), kept(given + ".kept") {}
@@ -131,20 +131,20 @@ struct UnreliableDisk::Impl final : public FileObserver {
     void note_name(const std::string& path) {
         const fs::path name(path);
         if (const auto inode = keep(path)) {
-            folders[name.parent_path().string()][name.filename().string()] = *inode;
+            directories[name.parent_path().string()][name.filename().string()] = *inode;
         }
     }
     /// REQUIRES: the lock.
-    void note_folder_synced(std::string folder) {
-        while (folder.size() > 1 && folder.back() == '/')
-            folder.pop_back();
+    void note_folder_synced(std::string directory) {
+        while (directory.size() > 1 && directory.back() == '/')
+            directory.pop_back();
         Names names;
         std::error_code error;
-        for (const auto& entry : fs::directory_iterator(folder, error)) {
+        for (const auto& entry : fs::directory_iterator(directory, error)) {
             const auto inode = keep(entry.path().string());
             if (inode) names[entry.path().filename().string()] = *inode;
         }
-        folders[folder] = std::move(names);
+        directories[directory] = std::move(names);
     }
 
     void take_as_durable() {
@@ -171,7 +171,7 @@ struct UnreliableDisk::Impl final : public FileObserver {
                 return step(Kind::kWrite);
             case FileStep::kSyncFile:
                 return sync_step(path, true);
-            case FileStep::kSyncFolder:
+            case FileStep::kSyncDirectory:
                 return folder_step(path);
             case FileStep::kRename:
             case FileStep::kRemove:
@@ -216,15 +216,15 @@ struct UnreliableDisk::Impl final : public FileObserver {
         }
         return bytes;
     }
-    void build(const std::string& folder, const std::string& target, Random& random) {
+    void build(const std::string& directory, const std::string& target, Random& random) {
         fs::create_directories(target);
         Names now;
-        for (const auto& entry : fs::directory_iterator(folder)) {
+        for (const auto& entry : fs::directory_iterator(directory)) {
             const auto inode = keep(entry.path().string());
             if (inode) now[entry.path().filename().string()] = *inode;
         }
-        const auto found = folders.find(folder);
-        const Names durable = found == folders.end() ? Names{} : found->second;
+        const auto found = directories.find(directory);
+        const Names durable = found == directories.end() ? Names{} : found->second;
         std::set<std::string> all;
         for (const auto& [name, inode] : now)
             all.insert(name);
@@ -239,7 +239,7 @@ struct UnreliableDisk::Impl final : public FileObserver {
             const bool same = was != durable.end() && is != now.end() && was->second == is->second;
             if (!same && chosen == names.end()) continue;
             const auto inode = same ? was->second : chosen->second;
-            const auto path = fmt::format("{}/{}", folder, name);
+            const auto path = fmt::format("{}/{}", directory, name);
             const auto copy = fmt::format("{}/{}", target, name);
             if (!files.contains(inode)) {
                 // A folder; one that was removed is gone with what was in it.
@@ -263,7 +263,7 @@ struct UnreliableDisk::Impl final : public FileObserver {
     std::uint64_t fail_more = 0;
     int fail_with = 0;
     std::map<Inode, File> files;
-    std::map<std::string, Names> folders;
+    std::map<std::string, Names> directories;
     std::unique_ptr<rocksdb::Env> env;
 };
 
@@ -304,8 +304,8 @@ class WatchedFile final : public rocksdb::FSWritableFileOwnerWrapper {
 
 class WatchedFolder final : public rocksdb::FSDirectoryWrapper {
   public:
-    WatchedFolder(std::unique_ptr<rocksdb::FSDirectory> folder, WatchedFile::Step sync)
-        : FSDirectoryWrapper(std::move(folder)), sync_(std::move(sync)) {}
+    WatchedFolder(std::unique_ptr<rocksdb::FSDirectory> directory, WatchedFile::Step sync)
+        : FSDirectoryWrapper(std::move(directory)), sync_(std::move(sync)) {}
 
     IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
         if (const int failed = sync_()) return io_error(failed);
@@ -352,10 +352,10 @@ class WatchedFileSystem final : public rocksdb::FileSystemWrapper {
     IOStatus NewDirectory(const std::string& path, const IOOptions& options,
                           std::unique_ptr<rocksdb::FSDirectory>* out,
                           IODebugContext* debug) override {
-        std::unique_ptr<rocksdb::FSDirectory> folder;
-        auto status = FileSystemWrapper::NewDirectory(path, options, &folder, debug);
+        std::unique_ptr<rocksdb::FSDirectory> directory;
+        auto status = FileSystemWrapper::NewDirectory(path, options, &directory, debug);
         if (!status.ok()) return status;
-        *out = std::make_unique<WatchedFolder>(std::move(folder),
+        *out = std::make_unique<WatchedFolder>(std::move(directory),
                                                [this, path] { return impl_.folder_step(path); });
         return status;
     }
@@ -385,59 +385,59 @@ class WatchedFileSystem final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-UnreliableDisk::UnreliableDisk(const std::string& folder, Content content)
-    : impl_(std::make_unique<Impl>(folder)) {
-    if (content == Content::kNone) fs::remove_all(folder);
+FaultInjectionDisk::FaultInjectionDisk(const std::string& directory, Content content)
+    : impl_(std::make_unique<Impl>(directory)) {
+    if (content == Content::kNone) fs::remove_all(directory);
     fs::remove_all(impl_->kept);
-    fs::create_directories(folder);
+    fs::create_directories(directory);
     fs::create_directories(impl_->kept);
     impl_->take_as_durable();
     impl_->env = rocksdb::NewCompositeEnv(std::make_shared<WatchedFileSystem<Impl>>(*impl_));
     install_file_observer(impl_.get());
 }
 
-UnreliableDisk::~UnreliableDisk() {
+FaultInjectionDisk::~FaultInjectionDisk() {
     install_file_observer(nullptr);
     std::error_code error;
     fs::remove_all(impl_->kept, error);
 }
 
-rocksdb::Env* UnreliableDisk::env() const { return impl_->env.get(); }
+rocksdb::Env* FaultInjectionDisk::env() const { return impl_->env.get(); }
 
-void UnreliableDisk::power_off() {
+void FaultInjectionDisk::power_off() {
     const std::lock_guard lock(impl_->mutex);
     impl_->off = true;
 }
 
-void UnreliableDisk::write_image(const std::string& target, Random& random) const {
+void FaultInjectionDisk::write_image(const std::string& target, Random& random) const {
     QD_ASSERT(impl_->off);
     fs::remove_all(target);
     impl_->build(impl_->root, target, random);
 }
 
-void UnreliableDisk::power_off_at(std::uint64_t n) {
+void FaultInjectionDisk::power_off_at(std::uint64_t n) {
     const std::lock_guard lock(impl_->mutex);
     impl_->off_after = n;
 }
 
-bool UnreliableDisk::is_off() const {
+bool FaultInjectionDisk::is_off() const {
     const std::lock_guard lock(impl_->mutex);
     return impl_->off;
 }
 
-std::uint64_t UnreliableDisk::steps() const {
+std::uint64_t FaultInjectionDisk::steps() const {
     const std::lock_guard lock(impl_->mutex);
     return impl_->steps;
 }
 
-void UnreliableDisk::fail_step(std::uint64_t n, int error_number, std::uint64_t more) {
+void FaultInjectionDisk::fail_step(std::uint64_t n, int error_number, std::uint64_t more) {
     const std::lock_guard lock(impl_->mutex);
     impl_->fail_after = n;
     impl_->fail_with = error_number;
     impl_->fail_more = more;
 }
 
-void UnreliableDisk::set_full(bool full) {
+void FaultInjectionDisk::set_full(bool full) {
     const std::lock_guard lock(impl_->mutex);
     impl_->full = full;
 }

@@ -25,12 +25,12 @@
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/net/certificates.hpp>
 
-namespace qdrantd::rpc {
+namespace qdrantd::grpc_api {
 
 struct Options {
     std::shared_ptr<const access::Authenticator> authenticator;  // null: anyone may do everything
     /// Of both doors, who share it.
-    std::shared_ptr<metrics::ServedRequests> served = std::make_shared<metrics::ServedRequests>();
+    std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
     std::shared_ptr<const net::Certificates> certificates;  // null: no TLS
     std::shared_ptr<audit::AuditLog> audit;  // where calls are recorded; null: nowhere
     std::string host = "0.0.0.0";
@@ -44,7 +44,7 @@ struct Options {
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;
     std::size_t decode_threads = 2;
     /// Of points in answers, from the reading of the first until the client has them all.
-    AnswerRoom::Limits answers;
+    ResponseReservation::Limits response_budget;
     /// Of one connection; further ones wait at the client.
     int max_streams = 1024;
     /// To clients that compress what they send; answers below this are sent as they are.

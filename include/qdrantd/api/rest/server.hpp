@@ -34,7 +34,7 @@
 namespace qdrantd::rest {
 
 /// Settings of the cluster that GET /telemetry shows and nothing here acts on.
-struct ClusterShown {
+struct ReportedClusterSettings {
     std::uint64_t grpc_timeout_ms = 60'000;
     std::uint32_t connection_pool_size = 2;
     std::uint32_t max_message_queue_size = 100;
@@ -44,7 +44,7 @@ struct ClusterShown {
 };
 
 /// Other settings that it shows.
-struct SettingsShown {
+struct ReportedSettings {
     std::optional<bool> jwt_rbac, hide_jwt_dashboard;
     std::optional<std::uint64_t> max_collections;
     std::string storage_path = ".";
@@ -55,7 +55,7 @@ struct SettingsShown {
 struct Options {
     std::shared_ptr<const access::Authenticator> authenticator;  // null: anyone may do everything
     /// Of both doors, who share it.
-    std::shared_ptr<metrics::ServedRequests> served = std::make_shared<metrics::ServedRequests>();
+    std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
     std::shared_ptr<const net::Certificates> certificates;  // null: plain HTTP
     /// Where requests are recorded, and who looks for them; null: nowhere, and nobody.
     std::shared_ptr<audit::AuditLog> audit;
@@ -67,7 +67,7 @@ struct Options {
     std::size_t threads = 2;    // 0: one for each core
     /// Of a body, after decompression.
     std::size_t max_request_bytes = std::size_t{32} * 1024 * 1024;
-    std::size_t max_head_bytes = std::size_t{32} * 1024;
+    std::size_t max_header_bytes = std::size_t{32} * 1024;
     /// Of all bodies being received at once; past it a request is answered 503.
     std::size_t max_buffered_bytes = std::size_t{512} * 1024 * 1024;
     /// Bodies above this are decoded on threads of their own, as many at once as their parsed
@@ -80,11 +80,11 @@ struct Options {
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
     /// Of points in answers, from the reading of the first until the client has them all: one that
     /// is too large is answered 400, one that finds no room beside others 503.
-    AnswerRoom::Limits answers;
+    ResponseReservation::Limits response_budget;
     /// Past it new connections wait in the system's queue.
     std::size_t max_connections = 25'000;
     std::chrono::milliseconds keep_alive_timeout{5000};
-    std::chrono::milliseconds head_timeout{5000};  // and of a handshake of TLS
+    std::chrono::milliseconds header_timeout{5000};  // and of a handshake of TLS
     /// A body or an answer may take this long, longer only at min_bytes_per_sec or more, and may
     /// never stand still this long.
     std::chrono::milliseconds transfer_timeout{10'000};
@@ -93,21 +93,21 @@ struct Options {
     std::chrono::milliseconds disconnect_timeout{5000};
     std::chrono::milliseconds drain_timeout{30'000};
     /// While stopping, a request that is still being received may not stand still this long.
-    std::chrono::milliseconds drain_stall{1000};
+    std::chrono::milliseconds drain_stall_timeout{1000};
     std::chrono::milliseconds read_timeout{60'000};
     bool enable_cors = true;
     /// Answers below this are sent as they are.
     std::size_t compress_min_bytes = std::size_t{32} * 1024;
     std::string version = "1.20.3";  // of the API, as clients check it
-    ClusterShown cluster;
-    SettingsShown shown;
+    ReportedClusterSettings cluster;
+    ReportedSettings reported;
     std::string commit;  // 40 hex digits; empty: not told
     /// Answers about points tell what they cost (`usage.hardware`).
     bool hardware_reporting = false;
     std::string metrics_prefix;  // put before the name of every metric
     /// Serves the web page at /dashboard: what is in this folder, or else the one built in.
-    bool enable_page = true;
-    std::string page_folder;
+    bool enable_web_ui = true;
+    std::string web_ui_dir;
     /// Serves GET /metrics, and nothing else.
     bool metrics_only = false;
 };
@@ -119,7 +119,7 @@ class Server {
     Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
            cluster::CollectionService& collections, cluster::ClusterService& cluster,
            cluster::SnapshotService* snapshots = nullptr, cluster::HealthService* health = nullptr,
-           cluster::BackupService* backups = nullptr, cluster::CostService* costs = nullptr);
+           cluster::BackupService* backups = nullptr, cluster::UsageService* costs = nullptr);
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // BackupService of this peer, which leads what it is asked for, and the part of this peer in the
-// backups that others lead (docs/backups.md). How to use: serve_in() a table of calls, start() for
-// the schedule, refuse() and stop() in this order. Thread safety: all methods. Ownership: borrows
+// backups that others lead (docs/backups.md). How to use: register_handlers() a table of calls, start() for
+// the schedule, begin_shutdown() and stop() in this order. Thread safety: all methods. Ownership: borrows
 // what Parts names until stop() returned. Errors: see the facade.
 #pragma once
 
@@ -25,12 +25,12 @@ namespace qdrantd::cluster {
 
 class ClusterBackups : public BackupService {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         std::string storage_path;
         BackupOptions options;
         PeerCalls* calls = nullptr;  // null: no other peers
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         CollectionService* collections = nullptr;
         LocalSnapshots* snapshots = nullptr;
@@ -41,14 +41,14 @@ class ClusterBackups : public BackupService {
         /// Tells this cluster's backups from those of others in the same target. Never 0.
         std::function<std::uint64_t()> cluster_id;
     };
-    static std::unique_ptr<ClusterBackups> open(Parts parts);
+    static std::unique_ptr<ClusterBackups> open(Dependencies parts);
 
-    virtual void serve_in(CallTable& table) = 0;
+    virtual void register_handlers(CallTable& table) = 0;
     virtual void start() = 0;
     /// For the health report. Does not block.
     [[nodiscard]] virtual std::vector<Finding> findings() const = 0;
     /// Ends what runs, soon.
-    virtual void refuse() = 0;
+    virtual void begin_shutdown() = 0;
     virtual void stop() = 0;
 };
 

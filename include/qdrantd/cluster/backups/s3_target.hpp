@@ -43,7 +43,7 @@ struct S3Target {
     S3WebIdentity web_identity;
 
     std::chrono::seconds retry_timeout{120};
-    net::Trust trust;
+    net::TlsClientConfig trust;
     bool operator==(const S3Target&) const = default;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who answers which kind of call of other peers. How to use: serve() and hear() while the node is
-// put together, then hand it to the network. Thread safety: serve() and hear() before the first
+// Who answers which kind of call of other peers. How to use: serve() and set_listener() while the node is
+// put together, then hand it to the network. Thread safety: serve() and set_listener() before the first
 // call only. Ownership: owns the functions. Errors: kUnsupported for a kind that nobody serves.
 #pragma once
 
@@ -16,28 +16,28 @@ namespace qdrantd::cluster {
 
 class CallTable final : public PeerCallHandler {
   public:
-    using Answerer =
+    using RequestHandler =
         std::function<void(PeerId from, std::string body, Deadline, Reply<std::string>)>;
     using Listener = std::function<void(PeerId from, std::string message)>;
 
-    void serve(CallKind kind, Answerer answerer) { answerers_[kind] = std::move(answerer); }
-    void hear(Listener listener) { listener_ = std::move(listener); }
+    void serve(CallKind kind, RequestHandler answerer) { handlers_[kind] = std::move(answerer); }
+    void set_listener(Listener listener) { listener_ = std::move(listener); }
 
     void handle(PeerId from, CallKind kind, std::string body, Deadline deadline,
                 Reply<std::string> reply) override {
-        const auto found = answerers_.find(kind);
-        if (found != answerers_.end())
+        const auto found = handlers_.find(kind);
+        if (found != handlers_.end())
             return found->second(from, std::move(body), deadline, std::move(reply));
         reply(Error{
             ErrorCode::kUnsupported,
             fmt::format("this peer does not serve calls of kind {}", static_cast<unsigned>(kind))});
     }
-    void take(PeerId from, std::string message) override {
+    void on_message(PeerId from, std::string message) override {
         if (listener_) listener_(from, std::move(message));
     }
 
   private:
-    std::map<CallKind, Answerer> answerers_;
+    std::map<CallKind, RequestHandler> handlers_;
     Listener listener_;
 };
 

@@ -20,28 +20,28 @@
 namespace qdrantd::cluster {
 
 /// For a change of the metadata that the work needs.
-inline constexpr Duration kChangeTime = std::chrono::seconds(60);
+inline constexpr Duration kMetadataChangeTimeout = std::chrono::seconds(60);
 
-inline Error no_collection(std::string_view name) {
+inline Error collection_not_found(std::string_view name) {
     return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
 }
 
 /// Waits for the answer of a call; it comes, for every service answers what it still has when it
-/// stops. `keep_going` may end the waiting before.
+/// stops. `check_cancelled` may end the waiting before.
 template <typename T, typename Call>
-Result<T> answer_of(Call&& call, const std::function<Status()>& keep_going = {}) {
+Result<T> await_reply(Call&& call, const std::function<Status()>& check_cancelled = {}) {
     auto promise = std::make_shared<std::promise<Result<T>>>();
     auto answer = promise->get_future();
     call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
-    while (keep_going &&
+    while (check_cancelled &&
            answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
-        QD_TRY(keep_going());
+        QD_TRY(check_cancelled());
     return answer.get();
 }
 
 /// Answers where the work fails; what goes well answers by itself, or goes on in another lane.
 template <typename T>
-void in_turn(ThreadPool& lane, const std::shared_ptr<Reply<T>>& answer,
+void post_or_reply_error(ThreadPool& lane, const std::shared_ptr<Reply<T>>& answer,
              std::function<Status()> work) {
     const auto posted = lane.post([answer, work = std::move(work)] {
         auto done = work();
@@ -51,12 +51,12 @@ void in_turn(ThreadPool& lane, const std::shared_ptr<Reply<T>>& answer,
 }
 
 /// Removes a file or folder when it goes out of scope.
-class Leftover {
+class TempPathGuard {
   public:
-    explicit Leftover(std::string path) : path_(std::move(path)) {}
-    Leftover(const Leftover&) = delete;
-    Leftover& operator=(const Leftover&) = delete;
-    ~Leftover() {
+    explicit TempPathGuard(std::string path) : path_(std::move(path)) {}
+    TempPathGuard(const TempPathGuard&) = delete;
+    TempPathGuard& operator=(const TempPathGuard&) = delete;
+    ~TempPathGuard() {
         const auto removed = store::remove_tree(path_);
         if (!removed.ok())
             log_warn("cluster", "snapshot_leftover", "error={:?}", describe(removed.error()));

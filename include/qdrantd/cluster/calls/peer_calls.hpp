@@ -5,7 +5,7 @@
 // safety: all methods; none blocks. Ownership: bodies are handed over. Errors: those of the other
 // side with their code, reason, text and time to wait; kUnavailable where the peer cannot be
 // reached, the stream broke before the answer came or too much waits for it; kTimeout past the
-// deadline. Unless the reason is kNotSent, a failed call may have been executed: repeat a write
+// deadline. Unless the reason is kNotSentText, a failed call may have been executed: repeat a write
 // only under the same OperationId.
 #pragma once
 
@@ -31,29 +31,29 @@ enum class CallKind : std::uint8_t {
     kWhenIndexed = 8,
     kReport = 9,
     kPropose = 10,
-    kHandOver = 11,
-    kFilesOpen = 12,
-    kFilesRead = 13,
-    kFilesClose = 14,
+    kTransferLeadership = 11,
+    kFileTransferOpen = 12,
+    kFileTransferRead = 13,
+    kFileTransferClose = 14,
     kDigest = 15,
-    kNeedState = 16,
-    kIsClear = 17,
-    kCopies = 18,
-    kCompared = 19,
-    kCopyReport = 24,
+    kRequestResync = 16,
+    kWritesDrained = 17,
+    kReplicaStats = 18,
+    kScrubResult = 19,
+    kReplicaReport = 24,
     kFacet = 25,
-    kSettled = 26,
-    kWhoLeads = 27,
-    kStandIn = 28,
+    kWaitReconciled = 26,
+    kGetLeader = 27,
+    kDegradedPrimary = 28,
     kMerge = 29,
     kChangedSince = 30,
-    kKeysInUse = 31,
+    kRoutingVersions = 31,
     kHealth = 32,
-    kStock = 40,
+    kDiskInventory = 40,
     kPlacement = 41,
     kBackup = 50,
     kAuditLog = 51,
-    kCosts = 52,
+    kUsageStats = 52,
     kQuota = 60,
     kUnmergedWrites = 75,
     kLeaseRemaining = 80,
@@ -72,12 +72,12 @@ class PeerCalls {
                       Reply<std::string> reply) = 0;
     /// One way. May be lost; what arrives keeps its order while the stream lives. Dropped where too
     /// much waits.
-    virtual void tell(PeerId to, std::string message) = 0;
+    virtual void send_message(PeerId to, std::string message) = 0;
     /// Whether the peer's port refused the last try to reach it: its process is gone.
-    [[nodiscard]] virtual bool refuses(PeerId peer) const = 0;
+    [[nodiscard]] virtual bool connection_refused(PeerId peer) const = 0;
     /// Whether the peer has given no sign of life for as long as a connection may take to open,
     /// though it was asked for one: it is stopped or cut off.
-    [[nodiscard]] virtual bool silent(PeerId /*peer*/) const { return false; }
+    [[nodiscard]] virtual bool unresponsive(PeerId /*peer*/) const { return false; }
 };
 
 /// What answers calls of other peers. Called on threads of the network; must not block.
@@ -87,7 +87,7 @@ class PeerCallHandler {
 
     virtual void handle(PeerId from, CallKind kind, std::string body, Deadline deadline,
                         Reply<std::string> reply) = 0;
-    virtual void take(PeerId from, std::string message) = 0;
+    virtual void on_message(PeerId from, std::string message) = 0;
 };
 
 }  // namespace qdrantd::cluster

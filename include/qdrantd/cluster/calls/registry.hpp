@@ -12,7 +12,7 @@
 
 namespace qdrantd::cluster {
 
-class Registry {
+class CollectionRegistry {
   public:
     using CollectionPtr = std::shared_ptr<collection::Collection>;
     struct Table {
@@ -21,10 +21,10 @@ class Registry {
         std::map<std::string, CollectionPtr, std::less<>> staged;
         std::map<std::string, std::string, std::less<>> aliases;
         /// For other peers: by uid and incarnation.
-        std::map<std::pair<std::uint64_t, std::uint64_t>, CollectionPtr> lives;
+        std::map<std::pair<std::uint64_t, std::uint64_t>, CollectionPtr> by_incarnation;
     };
 
-    Registry() : table_(std::make_shared<const Table>()) {}
+    CollectionRegistry() : table_(std::make_shared<const Table>()) {}
 
     [[nodiscard]] std::shared_ptr<const Table> table() const { return *table_.read(); }
     /// By name, then by alias. kNotFound with the text of the API.

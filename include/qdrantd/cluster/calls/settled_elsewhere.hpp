@@ -18,14 +18,14 @@
 namespace qdrantd::cluster {
 
 /// `calls`: null in a process that stands alone. Calls `done` once, on any thread.
-void wait_settled_elsewhere(PeerCalls* calls, PeerId self, const consensus::Published& now,
+void wait_reconciled_on_peers(PeerCalls* calls, PeerId self, const consensus::MetaSnapshot& now,
                             std::uint64_t uid, Deadline deadline, UniqueFunction<void()> done);
 
-/// What a call of kind kSettled asks for.
-struct SettledQuestion {
+/// What a call of kind kWaitReconciled asks for.
+struct WaitReconciledRequest {
     std::uint64_t uid = 0;
     std::uint64_t index = 0;  // of the metadata
 };
-Result<SettledQuestion> read_settled_question(std::string_view bytes);
+Result<WaitReconciledRequest> decode_wait_reconciled_request(std::string_view bytes);
 
 }  // namespace qdrantd::cluster

@@ -23,15 +23,15 @@ class TimedReply {
         // Held weakly, so that an answered reply does not live until its deadline.
         Timer::instance().at(deadline.when(), [held = std::weak_ptr<TimedReply>(timed),
                                                late = std::move(late)]() mutable {
-            if (const auto waiting = held.lock()) waiting->answer(std::move(late));
+            if (const auto waiting = held.lock()) waiting->complete(std::move(late));
         });
-        return [timed = std::move(timed)](Result<T> result) { timed->answer(std::move(result)); };
+        return [timed = std::move(timed)](Result<T> result) { timed->complete(std::move(result)); };
     }
 
     explicit TimedReply(Reply<T> reply) : reply_(std::move(reply)) {}
 
   private:
-    void answer(Result<T> result) {
+    void complete(Result<T> result) {
         Reply<T> reply;
         {
             const std::lock_guard lock(mutex_);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merges the writes that replicas on this peer acknowledged without quorum into the shards that own
 // their points now. The source is either a replica outside the in-sync set, which is resynced
-// afterwards, or a quarantined replica, whose files are deleted afterwards. How to use: serve_in()
-// while the node is assembled; turn() several times a second, on one thread. Thread safety: all
+// afterwards, or a quarantined replica, whose files are deleted afterwards. How to use: register_handlers()
+// while the node is assembled; tick() several times a second, on one thread. Thread safety: all
 // methods; only stop() blocks. Ownership: borrows what Parts names until stop(); late responses
 // find it by a weak pointer. Errors: a failed call is repeated, which is harmless; unreadable files
 // are reported to the tracker. Units: calls of at most 4 MiB, but for one larger point. Format:
@@ -27,28 +27,28 @@
 namespace qdrantd::cluster {
 
 /// One call to the primary.
-struct MergeCall {
-    ShardName shard;
+struct MergeRequest {
+    GlobalShardId shard;
     OperationId id;  // the same in every try
     std::vector<replication::Entry> entries;
 };
-std::string encode(const MergeCall& call);
-Result<MergeCall> decode_merge_call(std::string_view bytes);
+std::string encode(const MergeRequest& call);
+Result<MergeRequest> decode_merge_request(std::string_view bytes);
 /// Its answer, without the points that it names.
 std::string encode(const shard::MergeOutcome& outcome);
 Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes);
 
 /// Of one shard, since this process began.
-struct MergedBranch {
+struct MergeSummary {
     PeerId peer;  // that had taken the writes
     std::uint64_t operations = 0;
     std::uint64_t overruled = 0;  // points that kept a later write
     TimePoint at{};               // the last part of it
 };
 
-class BranchMerges : public std::enable_shared_from_this<BranchMerges> {
+class DivergentLogMerger : public std::enable_shared_from_this<DivergentLogMerger> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         PeerCalls* calls = nullptr;
         ReplicaDirectory* directory = nullptr;
@@ -60,65 +60,65 @@ class BranchMerges : public std::enable_shared_from_this<BranchMerges> {
         /// Whether this peer's metadata is current. A stale hash ring would misplace points.
         std::function<bool()> metadata_is_current;
     };
-    static std::shared_ptr<BranchMerges> make(Parts parts) {
-        return std::shared_ptr<BranchMerges>(new BranchMerges(std::move(parts)));
+    static std::shared_ptr<DivergentLogMerger> make(Dependencies parts) {
+        return std::shared_ptr<DivergentLogMerger>(new DivergentLogMerger(std::move(parts)));
     }
 
-    void serve_in(CallTable& table);
-    void turn();
+    void register_handlers(CallTable& table);
+    void tick();
     /// Waits for what reads the log.
     void stop();
 
     /// What of a collection was merged at this peer or from it within a day, for who looks at it.
-    [[nodiscard]] std::vector<std::string> texts_of(std::uint64_t uid) const;
+    [[nodiscard]] std::vector<std::string> status_messages(std::uint64_t uid) const;
 
   private:
     struct Source {
-        ShardName shard;
+        GlobalShardId shard;
         std::string directory;
         bool quarantined = false;
         auto operator<=>(const Source&) const = default;
     };
     /// The mutex guards the first two members; the others belong to the step that is under way.
     struct Run {
-        bool under_way = false;
-        TimePoint again{};
-        shard::BranchCursor merged;      // everything before it was acknowledged
-        shard::BranchCursor read;        // the end of the page that `calls` were made from
-        std::vector<MergeCall> calls;    // not acknowledged yet
+        bool in_progress = false;
+        TimePoint retry_at{};
+        shard::DivergentLogCursor merged;      // everything before it was acknowledged
+        shard::DivergentLogCursor read;        // the end of the page that `calls` were made from
+        std::vector<MergeRequest> calls;    // not acknowledged yet
         std::uint64_t keys_version = 0;  // by which `calls` were routed
         std::unique_ptr<shard::DetachedReplica> detached;
-        MergedBranch sum;
+        MergeSummary sum;
     };
     /// What a step leaves to do.
     enum class Progress : std::uint8_t { kMore, kMerged, kObsolete };
 
-    explicit BranchMerges(Parts parts) : parts_(std::move(parts)) {}
+    explicit DivergentLogMerger(Dependencies parts) : deps_(std::move(parts)) {}
 
-    void note_mark(const ShardName& shard, collection::ShardReplica* copy);
-    void receive(PeerId from, MergeCall call, Deadline deadline, Reply<std::string> reply);
+    void track_divergence(const GlobalShardId& shard, collection::ShardReplica* copy);
+    void receive(PeerId from, MergeRequest call, Deadline deadline, Reply<std::string> reply);
     [[nodiscard]] Run& run_of(const Source& source);
     void step(const Source& source);
     Result<Progress> prepare(const Source& source, Run& run, const meta::CollectionRecord& record);
     /// The first and the last entry to merge; nothing if there are none.
-    Result<std::optional<replication::Branch>> open_source(const Source& source, Run& run,
+    Result<std::optional<replication::DivergentRange>> open_source(const Source& source, Run& run,
                                                            const meta::CollectionRecord& record);
-    void send(const Source& source, const MergeCall& call, PeerId primary);
-    void answered(const Source& source, const Result<shard::MergeOutcome>& outcome);
+    void send(const Source& source, const MergeRequest& call, PeerId primary);
+    void on_response(const Source& source, const Result<shard::MergeOutcome>& outcome);
     void fail(const Source& source, const Error& error);
     void end(const Source& source, Run& run, Progress progress);
     void pause(const Source& source, Duration time);
     void post(const Source& source);
-    void note(const ShardName& shard, PeerId from, const shard::MergeOutcome& outcome);
+    void record_outcome(const GlobalShardId& shard, PeerId from, const shard::MergeOutcome& outcome);
 
-    const Parts parts_;
+    const Dependencies deps_;
     Gate gate_;
-    TimePoint looked_{};        // of turn()
+    TimePoint last_poll_{};        // of tick()
     mutable std::mutex mutex_;  // guards what follows
     std::map<Source, Run> runs_;
-    std::map<ShardName, MergedBranch> merged_;
-    std::set<ShardName> marked_;  // copies here that are to be merged
-    std::set<ShardName> ended_;   // of them, those that are
+    std::map<GlobalShardId, MergeSummary> merged_;
+    std::set<GlobalShardId> diverged_;  // copies here that are to be merged
+    std::set<GlobalShardId> finished_;   // of them, those that are
 };
 
 }  // namespace qdrantd::cluster

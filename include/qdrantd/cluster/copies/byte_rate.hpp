@@ -12,10 +12,10 @@
 
 namespace qdrantd::cluster {
 
-class ByteRate {
+class ByteRateLimiter {
   public:
     /// 0: no limit.
-    explicit ByteRate(std::uint64_t bytes_per_sec) : bytes_per_sec_(bytes_per_sec) {}
+    explicit ByteRateLimiter(std::uint64_t bytes_per_sec) : bytes_per_sec_(bytes_per_sec) {}
 
     /// An eighth of a second's bytes, and 4 KiB at least.
     [[nodiscard]] std::uint64_t part_bytes(std::uint64_t most) const {

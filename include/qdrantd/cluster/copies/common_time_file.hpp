@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps the common time of the peers across a restart. The common time does not follow corrections
 // of any wall clock, so a peer that restarts during a partition needs its stored offset to order
-// its writes against those of the other side. How to use: load() at the start, then turn() several
+// its writes against those of the other side. How to use: load() at the start, then tick() several
 // times a second. Thread safety: one thread calls both; the file is written on the executor, which
 // must stop before this is destroyed. Errors: logged. Units: microseconds.
 // Format: docs/formats/collection-folders.md.
@@ -17,7 +17,7 @@
 
 namespace qdrantd::cluster {
 
-class CommonTimeFile {
+class ClusterClockFile {
   public:
     /// Both clocks of this machine at one moment.
     struct Clocks {
@@ -27,12 +27,12 @@ class CommonTimeFile {
     };
 
     /// `boot_id` identifies the running kernel; empty if unknown.
-    CommonTimeFile(const std::string& storage_path, std::string boot_id, PeersTime& time,
+    ClusterClockFile(const std::string& storage_path, std::string boot_id, ClusterClock& time,
                    Executor& writer);
 
     void load(Clocks now = Clocks::read());
     /// Saves the offsets if they moved, and reports a large offset from the wall clock.
-    void turn(Clocks now = Clocks::read());
+    void tick(Clocks now = Clocks::read());
 
   private:
     /// The common time minus each clock.
@@ -44,7 +44,7 @@ class CommonTimeFile {
 
     const std::string path_;
     const std::string boot_id_;
-    PeersTime& time_;
+    ClusterClock& time_;
     Executor& writer_;
     std::optional<Offsets> saved_;
     std::optional<TimePoint> attempted_;

@@ -3,7 +3,7 @@
 // which proposals of copies go into the log, which dead copies begin to catch up, and the serving
 // leases. Pure: time and inputs are handed in.
 // How to use: make one at each election; feed it reports and proposals; put what next() gives into
-// ONE entry and tell settled() its outcome; answer requests for leases with grant(), after a
+// ONE entry and tell on_applied() its outcome; answer requests for leases with grant(), after a
 // barrier that began when the request had come. Thread safety: none. Ownership: values.
 // Errors: none. Units: times of the leader's monotonic clock. Invariants: a shard has at most one
 // change of unknown outcome from here; every removal is held in the grantor from before it is
@@ -25,75 +25,75 @@
 
 namespace qdrantd::cluster {
 
-class Controller {
+class FailoverController {
   public:
     struct Options {
-        replication::TakeoverLimits limits;
+        replication::FailoverLimits limits;
         /// A dead copy rests so long before it catches up.
-        Duration rest_of_dead = std::chrono::seconds(1);
+        Duration recovery_delay = std::chrono::seconds(1);
         /// Who is heard again after so long was away.
-        Duration back_after = std::chrono::seconds(1);
+        Duration absence_threshold = std::chrono::seconds(1);
         /// A copy whose peer refuses connections so long leaves; its process is gone.
-        Duration refusal = std::chrono::milliseconds(500);
+        Duration connection_refused_timeout = std::chrono::milliseconds(500);
         /// A catching up whose copy is silent so long is given up.
-        Duration catch_up_silence = std::chrono::seconds(5);
+        Duration catch_up_timeout = std::chrono::seconds(5);
         /// A copy that catches up and whose log does not grow so long leaves room for others.
-        Duration moves_within = std::chrono::seconds(5);
+        Duration progress_window = std::chrono::seconds(5);
         /// It is given up after this time, and rests longer each time until it is in sync.
-        Duration stalled = std::chrono::seconds(30);
-        Duration rest_max = std::chrono::minutes(5);
+        Duration stall_timeout = std::chrono::seconds(30);
+        Duration recovery_delay_max = std::chrono::minutes(5);
         /// A copy that has everything is active once its index is as complete as those of the
         /// others; at the latest when what is missing did not shrink for the one time, or after the
         /// other, so that constant writes cannot keep a transfer open for ever.
-        Duration linking_stalled = std::chrono::seconds(30);
-        Duration linking_max = std::chrono::minutes(15);
+        Duration indexing_stall_timeout = std::chrono::seconds(30);
+        Duration indexing_wait_max = std::chrono::minutes(15);
         /// A change whose outcome is unknown is proposed again after this time.
-        Duration again_after = std::chrono::seconds(5);
+        Duration retry_after = std::chrono::seconds(5);
         /// A change of which nobody told the outcome counts as unknown after this time.
-        Duration outcome_lost = std::chrono::seconds(15);
+        Duration outcome_timeout = std::chrono::seconds(15);
         std::size_t changes_max = 256;  // of one entry
         /// A leader that hears the others first waits so long for one that is silent.
-        Duration hearing = std::chrono::seconds(3);
+        Duration initial_report_timeout = std::chrono::seconds(3);
         /// Copies of one collection that catch up at one time, to a peer and from one. 0: never.
         std::uint32_t incoming_max = 1;
         std::uint32_t outgoing_max = 1;
         /// A replica without free space may recover once after a restart if it lacks at most this
         /// many log entries.
         std::uint64_t full_replica_lag_max = 100;
-        ReignBalance::Options balance;
+        PrimaryBalancer::Options balance;
     };
-    using Refuses = std::function<bool(PeerId)>;
+    using IsConnectionRefused = std::function<bool(PeerId)>;
 
-    /// `hears_first`: copies may have taken writes alone of which this leader has yet to hear.
+    /// `awaits_reports`: copies may have taken writes alone of which this leader has yet to hear.
     /// Until the members of all sets have reported, or are away, nothing is changed and no lease
     /// granted.
-    Controller(TimePoint elected, Options options, bool hears_first = false)
-        : hears_(hears_first),
+    FailoverController(TimePoint elected, Options options, bool awaits_reports = false)
+        : awaiting_reports_(awaits_reports),
           options_(options),
           elected_(elected),
-          last_turn_(elected),
+          last_tick_(elected),
           grantor_(elected, 0),
           balance_(options.balance) {}
 
     /// Whether more is to be expected of the peer soon: its process is new, was silent, or is about
     /// to end.
-    bool on_report(PeerId from, const PeerStanding& report, const SetTable& table, TimePoint now);
-    void on_proposals(const std::vector<ShardChange>& changes, const SetTable& table);
+    bool on_report(PeerId from, const PeerHeartbeat& report, const ReplicaSetTable& table, TimePoint now);
+    void on_proposals(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
 
     /// The changes of the next entry; empty when there is nothing to do. They are open from now on.
-    std::vector<ShardChange> next(const SetTable& table, const Refuses& refuses, TimePoint now);
+    std::vector<ShardChange> next(const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
     /// The entry of these changes was applied, by `table` at the latest.
-    void settled(const std::vector<ShardChange>& changes, const SetTable& table);
+    void on_applied(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
     /// It is not known whether it was, or will be.
-    void in_doubt(const std::vector<ShardChange>& changes);
+    void outcome_unknown(const std::vector<ShardChange>& changes);
     /// Entries in doubt that keep a peer from its lease. One that is proposed from now on, whatever
-    /// it holds, follows them in the log if they are there at all: tell passed() once it is
+    /// it holds, follows them in the log if they are there at all: tell resolve_holds() once it is
     /// applied.
-    [[nodiscard]] std::vector<std::uint64_t> doubtful() const;
-    void passed(const std::vector<std::uint64_t>& numbers, const SetTable& table);
+    [[nodiscard]] std::vector<std::uint64_t> unresolved_holds() const;
+    void resolve_holds(const std::vector<std::uint64_t>& numbers, const ReplicaSetTable& table);
 
     /// Shards whose reigning copies are to hand over, so that each peer has its share of the work.
-    std::vector<HandBack> hand_backs(const SetTable& table, const Refuses& refuses, TimePoint now);
+    std::vector<PrimaryMove> plan_rebalance(const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
 
     /// `index` covers everything committed when the request came; the barrier that found it began
     /// after that, in this leader's term, and so proves that the term's first entry is applied.
@@ -101,111 +101,111 @@ class Controller {
                                                  std::uint64_t index, TimePoint now);
 
   private:
-    struct Seen {
+    struct PeerState {
         TimePoint heard;
         replication::ProcessStart start;  // 0: not heard since the election
-        bool leaves = false;
-        std::map<ShardName, replication::ReplicaReport> reports;
+        bool shutting_down = false;
+        std::map<GlobalShardId, replication::ReplicaReport> reports;
         /// Since when whole reports leave out a copy that the sets name.
-        std::map<ShardName, TimePoint> absent;
+        std::map<GlobalShardId, TimePoint> absent;
         /// The replicas that this process has run without free space while they were not dead.
-        std::set<ShardName> ran_full;
+        std::set<GlobalShardId> ran_full;
     };
-    struct Open {
+    struct PendingChange {
         replication::SetChange change;
         TimePoint proposed;
         bool unknown = false;
     };
-    struct Hold {
-        ShardName shard;
+    struct LeaseHold {
+        GlobalShardId shard;
         replication::SetChange change;
         std::vector<PeerId> peers;
         std::uint64_t number = 0;  // tells equal changes apart
-        bool in_doubt = false;
+        bool outcome_unknown = false;
     };
     /// Of a copy that catches up.
-    struct Growth {
-        OpSeq logged;
+    struct RecoveryProgress {
+        OpSeq appended;
         TimePoint moved{};
-        std::uint32_t given_up = 0;  // in a row
-        bool catches_up = false;
+        std::uint32_t aborted_count = 0;  // in a row
+        bool catching_up = false;
     };
     /// Of a copy in the set whose index catches up.
-    struct Linking {
+    struct IndexingProgress {
         TimePoint since;
-        TimePoint shrank;
-        std::uint64_t least = UINT64_MAX;
+        TimePoint last_progress;
+        std::uint64_t unindexed_min = UINT64_MAX;
     };
-    using CopyName = std::pair<ShardName, PeerId>;
+    using ReplicaId = std::pair<GlobalShardId, PeerId>;
     /// Transfers under way of one collection, at one peer.
     using Load = std::map<std::pair<std::uint64_t, PeerId>, std::uint32_t>;
 
-    [[nodiscard]] bool has_heard(const SetTable& table, const std::map<PeerId, bool>& refusing,
+    [[nodiscard]] bool all_members_reported(const ReplicaSetTable& table, const std::map<PeerId, bool>& refusing,
                                  TimePoint now) const;
-    void note_branch(PeerId from, const ShardReport& report, const replication::ReplicaSet& set);
-    void forget_branches(const std::map<PeerId, bool>& refusing, TimePoint now);
-    static void note_absent(PeerId peer, Seen& seen, const SetTable& table, TimePoint now);
-    void forgive_own_pause(TimePoint now);
-    [[nodiscard]] std::map<PeerId, bool> note_refusals(const SetTable& table,
-                                                       const Refuses& refuses, TimePoint now);
-    void close_moved(const SetTable& table);
-    void release(const std::vector<ShardChange>& changes, const SetTable& table);
-    void doubt(const ShardName& shard, const replication::SetChange& change);
+    void record_degraded_primary(PeerId from, const ShardReport& report, const replication::ReplicaSet& set);
+    void expire_degraded_primaries(const std::map<PeerId, bool>& refusing, TimePoint now);
+    static void record_missing_replicas(PeerId peer, PeerState& seen, const ReplicaSetTable& table, TimePoint now);
+    void compensate_own_pause(TimePoint now);
+    [[nodiscard]] std::map<PeerId, bool> record_refused_connections(const ReplicaSetTable& table,
+                                                       const IsConnectionRefused& connection_refused, TimePoint now);
+    void drop_obsolete_changes(const ReplicaSetTable& table);
+    void release(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
+    void fenced(const GlobalShardId& shard, const replication::SetChange& change);
     /// Ends the holds that `is_over`: their entries are applied by `table`, or never will be.
     template <typename IsOver>
-    void end_holds(const SetTable& table, IsOver is_over);
-    [[nodiscard]] replication::PeerViews views_of(const ShardName& shard,
+    void end_holds(const ReplicaSetTable& table, IsOver is_over);
+    [[nodiscard]] replication::PeerViews views_of(const GlobalShardId& shard,
                                                   const replication::ReplicaSet& set,
-                                                  const Refuses& refuses, TimePoint now) const;
-    [[nodiscard]] bool was_started_anew(const ShardName& shard,
+                                                  const IsConnectionRefused& connection_refused, TimePoint now) const;
+    [[nodiscard]] bool primary_restarted(const GlobalShardId& shard,
                                         const replication::ReplicaSet& set) const;
     [[nodiscard]] std::optional<replication::SetChange> change_for(
-        const ShardName& shard, const replication::ReplicaSet& set, const Refuses& refuses,
+        const GlobalShardId& shard, const replication::ReplicaSet& set, const IsConnectionRefused& connection_refused,
         TimePoint now);
     [[nodiscard]] std::optional<replication::SetChange> proposed_for(
-        const ShardName& shard, const replication::ReplicaSet& set,
+        const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views);
     [[nodiscard]] std::optional<replication::SetChange> activation_for(
-        const ShardName& shard, const replication::ReplicaSet& set,
+        const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views, TimePoint now);
     [[nodiscard]] std::optional<replication::SetChange> recovery_for(
-        const ShardName& shard, const replication::ReplicaSet& set,
+        const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views, TimePoint now);
     /// REQUIRES: the replica and the primary have reported.
-    [[nodiscard]] bool has_space_to_recover(const CopyName& name, PeerId primary,
+    [[nodiscard]] bool has_space_to_recover(const ReplicaId& name, PeerId primary,
                                             const replication::PeerViews& views) const;
-    [[nodiscard]] bool has_room(const ShardName& shard, PeerId from, PeerId to) const;
-    void count_transfers(const SetTable& table, TimePoint now);
+    [[nodiscard]] bool has_transfer_slot(const GlobalShardId& shard, PeerId from, PeerId to) const;
+    void count_transfers(const ReplicaSetTable& table, TimePoint now);
     /// Whether its log grew, or a whole state came to it, within that time.
-    bool is_moving(const CopyName& name, Duration within, TimePoint now) const;
-    void note_growth(const SetTable& table, TimePoint now);
-    [[nodiscard]] Duration rest_of(const CopyName& name) const;
-    void open(const ShardName& shard, const replication::ReplicaSet& set,
+    bool is_progressing(const ReplicaId& name, Duration within, TimePoint now) const;
+    void update_recovery_progress(const ReplicaSetTable& table, TimePoint now);
+    [[nodiscard]] Duration backoff_of(const ReplicaId& name) const;
+    void open(const GlobalShardId& shard, const replication::ReplicaSet& set,
               replication::SetChange& change, TimePoint now);
 
     /// A member that took writes alone; nobody has a lease until it is adopted.
-    struct Branched {
+    struct DegradedPrimary {
         PeerId peer;
         replication::SetVersion version;  // of the set that has it
     };
 
-    bool hears_ = false;
-    std::map<ShardName, Branched> branched_;
-    std::set<CopyName> without_rest_;  // of adopted shards: they catch up at once
+    bool awaiting_reports_ = false;
+    std::map<GlobalShardId, DegradedPrimary> degraded_primaries_;
+    std::set<ReplicaId> recover_immediately_;  // of adopted shards: they catch up at once
     const Options options_;
     const TimePoint elected_;
-    TimePoint last_turn_;
+    TimePoint last_tick_;
     replication::LeaseGrantor grantor_;
-    std::map<PeerId, Seen> peers_;
-    std::map<ShardName, std::vector<replication::SetChange>> proposals_;
-    std::map<ShardName, Open> open_;
-    std::vector<Hold> holds_;
+    std::map<PeerId, PeerState> peers_;
+    std::map<GlobalShardId, std::vector<replication::SetChange>> proposals_;
+    std::map<GlobalShardId, PendingChange> pending_changes_;
+    std::vector<LeaseHold> holds_;
     std::uint64_t next_hold_ = 1;
-    std::map<CopyName, TimePoint> dead_since_;
-    std::map<PeerId, TimePoint> refusing_since_;
-    std::map<CopyName, Growth> growth_;
-    std::map<CopyName, Linking> linking_;
-    ReignBalance balance_;
+    std::map<ReplicaId, TimePoint> dead_since_;
+    std::map<PeerId, TimePoint> connection_refused_since_;
+    std::map<ReplicaId, RecoveryProgress> recovery_progress_;
+    std::map<ReplicaId, IndexingProgress> indexing_progress_;
+    PrimaryBalancer balance_;
     Load incoming_;
     Load outgoing_;
 };

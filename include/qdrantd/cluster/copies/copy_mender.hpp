@@ -2,7 +2,7 @@
 // Has damaged copies of this peer filled anew, without an operator: a damaged copy hands its reign
 // over, has a removal of itself committed that voids all it promised, and is given the whole state
 // of the copy that reigns, which takes the place of its files. The last copy in sync stays as it
-// is. How to use: turn() some times a second, on one thread. Thread safety: none. Ownership:
+// is. How to use: tick() some times a second, on one thread. Thread safety: none. Ownership:
 // borrows Parts. Errors: none; a step that failed is done again. Source: docs/replication.md,
 // damage.
 #pragma once
@@ -16,52 +16,52 @@
 
 namespace qdrantd::cluster {
 
-enum class MendStep : std::uint8_t {
+enum class RepairStep : std::uint8_t {
     kWait,      // for others, or for ever: nobody else holds the shard
-    kHandOver,  // another copy is to reign first
+    kTransferLeadership,  // another copy is to reign first
     kLeave,     // out of the set, and out of every promise
     kFetch,     // the whole state of the copy that reigns
 };
 
 /// What the copy on `self` does next about its damage.
-MendStep mend_step(const replication::ReplicaSet& set, PeerId self,
-                   const shard::CopyDamage& damage);
+RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
+                   const shard::ReplicaCorruption& corruption);
 
-class CopyMender {
+class ReplicaRepairer {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         ReplicaDirectory* directory = nullptr;
         std::function<void(const ShardChange&)> propose;
         /// Has the copy here filled by `from`; nothing where that is under way.
-        std::function<void(const ShardName&, replication::Incarnation, PeerId from)> fetch;
+        std::function<void(const GlobalShardId&, replication::Incarnation, PeerId from)> fetch;
         const Clock* clock = &SystemClock::instance();
     };
-    explicit CopyMender(Parts parts) : parts_(std::move(parts)) {}
+    explicit ReplicaRepairer(Dependencies parts) : deps_(std::move(parts)) {}
 
-    void turn();
+    void tick();
 
   private:
     /// Of one damage.
-    struct Case {
+    struct RepairState {
         replication::ProcessStart start;
         TimePoint since{};
-        TimePoint again{};  // the next step is done not before
+        TimePoint retry_at{};  // the next step is done not before
     };
     /// Of a copy whose damage comes back, as where the reigning one is damaged, too.
-    struct Past {
-        std::uint32_t mended = 0;
+    struct RepairHistory {
+        std::uint32_t repair_count = 0;
         TimePoint last{};
     };
-    void mend(const ShardName& shard, const replication::ReplicaSet& set,
-              collection::ShardReplica& copy, const shard::CopyDamage& damage);
-    void end_case(const ShardName& shard);
-    [[nodiscard]] Duration rest_of(const ShardName& shard) const;
+    void repair(const GlobalShardId& shard, const replication::ReplicaSet& set,
+              collection::ShardReplica& copy, const shard::ReplicaCorruption& corruption);
+    void finish_repair(const GlobalShardId& shard);
+    [[nodiscard]] Duration backoff_of(const GlobalShardId& shard) const;
 
-    const Parts parts_;
-    TimePoint looked_{};
-    std::map<ShardName, Case> cases_;
-    std::map<ShardName, Past> past_;
+    const Dependencies deps_;
+    TimePoint last_poll_{};
+    std::map<GlobalShardId, RepairState> shards_;
+    std::map<GlobalShardId, RepairHistory> history_;
 };
 
 }  // namespace qdrantd::cluster

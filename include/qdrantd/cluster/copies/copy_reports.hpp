@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the copies of a shard tell of themselves now, asked of their peers: before an operator's
 // change that would be wrong if the copies that stay are silent, or have less than another one.
-// How to use: serve_in() while the node is put together; ask(). Thread safety: all methods; none
+// How to use: register_handlers() while the node is put together; ask(). Thread safety: all methods; none
 // blocks. Ownership: borrows what Parts names. Errors: none; who does not answer is left out.
 // Format: docs/formats/replica-wire.md.
 #pragma once
@@ -16,25 +16,25 @@
 
 namespace qdrantd::cluster {
 
-using CopyReportMap = std::map<PeerId, replication::ReplicaReport>;
+using ReplicaReportMap = std::map<PeerId, replication::ReplicaReport>;
 
-class CopyReports {
+class ReplicaReportCollector {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         PeerCalls* calls = nullptr;
         /// Of the copy here; nothing while it is not open.
-        std::function<std::optional<replication::ReplicaReport>(const ShardName&)> here;
+        std::function<std::optional<replication::ReplicaReport>(const GlobalShardId&)> here;
     };
-    explicit CopyReports(Parts parts) : parts_(std::move(parts)) {}
+    explicit ReplicaReportCollector(Dependencies parts) : deps_(std::move(parts)) {}
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
     /// Of those of `peers` that answer within two seconds, and whose copy is open.
-    void ask(const ShardName& shard, const std::vector<PeerId>& peers, Deadline deadline,
-             Reply<CopyReportMap> reply) const;
+    void ask(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
+             Reply<ReplicaReportMap> reply) const;
 
   private:
-    const Parts parts_;
+    const Dependencies deps_;
 };
 
 }  // namespace qdrantd::cluster

@@ -10,21 +10,21 @@
 
 namespace qdrantd::cluster {
 
-struct CopyVote {
+struct ReplicaDigest {
     PeerId peer;
     std::optional<shard::StateDigest> digest;  // none: it could not be made
 };
 
-struct CopyVerdict {
+struct ScrubVerdict {
     /// kNone: not all copies were seen at one operation, which says nothing about any of them.
     enum class Kind : std::uint8_t { kNone, kEqual, kDifferent };
     Kind kind = Kind::kNone;
     std::vector<PeerId> different;  // from what counts; never all
-    bool operator==(const CopyVerdict&) const = default;
+    bool operator==(const ScrubVerdict&) const = default;
 };
 
 /// What most copies hold counts; where no content has more copies than each other one, that of
 /// `primary`.
-CopyVerdict judge(const std::vector<CopyVote>& votes, PeerId primary);
+ScrubVerdict compare_digests(const std::vector<ReplicaDigest>& votes, PeerId primary);
 
 }  // namespace qdrantd::cluster

@@ -21,51 +21,51 @@
 
 namespace qdrantd::cluster {
 
-class PointsCopy : private PointsMover {
+class PointMigration : private MigrationBase {
   public:
-    struct Parts : PointsMover::Parts {
+    struct Dependencies : MigrationBase::Dependencies {
         /// Calls back once the other peers that answer have applied the same.
-        std::function<void(const consensus::Published&, Deadline, UniqueFunction<void()>)>
-            when_shown;
+        std::function<void(const consensus::MetaSnapshot&, Deadline, UniqueFunction<void()>)>
+            when_applied_on_peers;
     };
     /// `shard`: the source.
-    PointsCopy(const Parts& parts, const ShardName& shard, const meta::TransferKey& key)
-        : PointsMover(parts), parts_(parts), shard_(shard), key_(key) {}
+    PointMigration(const Dependencies& parts, const GlobalShardId& shard, const meta::TransferKey& key)
+        : MigrationBase(parts), deps_(parts), shard_(shard), key_(key) {}
 
     /// Until the transfer is over.
     Status run();
     /// `done` and `all` count points.
-    [[nodiscard]] CopyStage stage() const { return *stage_.read(); }
+    [[nodiscard]] TransferStage stage() const { return *stage_.read(); }
 
   private:
-    struct Now;
+    struct CurrentState;
     using Client = std::shared_ptr<collection::ShardClient>;
 
-    [[nodiscard]] Result<Now> look() const;
+    [[nodiscard]] Result<CurrentState> current_state() const;
     Status fill();
-    Status copy_all(const Now& now);
+    Status copy_all(const CurrentState& now);
     /// Returns how many points were touched.
-    Result<std::size_t> follow(const Now& now);
+    Result<std::size_t> follow(const CurrentState& now);
     /// Follows the source up to its current end. Returns how many points were touched.
     Result<std::size_t> catch_up();
     /// Starts over if the source replica has left the in-sync set since the points were read.
-    Status check_source(const Now& now);
-    Status renew(const Now& now, const std::vector<model::PointId>& ids);
-    Status put(const Now& now, std::vector<model::Record> records);
-    Status hand_over();
-    Status copy_the_rest(std::uint64_t& closed_by);
-    Status wait_until_clear(std::uint64_t keys_version, std::uint64_t index, Deadline deadline);
-    Status step(meta::ShardStage before, meta::ShardStage stage, std::uint64_t writes_from = 0);
+    Status check_source(const CurrentState& now);
+    Status recopy_points(const CurrentState& now, const std::vector<model::PointId>& ids);
+    Status put(const CurrentState& now, std::vector<model::Record> records);
+    Status cut_over();
+    Status copy_final_changes(std::uint64_t& closed_by);
+    Status wait_for_stale_writes(std::uint64_t keys_version, std::uint64_t index, Deadline deadline);
+    Status step(meta::ShardStage before, meta::ShardStage stage, std::uint64_t min_keys_version = 0);
 
-    const Parts parts_;
-    const ShardName shard_;
+    const Dependencies deps_;
+    const GlobalShardId shard_;
     const meta::TransferKey key_;
     /// The target has every point as of this operation of the source, or of a later one.
     OpSeq covered_;
     bool copied_ = false;                   // the scan is complete; the rest comes from the log
     replication::Incarnation incarnation_;  // of the source replica when the scan began
     MigrationCatchUp catch_up_;
-    Guarded<CopyStage> stage_;
+    Guarded<TransferStage> stage_;
 };
 
 }  // namespace qdrantd::cluster

@@ -18,52 +18,52 @@
 
 namespace qdrantd::cluster {
 
-class PointsLane {
+class PointMigrationScheduler {
   public:
-    struct Parts {
-        PointsCopy::Parts copy;  // `stopping` is filled in
+    struct Dependencies {
+        PointMigration::Dependencies copy;  // `stopping` is filled in
         /// Whether a whole state is on its way to the copy here.
-        std::function<bool(const ShardName&)> filling;
-        std::size_t at_once = 2;
+        std::function<bool(const GlobalShardId&)> filling;
+        std::size_t concurrency_max = 2;
     };
-    explicit PointsLane(const Parts& parts);
-    ~PointsLane() { stop(); }
-    PointsLane(const PointsLane&) = delete;
-    PointsLane& operator=(const PointsLane&) = delete;
+    explicit PointMigrationScheduler(const Dependencies& parts);
+    ~PointMigrationScheduler() { stop(); }
+    PointMigrationScheduler(const PointMigrationScheduler&) = delete;
+    PointMigrationScheduler& operator=(const PointMigrationScheduler&) = delete;
 
     void start() { schedule(); }
     void stop();
     /// Of points that go from the shard here to the other one.
-    [[nodiscard]] std::optional<CopyStage> stage_of(const ShardName& shard, ShardId to) const;
+    [[nodiscard]] std::optional<TransferStage> stage_of(const GlobalShardId& shard, ShardId to) const;
 
   private:
-    using Name = std::pair<ShardName, ShardId>;  // source and target
-    struct Copying {
+    using Name = std::pair<GlobalShardId, ShardId>;  // source and target
+    struct MigrationEntry {
         meta::TransferKey key;
-        std::shared_ptr<PointsCopy> copy;
+        std::shared_ptr<PointMigration> copy;
         bool running = false;
-        TimePoint again{};
+        TimePoint retry_at{};
         Duration pause{};
     };
 
     void schedule();
     /// Asked between two looks.
     [[nodiscard]] bool has_work() const;
-    void look();
-    void run(const Name& name, const std::shared_ptr<PointsCopy>& copy);
-    void begin_copies(const consensus::Published& now);
-    void tell_filled(const consensus::Published& now);
+    void poll();
+    void run(const Name& name, const std::shared_ptr<PointMigration>& copy);
+    void start_migrations(const consensus::MetaSnapshot& now);
+    void propose_filled_transfers(const consensus::MetaSnapshot& now);
 
-    Parts parts_;
+    Dependencies deps_;
     std::atomic<bool> stopping_ = false;
     mutable std::mutex mutex_;  // guards the next two
-    std::map<Name, Copying> copies_;
+    std::map<Name, MigrationEntry> migrations_;
     Timer::Ticket timer_{};
     const std::shared_ptr<Gate> gate_ =
         std::make_shared<Gate>();  // of the timer, which may be late
-    /// Where the log of a copy here stood when its transfer was first seen. Of look() and
+    /// Where the log of a copy here stood when its transfer was first seen. Of poll() and
     /// has_work().
-    std::map<ShardName, OpSeq> logged_;
+    std::map<GlobalShardId, OpSeq> log_end_at_start_;
     ThreadPool pool_;
 };
 

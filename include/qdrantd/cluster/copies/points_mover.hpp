@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What copying points from shard to shard rests on while they are written to: PointsCopy does it
-// for the tenants of a key, ReshardRun for another number of shards. How to use: derive from it;
+// What copying points from shard to shard rests on while they are written to: PointMigration does it
+// for the tenants of a key, ReshardingJob for another number of shards. How to use: derive from it;
 // everything blocks, on a thread of the copying's own. Thread safety: one thread. Ownership:
 // borrows Parts. Errors: kCancelled once the server stops; those of the calls.
 #pragma once
@@ -19,43 +19,43 @@
 
 namespace qdrantd::cluster {
 
-class PointsMover {
+class MigrationBase {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::MetaLog* log = nullptr;
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         PeerCalls* calls = nullptr;
         UnmergedTracker* unmerged = nullptr;
         /// Replies once the shards here of the collection are as of entry `index`.
         std::function<void(std::uint64_t uid, std::uint64_t index, Deadline, Reply<bool>)>
-            when_settled;
+            when_reconciled;
         std::function<bool()> stopping;
     };
 
   protected:
-    explicit PointsMover(const Parts& parts) : base_(parts) {}
-    ~PointsMover() = default;
+    explicit MigrationBase(const Dependencies& parts) : base_(parts) {}
+    ~MigrationBase() = default;
 
-    [[nodiscard]] Status keep_going() const;
+    [[nodiscard]] Status check_cancelled() const;
     static void pause(Duration time);
 
     /// What `ask(reply)` is answered with.
     template <typename T, typename Ask>
-    Result<T> answer_of(Ask ask) const {
+    Result<T> await_reply(Ask ask) const {
         constexpr Duration kLookEvery = std::chrono::milliseconds(100);
         auto promise = std::make_shared<std::promise<Result<T>>>();
         auto answer = promise->get_future();
         ask(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
         while (answer.wait_for(kLookEvery) != std::future_status::ready)
-            QD_TRY(keep_going());
+            QD_TRY(check_cancelled());
         return answer.get();
     }
 
     /// Whether writes to the shard are over that were routed by keys older than those of `fence`.
     /// The copy that reigns refuses them once it has heard of it; who reigns after it has, too.
-    [[nodiscard]] Result<bool> is_clear(const ShardAddress& shard, PeerId primary,
-                                        const FenceAsked& fence, Deadline deadline) const;
+    [[nodiscard]] Result<bool> stale_writes_drained(const ShardAddress& shard, PeerId primary,
+                                        const WritesDrainedRequest& fence, Deadline deadline) const;
 
     /// Fails unless every write of the collection that was acknowledged without quorum is merged,
     /// since one that arrived after the switch would be compared with a migrated point, whose time
@@ -69,10 +69,10 @@ class PointsMover {
                                         const collection::ReadOptions& options);
 
     /// Whether the error comes from a peer or a shard that is unavailable or overloaded.
-    static bool may_pass(const Error& error);
+    static bool is_transient(const Error& error);
 
   private:
-    const Parts base_;
+    const Dependencies base_;
     MigrationPageSize page_size_;
 };
 

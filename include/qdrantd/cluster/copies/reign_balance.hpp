@@ -20,45 +20,45 @@
 namespace qdrantd::cluster {
 
 /// All replica sets as of one applied entry.
-struct SetTable {
+struct ReplicaSetTable {
     std::uint64_t index = 0;
-    std::map<ShardName, replication::ReplicaSet> sets;
+    std::map<GlobalShardId, replication::ReplicaSet> sets;
 };
 
-struct HandBack {
-    ShardName shard;
+struct PrimaryMove {
+    GlobalShardId shard;
     PeerId from, to;
-    bool operator==(const HandBack&) const = default;
+    bool operator==(const PrimaryMove&) const = default;
 };
 
-class ReignBalance {
+class PrimaryBalancer {
   public:
     struct Options {
         /// Every copy whose peer is there must have been active so long.
-        Duration quiet = std::chrono::seconds(10);
-        std::size_t at_once = 4;
+        Duration stable_period = std::chrono::seconds(10);
+        std::size_t concurrency_max = 4;
         /// One that did not go by then rests.
-        Duration patience = std::chrono::seconds(5);
-        Duration rest = std::chrono::minutes(1);
+        Duration move_timeout = std::chrono::seconds(5);
+        Duration retry_delay = std::chrono::minutes(1);
     };
     /// Whether the copy of a shard on a peer is there, and could reign.
-    using IsWell = std::function<bool(const ShardName&, PeerId)>;
+    using IsHealthy = std::function<bool(const GlobalShardId&, PeerId)>;
 
-    explicit ReignBalance(Options options) : options_(options) {}
+    explicit PrimaryBalancer(Options options) : options_(options) {}
 
-    std::vector<HandBack> next(const SetTable& table, const IsWell& is_well, TimePoint now);
+    std::vector<PrimaryMove> next(const ReplicaSetTable& table, const IsHealthy& is_healthy, TimePoint now);
 
   private:
-    struct Asked {
-        HandBack step;
+    struct PendingMove {
+        PrimaryMove step;
         TimePoint at;
     };
     struct Counts;
-    [[nodiscard]] static bool is_calm(const SetTable& table, const IsWell& is_well);
+    [[nodiscard]] static bool is_stable(const ReplicaSetTable& table, const IsHealthy& is_healthy);
 
     const Options options_;
-    std::optional<TimePoint> calm_since_;
-    std::map<ShardName, Asked> asked_;
+    std::optional<TimePoint> stable_since_;
+    std::map<GlobalShardId, PendingMove> pending_moves_;
 };
 
 }  // namespace qdrantd::cluster

@@ -2,7 +2,7 @@
 // One lane per peer that keeps its copies in touch with the consensus leader: it reports four times
 // a second, more often while copies come into their sets, and asks for the serving lease, carries
 // proposals of copies to the leader, and runs the controller where this peer leads. How to use:
-// make(), serve calls of other peers with answer_report() and answer_proposals(), start(), stop()
+// make(), serve calls of other peers with handle_report() and handle_proposals(), start(), stop()
 // before the consensus is destroyed. Thread safety: all methods; none blocks but stop(). Ownership:
 // borrows Parts. Errors: none; what is lost is done again at the next turn.
 #pragma once
@@ -22,120 +22,120 @@
 
 namespace qdrantd::cluster {
 
-class ReplicaLane {
+class ReplicaControlLoop {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::Consensus* consensus = nullptr;
         PeerCalls* calls = nullptr;
         ReplicaDirectory* directory = nullptr;
-        Controller::Options controller;
+        FailoverController::Options controller;
         /// Told at each turn, on the lane, whether a leader answered since the last one, and
         /// whether this peer is cut off; must not block.
-        std::function<void(bool led, bool cut_off)> on_majority = nullptr;
+        std::function<void(bool leader_known, bool cut_off)> on_quorum_status = nullptr;
         /// What else is to be done at each turn, on the lane; must not block.
-        std::function<void()> at_turn = nullptr;
+        std::function<void()> on_tick = nullptr;
     };
-    explicit ReplicaLane(const Parts& parts);
-    ~ReplicaLane() { stop(); }
-    ReplicaLane(const ReplicaLane&) = delete;
-    ReplicaLane& operator=(const ReplicaLane&) = delete;
+    explicit ReplicaControlLoop(const Dependencies& parts);
+    ~ReplicaControlLoop() { stop(); }
+    ReplicaControlLoop(const ReplicaControlLoop&) = delete;
+    ReplicaControlLoop& operator=(const ReplicaControlLoop&) = delete;
 
     void start();
     void stop();
 
     /// A copy comes back: what it waits for is looked at more often for a moment.
-    void hurry();
+    void poll_faster();
 
     /// This peer is about to end: the leader is told so with every report from now on. To be called
     /// again until nothing depends on it any more.
-    void leave();
+    void begin_shutdown();
 
     /// A copy here wants its set changed.
     void propose(const ShardChange& change);
 
-    void answer_report(PeerId from, const std::string& body, Reply<std::string> reply);
-    void answer_proposals(PeerId from, const std::string& body, Reply<std::string> reply);
+    void handle_report(PeerId from, const std::string& body, Reply<std::string> reply);
+    void handle_proposals(PeerId from, const std::string& body, Reply<std::string> reply);
 
     /// Asks the leader for how long `peer` may still hold a lease that does not require the
-    /// metadata entry `index`. After an error, assume replication::kLeaseOutside from the entry's
+    /// metadata entry `index`. After an error, assume replication::kLeaseDurationWithDrift from the entry's
     /// commit.
     void lease_remaining(PeerId peer, std::uint64_t index, Reply<Duration> reply);
-    void answer_lease_remaining(const std::string& body, Reply<std::string> reply);
+    void handle_lease_remaining(const std::string& body, Reply<std::string> reply);
 
     /// Whether a leader that a majority follows was known at the last turn.
-    [[nodiscard]] bool majority() const { return majority_.load(std::memory_order_relaxed); }
+    [[nodiscard]] bool majority() const { return quorum_available_.load(std::memory_order_relaxed); }
 
     /// Whether this peer is cut off from the majority, see cut_off.hpp.
     [[nodiscard]] bool cut_off() const;
 
   private:
-    struct Asked {
+    struct PendingLease {
         PeerId from;
         replication::LeaseRequest request;
-        bool timed = false;  // its peer reads times
+        bool has_timestamps = false;  // its peer reads times
         Reply<std::string> reply;
     };
 
     bool post(Task task);
     void schedule();
     void set_timer(TimePoint at);
-    void turn();
+    void tick();
     /// Between turns: what a copy that comes back waits for.
     void step();
     void follow_leadership(const consensus::ConsensusStatus& status, TimePoint now);
-    void look_for_majority(TimePoint now);
+    void update_quorum_status(TimePoint now);
     void report(const consensus::ConsensusStatus& status);
-    void take_report(PeerId from, const PeerStanding& standing, Reply<std::string> reply);
+    void process_report(PeerId from, const PeerHeartbeat& standing, Reply<std::string> reply);
     void begin_round();
-    [[nodiscard]] bool is_hurried(TimePoint at);
+    [[nodiscard]] bool is_polling_faster(TimePoint at);
     void end_round(std::uint64_t term, const Result<std::uint64_t>& index,
-                   std::vector<Asked> asked);
+                   std::vector<PendingLease> asked);
     void flush();
-    void take_proposals(const std::vector<ShardChange>& changes);
+    void process_proposals(const std::vector<ShardChange>& changes);
     void control();
-    void clear_doubts();
+    void resolve_unknown_outcomes();
     void balance();
     void end_entry(std::uint64_t term, const std::vector<ShardChange>& changes, bool known);
-    [[nodiscard]] const SetTable& table();
+    [[nodiscard]] const ReplicaSetTable& table();
 
-    const Parts parts_;
+    const Dependencies deps_;
     ThreadPool pool_;
-    std::atomic<bool> majority_ = false;
-    std::atomic<bool> cut_off_ = false;
+    std::atomic<bool> quorum_available_ = false;
+    std::atomic<bool> quorum_lost_ = false;
     std::atomic<bool> stopped_ = false;
     // Each ended by whoever hears its outcome.
     std::atomic<bool> in_round_ = false;
-    std::atomic<bool> clearing_ = false;
+    std::atomic<bool> resolving_ = false;
     /// Since the last report, which was not answered yet. The answer may come after the end.
     const std::shared_ptr<std::atomic<bool>> reported_ = std::make_shared<std::atomic<bool>>(false);
 
     /// Since the last turn a leader answered a report, or may have it.
-    const std::shared_ptr<std::atomic<bool>> led_ = std::make_shared<std::atomic<bool>>(false);
+    const std::shared_ptr<std::atomic<bool>> leader_responded_ = std::make_shared<std::atomic<bool>>(false);
 
     std::mutex mutex_;  // guards the next three
     std::vector<ShardChange> outbox_;
     Timer::Ticket timer_{};
-    TimePoint hurried_{};
-    std::atomic<Duration> step_took_{Duration::zero()};
+    TimePoint fast_polling_{};
+    std::atomic<Duration> step_duration_{Duration::zero()};
 
     // On the lane alone.
-    TimePoint turned_{};
-    std::optional<TimePoint> led_at_;  // the last turn that found a leader's answer
+    TimePoint last_tick_{};
+    std::optional<TimePoint> leader_responded_at_;  // the last turn that found a leader's answer
     PeerId leader_;                    // at the last turn
-    CutOff alone_;
-    std::optional<Controller> controller_;
+    QuorumLossDetector quorum_loss_;
+    std::optional<FailoverController> controller_;
     TimePoint elected_{};
     std::map<PeerId, TimePoint> granted_;  // the last lease of each peer in this term
     std::uint64_t term_ = 0;               // in which this peer leads
-    TimePoint proved_{};                   // end of the last round that a majority answered
+    TimePoint leadership_confirmed_at_{};                   // end of the last round that a majority answered
     TimePoint round_began_{};              // the last one
-    std::vector<Asked> asked_;             // wait for the next round
-    SetTable table_;
+    std::vector<PendingLease> pending_leases_;             // wait for the next round
+    ReplicaSetTable table_;
     std::map<std::uint64_t, std::string> names_;  // of collections, by uid
-    ReplicaDirectory::PublishedPtr tabled_;
-    TimePoint majority_told_{};
-    TimePoint balanced_{};
+    ReplicaDirectory::MetaSnapshotPtr table_source_;
+    TimePoint quorum_reported_at_{};
+    TimePoint last_rebalance_{};
 };
 
 }  // namespace qdrantd::cluster

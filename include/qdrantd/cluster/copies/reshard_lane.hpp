@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where this peer leads the consensus, carries on what the metadata says of changes of the number
-// of shards; on every peer, answers what that asks. How to use: serve_in() while the node is put
+// of shards; on every peer, answers what that asks. How to use: register_handlers() while the node is put
 // together, start(), stop() while collections and log still serve. Thread safety: all methods;
 // stop() once. Ownership: borrows Parts. Errors: logged, and tried again after a pause that grows.
 // Limits: kRunsMax collections at one time.
@@ -19,38 +19,38 @@
 
 namespace qdrantd::cluster {
 
-class ReshardLane {
+class ReshardingScheduler {
   public:
     static constexpr std::size_t kRunsMax = 2;
 
     /// `stopping` is filled in.
-    explicit ReshardLane(const ReshardRun::Parts& parts);
-    ~ReshardLane() { stop(); }
-    ReshardLane(const ReshardLane&) = delete;
-    ReshardLane& operator=(const ReshardLane&) = delete;
+    explicit ReshardingScheduler(const ReshardingJob::Dependencies& parts);
+    ~ReshardingScheduler() { stop(); }
+    ReshardingScheduler(const ReshardingScheduler&) = delete;
+    ReshardingScheduler& operator=(const ReshardingScheduler&) = delete;
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
     void start() { schedule(); }
     void stop();
 
   private:
-    using Life = std::pair<std::uint64_t, std::uint64_t>;  // uid and incarnation of a collection
-    struct Running {
-        std::shared_ptr<ReshardRun> run;
+    using CollectionKey = std::pair<std::uint64_t, std::uint64_t>;  // uid and incarnation of a collection
+    struct JobEntry {
+        std::shared_ptr<ReshardingJob> run;
         bool running = false;
-        TimePoint again{};
+        TimePoint retry_at{};
         Duration pause{};
     };
 
     void schedule();
-    [[nodiscard]] bool reshards() const;
-    void look();
-    void run(const Life& life, const std::shared_ptr<ReshardRun>& run);
+    [[nodiscard]] bool has_work() const;
+    void poll();
+    void run(const CollectionKey& collection_key, const std::shared_ptr<ReshardingJob>& run);
 
-    ReshardRun::Parts parts_;
+    ReshardingJob::Dependencies deps_;
     std::atomic<bool> stopping_ = false;
     std::mutex mutex_;  // guards the next two
-    std::map<Life, Running> runs_;
+    std::map<CollectionKey, JobEntry> runs_;
     Timer::Ticket timer_{};
     const std::shared_ptr<Gate> gate_ =
         std::make_shared<Gate>();  // of the timer, which may be late

@@ -21,27 +21,27 @@
 
 namespace qdrantd::cluster {
 
-class ReshardRun : private PointsMover {
+class ReshardingJob : private MigrationBase {
   public:
-    struct Parts : PointsMover::Parts {
+    struct Dependencies : MigrationBase::Dependencies {
         /// Whether this peer leads the consensus.
-        std::function<bool()> leads;
+        std::function<bool()> is_leader;
         /// The current consensus term.
         std::function<std::uint64_t()> term;
-        /// See ReplicaLane::lease_remaining().
+        /// See ReplicaControlLoop::lease_remaining().
         std::function<void(PeerId, std::uint64_t index, Reply<Duration>)> lease_remaining;
     };
-    ReshardRun(const Parts& parts, std::uint64_t uid, std::uint64_t incarnation);
+    ReshardingJob(const Dependencies& parts, std::uint64_t uid, std::uint64_t incarnation);
 
     /// Until it is over.
     Status run();
 
   private:
-    struct Now;
+    struct CurrentState;
     using Client = std::shared_ptr<collection::ShardClient>;
     enum class Requests : std::uint8_t { kNew, kAll };
 
-    [[nodiscard]] Result<Now> look() const;
+    [[nodiscard]] Result<CurrentState> current_state() const;
     Status step(meta::ReshardingStage stage);
 
     Status migrate();
@@ -51,34 +51,34 @@ class ReshardRun : private PointsMover {
     Result<std::size_t> follow(ShardId source);
     /// Follows every source up to its current end. Returns how many points were touched.
     Result<std::size_t> catch_up();
-    Result<model::ScrollPage> read_points(const Now& now, ShardId source,
+    Result<model::ScrollPage> read_points(const CurrentState& now, ShardId source,
                                           const model::ScrollRequest& request);
-    Result<shard::ChangedPoints> changed_since(const Now& now, ShardId source, OpSeq seq) const;
-    Status renew(const Now& now, ShardId source, const std::vector<model::PointId>& ids);
-    Status put(const Now& now, std::vector<model::Record> records);
-    Status remove(const Now& now, ShardId shard, const std::vector<model::PointId>& ids);
-    Status hand_over();
-    Status copy_the_rest();
+    Result<shard::ChangedPoints> changed_since(const CurrentState& now, ShardId source, OpSeq seq) const;
+    Status recopy_points(const CurrentState& now, ShardId source, const std::vector<model::PointId>& ids);
+    Status put(const CurrentState& now, std::vector<model::Record> records);
+    Status remove(const CurrentState& now, ShardId shard, const std::vector<model::PointId>& ids);
+    Status cut_over();
+    Status copy_final_changes();
     /// Removes what the ring does not give to the shard.
     Status clean(ShardId shard, const collection::HashRing& ring);
 
     /// Writes to these shards that were routed before the last step are over.
-    Status wait_until_clear(const std::vector<ShardId>& shards);
+    Status wait_for_stale_writes(const std::vector<ShardId>& shards);
     /// Every peer that answers routes new requests by the last step; kAll: nor is an older one
     /// under way.
     Status wait_for_peers(Requests which);
-    Result<bool> goes_by(const Now& now, PeerId peer, Requests which) const;
+    Result<bool> routes_by_current_step(const CurrentState& now, PeerId peer, Requests which) const;
     /// A peer that is skipped may route by the previous step until its lease expires.
-    void outlast_lease(PeerId peer, std::uint64_t index) const;
+    void wait_for_lease_expiry(PeerId peer, std::uint64_t index) const;
 
-    /// As answer_of(), again and again while shards or peers are away.
+    /// As await_reply(), again and again while shards or peers are away.
     template <typename T, typename Ask>
-    Result<T> insist(Ask ask) const;
+    Result<T> await_with_retry(Ask ask) const;
     /// Repeats `attempt()` on the same conditions.
     template <typename T, typename Attempt>
     Result<T> retry(Attempt attempt) const;
 
-    const Parts parts_;
+    const Dependencies deps_;
     const std::uint64_t uid_;
     const std::uint64_t incarnation_;
     /// A run ends with its term. Without quorum, its writes and the log positions that it read may
@@ -86,7 +86,7 @@ class ReshardRun : private PointsMover {
     const std::uint64_t term_;
     MigrationCatchUp catch_up_;
     const std::uint64_t token_;           // tells its steps from those of others
-    Deadline until_ = Deadline::never();  // while writes wait
+    Deadline write_hold_deadline_ = Deadline::never();  // while writes wait
     /// The targets have every point of a source as of this operation, or of a later one.
     std::map<ShardId, OpSeq> covered_;
     bool copied_ = false;  // all was, once; what is left comes from the logs

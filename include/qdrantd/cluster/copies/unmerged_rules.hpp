@@ -14,7 +14,7 @@
 namespace qdrantd::cluster {
 
 /// Null if the collection or the shard does not exist.
-[[nodiscard]] meta::CollectionPtr find_collection(const meta::State& state, const ShardName& shard);
+[[nodiscard]] meta::CollectionPtr find_collection(const meta::State& state, const GlobalShardId& shard);
 [[nodiscard]] const meta::ShardPlacement* find_placement(const meta::CollectionRecord& record,
                                                          ShardId shard);
 
@@ -27,13 +27,13 @@ namespace qdrantd::cluster {
 [[nodiscard]] bool has_had_replica(const meta::CollectionRecord& record, PeerId peer);
 
 /// Whether the collection's settings let a minority of `members` peers accept writes. This is the
-/// condition of choose_stand_in() for the largest possible minority.
+/// condition of choose_degraded_primary() for the largest possible minority.
 [[nodiscard]] bool allows_writes_without_quorum(const meta::CollectionRecord& record,
                                                 std::size_t members);
 
 /// Whether a forced promotion or a snapshot recovery replaced the shard's state after `mark`.
 [[nodiscard]] bool is_superseded(const meta::CollectionRecord& record, ShardId shard,
-                                 const replication::BranchMark& mark);
+                                 const replication::DivergenceMarker& mark);
 
 /// Routes each unmerged write of `shard` to the shard that owns its id now. `written_ring` is the
 /// ring at the time of the writes: a point that `shard` did not own then was a temporary duplicate

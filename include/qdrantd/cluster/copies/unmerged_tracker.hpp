@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tracks where writes that were acknowledged without quorum wait for their merge: on this peer by
 // the marker files of its shards, on other peers by polling them. Operations that would strand such
-// writes ask here first. How to use: serve_in() while the node is assembled, turn() several times a
+// writes ask here first. How to use: register_handlers() while the node is assembled, tick() several times a
 // second on one thread, stop(). Thread safety: all methods; only scan() and remove() block.
 // Ownership: borrows the dependencies until stop(). Format: docs/formats/replica-wire.md. Source:
 // docs/consistency.md.
@@ -25,7 +25,7 @@ namespace qdrantd::cluster {
 
 /// A shard directory on this peer that has a marker file.
 struct UnmergedShard {
-    ShardName shard;
+    GlobalShardId shard;
     std::string directory;
     bool quarantined = false;
     /// A forced promotion or a snapshot recovery replaced the writes, so they will not be merged.
@@ -39,16 +39,16 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
         PeerId self;
         std::string storage_path;
         PeerCalls* calls = nullptr;
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         const consensus::MetaLog* log = nullptr;
-        bool writes_without_quorum = true;  // `cluster.replication.without_majority: stand_in`
+        bool writes_without_quorum = true;  // `cluster.replication.without_majority: become_degraded_primary`
     };
     static std::shared_ptr<UnmergedTracker> make(Dependencies dependencies) {
         return std::shared_ptr<UnmergedTracker>(new UnmergedTracker(std::move(dependencies)));
     }
 
-    void serve_in(CallTable& table);
-    void turn();
+    void register_handlers(CallTable& table);
+    void tick();
     void stop() { pool_.stop(); }
 
     /// Reads the disk.
@@ -56,7 +56,7 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
     /// The quarantined replicas as of the last periodic scan.
     [[nodiscard]] std::vector<UnmergedShard> quarantined() const;
     /// Where the shard is while it is placed on this peer.
-    [[nodiscard]] std::string directory_of(const ShardName& shard) const;
+    [[nodiscard]] std::string directory_of(const GlobalShardId& shard) const;
     /// Deletes a quarantined replica, if it still exists. Blocks on the disk.
     Status remove(const std::string& directory);
     /// Sets UnmergedShard::failure, or clears it. Returns whether that changed it.
@@ -97,13 +97,13 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
                                   PeerId peer) const;
 
     const Dependencies deps_;
-    TimePoint polled_{};        // by turn()
+    TimePoint polled_{};        // by tick()
     mutable std::mutex mutex_;  // guards what follows, except the pool
     std::map<PeerId, PeerReport> reports_;
     std::vector<UnmergedShard> quarantined_;
     std::map<std::string, std::string> failures_;  // by directory
     std::set<std::uint64_t> times_needed_;         // uids of collections
-    TimePoint times_judged_{};
+    TimePoint times_checked_at_{};
     ThreadPool pool_;
 };
 

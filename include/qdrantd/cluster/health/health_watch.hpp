@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // HealthService of a peer, or of a process alone: looks every two seconds, so that it can tell
 // since when something is wrong, and when it is asked. Each look asks all other members what they
-// say of themselves. How to use: make(), serve_in() the table of calls, start(), stop() before what
+// say of themselves. How to use: make(), register_handlers() the table of calls, start(), stop() before what
 // Parts borrows goes. Thread safety: all methods. Ownership: answers on their way hold it weakly,
 // and touch nothing of Parts. Errors: see HealthService. What it remembers lives as long as the
 // process.
@@ -22,9 +22,9 @@
 
 namespace qdrantd::cluster {
 
-class HealthWatch final : public HealthService, public std::enable_shared_from_this<HealthWatch> {
+class HealthMonitor final : public HealthService, public std::enable_shared_from_this<HealthMonitor> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::MetaLog* log = nullptr;
         consensus::Consensus* consensus = nullptr;  // null in a process that stands alone
@@ -32,58 +32,58 @@ class HealthWatch final : public HealthService, public std::enable_shared_from_t
         PeerCalls* calls = nullptr;                 // null: others are not asked for conditions
         std::string version = {};
         /// Whether a copy may take writes alone; null: none may.
-        std::function<StandInRules()> stand_ins = nullptr;
-        /// See HealthFacts; null: never.
-        std::function<std::optional<Duration>(const meta::State&)> mended_after = nullptr;
+        std::function<DegradedWritePolicy()> degraded_primaries = nullptr;
+        /// See HealthInputs; null: never.
+        std::function<std::optional<Duration>(const meta::State&)> repair_delay = nullptr;
         std::function<std::vector<Finding>()> backup_findings = nullptr;
-        OwnCondition::Parts own;
-        Duration every = std::chrono::seconds(2);
-        Duration answer_time = std::chrono::milliseconds(1500);  // of other peers
+        LocalHealthProbe::Dependencies own;
+        Duration interval = std::chrono::seconds(2);
+        Duration peer_timeout = std::chrono::milliseconds(1500);  // of other peers
     };
-    static std::shared_ptr<HealthWatch> make(Parts parts) {
-        return std::make_shared<HealthWatch>(std::move(parts));
+    static std::shared_ptr<HealthMonitor> make(Dependencies parts) {
+        return std::make_shared<HealthMonitor>(std::move(parts));
     }
-    explicit HealthWatch(Parts parts);
-    ~HealthWatch() override { stop(); }
-    HealthWatch(const HealthWatch&) = delete;
-    HealthWatch& operator=(const HealthWatch&) = delete;
+    explicit HealthMonitor(Dependencies parts);
+    ~HealthMonitor() override { stop(); }
+    HealthMonitor(const HealthMonitor&) = delete;
+    HealthMonitor& operator=(const HealthMonitor&) = delete;
 
-    void serve_in(CallTable& table);
-    void start() { look_soon(); }
+    void register_handlers(CallTable& table);
+    void start() { schedule_check(); }
     void stop();
 
     void ask(Reply<ClusterHealthPtr> reply) override;
     [[nodiscard]] ClusterHealthPtr last() const override;
     /// What is the matter with a collection, by the newest metadata and the last look at the peers.
-    [[nodiscard]] std::vector<Finding> of_collection(const std::string& name) const;
+    [[nodiscard]] std::vector<Finding> collection_findings(const std::string& name) const;
     /// The corruption that `peer` reported for its replica of the shard at the last check, if any.
-    [[nodiscard]] std::optional<CopyTrouble> corruption_of(PeerId peer, std::uint64_t uid,
+    [[nodiscard]] std::optional<ReplicaProblem> corruption_of(PeerId peer, std::uint64_t uid,
                                                            ShardId shard) const;
 
   private:
     using Views = std::map<PeerId, PeerView>;
 
     /// Begins a look unless one is under way.
-    void look_soon();
-    void look();
-    void ask_peer(PeerId peer, const std::string& uri, Deadline until, Reply<PeerView> reply);
-    void end_look(const Views& views);
-    [[nodiscard]] HealthFacts facts_of(Views views) const;
-    [[nodiscard]] ClusterHealthPtr judge(const HealthFacts& facts);
+    void schedule_check();
+    void run_check();
+    void probe_peer(PeerId peer, const std::string& uri, Deadline until, Reply<PeerView> reply);
+    void finish_check(const Views& views);
+    [[nodiscard]] HealthInputs make_inputs(Views views) const;
+    [[nodiscard]] ClusterHealthPtr summarize(const HealthInputs& inputs);
 
-    const Parts parts_;
+    const Dependencies deps_;
     // On the pool alone.
-    OwnCondition own_;
-    FindingTimes times_;
+    LocalHealthProbe local_probe_;
+    FindingTracker finding_tracker_;
 
     mutable std::mutex mutex_;  // guards what follows
     bool stopped_ = false;
-    bool looking_ = false;
+    bool check_running_ = false;
     std::vector<Reply<ClusterHealthPtr>> waiting_;
     ClusterHealthPtr last_;
     std::shared_ptr<const Views> views_;
-    std::string told_;  // to other peers: this one's condition
-    TimePoint led_{};   // when a leader was known last
+    std::string encoded_diagnostics_;  // to other peers: this one's condition
+    TimePoint leader_seen_at_{};   // when a leader was known last
     Timer::Ticket timer_{};
 
     ThreadPool pool_;

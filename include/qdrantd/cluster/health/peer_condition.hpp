@@ -16,15 +16,15 @@
 
 namespace qdrantd::cluster {
 
-struct CopyTrouble {
-    /// Written to the wire: do not renumber. The first ones are those of shard::CopyFault.
+struct ReplicaProblem {
+    /// Written to the wire: do not renumber. The first ones are those of shard::ReplicaFault.
     enum class Kind : std::uint8_t {
-        kDamaged = 0,
+        kCorrupt = 0,
         kNotOpened = 1,
         kIndex = 2,        // a payload index could not be built
         kClosed = 3,       // in recovery mode
-        kStuck = 4,        // nothing has come for it for a while, though it is to be filled
-        kStandIn = 5,      // it takes writes alone, for no majority of peers is there
+        kTransferStalled = 4,        // nothing has come for it for a while, though it is to be filled
+        kDegradedPrimary = 5,      // it takes writes alone, for no majority of peers is there
         kUnmerged = 16,    // it holds writes without quorum; `reason`: why they cannot be merged
         kSuperseded = 17,  // it is quarantined with writes that a forced operation replaced
     };
@@ -34,7 +34,7 @@ struct CopyTrouble {
     std::uint64_t seconds = 0;     // for so long, where that is known
     std::uint64_t operations = 0;  // that may have one copy
     std::string reason;
-    bool operator==(const CopyTrouble&) const = default;
+    bool operator==(const ReplicaProblem&) const = default;
 };
 
 /// A healthy replica outside the in-sync set, and therefore a candidate for a forced promotion.
@@ -44,21 +44,21 @@ struct StaleReplica {
     bool operator==(const StaleReplica&) const = default;
 };
 
-struct PeerCondition {
+struct PeerDiagnostics {
     /// Of what is told; a peer with more has other worries.
-    static constexpr std::size_t kTroublesMax = 10'000;
+    static constexpr std::size_t kProblemsMax = 10'000;
 
     bool opened = true;  // the collections that it had when it started
     std::optional<std::string> recovery_mode;
     std::uint64_t disk_bytes = 0, disk_free = 0;      // 0 bytes: nothing is known
     std::uint64_t memory_bytes = 0, memory_free = 0;  // the same
-    std::vector<CopyTrouble> troubles;
-    std::vector<StaleReplica> stale_replicas;  // at most kTroublesMax; older versions send none
-    bool operator==(const PeerCondition&) const = default;
+    std::vector<ReplicaProblem> problems;
+    std::vector<StaleReplica> stale_replicas;  // at most kProblemsMax; older versions send none
+    bool operator==(const PeerDiagnostics&) const = default;
 };
 
-std::string encode(const PeerCondition& condition);
+std::string encode(const PeerDiagnostics& diagnostics);
 /// What later versions add at the end is left out.
-Result<PeerCondition> decode_condition(std::string_view bytes);
+Result<PeerDiagnostics> decode_peer_diagnostics(std::string_view bytes);
 
 }  // namespace qdrantd::cluster

@@ -21,8 +21,8 @@ std::vector<meta::ShardPlacement> place_shards(const meta::State& state, PeerId 
                                                std::uint32_t replication_factor,
                                                const std::vector<PeerId>& pool = {});
 
-/// New sets begin with the copies of peers that answer: those of `silent` ones are to be admitted
+/// New sets begin with the copies of peers that answer: those of `unresponsive` ones are to be admitted
 /// later, and do not reign where another can.
-void spare_silent(std::vector<meta::ShardPlacement>& placements, const std::set<PeerId>& silent);
+void exclude_unresponsive_peers(std::vector<meta::ShardPlacement>& placements, const std::set<PeerId>& unresponsive);
 
 }  // namespace qdrantd::cluster

@@ -2,7 +2,7 @@
 // Carries out what placement_plan.hpp plans. Every peer has one, which tells the metadata this
 // peer's zone, and whether it is a witness; that of the consensus leader asks all peers for their
 // disks and copies, and begins the steps of drains and of the autopilot as ordinary transfers, so
-// that they are listed and can be aborted. How to use: make(), serve_in() a table of calls,
+// that they are listed and can be aborted. How to use: make(), register_handlers() a table of calls,
 // start(), stop() before the consensus and the collections end. Thread safety: all methods; none
 // blocks but stop(). Ownership: borrows what Parts names until stop(). Errors: those of
 // PlacementService; a step that fails is logged, and planned again, not on the same peer for a
@@ -29,93 +29,93 @@
 
 namespace qdrantd::cluster {
 
-class PlacementKeeper final : public PlacementService,
-                              public std::enable_shared_from_this<PlacementKeeper> {
+class PlacementController final : public PlacementService,
+                              public std::enable_shared_from_this<PlacementController> {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         consensus::Consensus* consensus = nullptr;
         PeerCalls* calls = nullptr;
         CollectionService* collections = nullptr;
         PlacementSettings settings;
-        bool takes_copies = true;  // no listener or witness, and not in recovery mode
+        bool accepts_replicas = true;  // no listener or witness, and not in recovery mode
         std::string storage_path;
-        std::function<std::string(const meta::CollectionRecord&)> folder_of;  // on this disk
+        std::function<std::string(const meta::CollectionRecord&)> directory_of;  // on this disk
     };
-    static std::shared_ptr<PlacementKeeper> make(Parts parts) {
-        return std::make_shared<PlacementKeeper>(std::move(parts));
+    static std::shared_ptr<PlacementController> make(Dependencies parts) {
+        return std::make_shared<PlacementController>(std::move(parts));
     }
-    explicit PlacementKeeper(Parts parts);
-    ~PlacementKeeper() override { stop(); }
-    PlacementKeeper(const PlacementKeeper&) = delete;
-    PlacementKeeper& operator=(const PlacementKeeper&) = delete;
+    explicit PlacementController(Dependencies parts);
+    ~PlacementController() override { stop(); }
+    PlacementController(const PlacementController&) = delete;
+    PlacementController& operator=(const PlacementController&) = delete;
 
-    void serve_in(CallTable& table);
+    void register_handlers(CallTable& table);
     void start() { schedule(); }
     void stop();
 
     void drain(PeerId peer, Deadline deadline, Reply<bool> reply) override;
-    void end_drain(PeerId peer, Deadline deadline, Reply<bool> reply) override;
+    void cancel_drain(PeerId peer, Deadline deadline, Reply<bool> reply) override;
     void pause_autopilot(bool paused, Deadline deadline, Reply<bool> reply) override;
     void report(Deadline deadline, Reply<PlacementReport> reply) override;
 
   private:
-    using PublishedPtr = std::shared_ptr<const consensus::Published>;
+    using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
     /// Of a step that was begun from here.
-    struct Begun {
+    struct StartedStep {
         PlacementStep step;
         TimePoint at{};
     };
-    using CopyOf = std::pair<ShardOfUid, PeerId>;
+    using ReplicaKey = std::pair<ShardRef, PeerId>;
     /// By member; none: it did not answer.
-    using Stocks = std::map<PeerId, std::optional<PeerStock>>;
+    using Inventories = std::map<PeerId, std::optional<DiskInventory>>;
 
     template <typename T, typename Work>
-    void post_for(Reply<T> reply, Work work);
+    void post_with_reply(Reply<T> reply, Work work);
     /// Once this peer's metadata cover all that was acknowledged before. A change of marks needs
     /// that every member reads them.
-    void when_current(Deadline deadline, Reply<bool> reply,
+    void after_read_barrier(Deadline deadline, Reply<bool> reply,
                       UniqueFunction<void(const meta::State&, Reply<bool>)> then);
     void schedule();
-    void turn();
-    void tell_own_marks(const meta::State& state);
-    void change_mark(meta::SetClusterKey change);
-    void forget();
+    void tick();
+    void publish_own_labels(const meta::State& state);
+    void propose_label(meta::SetClusterKey change);
+    void reset_leader_state();
 
-    PeerStock look_here();
-    void ask_peers();
-    void take_stocks(const Stocks& stocks);
-    void carry_out(const consensus::Published& now);
+    DiskInventory collect_local_inventory();
+    void poll_inventories();
+    void apply_inventories(const Inventories& stocks);
+    void execute_plan(const consensus::MetaSnapshot& now);
     void begin(const PlacementStep& step, std::uint64_t uid);
-    void end_begun(const meta::State& state);
+    void reap_finished_steps(const meta::State& state);
     [[nodiscard]] PlanOptions options(bool autopilot) const;
     [[nodiscard]] PlacementReport make_report(const meta::State& state) const;
     void append_transfers(const meta::State& state, std::vector<PlacementStep>& steps) const;
-    [[nodiscard]] bool leads() const;
+    [[nodiscard]] bool is_leader() const;
 
-    const Parts parts_;
+    const Dependencies deps_;
     ThreadPool pool_;
     std::atomic<bool> stopped_ = false;
-    std::atomic<bool> asking_ = false;        // ended by whoever hears the last answer
-    std::atomic<bool> marking_ = false;       // the same
-    std::atomic<std::size_t> beginning_ = 0;  // steps whose first answer is to come
+    std::atomic<bool> polling_ = false;        // ended by whoever hears the last answer
+    std::atomic<bool> proposing_label_ = false;       // the same
+    std::atomic<std::size_t> pending_starts_ = 0;  // steps whose first answer is to come
     std::atomic<bool> busy_ = true;           // the last plan had steps, or none was made yet
 
-    std::atomic<TimePoint> refused_{TimePoint()};  // when a step was last
+    std::atomic<TimePoint> last_rejection_{TimePoint()};  // when a step was last
 
     std::mutex mutex_;  // guards the next one
     Timer::Ticket timer_{};
 
     // On the lane alone.
-    std::map<PeerId, PlannedPeer> conditions_;
-    std::map<PeerId, TimePoint> silent_since_;
-    TimePoint stocked_{};  // when all had answered, or not
+    std::map<PeerId, PlannerPeerState> peer_states_;
+    std::map<PeerId, TimePoint> unresponsive_since_;
+    TimePoint inventory_time_{};  // when all had answered, or not
     std::vector<Reply<PlacementReport>> waiting_;
-    std::map<CopyOf, Begun> begun_;
-    std::map<CopyOf, TimePoint> resting_;  // until then
-    std::map<CopyOf, TimePoint> left_;     // for a better place; until then it does not go back
-    std::map<ShardOfUid, std::uint64_t> bytes_here_;
-    TimePoint measured_{};
+    std::map<ReplicaKey, StartedStep> started_steps_;
+    std::map<ReplicaKey, TimePoint> cooling_down_;  // until then
+    std::map<ReplicaKey, TimePoint> recently_vacated_;     // for a better place; until then it does not go back
+    std::map<ShardRef, std::uint64_t> local_shard_bytes_;
+    TimePoint sizes_measured_at_{};
 };
 
 }  // namespace qdrantd::cluster

@@ -26,14 +26,14 @@
 namespace qdrantd::cluster {
 
 /// A shard by the uid of its collection, which is never used twice.
-using ShardOfUid = std::pair<std::uint64_t, ShardId>;
+using ShardRef = std::pair<std::uint64_t, ShardId>;
 
 /// A member as the consensus leader knows it.
-struct PlannedPeer {
-    Duration silent{};                           // for so long it has not answered; zero: it does
-    bool takes_copies = true;                    // it is no listener, and loads its shards
+struct PlannerPeerState {
+    Duration unresponsive{};                           // for so long it has not answered; zero: it does
+    bool accepts_replicas = true;                    // it is no listener, and loads its shards
     std::optional<std::uint64_t> free_bytes;     // on its disk; none: not known
-    std::map<ShardOfUid, std::uint64_t> copies;  // bytes of those there
+    std::map<ShardRef, std::uint64_t> replicas;  // bytes of those there
 };
 
 struct PlanOptions {
@@ -42,9 +42,9 @@ struct PlanOptions {
     std::size_t transfers_max = 2;  // listed at one time, whoever began them
     std::size_t steps_max = 64;     // of one plan
     /// Copies that failed lately: not made on that peer for now.
-    std::set<std::pair<ShardOfUid, PeerId>> resting;
+    std::set<std::pair<ShardRef, PeerId>> cooling_down;
     /// Peers that copies left lately for a better place: not to go back to even out the load.
-    std::set<std::pair<ShardOfUid, PeerId>> left;
+    std::set<std::pair<ShardRef, PeerId>> left;
 };
 
 struct PlacementPlan {
@@ -53,7 +53,7 @@ struct PlacementPlan {
 };
 
 /// Members that `peers` does not name are silent for no time, and take nothing.
-PlacementPlan plan_placement(const meta::State& state, const std::map<PeerId, PlannedPeer>& peers,
+PlacementPlan plan_placement(const meta::State& state, const std::map<PeerId, PlannerPeerState>& peers,
                              const PlanOptions& options);
 
 }  // namespace qdrantd::cluster

@@ -17,22 +17,22 @@
 namespace qdrantd::cluster {
 
 /// Of a peer itself.
-struct PeerStock {
-    struct Copy {
+struct DiskInventory {
+    struct ReplicaEntry {
         std::uint64_t uid = 0;  // of the collection
         ShardId shard;
         std::uint64_t bytes = 0;
-        bool operator==(const Copy&) const = default;
+        bool operator==(const ReplicaEntry&) const = default;
     };
-    bool takes_copies = true;  // it is no listener, and loads its shards
+    bool accepts_replicas = true;  // it is no listener, and loads its shards
     std::string zone;          // that it is set to; the metadata may not say so yet
     std::optional<std::uint64_t> free_bytes;
-    std::vector<Copy> copies;
-    bool operator==(const PeerStock&) const = default;
+    std::vector<ReplicaEntry> replicas;
+    bool operator==(const DiskInventory&) const = default;
 };
 
-std::string encode(const PeerStock& stock);
-Result<PeerStock> decode_stock(std::string_view bytes);
+std::string encode(const DiskInventory& stock);
+Result<DiskInventory> decode_disk_inventory(std::string_view bytes);
 std::string encode(const PlacementReport& report);
 Result<PlacementReport> decode_report(std::string_view bytes);
 

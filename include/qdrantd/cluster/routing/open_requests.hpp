@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests of one process that wait for answers of shards' copies, so that its end answers them
-// all and nothing of theirs touches it afterwards. How to use: hold() each reply; have a pass of
+// all and nothing of theirs touches it afterwards. How to use: track() each reply; have a pass of
 // enter() wherever something of the process is used from a timer or a late answer; close() before
 // that goes. Thread safety: all methods; close() not from within a pass. Ownership: shared by the
 // requests, so that late answers find it closed. Errors: kUnavailable for who waited.
@@ -16,16 +16,16 @@
 
 namespace qdrantd::cluster {
 
-class OpenRequests : public std::enable_shared_from_this<OpenRequests> {
+class InFlightRequests : public std::enable_shared_from_this<InFlightRequests> {
   public:
     static Error stopping() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
 
     /// `reply`, which close() calls if nobody else did; what comes later is dropped.
     template <typename T>
-    Reply<T> hold(Reply<T> reply) {
-        auto held = std::make_shared<HeldReply<T>>(std::move(reply));
+    Reply<T> track(Reply<T> reply) {
+        auto held = std::make_shared<TrackedReply<T>>(std::move(reply));
         if (!add(held)) held->end();
-        return [held = std::move(held)](Result<T> result) { held->answer(std::move(result)); };
+        return [held = std::move(held)](Result<T> result) { held->complete(std::move(result)); };
     }
 
     /// False once it was closed.
@@ -53,21 +53,21 @@ class OpenRequests : public std::enable_shared_from_this<OpenRequests> {
     class Entry {
       public:
         virtual ~Entry() {
-            if (home_) home_->remove(place_);
+            if (owner_) owner_->remove(position_);
         }
         virtual void end() = 0;
 
       private:
-        friend OpenRequests;
-        std::shared_ptr<OpenRequests> home_;
-        std::list<std::weak_ptr<Entry>>::iterator place_;
+        friend InFlightRequests;
+        std::shared_ptr<InFlightRequests> owner_;
+        std::list<std::weak_ptr<Entry>>::iterator position_;
     };
 
     template <typename T>
-    class HeldReply final : public Entry {
+    class TrackedReply final : public Entry {
       public:
-        explicit HeldReply(Reply<T> reply) : reply_(std::move(reply)) {}
-        void answer(Result<T> result) {
+        explicit TrackedReply(Reply<T> reply) : reply_(std::move(reply)) {}
+        void complete(Result<T> result) {
             Reply<T> reply;
             {
                 const std::lock_guard lock(mutex_);
@@ -75,7 +75,7 @@ class OpenRequests : public std::enable_shared_from_this<OpenRequests> {
             }
             if (reply) reply(std::move(result));
         }
-        void end() override { answer(stopping()); }
+        void end() override { complete(stopping()); }
 
       private:
         std::mutex mutex_;
@@ -86,8 +86,8 @@ class OpenRequests : public std::enable_shared_from_this<OpenRequests> {
     bool add(const std::shared_ptr<Entry>& entry) {
         const std::lock_guard lock(mutex_);
         if (closed_) return false;
-        entry->place_ = entries_.insert(entries_.end(), entry);
-        entry->home_ = shared_from_this();
+        entry->position_ = entries_.insert(entries_.end(), entry);
+        entry->owner_ = shared_from_this();
         return true;
     }
     void remove(std::list<std::weak_ptr<Entry>>::iterator place) {

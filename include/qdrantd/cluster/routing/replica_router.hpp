@@ -26,16 +26,16 @@ namespace qdrantd::cluster {
 
 class ReplicaRouter final : public collection::ShardClient {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
         ShardId shard;
         /// As applied here; never null.
         std::function<std::shared_ptr<const replication::ReplicaSet>()> set;
         /// The copy of a peer; null when there is none to be asked. Must not block.
-        std::function<std::shared_ptr<collection::ShardClient>(PeerId)> copy_on;
-        std::function<bool(PeerId)> refuses;  // its process is gone
+        std::function<std::shared_ptr<collection::ShardClient>(PeerId)> replica_on;
+        std::function<bool(PeerId)> connection_refused;  // its process is gone
         /// It gives no sign of life; see PeerCalls.
-        std::function<bool(PeerId)> silent = [](PeerId) { return false; };
+        std::function<bool(PeerId)> unresponsive = [](PeerId) { return false; };
         std::function<OperationId()> next_id;
         /// Whether a leader that a majority follows is known.
         std::function<bool()> majority;
@@ -45,33 +45,33 @@ class ReplicaRouter final : public collection::ShardClient {
         /// A write waits, and nobody has confirmed it for a moment; or a read waits for what is
         /// logged here. Without a majority a copy may take the shard alone, and `set` names that
         /// one then.
-        std::function<void()> unconfirmed = [] {};
+        std::function<void()> on_commit_stalled = [] {};
         /// Why no copy does; nothing while one does or may yet, empty where that is not known.
-        std::function<std::optional<std::string>()> why_no_stand_in = [] { return std::string(); };
+        std::function<std::optional<std::string>()> why_no_degraded_primary = [] { return std::string(); };
         /// Whether the copy here has logged what it cannot show, and what may be acknowledged.
-        std::function<bool()> lacks_here = [] { return false; };
+        std::function<bool()> has_uncommitted_tail = [] { return false; };
         /// Whether the replica on that peer was reported as corrupt and closed.
         std::function<bool(PeerId)> is_corrupt = [](PeerId) { return false; };
         Executor* retries = nullptr;  // carries second tries out
         /// All above is used under its passes; closed before that goes. Null: made here.
-        std::shared_ptr<OpenRequests> open;
-        Duration write_watch = std::chrono::milliseconds(250);
+        std::shared_ptr<InFlightRequests> open;
+        Duration write_check_interval = std::chrono::milliseconds(250);
         /// An answer of another peer that is out so long is asked for elsewhere, too.
-        Duration read_patience = std::chrono::seconds(1);
+        Duration read_hedge_delay = std::chrono::seconds(1);
         /// Reads wait so long for a copy that can show what it has: longer than a takeover takes.
-        Duration read_rounds = std::chrono::seconds(30);
-        Duration read_pause_max = std::chrono::milliseconds(200);
-        Duration no_majority = std::chrono::seconds(10);
+        Duration read_retry_timeout = std::chrono::seconds(30);
+        Duration read_backoff_max = std::chrono::milliseconds(200);
+        Duration no_quorum_timeout = std::chrono::seconds(10);
         /// Beyond that a write waits so long for a copy that may take it alone.
-        Duration stand_in = std::chrono::seconds(6);
+        Duration degraded_primary_timeout = std::chrono::seconds(6);
         /// Within this time another copy reigns that has room on its disk, if there is one.
-        Duration room_elsewhere = std::chrono::seconds(5);
+        Duration disk_full_failover_timeout = std::chrono::seconds(5);
         /// A report of corruption is renewed within this time, unless the replica was repaired.
-        Duration corruption_confirmed = std::chrono::seconds(4);
+        Duration corruption_report_interval = std::chrono::seconds(4);
         /// Within this time copies that hold up others are out of the set.
-        Duration held_up = std::chrono::seconds(10);
+        Duration lagging_replica_timeout = std::chrono::seconds(10);
     };
-    explicit ReplicaRouter(Parts parts);
+    explicit ReplicaRouter(Dependencies deps);
 
     /// An error where every process that holds a copy in sync is gone or silent.
     [[nodiscard]] Status usable() const override;
@@ -98,11 +98,11 @@ class ReplicaRouter final : public collection::ShardClient {
 
     /// Parts, and what recent tries have shown of the peers.
     struct Shared {
-        explicit Shared(Parts given) : parts(std::move(given)) {}
-        const Parts parts;
-        [[nodiscard]] Gate::Pass enter() const { return parts.open->enter(); }
+        explicit Shared(Dependencies given) : deps(std::move(given)) {}
+        const Dependencies deps;
+        [[nodiscard]] Gate::Pass enter() const { return deps.open->enter(); }
         Guarded<std::map<PeerId, TimePoint>> suspects;  // asked last until then
-        std::atomic<std::uint32_t> passed_on{0};        // reads; see pass_on()
+        std::atomic<std::uint32_t> redirected_reads{0};        // reads; see pass_on()
         /// Writes that the primary of an epoch refused for its quota: since when, and the last one.
         struct OverQuota {
             Epoch epoch;
@@ -117,13 +117,13 @@ class ReplicaRouter final : public collection::ShardClient {
 };
 
 /// Whether it is of no use to ask `peer`. One that refuses connections may be back.
-bool is_silent(const ReplicaRouter::Parts& parts, PeerId peer);
+bool is_unresponsive(const ReplicaRouter::Dependencies& deps, PeerId peer);
 /// Whether `peer` is known not to answer.
-bool is_away(const ReplicaRouter::Parts& parts, PeerId peer);
+bool is_unreachable(const ReplicaRouter::Dependencies& deps, PeerId peer);
 /// What names the members of the set where all of them are away: no other copy can take over, only
 /// the return of one helps. Nothing where one is there.
-std::optional<Error> all_away(const ReplicaRouter::Parts& parts);
+std::optional<Error> all_unreachable_error(const ReplicaRouter::Dependencies& deps);
 /// Of a shard that has lost its last copy (spec cluster.md §5.4).
-Error no_active_replica(const ReplicaRouter::Parts& parts);
+Error no_active_replica(const ReplicaRouter::Dependencies& deps);
 
 }  // namespace qdrantd::cluster

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Serves the shards on this disk to other peers: decodes a call, finds the shard by the life of its
 // collection, and answers with what it says. A collection that this peer has not heard of yet is
-// waited for a moment. How to use: serve_in() the table of calls. Thread safety: the calls may come
+// waited for a moment. How to use: register_handlers() the table of calls. Thread safety: the calls may come
 // on any thread; nothing blocks. Ownership: borrows Parts until the network has stopped. Errors:
 // those of the shard; kUnavailable for a shard that is not here; kFormat for bytes that do not
 // read; what the collection's configuration does not allow.
@@ -16,44 +16,44 @@
 
 namespace qdrantd::cluster {
 
-class ShardDoor {
+class ShardRpcHandler {
   public:
-    struct Parts {
+    struct Dependencies {
         PeerId self;
-        const Registry* registry = nullptr;
+        const CollectionRegistry* registry = nullptr;
         /// Replies once the collection is known here, or known not to be, and its shards are as
         /// everything says that this peer has applied, and at least entry `index`; not long after
         /// the deadline in any case.
         std::function<void(std::uint64_t uid, std::uint64_t index, Deadline, Reply<bool>)>
-            when_settled;
+            when_reconciled;
     };
-    explicit ShardDoor(Parts parts) : parts_(std::move(parts)) {}
+    explicit ShardRpcHandler(Dependencies deps) : deps_(std::move(deps)) {}
 
-    void serve_in(CallTable& table) const;
+    void register_handlers(CallTable& table) const;
 
   private:
     /// The collection and its shard here.
-    struct Found {
+    struct ResolvedShard {
         std::uint64_t uid = 0;
-        Registry::CollectionPtr collection;
+        CollectionRegistry::CollectionPtr collection;
         std::shared_ptr<collection::ShardClient> shard;
         ShardId number;
     };
-    using Then = UniqueFunction<void(Result<Found>)>;
+    using ResolveCallback = UniqueFunction<void(Result<ResolvedShard>)>;
 
-    [[nodiscard]] Result<Found> find(const ShardAddress& address) const;
-    void find_soon(const ShardAddress& address, Deadline deadline, Then then) const;
+    [[nodiscard]] Result<ResolvedShard> find(const ShardAddress& address) const;
+    void find_or_wait(const ShardAddress& address, Deadline deadline, ResolveCallback then) const;
     template <typename Work>
     void serve(CallTable& table, CallKind kind, Work work) const;
     /// `work(request, reply)` if `check` allows it. Names of vectors come and go, so what is
     /// refused is looked at again once the shards here have been told all that this peer knows.
     template <typename Request, typename Check, typename Work>
-    void when_valid(const Found& to, Request request, Deadline deadline, Check check, Work work,
+    void when_valid(const ResolvedShard& to, Request request, Deadline deadline, Check check, Work work,
                     Reply<std::string> reply) const;
 
-    const Parts parts_;
+    const Dependencies deps_;
     /// Apart from those for clients, who may read slowly.
-    const AnswerRooms answers_;
+    const ResponseBudget response_budgets_;
 };
 
 }  // namespace qdrantd::cluster

@@ -18,12 +18,12 @@
 namespace qdrantd::cluster {
 
 /// What is done with a backup, or was done last.
-struct BackupWork {
-    enum class Kind : std::uint8_t { kMake, kVerify, kRestore };
+struct BackupJobStatus {
+    enum class Kind : std::uint8_t { kCreate, kVerify, kRestore };
     enum class State : std::uint8_t { kRunning, kDone, kFailed };
-    Kind kind = Kind::kMake;
+    Kind kind = Kind::kCreate;
     State state = State::kRunning;
-    std::uint64_t done = 0, all = 0;  // bytes; `all` is 0 while it is not known
+    std::uint64_t done = 0, total = 0;  // bytes; `total` is 0 while it is not known
     std::string error;                // of a failed one
 };
 
@@ -41,10 +41,10 @@ struct BackupDescription {
     bool this_cluster = true;     // retention never removes the backups of other clusters
     struct Verified {
         std::int64_t time_sec = 0;
-        std::uint64_t damaged = 0;  // parts of files that are missing or changed
+        std::uint64_t corrupt = 0;  // parts of files that are missing or changed
     };
     std::optional<Verified> verified;
-    std::optional<BackupWork> work;
+    std::optional<BackupJobStatus> work;
     struct Collection {
         std::string name;
         std::uint64_t shards = 0, bytes = 0;
@@ -53,7 +53,7 @@ struct BackupDescription {
     std::map<std::string, std::string> aliases;  // to collections; the same
 };
 
-struct BackupRestore {
+struct BackupRestoreOptions {
     std::set<std::string> collections;           // empty: all
     std::map<std::string, std::string> renamed;  // name in the backup -> new name
     bool overwrite = false;                      // collections of these names
@@ -73,7 +73,7 @@ class BackupService {
     virtual void remove(std::string name, Reply<bool> reply) = 0;
     /// Reads every byte of it back.
     virtual void verify(std::string name, bool wait, Reply<BackupDescription> reply) = 0;
-    virtual void restore(std::string name, BackupRestore how, bool wait,
+    virtual void restore(std::string name, BackupRestoreOptions how, bool wait,
                          Reply<BackupDescription> reply) = 0;
 };
 

@@ -43,11 +43,11 @@ enum class FindingKind : std::uint8_t {
     kShardLost,
     kShardUnavailable,
     kWritesStopped,
-    kStandIn,
+    kDegradedPrimary,
     kUnmergedWrites,
-    kLastCopy,
-    kCopiesMissing,
-    kCopyDamaged,
+    kLastReplica,
+    kReplicasMissing,
+    kReplicaCorrupt,
     kShardNotOpened,
     kIndexNotBuilt,
     kTransferStuck,
@@ -57,7 +57,7 @@ enum class FindingKind : std::uint8_t {
 };
 inline constexpr std::size_t kFindingKinds = 24;
 
-/// `no_majority` and so on.
+/// `no_quorum_timeout` and so on.
 std::string_view finding_name(FindingKind kind);
 /// `info`, `degraded`, `at_risk`, `unavailable`.
 std::string_view severity_name(Severity severity);
@@ -74,10 +74,10 @@ struct Finding {
     std::uint64_t uid = 0;         // of that collection
     std::optional<ShardId> shard;  // of it
     std::optional<PeerId> peer;
-    struct Copies {
+    struct ReplicaCounts {
         std::size_t there = 0, wanted = 0;
     };
-    std::optional<Copies> copies;  // of the shard
+    std::optional<ReplicaCounts> replicas;  // of the shard
     std::int64_t since = 0;        // when the peer that answers found it first, in this process
 };
 
@@ -87,16 +87,16 @@ struct ClusterHealth {
     PeerId peer;                                      // who answers
     std::int64_t checked = 0;                         // when
     std::size_t peers = 1;                            // members, with those that did not answer
-    std::vector<PeerId> silent;                       // members that did not answer
+    std::vector<PeerId> unresponsive;                       // members that did not answer
     std::vector<Finding> findings;                    // the worst first; only so many of them
     std::array<std::size_t, kFindingKinds> counts{};  // of all, by kind
-    std::size_t copies_missing = 0;                   // of all shards, against the wanted number
+    std::size_t replicas_missing = 0;                   // of all shards, against the wanted number
     /// Of the peer that answers: 0 bytes in all where nothing is known.
-    struct Room {
+    struct Resources {
         std::uint64_t disk_bytes = 0, disk_free = 0;
         std::uint64_t memory_bytes = 0, memory_free = 0;
     };
-    Room room;
+    Resources room;
 
     [[nodiscard]] std::size_t found() const;  // the sum of `counts`
 };

@@ -22,7 +22,7 @@
 namespace qdrantd::cluster {
 
 /// What a copy holds, by its own peer.
-struct CopyNumbers {
+struct ReplicaStats {
     std::uint64_t points = 0;
     std::uint64_t vectors = 0;
     std::uint64_t optimized = 0;  // vectors that a graph covers
@@ -32,30 +32,30 @@ struct CopyNumbers {
 };
 
 /// Of the copies of a shard with each other, as the one here took part.
-struct CopyComparison {
+struct ScrubResult {
     OpSeq at;  // the operation after which they were compared
     bool equal = false;
     std::int64_t when = 0;  // microseconds since the Unix epoch
 };
 
 /// One copy of a shard.
-struct ShardCopyInfo {
+struct ShardReplicaInfo {
     ShardId shard;
     std::optional<model::ShardKey> key;
     PeerId peer;
     std::string_view state;                // a name of §5.1
     std::uint64_t points = 0;              // of a copy here; 0 where it cannot be asked
     std::size_t waiting = 0;               // updates in front of it
-    std::vector<shard::FedCopy> fed = {};  // by a copy here
+    std::vector<shard::CatchUpProgress> catching_up_replicas = {};  // by a copy here
     /// Of a copy here, where it was asked for and could be made.
     std::optional<shard::StateDigest> digest = {};
     /// Of a copy anywhere, where they were asked for and it answered.
-    std::optional<CopyNumbers> numbers = {};
-    std::optional<CopyComparison> compared = {};
-    std::string damage = {};     // why it is to be filled anew; empty: it is not
+    std::optional<ReplicaStats> stats = {};
+    std::optional<ScrubResult> last_scrub = {};
+    std::string corruption = {};     // why it is to be filled anew; empty: it is not
     std::uint64_t deferred = 0;  // points of a copy here that wait for their index
     /// Of a copy here that takes writes alone, for no majority of peers is there.
-    std::optional<shard::StandIn> stand_in = {};
+    std::optional<shard::DegradedStatus> degraded_primary = {};
     /// Of a copy here.
     std::map<std::string, model::VectorCounts> vectors = {};
     std::uint64_t disk_bytes = 0;
@@ -66,7 +66,7 @@ struct ShardCopyInfo {
 struct CollectionClusterInfo {
     PeerId peer;  // who answers
     std::size_t shard_count = 0;
-    std::vector<ShardCopyInfo> local, remote;
+    std::vector<ShardReplicaInfo> local, remote;
     std::uint64_t failed_transfers = 0;     // to this peer, since it started
     std::vector<meta::Transfer> transfers;  // by shard
     /// What this peer knows of their progress, in their order; empty where it knows nothing.

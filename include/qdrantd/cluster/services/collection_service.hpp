@@ -62,7 +62,7 @@ struct CollectionInfo {
 };
 
 /// One shard of a collection on this peer, and what is done, or is to be done, for it.
-struct ShardWork {
+struct ShardOptimizationInfo {
     model::PointId id;  // a UUID, the same as long as the shard lives
     ShardId shard = {};
     shard::ShardInfo info = {};
@@ -107,7 +107,7 @@ class CollectionService {
     virtual void cluster_info(std::string name, bool digests, Deadline deadline,
                               Reply<CollectionClusterInfo> reply) = 0;
     /// The same, with what every copy's own peer tells of it and of the transfers.
-    virtual void copies_everywhere(std::string name, Deadline deadline,
+    virtual void cluster_info_from_all_peers(std::string name, Deadline deadline,
                                    Reply<CollectionClusterInfo> reply) = 0;
     /// Replies once the change is made and shows here; data may move for long after that.
     virtual void change_cluster(std::string name, CollectionClusterOperation operation,
@@ -116,8 +116,8 @@ class CollectionService {
     virtual void shard_keys(std::string name,
                             Reply<std::optional<std::vector<model::ShardKey>>> reply) = 0;
     /// Of its shards on this peer.
-    virtual void shard_work(std::string name, Deadline deadline,
-                            Reply<std::vector<ShardWork>> reply) = 0;
+    virtual void shard_optimizations(std::string name, Deadline deadline,
+                            Reply<std::vector<ShardOptimizationInfo>> reply) = 0;
     /// What its shards on this peer take. Looks at all their files.
     virtual void memory(std::string name, Deadline deadline, Reply<model::MemoryReport> reply) = 0;
     /// True once every collection can serve.

@@ -40,16 +40,16 @@ struct UnindexedField {
     std::int64_t at = 0;                      // microseconds since the epoch
 };
 
-class CostService {
+class UsageService {
   public:
-    virtual ~CostService() = default;
+    virtual ~UsageService() = default;
 
     /// Since the start, of each collection that is here.
     [[nodiscard]] virtual std::map<std::string, model::HardwareUsage> usage() const = 0;
     /// The slowest first.
     virtual void slow_requests(Reply<std::vector<SlowRequest>> reply) = 0;
     virtual void unindexed_fields(Reply<std::vector<UnindexedField>> reply) = 0;
-    virtual void forget_unindexed_fields(Reply<bool> reply) = 0;
+    virtual void clear_unindexed_fields(Reply<bool> reply) = 0;
 };
 
 }  // namespace qdrantd::cluster

@@ -9,8 +9,8 @@
 
 namespace qdrantd::cluster {
 
-void check(const meta::TransferKey& transfer, const model::NoteIssue& note);
-void check(const CreateShardingKey& operation, const model::NoteIssue& note);
-void check(const ReplicatePoints& operation, const model::NoteIssue& note);
+void check(const meta::TransferKey& transfer, const model::IssueSink& note);
+void check(const CreateShardingKey& operation, const model::IssueSink& note);
+void check(const ReplicatePoints& operation, const model::IssueSink& note);
 
 }  // namespace qdrantd::cluster

@@ -27,7 +27,7 @@
 namespace qdrantd::cluster {
 
 /// What a request brings for models that run elsewhere, and what they used for it.
-struct ModelUse {
+struct InferenceContext {
     std::vector<std::pair<std::string, std::string>> headers;  // passed on to them
     std::string token;  // told to them instead of that of the settings; empty: that one
     std::map<std::string, std::uint64_t> tokens;  // by model; complete once the answer comes
@@ -44,16 +44,16 @@ struct ReadContext {
     /// Requests with the same word read from the same copies while they serve; empty: any.
     std::string affinity = {};
     /// Only this peer's copy of that shard answers, in whatever state it is; not of query().
-    std::optional<ShardId> copy_here = std::nullopt;
+    std::optional<ShardId> local_replica = std::nullopt;
     /// Of the answer; null: it is not counted.
-    std::shared_ptr<AnswerRoom> room = {};
-    std::shared_ptr<ModelUse> models = {};
+    std::shared_ptr<ResponseReservation> room = {};
+    std::shared_ptr<InferenceContext> models = {};
     /// Told what the request cost; complete once the answer comes. Null: nobody asks.
     std::shared_ptr<model::RequestReport> report = {};
     /// May have to see other collections that the request names.
-    access::CallerPtr caller = access::anyone();
+    access::CallerPtr caller = access::unrestricted_caller();
     /// Asked by the server itself: limits for clients do not count.
-    bool own = false;
+    bool is_internal = false;
 };
 
 struct WriteContext {
@@ -63,7 +63,7 @@ struct WriteContext {
     std::optional<std::uint64_t> timeout_sec = std::nullopt;  // as the request gave it
     /// Of each operation, in their order; empty: none names any.
     std::vector<model::ShardKeySelector> keys = {};
-    std::shared_ptr<ModelUse> models = {};
+    std::shared_ptr<InferenceContext> models = {};
     /// As ReadContext::report. Where details are wanted, the points that a filter chooses for
     /// deletion are counted first.
     std::shared_ptr<model::RequestReport> report = {};

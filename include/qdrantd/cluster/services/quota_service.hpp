@@ -17,7 +17,7 @@ namespace qdrantd::cluster {
 
 struct PeerQuota {
     model::QuotaUsage usage;
-    model::QuotaVerdict verdict;
+    model::QuotaState verdict;
     bool operator==(const PeerQuota&) const = default;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whether the point is there that a caller's token asks for (spec operations.md §2.3). Thread
 // safety: any thread; `points` must live until the reply. Errors: kUnauthenticated where there is
-// none, kTokenRefused where the collection is missing; those of reads.
+// none, kTokenRejected where the collection is missing; those of reads.
 #pragma once
 
 #include <qdrantd/access/caller.hpp>
@@ -10,7 +10,7 @@
 namespace qdrantd::cluster {
 
 /// REQUIRES: `caller.required` is set.
-void look_for_required(PointService& points, const access::Caller& caller, Deadline deadline,
+void ensure_required_point_exists(PointService& points, const access::Caller& caller, Deadline deadline,
                        Reply<void> reply);
 
 }  // namespace qdrantd::cluster

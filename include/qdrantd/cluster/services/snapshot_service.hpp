@@ -21,7 +21,7 @@
 namespace qdrantd::cluster {
 
 /// Of what the snapshots are: of everything, of a collection, of one of its shards.
-struct SnapshotSubject {
+struct SnapshotScope {
     std::string collection;  // empty: everything
     std::optional<ShardId> shard;
 };
@@ -43,12 +43,12 @@ struct StoredSnapshot {
     std::int64_t modified_sec = 0;  // since 1970
     std::string tag;                // changes whenever the file does
     /// Removes the file when the last one lets go of it; null: it stays.
-    std::shared_ptr<const void> passing;
+    std::shared_ptr<const void> temp_file_guard;
 };
 
 enum class SnapshotPriority : std::uint8_t { kNoSync, kSnapshot, kReplica };
 
-struct SnapshotRecovery {
+struct SnapshotRecoveryOptions {
     SnapshotPriority priority = SnapshotPriority::kSnapshot;
     std::optional<std::string> checksum;  // 64 hex digits
     std::string api_key;                  // for the host of a URL
@@ -57,7 +57,7 @@ struct SnapshotRecovery {
 };
 
 struct UploadedSnapshot {
-    std::string path;  // made by new_upload()
+    std::string path;  // made by new_upload_path()
     std::string name;  // as the client called it; only its last component counts
 };
 
@@ -68,48 +68,48 @@ struct SnapshotCounts {
 };
 
 /// What came of a recovery from differences.
-enum class PartialRecovery : std::uint8_t { kDone, kNothingNew, kAlreadyRuns };
+enum class PartialRecoveryOutcome : std::uint8_t { kDone, kUpToDate, kAlreadyRunning };
 
 class SnapshotService {
   public:
     virtual ~SnapshotService() = default;
 
-    virtual void create(SnapshotSubject subject, Reply<SnapshotDescription> reply) = 0;
-    virtual void list(SnapshotSubject subject, Reply<std::vector<SnapshotDescription>> reply) = 0;
-    virtual void remove(SnapshotSubject subject, std::string name, Reply<bool> reply) = 0;
-    virtual void find(SnapshotSubject subject, std::string name, Reply<StoredSnapshot> reply) = 0;
+    virtual void create(SnapshotScope subject, Reply<SnapshotDescription> reply) = 0;
+    virtual void list(SnapshotScope subject, Reply<std::vector<SnapshotDescription>> reply) = 0;
+    virtual void remove(SnapshotScope subject, std::string name, Reply<bool> reply) = 0;
+    virtual void find(SnapshotScope subject, std::string name, Reply<StoredSnapshot> reply) = 0;
     /// A new one of a shard here, which is listed nowhere and goes once it was read.
-    virtual void make_passing(SnapshotSubject subject, Reply<StoredSnapshot> reply) = 0;
+    virtual void create_temporary(SnapshotScope subject, Reply<StoredSnapshot> reply) = 0;
     /// `location`: a URL, or, for a shard, the name of one of its stored snapshots.
-    virtual void recover(SnapshotSubject subject, std::string location, SnapshotRecovery how,
+    virtual void recover(SnapshotScope subject, std::string location, SnapshotRecoveryOptions how,
                          Reply<bool> reply) = 0;
-    virtual void recover_upload(SnapshotSubject subject, UploadedSnapshot file,
-                                SnapshotRecovery how, Reply<bool> reply) = 0;
-    /// What a shard here has, as JSON, for make_difference() where another copy is.
-    virtual void manifest(SnapshotSubject subject, Reply<std::string> reply) = 0;
-    /// As make_passing(), without what the copy with that manifest has; nothing where its points
+    virtual void recover_upload(SnapshotScope subject, UploadedSnapshot file,
+                                SnapshotRecoveryOptions how, Reply<bool> reply) = 0;
+    /// What a shard here has, as JSON, for create_partial() where another copy is.
+    virtual void manifest(SnapshotScope subject, Reply<std::string> reply) = 0;
+    /// As create_temporary(), without what the copy with that manifest has; nothing where its points
     /// are the same.
-    virtual void make_difference(SnapshotSubject subject, std::string manifest,
+    virtual void create_partial(SnapshotScope subject, std::string manifest,
                                  Reply<std::optional<StoredSnapshot>> reply) = 0;
     /// A difference from what the shard here had when its manifest was made. One recovery of a
     /// shard from differences at a time.
-    virtual void recover_difference(SnapshotSubject subject, UploadedSnapshot file,
-                                    SnapshotRecovery how, Reply<PartialRecovery> reply) = 0;
+    virtual void recover_partial(SnapshotScope subject, UploadedSnapshot file,
+                                    SnapshotRecoveryOptions how, Reply<PartialRecoveryOutcome> reply) = 0;
     /// Fetches the difference from the shard of the same name at another server, by its REST URL.
-    virtual void recover_from(SnapshotSubject subject, std::string url, std::string api_key,
-                              Reply<PartialRecovery> reply) = 0;
+    virtual void recover_partial_from(SnapshotScope subject, std::string url, std::string api_key,
+                              Reply<PartialRecoveryOutcome> reply) = 0;
     /// By collection, of those that are there and had any.
     virtual std::map<std::string, SnapshotCounts> counts() = 0;
     /// A name for a file that an upload is written to; nothing is made but its folder.
-    virtual Result<std::string> new_upload() = 0;
+    virtual Result<std::string> new_upload_path() = 0;
 };
 
 /// What is restored before the server takes requests.
-struct StartSnapshots {
-    struct One {
+struct StartupSnapshots {
+    struct CollectionSnapshot {
         std::string path, collection;
     };
-    std::vector<One> collections;
+    std::vector<CollectionSnapshot> collections;
     std::string storage;  // path of a full snapshot; wins over `collections`
     bool force = false;   // replaces what is there
     [[nodiscard]] bool empty() const { return collections.empty() && storage.empty(); }

@@ -16,7 +16,7 @@
 
 namespace qdrantd::cluster {
 
-struct ArchiveHead {
+struct ArchiveHeader {
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     model::ShardKeys keys;  // of all shards, here or not
@@ -27,37 +27,37 @@ struct ArchiveHead {
 };
 
 /// The head alone, as one object of JSON.
-std::string encode_head(const ArchiveHead& head);
-Result<ArchiveHead> decode_head(const std::string& json);
+std::string encode_archive_header(const ArchiveHeader& head);
+Result<ArchiveHeader> decode_archive_header(const std::string& json);
 
 /// `shards`: what add_shard() adds; an archive that lacks one of them was cut.
-Status add_head(store::ArchiveWriter& archive, const ArchiveHead& head,
+Status add_archive_header(store::ArchiveWriter& archive, const ArchiveHeader& head,
                 const std::set<ShardId>& shards);
 /// `prefix` is empty, or ends with a slash. `have`: files that are left out; null: none.
 Status add_shard(store::ArchiveWriter& archive, const std::string& prefix,
-                 const std::string& folder, const shard::SnapshotList& list,
+                 const std::string& directory, const shard::SnapshotFileList& list,
                  const SnapshotManifest* have = nullptr);
 
 /// An archive of a collection or of a shard, unpacked.
 struct UnpackedArchive {
-    ArchiveHead head;
+    ArchiveHeader head;
     std::map<ShardId, std::string> shards;  // folder of each
 };
 
 /// `shard`: the archive must be of this shard alone, else kBadRequest. Takes the head's files out
 /// of the folder.
-Result<UnpackedArchive> read_unpacked(const std::string& folder, std::optional<ShardId> shard);
+Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std::optional<ShardId> shard);
 
 /// The table of contents of a full snapshot.
-struct FullContents {
+struct StorageSnapshotContents {
     std::map<std::string, std::string> collections;  // name -> file
     std::map<std::string, std::string> aliases;      // alias -> collection
 };
-std::string encode_full(const FullContents& contents);
-Result<FullContents> decode_full(const std::string& json);
+std::string encode_storage_contents(const StorageSnapshotContents& contents);
+Result<StorageSnapshotContents> decode_storage_contents(const std::string& json);
 
 /// A request that makes a collection like that.
-model::CreateCollection request_of(const ArchiveHead& head);
+model::CreateCollection create_request_of(const ArchiveHeader& head);
 /// kBadInput where points of one do not fit into the other.
 Status check_compatible(const model::CollectionConfig& snapshot,
                         const model::CollectionConfig& existing);

@@ -14,29 +14,29 @@
 
 namespace qdrantd::cluster {
 
-class SnapshotFiles {
+class SnapshotStore {
   public:
     static constexpr const char* kExtension = ".snapshot";
 
-    explicit SnapshotFiles(std::string root) : root_(std::move(root)) {}
+    explicit SnapshotStore(std::string root) : root_(std::move(root)) {}
 
     [[nodiscard]] const std::string& root() const { return root_; }
-    [[nodiscard]] Result<std::string> folder_of(const SnapshotSubject& subject) const;
+    [[nodiscard]] Result<std::string> directory_of(const SnapshotScope& subject) const;
     /// A name nobody has, of the time `now_sec` since 1970 or a little later.
-    [[nodiscard]] Result<std::string> new_name(const SnapshotSubject& subject, PeerId self,
+    [[nodiscard]] Result<std::string> new_name(const SnapshotScope& subject, PeerId self,
                                                std::int64_t now_sec) const;
     [[nodiscard]] Result<std::vector<SnapshotDescription>> list(
-        const SnapshotSubject& subject) const;
-    [[nodiscard]] Result<StoredSnapshot> find(const SnapshotSubject& subject,
+        const SnapshotScope& subject) const;
+    [[nodiscard]] Result<StoredSnapshot> find(const SnapshotScope& subject,
                                               const std::string& name) const;
-    Status remove(const SnapshotSubject& subject, const std::string& name) const;
+    Status remove(const SnapshotScope& subject, const std::string& name) const;
     /// Lets what was written at `temporary` take its name, durably, with its checksum.
-    [[nodiscard]] Result<SnapshotDescription> add(const SnapshotSubject& subject,
+    [[nodiscard]] Result<SnapshotDescription> add(const SnapshotScope& subject,
                                                   const std::string& name,
                                                   const std::string& temporary,
                                                   const store::ArchiveSummary& summary) const;
     /// The file of a `file://` URL. kForbidden outside of the root, kBadInput where there is none.
-    [[nodiscard]] Result<std::string> file_of_url(const std::string& url) const;
+    [[nodiscard]] Result<std::string> path_of_file_url(const std::string& url) const;
 
   private:
     const std::string root_;
@@ -48,6 +48,6 @@ std::optional<std::string> snapshot_file_name(const std::string& name);
 bool is_file_name(const std::string& name);
 
 /// `2026-01-02T03:04:05`, UTC.
-std::string time_text(std::int64_t seconds);
+std::string format_utc_time(std::int64_t seconds);
 
 }  // namespace qdrantd::cluster

@@ -17,27 +17,27 @@
 namespace qdrantd::cluster {
 
 /// Equal where size and checksum are, whatever the names.
-std::string content_of(const shard::SnapshotFile& file);
+std::string content_key_of(const shard::SnapshotFile& file);
 
 class SnapshotManifest {
   public:
     SnapshotManifest() = default;
     /// `state`: nothing where writes disturb the sum. `origin`: names the copy.
-    SnapshotManifest(const shard::SnapshotList& list,
+    SnapshotManifest(const shard::SnapshotFileList& list,
                      const std::optional<shard::StateDigest>& state, std::string origin);
 
     [[nodiscard]] std::string encode() const;
     static Result<SnapshotManifest> decode(std::string_view json);
 
     [[nodiscard]] bool lacks(const shard::SnapshotFile& file) const {
-        return !contents_.contains(content_of(file));
+        return !contents_.contains(content_key_of(file));
     }
     /// Whether the points are the same, however they are stored.
     [[nodiscard]] bool has_state(const std::optional<shard::StateDigest>& state) const;
     [[nodiscard]] const std::string& origin() const { return origin_; }
 
   private:
-    std::map<std::string, std::map<std::string, std::string>> folders_;  // to files and contents
+    std::map<std::string, std::map<std::string, std::string>> directories_;  // to files and contents
     std::set<std::string> contents_;
     std::uint64_t applied_ = 0;
     std::string state_, origin_;  // empty: not known

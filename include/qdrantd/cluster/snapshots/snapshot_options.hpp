@@ -21,16 +21,16 @@ struct SnapshotOptions {
     Duration time_max = std::chrono::hours(12);
     /// Making and recovering leave as much on the disks they write to, for what serves there.
     std::uint64_t free_bytes_min = std::uint64_t{128} << 20U;
-    /// Fetches a URL into a file; null: URLs are refused. `keep_going` is asked now and then.
+    /// Fetches a URL into a file; null: URLs are refused. `check_cancelled` is asked now and then.
     std::function<Status(const std::string& url, const std::string& api_key,
-                         const std::string& path, const std::function<Status()>& keep_going)>
+                         const std::string& path, const std::function<Status()>& check_cancelled)>
         fetch;
     /// The same for the answer to a request with a body of JSON; false where it says that nothing
     /// is new. Null: refused.
     std::function<Result<bool>(const std::string& url, const std::string& api_key,
                                const std::string& json, const std::string& path,
-                               const std::function<Status()>& keep_going)>
-        ask;
+                               const std::function<Status()>& check_cancelled)>
+        post_json;
 };
 
 }  // namespace qdrantd::cluster

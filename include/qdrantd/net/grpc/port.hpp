@@ -27,7 +27,7 @@ struct GrpcPortOptions {
     std::string host = "0.0.0.0";
     std::uint16_t port = 0;                            // 0: any free one
     std::shared_ptr<const Certificates> certificates;  // null: no TLS
-    bool demand_of_clients = false;  // a certificate that one of the authorities signed
+    bool require_client_certificate = false;  // a certificate that one of the authorities signed
     std::string name = "grpc";       // of its thread
 };
 

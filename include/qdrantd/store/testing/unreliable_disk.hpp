@@ -24,16 +24,16 @@ class Env;
 
 namespace qdrantd::store {
 
-class UnreliableDisk {
+class FaultInjectionDisk {
   public:
     enum class Content { kNone, kKeep };
 
-    /// `folder` is made anew, or kept with what it holds, which is durable then. Beside it
+    /// `directory` is made anew, or kept with what it holds, which is durable then. Beside it
     /// `<folder>.kept` holds links to files that were removed.
-    explicit UnreliableDisk(const std::string& folder, Content content = Content::kNone);
-    ~UnreliableDisk();
-    UnreliableDisk(const UnreliableDisk&) = delete;
-    UnreliableDisk& operator=(const UnreliableDisk&) = delete;
+    explicit FaultInjectionDisk(const std::string& directory, Content content = Content::kNone);
+    ~FaultInjectionDisk();
+    FaultInjectionDisk(const FaultInjectionDisk&) = delete;
+    FaultInjectionDisk& operator=(const FaultInjectionDisk&) = delete;
 
     [[nodiscard]] rocksdb::Env* env() const;
 
