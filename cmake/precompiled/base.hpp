@@ -38,15 +38,15 @@
 #include <qdrantd/common/bytes.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/executor.hpp>
-#include <qdrantd/common/gather.hpp>
-#include <qdrantd/common/guarded.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/common/concurrency/guarded.hpp>
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/common/timer.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
 #include <qdrantd/common/unique_function.hpp>
 
 namespace qdrantd::precompiled {

@@ -2,18 +2,18 @@
 // The precompiled header of the modules that work on points, filters, queries and configuration.
 #pragma once
 
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/collection_patch.hpp>
-#include <qdrantd/model/expression.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/payload.hpp>
-#include <qdrantd/model/point_id.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/query_tree.hpp>
-#include <qdrantd/model/shard_key.hpp>
-#include <qdrantd/model/strict_mode.hpp>
-#include <qdrantd/model/update.hpp>
-#include <qdrantd/model/vector.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
+#include <qdrantd/model/query/expression.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/point/payload.hpp>
+#include <qdrantd/model/point/point_id.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/point/vector.hpp>
 
 #include "base.hpp"
 

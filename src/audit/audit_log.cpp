@@ -10,7 +10,7 @@
 #include <qdrantd/common/metrics.hpp>
 
 #include "audit/log_files.hpp"
-#include "audit/refusals.hpp"
+#include "audit/rejection_limiter.hpp"
 
 namespace qdrantd::audit {
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/audit/answered.hpp>
+#include <qdrantd/audit/completed_request.hpp>
 
 #include "audit/file_names.hpp"
 

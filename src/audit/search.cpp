@@ -9,7 +9,7 @@
 #include <qdrantd/audit/event.hpp>
 
 #include "audit/file_names.hpp"
-#include "audit/lines_backward.hpp"
+#include "audit/reverse_line_reader.hpp"
 
 namespace qdrantd::audit {
 

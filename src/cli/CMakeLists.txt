@@ -1,57 +1,57 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(cli
   SOURCES
-    api_key.cpp
+    client/api_key.cpp
     arguments.cpp
-    array_file.cpp
-    array_records.cpp
-    backups.cpp
-    bench.cpp
-    cell_text.cpp
-    collection_recipe.cpp
-    collections.cpp
+    formats/npy_file.cpp
+    formats/npy_records.cpp
+    commands/backups.cpp
+    commands/bench.cpp
+    formats/cell_types.cpp
+    client/collection_spec.cpp
+    commands/collections.cpp
     completion.cpp
-    copy.cpp
-    csv_layout.cpp
-    csv_reader.cpp
-    csv_records.cpp
-    diagnosis.cpp
-    doctor.cpp
-    drain.cpp
-    export.cpp
-    filter_text.cpp
-    import.cpp
-    input_file.cpp
-    json.cpp
-    json_records.cpp
-    latencies.cpp
-    output_file.cpp
-    overview.cpp
-    plain_text.cpp
-    point_pages.cpp
-    point_text.cpp
-    query.cpp
-    raw_json.cpp
-    record_source.cpp
+    commands/copy.cpp
+    formats/csv_layout.cpp
+    formats/csv_reader.cpp
+    formats/csv_records.cpp
+    commands/diagnosis.cpp
+    commands/doctor.cpp
+    commands/drain.cpp
+    commands/export.cpp
+    formats/filter_syntax.cpp
+    commands/import.cpp
+    io/input_file.cpp
+    formats/json.cpp
+    formats/json_records.cpp
+    commands/latencies.cpp
+    io/output_file.cpp
+    client/overview.cpp
+    io/text_format.cpp
+    client/point_scroller.cpp
+    formats/point_json.cpp
+    commands/query.cpp
+    formats/raw_json.cpp
+    formats/record_source.cpp
     run.cpp
-    server.cpp
-    status.cpp
-    terminal.cpp
-    text_input.cpp
-    uploader.cpp
-    work_mark.cpp
-    formula_escape.cpp
+    client/rest_client.cpp
+    commands/status.cpp
+    io/terminal.cpp
+    io/text_input.cpp
+    client/uploader.cpp
+    io/resume_file.cpp
+    formats/formula_escape.cpp
   TESTS
     arguments_test.cpp
-    cell_text_test.cpp
-    csv_test.cpp
-    diagnosis_test.cpp
-    filter_text_test.cpp
-    plain_text_test.cpp
-    record_source_test.cpp
-    server_test.cpp
-    text_input_test.cpp
+    formats/cell_types_test.cpp
+    formats/csv_test.cpp
+    commands/diagnosis_test.cpp
+    formats/filter_syntax_test.cpp
+    io/text_format_test.cpp
+    formats/record_source_test.cpp
+    client/rest_client_test.cpp
+    io/text_input_test.cpp
   FUZZ csv_fuzz.cpp
-  FUZZED cell_text.cpp csv_layout.cpp csv_reader.cpp formula_escape.cpp json.cpp plain_text.cpp point_text.cpp
+  FUZZED formats/cell_types.cpp formats/csv_layout.cpp formats/csv_reader.cpp formats/formula_escape.cpp formats/json.cpp io/text_format.cpp formats/point_json.cpp
   TEST_LINK simdjson::simdjson
   LINK PRIVATE simdjson::simdjson ZLIB::ZLIB OpenSSL::Crypto CLI11::CLI11)

@@ -10,17 +10,17 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "cli/backups.hpp"
-#include "cli/bench.hpp"
-#include "cli/collections.hpp"
-#include "cli/copy.hpp"
-#include "cli/doctor.hpp"
-#include "cli/drain.hpp"
-#include "cli/export.hpp"
-#include "cli/import.hpp"
-#include "cli/query.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
+#include "cli/commands/backups.hpp"
+#include "cli/commands/bench.hpp"
+#include "cli/commands/collections.hpp"
+#include "cli/commands/copy.hpp"
+#include "cli/commands/doctor.hpp"
+#include "cli/commands/drain.hpp"
+#include "cli/commands/export.hpp"
+#include "cli/commands/import.hpp"
+#include "cli/commands/query.hpp"
+#include "cli/commands/status.hpp"
+#include "cli/io/terminal.hpp"
 
 namespace qdrantd::cli {
 

@@ -6,7 +6,7 @@
 
 #include <qdrantd/common/result.hpp>
 
-#include "cli/server.hpp"
+#include "cli/client/rest_client.hpp"
 
 namespace qdrantd::cli {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tables that nobody would call one.
-#include "cli/cell_text.hpp"
-#include "cli/csv_layout.hpp"
-#include "cli/csv_reader.hpp"
+#include "cli/formats/cell_types.hpp"
+#include "cli/formats/csv_layout.hpp"
+#include "cli/formats/csv_reader.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::cli {

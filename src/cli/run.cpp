@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "cli/api_key.hpp"
+#include "cli/client/api_key.hpp"
 #include "cli/arguments.hpp"
-#include "cli/terminal.hpp"
+#include "cli/io/terminal.hpp"
 
 namespace qdrantd::cli {
 

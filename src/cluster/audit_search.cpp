@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/gather.hpp>
+#include <qdrantd/common/concurrency/gather.hpp>
 
 namespace qdrantd::cluster {
 

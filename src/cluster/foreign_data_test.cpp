@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cluster/cluster_fixture.hpp"
+#include "cluster/testing/cluster_fixture.hpp"
 
 namespace qdrantd::cluster {
 namespace {

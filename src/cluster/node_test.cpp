@@ -3,7 +3,7 @@
 
 #include <thread>
 
-#include "cluster/cluster_fixture.hpp"
+#include "cluster/testing/cluster_fixture.hpp"
 
 namespace qdrantd::cluster {
 namespace {

@@ -5,23 +5,23 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/collection/keyed_shards.hpp>
+#include <qdrantd/collection/shard_map.hpp>
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/gather.hpp>
-#include <qdrantd/common/guarded.hpp>
+#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/common/concurrency/guarded.hpp>
 #include <qdrantd/common/log.hpp>
 
-#include "collection/answer_keys.hpp"
-#include "collection/facet_merge.hpp"
-#include "collection/info_sum.hpp"
-#include "collection/keyed_write.hpp"
-#include "collection/local_shard.hpp"
-#include "collection/ordered_pages.hpp"
-#include "collection/parallel_tasks.hpp"
-#include "collection/query_fan_out.hpp"
-#include "collection/several_keys_write.hpp"
-#include "collection/shard_cleanup.hpp"
-#include "collection/spread_write.hpp"
+#include "collection/read/shard_key_tagging.hpp"
+#include "collection/read/facet_merge.hpp"
+#include "collection/read/info_merge.hpp"
+#include "collection/write/rerouted_write.hpp"
+#include "collection/local/local_shard.hpp"
+#include "collection/read/ordered_pages.hpp"
+#include "collection/bounded_tasks.hpp"
+#include "collection/read/query_fan_out.hpp"
+#include "collection/write/multi_key_write.hpp"
+#include "collection/write/shard_cleanup.hpp"
+#include "collection/write/multi_shard_write.hpp"
 
 namespace qdrantd::collection {
 

@@ -4,9 +4,9 @@
 #include <qdrantd/collection/hash_ring.hpp>
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/collection/update_router.hpp>
-#include <qdrantd/common/gather.hpp>
+#include <qdrantd/common/concurrency/gather.hpp>
 #include <qdrantd/common/random.hpp>
-#include <qdrantd/model/filter_eval.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
 
 namespace qdrantd::collection {
 namespace {

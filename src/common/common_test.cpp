@@ -3,8 +3,8 @@
 
 #include <qdrantd/common/bytes.hpp>
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/executor.hpp>
-#include <qdrantd/common/gate.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/common/concurrency/gate.hpp>
 #include <qdrantd/common/metrics.hpp>
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/common/result.hpp>

@@ -9,7 +9,7 @@
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/random.hpp>
 
-#include "consensus/local_network.hpp"
+#include "consensus/testing/local_network.hpp"
 
 namespace qdrantd::consensus {
 namespace {

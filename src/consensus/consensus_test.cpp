@@ -10,8 +10,8 @@
 #include <qdrantd/common/fault_point.hpp>
 #include <qdrantd/common/log.hpp>
 
-#include "consensus/local_network.hpp"
-#include "consensus/meta_commands.hpp"
+#include "consensus/testing/local_network.hpp"
+#include "consensus/testing/meta_commands.hpp"
 
 namespace qdrantd::consensus {
 namespace {

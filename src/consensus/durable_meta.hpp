@@ -17,7 +17,7 @@
 #include <qdrantd/raft/log_reader.hpp>
 
 #include "consensus/record.hpp"
-#include "consensus/store_mark.hpp"
+#include "consensus/store_watermark.hpp"
 
 namespace qdrantd::consensus {
 

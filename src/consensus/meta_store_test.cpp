@@ -11,8 +11,8 @@
 #include <qdrantd/store/memory_store.hpp>
 
 #include "consensus/durable_meta.hpp"
-#include "consensus/memory_disk.hpp"
-#include "consensus/meta_commands.hpp"
+#include "consensus/testing/memory_disk.hpp"
+#include "consensus/testing/meta_commands.hpp"
 
 namespace qdrantd::consensus {
 namespace {

@@ -22,7 +22,7 @@
 #include "consensus/event_log.hpp"
 #include "consensus/membership_job.hpp"
 #include "consensus/proposals.hpp"
-#include "consensus/published_cell.hpp"
+#include "consensus/meta_snapshot_cell.hpp"
 
 namespace qdrantd::consensus {
 

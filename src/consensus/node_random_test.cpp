@@ -5,8 +5,8 @@
 
 #include <qdrantd/common/fault_point.hpp>
 
-#include "consensus/meta_commands.hpp"
-#include "consensus/node_cluster.hpp"
+#include "consensus/testing/meta_commands.hpp"
+#include "consensus/testing/node_cluster.hpp"
 
 namespace qdrantd::consensus {
 namespace {

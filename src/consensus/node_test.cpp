@@ -6,8 +6,8 @@
 
 #include <qdrantd/raft/conf_change.hpp>
 
-#include "consensus/meta_commands.hpp"
-#include "consensus/node_cluster.hpp"
+#include "consensus/testing/meta_commands.hpp"
+#include "consensus/testing/node_cluster.hpp"
 
 namespace qdrantd::consensus {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/meta/command.hpp>
 
 namespace qdrantd::consensus {

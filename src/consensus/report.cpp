@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/consensus/report.hpp>
 
-#include <qdrantd/meta/metadata_level.hpp>
+#include <qdrantd/meta/feature_version.hpp>
 
 namespace qdrantd::consensus {
 

@@ -6,7 +6,7 @@
 #include <qdrantd/store/memory_store.hpp>
 
 #include "consensus/durable_meta.hpp"
-#include "consensus/meta_commands.hpp"
+#include "consensus/testing/meta_commands.hpp"
 #include "consensus/start.hpp"
 
 namespace qdrantd::consensus {

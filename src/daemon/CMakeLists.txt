@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(daemon
-  SOURCES audit_setup.cpp command_line.cpp config_tree.cpp idle_settings.cpp log_setup.cpp open_files.cpp peer_network.cpp peer_uri.cpp running_log.cpp s3_settings.cpp settings.cpp
-          settings_reader.cpp start_marker.cpp start_plan.cpp stop_signals.cpp tls_setup.cpp wiring.cpp yaml_file.cpp
-  TESTS running_log_test.cpp open_files_test.cpp settings_test.cpp command_line_test.cpp start_plan_test.cpp stop_signals_test.cpp
+  SOURCES audit_setup.cpp config/command_line.cpp config/config_tree.cpp config/ignored_settings.cpp log_setup.cpp process/open_files.cpp peer_network.cpp config/peer_uri.cpp runtime_log_control.cpp config/s3_settings.cpp config/settings.cpp
+          config/settings_reader.cpp process/start_marker.cpp start_plan.cpp process/stop_signals.cpp tls_setup.cpp wiring.cpp config/yaml_file.cpp
+  TESTS runtime_log_control_test.cpp process/open_files_test.cpp config/settings_test.cpp config/command_line_test.cpp start_plan_test.cpp process/stop_signals_test.cpp
   FUZZ settings_fuzz.cpp
-  FUZZED config_tree.cpp idle_settings.cpp log_setup.cpp peer_uri.cpp s3_settings.cpp settings.cpp settings_reader.cpp yaml_file.cpp
+  FUZZED config/config_tree.cpp config/ignored_settings.cpp log_setup.cpp config/peer_uri.cpp config/s3_settings.cpp config/settings.cpp config/settings_reader.cpp config/yaml_file.cpp
   LINK PRIVATE yaml-cpp CLI11::CLI11)
 target_compile_definitions(qd_daemon PUBLIC QD_PROGRAM_VERSION="${PROJECT_VERSION}")
 if(QD_FUZZ)
@@ -12,7 +12,7 @@ if(QD_FUZZ)
 endif()
 target_compile_definitions(daemon_test PRIVATE QD_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
-qd_program(qdrantd SOURCES allocation.cpp main.cpp LINK qd_daemon)
+qd_program(qdrantd SOURCES process/allocation.cpp main.cpp LINK qd_daemon)
 
 # A new commit recompiles only this generated file.
 set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/build_commit.cpp")

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 namespace qdrantd {
 

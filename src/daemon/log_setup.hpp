@@ -10,7 +10,7 @@
 
 #include <qdrantd/common/log.hpp>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 namespace qdrantd {
 

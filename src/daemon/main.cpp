@@ -4,11 +4,11 @@
 
 #include <qdrantd/cli/run.hpp>
 
-#include "daemon/allocation.hpp"
+#include "daemon/process/allocation.hpp"
 #include "daemon/build_commit.hpp"
-#include "daemon/command_line.hpp"
-#include "daemon/config_tree.hpp"
-#include "daemon/settings.hpp"
+#include "daemon/config/command_line.hpp"
+#include "daemon/config/config_tree.hpp"
+#include "daemon/config/settings.hpp"
 #include "daemon/wiring.hpp"
 
 // Read by jemalloc: what is freed goes back to the system within ten seconds, also when no thread

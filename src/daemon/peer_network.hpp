@@ -20,7 +20,7 @@
 #include <qdrantd/p2p/server.hpp>
 #include <qdrantd/p2p/single_poller.hpp>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 #include "daemon/start_plan.hpp"
 
 namespace qdrantd {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 #include <filesystem>
 #include <fstream>

@@ -11,7 +11,7 @@
 
 #include <qdrantd/common/result.hpp>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 namespace qdrantd {
 

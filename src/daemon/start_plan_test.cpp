@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "daemon/peer_uri.hpp"
+#include "daemon/config/peer_uri.hpp"
 
 namespace qdrantd {
 namespace {

@@ -7,9 +7,9 @@
 
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/net/certificates.hpp>
-#include <qdrantd/net/trust.hpp>
+#include <qdrantd/net/tls_client_config.hpp>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 namespace qdrantd {
 

@@ -8,9 +8,9 @@
 #include <stop_token>
 
 #include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory_use.hpp>
+#include <qdrantd/common/memory/process_memory.hpp>
 #include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/process_share.hpp>
+#include <qdrantd/common/process_limits.hpp>
 #include <qdrantd/common/resource_gauges.hpp>
 #include <qdrantd/metrics/process_metrics.hpp>
 #include <qdrantd/net/download.hpp>
@@ -19,11 +19,11 @@
 
 #include "daemon/audit_setup.hpp"
 #include "daemon/log_setup.hpp"
-#include "daemon/open_files.hpp"
+#include "daemon/process/open_files.hpp"
 #include "daemon/peer_network.hpp"
-#include "daemon/running_log.hpp"
-#include "daemon/start_marker.hpp"
-#include "daemon/stop_signals.hpp"
+#include "daemon/runtime_log_control.hpp"
+#include "daemon/process/start_marker.hpp"
+#include "daemon/process/stop_signals.hpp"
 #include "daemon/tls_setup.hpp"
 #include "daemon/version.hpp"
 

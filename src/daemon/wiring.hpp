@@ -8,7 +8,7 @@
 #include <qdrantd/api/rest/server.hpp>
 #include <qdrantd/cluster/node.hpp>
 
-#include "daemon/settings.hpp"
+#include "daemon/config/settings.hpp"
 
 namespace qdrantd {
 

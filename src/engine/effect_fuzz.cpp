@@ -2,10 +2,10 @@
 // Effects come from the log and from other copies, manifests from snapshots as well.
 #include <qdrantd/common/bytes.hpp>
 #include <qdrantd/common/checksum.hpp>
-#include <qdrantd/engine/effect.hpp>
+#include <qdrantd/engine/mutation.hpp>
 #include <qdrantd/engine/segment_manifest.hpp>
 
-#include "engine/store_keys.hpp"
+#include "engine/persist/store_keys.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::engine {

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "engine/segment_impl.hpp"
-#include "engine/store_keys.hpp"
+#include "engine/persist/store_keys.hpp"
 
 namespace qdrantd::engine {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/segment_fixture.hpp"
+#include "engine/testing/segment_fixture.hpp"
 
 namespace qdrantd::engine {
 namespace {

@@ -8,9 +8,9 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/engine/payload_loading.hpp>
+#include <qdrantd/engine/payload_index_load.hpp>
 
-#include "engine/segment_fixture.hpp"
+#include "engine/testing/segment_fixture.hpp"
 
 namespace qdrantd::engine {
 namespace {

@@ -27,19 +27,19 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/guarded.hpp>
-#include <qdrantd/engine/payload_loading.hpp>
+#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/engine/payload_index_load.hpp>
 #include <qdrantd/engine/segment.hpp>
 #include <qdrantd/index/payload_index.hpp>
 
-#include "engine/deadline_check.hpp"
-#include "engine/kept_candidates.hpp"
-#include "engine/kept_field.hpp"
-#include "engine/payload_storage.hpp"
-#include "engine/point_directory.hpp"
-#include "engine/sparse_field.hpp"
-#include "engine/staging.hpp"
-#include "engine/vector_list.hpp"
+#include "engine/query/deadline_check.hpp"
+#include "engine/query/filter_cache.hpp"
+#include "engine/columns/unconfigured_column.hpp"
+#include "engine/points/payload_storage.hpp"
+#include "engine/points/id_tracker.hpp"
+#include "engine/columns/sparse_vector_column.hpp"
+#include "engine/write/staging.hpp"
+#include "engine/columns/vector_column_set.hpp"
 
 namespace qdrantd::engine {
 

@@ -7,7 +7,7 @@
 
 #include <qdrantd/store/file.hpp>
 
-#include "engine/multi_field.hpp"
+#include "engine/columns/multi_vector_column.hpp"
 #include "engine/segment_impl.hpp"
 
 namespace qdrantd::engine {

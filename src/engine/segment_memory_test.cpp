@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "engine/segment_fixture.hpp"
+#include "engine/testing/segment_fixture.hpp"
 
 namespace qdrantd::engine {
 namespace {

@@ -5,10 +5,10 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/model/filter_eval.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/vector/distance.hpp>
 
-#include "engine/segment_fixture.hpp"
+#include "engine/testing/segment_fixture.hpp"
 
 namespace qdrantd::engine {
 namespace {

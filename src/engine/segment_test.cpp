@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/segment_fixture.hpp"
-#include "engine/store_keys.hpp"
+#include "engine/testing/segment_fixture.hpp"
+#include "engine/persist/store_keys.hpp"
 
 namespace qdrantd::engine {
 namespace {

@@ -5,9 +5,9 @@
 // lacks yet is kept out of sight, and a new one begins without values.
 #include <algorithm>
 
-#include <qdrantd/model/vector_lives.hpp>
+#include <qdrantd/model/config/vector_generations.hpp>
 
-#include "engine/multi_field.hpp"
+#include "engine/columns/multi_vector_column.hpp"
 #include "engine/segment_impl.hpp"
 
 namespace qdrantd::engine {

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(index
   SOURCES
-    element_rows.cpp
-    code_options.cpp
+    payload/element_rows.cpp
+    quantization/quantization_options.cpp
     field/bool_index.cpp
     field/datetime_index.cpp
     field/geo_index.cpp
@@ -11,68 +11,68 @@ qd_module(index
     field/presence_index.cpp
     field/text_index.cpp
     field/uuid_index.cpp
-    field_index.cpp
-    filter_estimate.cpp
-    filter_planner.cpp
-    geo_area.cpp
-    geo_cells.cpp
-    hnsw/block_codes.cpp
-    hnsw/block_rows.cpp
-    hnsw/carver.cpp
-    hnsw/code_pages.cpp
-    hnsw/coded_rows.cpp
+    field/field_index.cpp
+    payload/filter_estimate.cpp
+    payload/filter_planner.cpp
+    geo/geo_area.cpp
+    geo/geo_cells.cpp
+    hnsw/bulk/block_codes.cpp
+    hnsw/bulk/projected_vectors.cpp
+    hnsw/bulk/partitioner.cpp
+    quantization/quantized_pages.cpp
+    quantization/quantized_vectors.cpp
     hnsw/graph.cpp
     hnsw/graph_file.cpp
-    hnsw/group_pairs.cpp
-    hnsw/level_links.cpp
-    hnsw/link_batch.cpp
-    hnsw/linker.cpp
-    hnsw/near_table.cpp
-    hnsw/nearest.cpp
-    hnsw/principal_directions.cpp
-    hnsw/rescoring.cpp
-    hnsw/row_coder.cpp
-    hnsw/sieve.cpp
-    hnsw/staged_work.cpp
-    hnsw/twin_table.cpp
-    hnsw_index.cpp
-    path_index.cpp
-    payload_index.cpp
-    payload_index_values.cpp
-    payload_loading.cpp
-    slot_list.cpp
-    slot_span.cpp
+    hnsw/bulk/group_neighbours.cpp
+    hnsw/bulk/level_builder.cpp
+    hnsw/bulk/bulk_builder.cpp
+    hnsw/node_inserter.cpp
+    hnsw/bulk/candidate_table.cpp
+    hnsw/bulk/select_nearest.cpp
+    hnsw/bulk/principal_components.cpp
+    quantization/rescoring.cpp
+    quantization/quantizer.cpp
+    quantization/bound_pruning.cpp
+    hnsw/bulk/staged_job.cpp
+    hnsw/duplicate_table.cpp
+    hnsw/hnsw_index.cpp
+    payload/path_index.cpp
+    payload/payload_index.cpp
+    payload/payload_index_values.cpp
+    payload/payload_loader.cpp
+    postings/slot_list.cpp
+    payload/match_bounds.cpp
     text/posting_list.cpp
     text/text_document.cpp
-    text/text_ranking.cpp
+    text/bm25_search.cpp
     sparse/dimension_counts.cpp
     sparse/sparse_bounds.cpp
-    sparse/sparse_lists.cpp
+    sparse/sparse_postings.cpp
     sparse/sparse_query.cpp
     sparse/sparse_scores.cpp
-    hnsw/row_lengths.cpp
+    hnsw/vector_norms.cpp
   TESTS
-    element_rows_test.cpp
-    geo_cells_test.cpp
-    hnsw_batch_test.cpp
-    hnsw/link_batch_parts_test.cpp
-    hnsw_codes_test.cpp
-    hnsw_file_test.cpp
-    hnsw_filter_test.cpp
-    hnsw_index_test.cpp
-    payload_index_property_test.cpp
-    payload_index_test.cpp
-    payload_index_values_test.cpp
-    slot_list_test.cpp
-    slot_span_test.cpp
-    sorted_postings_test.cpp
+    payload/element_rows_test.cpp
+    geo/geo_cells_test.cpp
+    hnsw/bulk/bulk_build_test.cpp
+    hnsw/bulk/components_test.cpp
+    quantization/quantization_test.cpp
+    hnsw/hnsw_file_test.cpp
+    hnsw/hnsw_filter_test.cpp
+    hnsw/hnsw_index_test.cpp
+    payload/payload_index_property_test.cpp
+    payload/payload_index_test.cpp
+    payload/payload_index_values_test.cpp
+    postings/slot_list_test.cpp
+    payload/match_bounds_test.cpp
+    postings/sorted_postings_test.cpp
     text/posting_list_test.cpp
-    text/text_ranking_test.cpp
-    sparse_index_test.cpp
-    hnsw_distribution_test.cpp
+    text/bm25_search_test.cpp
+    sparse/sparse_index_test.cpp
+    hnsw/hnsw_distribution_test.cpp
   BENCHES
-    hnsw_bench.cpp
-    payload_index_bench.cpp
+    hnsw/hnsw_bench.cpp
+    payload/payload_index_bench.cpp
   LINK PUBLIC roaring::roaring
   TEST_LINK ZLIB::ZLIB)
 target_compile_definitions(index_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
@@ -80,6 +80,6 @@ target_compile_definitions(index_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_D
 # The peer is compiled for this machine, as its users do; our own code is not.
 if(TARGET hnsw_bench)
   target_compile_definitions(hnsw_bench PRIVATE QD_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-  target_sources(hnsw_bench PRIVATE bench_data.cpp hnswlib_peer.cpp)
-  set_source_files_properties(hnswlib_peer.cpp PROPERTIES COMPILE_OPTIONS "-O3;-march=native;-w")
+  target_sources(hnsw_bench PRIVATE testing/bench_data.cpp testing/hnswlib_baseline.cpp)
+  set_source_files_properties(testing/hnswlib_baseline.cpp PROPERTIES COMPILE_OPTIONS "-O3;-march=native;-w")
 endif()

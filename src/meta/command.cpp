@@ -5,7 +5,7 @@
 
 #include <qdrantd/common/bytes.hpp>
 #include <qdrantd/meta/replica_codec.hpp>
-#include <qdrantd/model/collection_config_json.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
 
 #include "meta/record_codec.hpp"
 

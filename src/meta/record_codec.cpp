@@ -4,9 +4,9 @@
 #include <fmt/core.h>
 
 #include <qdrantd/meta/replica_codec.hpp>
-#include <qdrantd/model/collection_config_json.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
 
-#include "meta/set_rules.hpp"
+#include "meta/rules/replica_set_rules.hpp"
 
 namespace qdrantd::meta {
 

@@ -5,7 +5,7 @@
 #include <qdrantd/common/checksum.hpp>
 #include <qdrantd/meta/replica_codec.hpp>
 #include <qdrantd/meta/state.hpp>
-#include <qdrantd/model/collection_config_json.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
 
 namespace qdrantd::meta {
 namespace {

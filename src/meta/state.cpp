@@ -5,11 +5,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/meta/metadata_level.hpp>
+#include <qdrantd/meta/feature_version.hpp>
 
-#include "meta/resharding_rules.hpp"
-#include "meta/shard_rules.hpp"
-#include "meta/stage_rules.hpp"
+#include "meta/rules/resharding_rules.hpp"
+#include "meta/rules/shard_rules.hpp"
+#include "meta/rules/point_migration_rules.hpp"
 
 namespace qdrantd::meta {
 

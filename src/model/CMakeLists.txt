@@ -1,71 +1,71 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(model
   SOURCES
-    asked_fields.cpp
-    bm25_options.cpp
-    collection_config.cpp
-    collection_config_json.cpp
-    collection_patch.cpp
-    config_checks.cpp
-    datetime.cpp
-    explain_json.cpp
-    field_clause.cpp
-    field_schema_json.cpp
-    filter_eval.cpp
-    formula_variable.cpp
-    geo.cpp
-    indexed_fields.cpp
-    inference_json.cpp
-    json_depth.cpp
-    json_document.cpp
-    json_element.cpp
-    json_path.cpp
-    json_writer.cpp
-    match.cpp
-    payload.cpp
-    payload_edit.cpp
-    payload_reader.cpp
-    point_id.cpp
-    point_key.cpp
-    query_rules.cpp
-    quota.cpp
-    read_report.cpp
-    request_json.cpp
-    request_report.cpp
-    shard_key.cpp
-    slice_hash.cpp
-    stored_parsing.cpp
-    strict_mode.cpp
-    strict_mode_check.cpp
-    strict_mode_vectors.cpp
-    term_statistics.cpp
-    top_keys.cpp
+    query/referenced_fields.cpp
+    query/bm25_options.cpp
+    config/collection_config.cpp
+    config/collection_config_json.cpp
+    config/collection_patch.cpp
+    config/config_checks.cpp
+    filter/datetime.cpp
+    report/explain_json.cpp
+    filter/field_clause.cpp
+    config/field_schema_json.cpp
+    filter/filter_eval.cpp
+    query/formula_variable.cpp
+    filter/geo.cpp
+    filter/indexed_fields.cpp
+    query/inference_json.cpp
+    json/json_depth.cpp
+    json/json_document.cpp
+    json/json_element.cpp
+    json/json_path.cpp
+    json/json_writer.cpp
+    filter/match.cpp
+    point/payload.cpp
+    point/payload_edit.cpp
+    point/payload_reader.cpp
+    point/point_id.cpp
+    point/point_key.cpp
+    query/query_rules.cpp
+    config/quota.cpp
+    report/read_report.cpp
+    report/request_json.cpp
+    report/request_report.cpp
+    point/shard_key.cpp
+    filter/slice_hash.cpp
+    point/parse_budget.cpp
+    config/strict_mode.cpp
+    config/strict_mode_check.cpp
+    config/strict_mode_vectors.cpp
+    query/term_statistics.cpp
+    point/top_level_keys.cpp
     validate.cpp
-    validate_config.cpp
-    vector_lives.cpp
+    config/validate_config.cpp
+    config/vector_generations.cpp
     wire.cpp
-    ignored_settings.cpp
+    config/effective_config.cpp
   TESTS
-    config_checks_test.cpp
-    datetime_test.cpp
-    explain_json_test.cpp
-    filter_eval_test.cpp
-    geo_test.cpp
-    inference_json_test.cpp
-    json_path_test.cpp
-    match_test.cpp
+    config/config_checks_test.cpp
+    filter/datetime_test.cpp
+    report/explain_json_test.cpp
+    filter/filter_eval_test.cpp
+    filter/geo_test.cpp
+    query/inference_json_test.cpp
+    json/json_path_test.cpp
+    filter/match_test.cpp
     model_test.cpp
-    payload_edit_test.cpp
-    payload_test.cpp
-    quota_test.cpp
-    read_report_test.cpp
-    request_json_test.cpp
-    stored_json_test.cpp
-    strict_mode_test.cpp
-    top_keys_test.cpp
-    vector_lives_test.cpp
+    point/payload_edit_test.cpp
+    point/payload_test.cpp
+    config/quota_test.cpp
+    report/read_report_test.cpp
+    report/request_json_test.cpp
+    json/stored_json_test.cpp
+    config/strict_mode_test.cpp
+    point/top_level_keys_test.cpp
+    config/vector_generations_test.cpp
     wire_test.cpp
-  BENCHES payload_bench.cpp
+  BENCHES point/payload_bench.cpp
   FUZZ
     json_path_fuzz.cpp
     payload_fuzz.cpp

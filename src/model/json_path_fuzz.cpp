@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/model/json_path.hpp>
+#include <qdrantd/model/json/json_path.hpp>
 
 #include "tests/support/fuzzing.hpp"
 

@@ -5,9 +5,9 @@
 #include <limits>
 
 #include <qdrantd/common/random.hpp>
-#include <qdrantd/model/collection_config_json.hpp>
-#include <qdrantd/model/collection_patch.hpp>
-#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
+#include <qdrantd/model/point/point_id.hpp>
 #include <qdrantd/model/validate.hpp>
 
 namespace qdrantd::model {

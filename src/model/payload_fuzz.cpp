@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A payload, or a path and a payload on the lines below it.
-#include <qdrantd/model/payload.hpp>
+#include <qdrantd/model/point/payload.hpp>
 
 #include "tests/support/fuzzing.hpp"
 

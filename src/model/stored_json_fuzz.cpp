@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // JSON that comes from disks, snapshots, other peers and the inference service.
-#include <qdrantd/model/collection_config_json.hpp>
-#include <qdrantd/model/datetime.hpp>
-#include <qdrantd/model/inference_json.hpp>
-#include <qdrantd/model/strict_mode.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
+#include <qdrantd/model/filter/datetime.hpp>
+#include <qdrantd/model/query/inference_json.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
 
 #include "tests/support/fuzzing.hpp"
 

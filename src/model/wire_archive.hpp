@@ -20,10 +20,10 @@
 #include <vector>
 
 #include <qdrantd/common/bytes.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/payload.hpp>
-#include <qdrantd/model/point_id.hpp>
-#include <qdrantd/model/vector.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/point/payload.hpp>
+#include <qdrantd/model/point/point_id.hpp>
+#include <qdrantd/model/point/vector.hpp>
 
 namespace qdrantd::model {
 

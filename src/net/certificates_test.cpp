@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "net/ca_bundle.hpp"
-#include "net/made_certificate.hpp"
+#include "net/testing/test_certificate.hpp"
 
 namespace qdrantd::net {
 namespace {

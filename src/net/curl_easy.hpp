@@ -9,7 +9,7 @@
 #include <mutex>
 #include <string>
 
-#include <qdrantd/net/trust.hpp>
+#include <qdrantd/net/tls_client_config.hpp>
 
 namespace qdrantd::net {
 

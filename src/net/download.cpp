@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/public_text.hpp>
+#include <qdrantd/common/redaction.hpp>
 #include <qdrantd/common/url_scheme.hpp>
 #include <qdrantd/store/file.hpp>
 

@@ -9,7 +9,7 @@
 
 #include <qdrantd/store/file.hpp>
 
-#include "net/one_answer.hpp"
+#include "net/testing/one_shot_server.hpp"
 
 namespace qdrantd::net {
 namespace {

@@ -9,10 +9,10 @@
 #include <fmt/format.h>
 
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/public_text.hpp>
+#include <qdrantd/common/redaction.hpp>
 
 #include "net/handle_pool.hpp"
-#include "net/received_answer.hpp"
+#include "net/response_buffer.hpp"
 
 namespace qdrantd::net {
 

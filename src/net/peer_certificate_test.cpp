@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/made_certificate.hpp"
+#include "net/testing/test_certificate.hpp"
 
 namespace qdrantd::net {
 namespace {

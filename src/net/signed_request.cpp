@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "net/handle_pool.hpp"
-#include "net/received_answer.hpp"
+#include "net/response_buffer.hpp"
 
 namespace qdrantd::net {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/one_answer.hpp"
+#include "net/testing/one_shot_server.hpp"
 
 namespace qdrantd::net {
 namespace {

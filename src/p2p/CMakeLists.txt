@@ -4,28 +4,28 @@ qd_proto(qd_proto_internal internal
   GRPC calls.proto peers.proto)
 qd_module(p2p
   SOURCES
-    call_link.cpp
-    call_service.cpp
-    call_stream.cpp
-    channels.cpp
-    consensus_handler.cpp
+    client/call_link.cpp
+    server/call_service.cpp
+    client/call_stream.cpp
+    client/channels.cpp
+    server/consensus_handler.cpp
     credentials.cpp
     error_wire.cpp
-    event_loop.cpp
-    incoming.cpp
-    joining.cpp
-    link.cpp
-    peer_client.cpp
+    client/event_loop.cpp
+    server/inbound_context.cpp
+    client/joining.cpp
+    client/raft_link.cpp
+    client/peer_client.cpp
     peer_uri.cpp
     raft_codec.cpp
-    server.cpp
+    server/server.cpp
     single_poller.cpp
     status_map.cpp
   TESTS
     calls_test.cpp
     error_wire_test.cpp
-    joining_test.cpp
-    outage_test.cpp
+    client/joining_test.cpp
+    client/outage_tracker_test.cpp
     peer_uri_test.cpp
     raft_codec_test.cpp
     streams_test.cpp

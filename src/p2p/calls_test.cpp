@@ -5,9 +5,9 @@
 #include <fmt/core.h>
 
 #include "p2p/call_limits.hpp"
-#include "p2p/call_link.hpp"
-#include "p2p/event_loop.hpp"
-#include "p2p/peer_fixture.hpp"
+#include "p2p/client/call_link.hpp"
+#include "p2p/client/event_loop.hpp"
+#include "p2p/testing/peer_fixture.hpp"
 
 namespace qdrantd::p2p {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <qdrantd/p2p/single_poller.hpp>
 
-#include "p2p/peer_fixture.hpp"
+#include "p2p/testing/peer_fixture.hpp"
 
 namespace qdrantd::p2p {
 namespace {

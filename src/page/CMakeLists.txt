@@ -13,11 +13,11 @@ add_custom_command(
   COMMENT "Building the web page"
   VERBATIM)
 qd_module(page
-  SOURCES page_files.cpp "${CMAKE_CURRENT_BINARY_DIR}/page_list.hpp"
-  TESTS page_files_test.cpp)
+  SOURCES web_assets.cpp "${CMAKE_CURRENT_BINARY_DIR}/page_list.hpp"
+  TESTS web_assets_test.cpp)
 if(QD_FUZZ)
   return()
 endif()
 add_dependencies(tidy_inputs qd_page)
 target_include_directories(qd_page PRIVATE "${CMAKE_BINARY_DIR}/src")
-set_source_files_properties(page_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS "${CMAKE_CURRENT_BINARY_DIR}/page_content.bin")
+set_source_files_properties(web_assets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS "${CMAKE_CURRENT_BINARY_DIR}/page_content.bin")

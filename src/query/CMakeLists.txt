@@ -2,8 +2,8 @@
 qd_module(query
   SOURCES
     average.cpp
-    compared_vectors.cpp
-    diversity.cpp
+    pairwise_scorer.cpp
+    mmr.cpp
     filter_merge.cpp
     formula.cpp
     formula_inputs.cpp
@@ -13,7 +13,7 @@ qd_module(query
     references.cpp
   TESTS
     average_test.cpp
-    diversity_test.cpp
+    mmr_test.cpp
     formula_test.cpp
     fusion_test.cpp
     groups_test.cpp

@@ -11,10 +11,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/model/datetime.hpp>
-#include <qdrantd/model/geo.hpp>
-#include <qdrantd/model/indexed_fields.hpp>
-#include <qdrantd/model/payload_reader.hpp>
+#include <qdrantd/model/filter/datetime.hpp>
+#include <qdrantd/model/filter/geo.hpp>
+#include <qdrantd/model/filter/indexed_fields.hpp>
+#include <qdrantd/model/point/payload_reader.hpp>
 
 namespace qdrantd::query {
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include <qdrantd/model/point_key.hpp>
+#include <qdrantd/model/point/point_key.hpp>
 
 namespace qdrantd::query {
 

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/model/filter_eval.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
 
 namespace qdrantd::query {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/model/filter_eval.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/query/filter_merge.hpp>
 #include <qdrantd/query/references.hpp>
 

@@ -18,10 +18,10 @@
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/raft/raw_node.hpp>
 
-#include "raft/conf_history.hpp"
-#include "raft/progress_tracker.hpp"
-#include "raft/quorum.hpp"
-#include "raft/raft_log.hpp"
+#include "raft/log/conf_history.hpp"
+#include "raft/tracker/progress_tracker.hpp"
+#include "raft/tracker/quorum.hpp"
+#include "raft/log/raft_log.hpp"
 #include "raft/read_index.hpp"
 
 namespace qdrantd::raft {

@@ -18,7 +18,7 @@
 
 #include <qdrantd/replication/replica.hpp>
 
-#include "replication/log_window.hpp"
+#include "replication/log/log_window.hpp"
 #include "replication/mutant.hpp"
 #include "replication/progress.hpp"
 #include "replication/state_hash.hpp"

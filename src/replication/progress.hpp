@@ -11,7 +11,7 @@
 
 #include <qdrantd/replication/replica.hpp>
 
-#include "replication/operation_ids.hpp"
+#include "replication/log/operation_ids.hpp"
 
 namespace qdrantd::replication {
 

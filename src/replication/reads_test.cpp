@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads of one copy on its own, and what is told and applied at once because of them.
-#include "replication/copy_fixture.hpp"
+#include "replication/testing/test_replica.hpp"
 
 namespace qdrantd::replication {
 namespace {

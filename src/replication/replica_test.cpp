@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // One copy on its own: every sentence of the protocol without which a write is lost or copies
 // differ (marked there with a dagger), and the limits. Whole cases are in tests/replication.
-#include <qdrantd/replication/release.hpp>
+#include <qdrantd/replication/lease_release.hpp>
 
-#include "replication/copy_fixture.hpp"
+#include "replication/testing/test_replica.hpp"
 
 namespace qdrantd::replication {
 namespace {

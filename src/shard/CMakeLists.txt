@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(shard
-  SOURCES background.cpp changes.cpp checkpoint.cpp damage_note.cpp digester.cpp durable_mark.cpp durable_write.cpp exchange.cpp
-          field_indexes.cpp file_check.cpp index_loader.cpp indexer.cpp prepared_vectors.cpp snapshot_names.cpp
-          log_record.cpp made_shards.cpp operation_log.cpp optimization_log.cpp recent_operations.cpp replicated_inbox.cpp replicated_store.cpp
-          replicated_updates.cpp replicated_writer.cpp resolver.cpp segment_state.cpp shard.cpp shard_data.cpp shard_impl.cpp
-          shard_meta.cpp shown_answers.cpp snapshot.cpp space_guard.cpp tick_clock.cpp update_queue.cpp update_size.cpp vacuum.cpp waiter.cpp write_failure.cpp writer.cpp
-          branch_merge.cpp branch_reader.cpp unmerged_writes.cpp write_pause.cpp write_times.cpp snapshot_list.cpp purger.cpp
-  TESTS durable_mark_test.cpp exchange_test.cpp late_damage_test.cpp lost_page_test.cpp made_shards_test.cpp operation_log_test.cpp optimization_log_test.cpp replicated_shard_test.cpp
-        resolver_test.cpp shard_test.cpp shown_answers_test.cpp snapshot_test.cpp space_guard_test.cpp stand_in_test.cpp tick_clock_test.cpp vacuum_test.cpp write_failure_test.cpp
-        write_pause_test.cpp write_times_test.cpp life_cycle_test.cpp
+  SOURCES task_group.cpp log/changed_points.cpp maintenance/checkpoint.cpp replica/corruption_tracker.cpp maintenance/digester.cpp log/durable_watermark.cpp write/durable_write.cpp snapshot/directory_exchange.cpp
+          maintenance/field_index_builder.cpp maintenance/file_check.cpp maintenance/index_loader.cpp maintenance/indexer.cpp write/prepared_vectors.cpp snapshot/vector_names.cpp
+          log/log_record.cpp shard_registry.cpp log/operation_log.cpp maintenance/optimization_log.cpp log/recent_operations.cpp replica/replicated_inbox.cpp replica/replicated_store.cpp
+          replica/replicated_updates.cpp replica/replicated_writer.cpp write/resolver.cpp write/segment_state.cpp shard.cpp shard_data.cpp shard_impl.cpp
+          shard_meta.cpp write/visibility_waiters.cpp snapshot/snapshot.cpp write/space_guard.cpp replica/tick_clock.cpp write/update_queue.cpp write/update_size.cpp maintenance/vacuum.cpp write/update_waiter.cpp write/write_failure.cpp write/standalone_writer.cpp
+          degraded/divergent_log_merge.cpp degraded/divergent_log_reader.cpp degraded/unmerged_writes.cpp write/write_pause.cpp degraded/write_times.cpp snapshot/snapshot_file_list.cpp maintenance/purger.cpp
+  TESTS log/durable_watermark_test.cpp snapshot/directory_exchange_test.cpp late_corruption_test.cpp lost_page_test.cpp shard_registry_test.cpp log/operation_log_test.cpp maintenance/optimization_log_test.cpp replica/replicated_shard_test.cpp
+        write/resolver_test.cpp shard_test.cpp write/visibility_waiters_test.cpp snapshot/snapshot_test.cpp write/space_guard_test.cpp degraded/degraded_writes_test.cpp replica/tick_clock_test.cpp maintenance/vacuum_test.cpp write/write_failure_test.cpp
+        write/write_pause_test.cpp degraded/write_times_test.cpp lifecycle_test.cpp
   TEST_LINK qd_store_testing
   BENCHES shard_bench.cpp
   FUZZ log_record_fuzz.cpp
-  FUZZED log_record.cpp shard_meta.cpp snapshot_list.cpp)
+  FUZZED log/log_record.cpp shard_meta.cpp snapshot/snapshot_file_list.cpp)
 if(QD_FUZZ)
   return()
 endif()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rows of a shard's store. Their checksums are put right first, as whoever damages a snapshot on
 // purpose would.
-#include "shard/log_record.hpp"
+#include "shard/log/log_record.hpp"
 
 #include <qdrantd/common/checksum.hpp>
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "shard/shard_fixture.hpp"
+#include "shard/testing/shard_fixture.hpp"
 
 namespace qdrantd::shard {
 namespace {

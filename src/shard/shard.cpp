@@ -7,8 +7,8 @@
 #include <qdrantd/common/assert.hpp>
 #include <qdrantd/store/file.hpp>
 
-#include "shard/branch_reader.hpp"
-#include "shard/changes.hpp"
+#include "shard/degraded/divergent_log_reader.hpp"
+#include "shard/log/changed_points.hpp"
 #include "shard/shard_impl.hpp"
 
 namespace qdrantd::shard {

@@ -23,9 +23,9 @@
 #include <qdrantd/engine/segment.hpp>
 #include <qdrantd/shard/shard.hpp>
 
-#include "shard/durable_mark.hpp"
-#include "shard/operation_log.hpp"
-#include "shard/write_times.hpp"
+#include "shard/log/durable_watermark.hpp"
+#include "shard/log/operation_log.hpp"
+#include "shard/degraded/write_times.hpp"
 
 namespace qdrantd::shard {
 

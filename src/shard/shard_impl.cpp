@@ -4,13 +4,13 @@
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/fault_point.hpp>
 #include <qdrantd/common/log.hpp>
-#include <qdrantd/common/out_of_memory.hpp>
-#include <qdrantd/engine/payload_loading.hpp>
+#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/engine/payload_index_load.hpp>
 #include <qdrantd/shard/update_size.hpp>
 #include <qdrantd/store/file.hpp>
 
-#include "shard/snapshot_maker.hpp"
-#include "shard/writer.hpp"
+#include "shard/snapshot/snapshot_maker.hpp"
+#include "shard/write/standalone_writer.hpp"
 
 namespace qdrantd::shard {
 

@@ -9,21 +9,21 @@
 
 #include <qdrantd/shard/shard.hpp>
 
-#include "shard/background.hpp"
-#include "shard/checkpoint.hpp"
-#include "shard/damage_note.hpp"
-#include "shard/digester.hpp"
-#include "shard/field_indexes.hpp"
-#include "shard/index_loader.hpp"
-#include "shard/indexer.hpp"
-#include "shard/optimization_log.hpp"
-#include "shard/purger.hpp"
-#include "shard/replicated_writer.hpp"
+#include "shard/task_group.hpp"
+#include "shard/maintenance/checkpoint.hpp"
+#include "shard/replica/corruption_tracker.hpp"
+#include "shard/maintenance/digester.hpp"
+#include "shard/maintenance/field_index_builder.hpp"
+#include "shard/maintenance/index_loader.hpp"
+#include "shard/maintenance/indexer.hpp"
+#include "shard/maintenance/optimization_log.hpp"
+#include "shard/maintenance/purger.hpp"
+#include "shard/replica/replicated_writer.hpp"
 #include "shard/shard_data.hpp"
-#include "shard/shown_answers.hpp"
-#include "shard/told.hpp"
-#include "shard/update_queue.hpp"
-#include "shard/vacuum.hpp"
+#include "shard/write/visibility_waiters.hpp"
+#include "shard/reply_guard.hpp"
+#include "shard/write/update_queue.hpp"
+#include "shard/maintenance/vacuum.hpp"
 
 namespace qdrantd::shard {
 

@@ -13,7 +13,7 @@
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/replication/ready.hpp>
 
-#include "shard/operation_log.hpp"
+#include "shard/log/operation_log.hpp"
 
 namespace qdrantd::shard {
 

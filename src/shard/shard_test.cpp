@@ -7,10 +7,10 @@
 #include <gtest/gtest.h>
 
 #include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/out_of_memory.hpp>
+#include <qdrantd/common/memory/out_of_memory.hpp>
 
 #include "shard/shard_data.hpp"
-#include "shard/shard_fixture.hpp"
+#include "shard/testing/shard_fixture.hpp"
 #include "shard/shard_meta.hpp"
 
 namespace qdrantd::shard {

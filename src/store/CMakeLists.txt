@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(store
-  SOURCES archive.cpp archive_random.cpp file.cpp mark_file.cpp memory_store.cpp on_demand_folders.cpp quota_errors.cpp reserved_files.cpp rocksdb_crc.cpp rocksdb_options.cpp
-          rocksdb_store.cpp sha256.cpp spare_space.cpp write_batch.cpp write_reserve.cpp
-  TESTS archive_test.cpp file_test.cpp kv_store_test.cpp mark_file_test.cpp quota_errors_test.cpp reserved_files_test.cpp rocksdb_crc_test.cpp
-        spare_space_test.cpp write_reserve_test.cpp
+  SOURCES archive.cpp archive_random.cpp file.cpp watermark_file.cpp memory_store.cpp rocksdb/lazy_directory_file_system.cpp rocksdb/quota_error_file_system.cpp rocksdb/write_reserve_file_system.cpp rocksdb/rocksdb_crc.cpp rocksdb/rocksdb_options.cpp
+          rocksdb/rocksdb_store.cpp sha256.cpp metadata_reserve.cpp rocksdb/write_batch.cpp write_reserve.cpp
+  TESTS archive_test.cpp file_test.cpp kv_store_test.cpp watermark_file_test.cpp rocksdb/quota_error_file_system_test.cpp rocksdb/write_reserve_file_system_test.cpp rocksdb/rocksdb_crc_test.cpp
+        metadata_reserve_test.cpp write_reserve_test.cpp
   LINK PRIVATE RocksDB::rocksdb-shared LibArchive::LibArchive OpenSSL::Crypto PkgConfig::isal
   TEST_LINK RocksDB::rocksdb-shared LibArchive::LibArchive
   FUZZ archive_fuzz.cpp
@@ -16,7 +16,7 @@ endif()
 target_link_options(qd_store INTERFACE "LINKER:--undefined=_ZN7rocksdb6crc32c6ExtendEjPKcm")
 
 # Disks that lose power, fill up and fail; for tests only.
-add_library(qd_store_testing STATIC testing/unreliable_disk.cpp)
+add_library(qd_store_testing STATIC testing/fault_injection_disk.cpp)
 target_include_directories(qd_store_testing PUBLIC "${CMAKE_SOURCE_DIR}/include" PRIVATE "${CMAKE_SOURCE_DIR}/src")
 target_link_libraries(qd_store_testing PUBLIC qd_store PRIVATE qd_warnings RocksDB::rocksdb-shared)
 qd_precompile(qd_store_testing base)

@@ -15,7 +15,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/memory_use.hpp>
+#include <qdrantd/common/memory/process_memory.hpp>
 
 namespace qdrantd::store {
 

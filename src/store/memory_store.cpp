@@ -3,7 +3,7 @@
 
 #include <qdrantd/common/assert.hpp>
 
-#include "store/write_batch.hpp"
+#include "store/rocksdb/write_batch.hpp"
 
 namespace qdrantd::store {
 

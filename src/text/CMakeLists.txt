@@ -5,11 +5,11 @@ qd_module(text
     bm25.cpp
     encoding.cpp
     identifiers.cpp
-    letters.cpp
-    segments.cpp
+    case_folding.cpp
+    word_segmenter.cpp
     stemmer.cpp
     stopwords.cpp
-    writing.cpp
+    normalization.cpp
   TESTS analyzer_test.cpp bm25_test.cpp encoding_test.cpp hostile_text_test.cpp
   LINK PRIVATE ICU::uc ${QD_STEMMER}
   TEST_LINK GTest::gmock)

@@ -9,11 +9,11 @@
 
 #include "text/characters.hpp"
 #include "text/identifiers.hpp"
-#include "text/letters.hpp"
-#include "text/segments.hpp"
+#include "text/case_folding.hpp"
+#include "text/word_segmenter.hpp"
 #include "text/stemmer.hpp"
 #include "text/stopwords.hpp"
-#include "text/writing.hpp"
+#include "text/normalization.hpp"
 
 namespace qdrantd::text {
 

@@ -2,8 +2,8 @@
 qd_module(vector
   SOURCES distance.cpp kernel_table.cpp kernels_avx2.cpp kernels_avx512.cpp kernels_avx512bw.cpp
           kernels_avxvnni.cpp kernels_sse2.cpp page_arena.cpp
-          rotation.cpp row_codec.cpp row_reads.cpp vector_rows.cpp
-  TESTS kernel_table_test.cpp row_codec_test.cpp row_reads_test.cpp vector_rows_test.cpp
+          rotation.cpp vector_codec.cpp disk_prefetcher.cpp vector_storage.cpp
+  TESTS kernel_table_test.cpp vector_codec_test.cpp disk_prefetcher_test.cpp vector_storage_test.cpp
   BENCHES distance_bench.cpp)
 
 # Each instruction set has its own source and flags; the rest of the program stays at the baseline. The kernels are measured

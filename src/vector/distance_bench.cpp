@@ -9,7 +9,7 @@
 
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
-#include <qdrantd/vector/vector_rows.hpp>
+#include <qdrantd/vector/vector_storage.hpp>
 
 namespace qdrantd::vec {
 namespace {

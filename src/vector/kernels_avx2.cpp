@@ -3,7 +3,7 @@
 
 #include <qdrantd/common/prefetch.hpp>
 
-#include "vector/coding_loops.hpp"
+#include "vector/quantization_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/product_loops.hpp"
 

@@ -2,7 +2,7 @@
 #include <emmintrin.h>
 
 #include "vector/block_loops.hpp"
-#include "vector/coding_loops.hpp"
+#include "vector/quantization_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/kernels.hpp"
 

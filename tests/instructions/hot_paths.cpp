@@ -16,10 +16,10 @@
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/store/memory_store.hpp>
 
-#include "api/rest/decode_points.hpp"
-#include "api/rest/encode_points.hpp"
-#include "api/rest/json_text.hpp"
-#include "api/rest/routes.hpp"
+#include "api/rest/codec/point/decode_points.hpp"
+#include "api/rest/codec/point/encode_points.hpp"
+#include "api/rest/json/json_text.hpp"
+#include "api/rest/handlers/routes.hpp"
 
 /// By this name the counts are told apart.
 extern "C" __attribute__((noinline)) void counted_path(const std::function<void()>& path) {

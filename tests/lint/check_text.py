@@ -33,8 +33,8 @@ MESSAGE_INSPECTION = re.compile("|".join([
     r"\b(?:regex_search|regex_match|strstr|strn?cmp|sscanf|from_chars|sto[iu]?l*)\s*\([^;]*?(?:\.|->)message\b",
 ]))
 MAY_INSPECT_MESSAGES = {
-    "src/api/rest/error_response.cpp",  # recognizes Qdrant's text for a snapshot checksum mismatch
-    "src/common/public_text.cpp",  # removes directories from any message
+    "src/api/rest/http/error_response.cpp",  # recognizes Qdrant's text for a snapshot checksum mismatch
+    "src/common/redaction.cpp",  # removes directories from any message
     "src/common/result.cpp",  # implements cause_of()
     "src/p2p/error_wire.cpp",  # speaks to peers that send no reasons
     "src/p2p/status_map.cpp",  # classifies the texts of gRPC

@@ -2,7 +2,7 @@
 // Runs tests/replication/scripts/*.txt: once as the product works, and once for each planted bug
 // that a line "# planted bug: name" names, with which the output must be another one.
 #include "tests/raft/script_check.hpp"
-#include "tests/replication/script_copies.hpp"
+#include "tests/replication/script_replicas.hpp"
 #include "tests/sim/replication_mutant_names.hpp"
 
 namespace qdrantd::replication {

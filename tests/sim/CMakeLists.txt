@@ -50,8 +50,8 @@ set_tests_properties(replication_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7
 
 # Copies that take writes without a majority.
 qd_simulation(stand_in_sim qd_replication_mutants
-  SOURCES replication_consensus.cpp seed_sim.cpp stand_in_checker.cpp stand_in_disk.cpp stand_in_load.cpp
-          stand_in_network.cpp stand_in_rules.cpp stand_in_sim.cpp stand_in_world.cpp)
+  SOURCES replication_consensus.cpp seed_sim.cpp degraded_checker.cpp degraded_disk.cpp degraded_load.cpp
+          degraded_network.cpp degraded_rules.cpp degraded_sim.cpp degraded_world.cpp)
 
 add_test(NAME stand_in_sim COMMAND stand_in_sim --seeds 400 --start 1 --threads 2)
 set_tests_properties(stand_in_sim PROPERTIES LABELS sim TIMEOUT 300)

@@ -5,7 +5,7 @@
 
 #include <qdrantd/raft/describe.hpp>
 
-#include "raft/quorum.hpp"
+#include "raft/tracker/quorum.hpp"
 #include "tests/sim/hash.hpp"
 
 namespace qdrantd::raft::sim {

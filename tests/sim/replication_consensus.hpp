@@ -11,7 +11,7 @@
 
 #include <qdrantd/common/random.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
-#include <qdrantd/replication/takeover.hpp>
+#include <qdrantd/replication/failover.hpp>
 
 namespace qdrantd::replication::sim {
 

@@ -8,7 +8,7 @@
 
 #include <qdrantd/replication/replica.hpp>
 
-#include "replication/epoch_history.hpp"
+#include "replication/log/epoch_history.hpp"
 
 namespace qdrantd::replication::sim {
 

@@ -9,7 +9,7 @@
 
 #include <qdrantd/common/assert.hpp>
 #include <qdrantd/replication/describe.hpp>
-#include <qdrantd/replication/release.hpp>
+#include <qdrantd/replication/lease_release.hpp>
 
 #include "replication/core.hpp"
 #include "tests/sim/replication_disk.hpp"

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <qdrantd/replication/describe.hpp>
-#include <qdrantd/replication/release.hpp>
+#include <qdrantd/replication/lease_release.hpp>
 
 #include "replication/core.hpp"
 

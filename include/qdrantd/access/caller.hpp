@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/filter.hpp>
+#include <qdrantd/model/filter/filter.hpp>
 
 namespace qdrantd::access {
 

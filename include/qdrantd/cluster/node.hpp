@@ -22,12 +22,12 @@
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
-#include <qdrantd/cluster/services/cost_service.hpp>
+#include <qdrantd/cluster/services/usage_service.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_options.hpp>
-#include <qdrantd/collection/open_shards.hpp>
+#include <qdrantd/collection/open_shard_cache.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
 #include <qdrantd/shard/shard.hpp>
 

@@ -18,20 +18,20 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/collection/keyed_shards.hpp>
-#include <qdrantd/collection/open_shards.hpp>
+#include <qdrantd/collection/shard_map.hpp>
+#include <qdrantd/collection/open_shard_cache.hpp>
 #include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/collection/shard_replica.hpp>
-#include <qdrantd/collection/work_watch.hpp>
+#include <qdrantd/collection/usage_observer.hpp>
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/executor.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/model/memory_report.hpp>
-#include <qdrantd/model/point_key.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/shard_key.hpp>
-#include <qdrantd/model/strict_mode.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
+#include <qdrantd/model/point/point_key.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 namespace qdrantd::collection {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/point/point_id.hpp>
 
 namespace qdrantd::collection {
 

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <vector>
 
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::collection {
 

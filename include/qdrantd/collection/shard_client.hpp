@@ -10,18 +10,18 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/answer_room.hpp>
+#include <qdrantd/common/memory/response_budget.hpp>
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/request_report.hpp>
-#include <qdrantd/model/shard_key.hpp>
-#include <qdrantd/model/strict_mode.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/report/request_report.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/shard/shard.hpp>
-#include <qdrantd/shard/update_room.hpp>
+#include <qdrantd/shard/update_permit.hpp>
 #include <qdrantd/shard/write_options.hpp>
 
 namespace qdrantd::collection {

@@ -12,14 +12,14 @@
 
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/replication/message.hpp>
 #include <qdrantd/replication/replica.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 #include <qdrantd/shard/changed_points.hpp>
-#include <qdrantd/shard/copy_damage.hpp>
-#include <qdrantd/shard/copy_fault.hpp>
-#include <qdrantd/shard/stand_in.hpp>
+#include <qdrantd/shard/replica_corruption.hpp>
+#include <qdrantd/shard/replica_fault.hpp>
+#include <qdrantd/shard/degraded_writes.hpp>
 #include <qdrantd/shard/state_digest.hpp>
 
 namespace qdrantd::collection {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <qdrantd/collection/hash_ring.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::collection {
 

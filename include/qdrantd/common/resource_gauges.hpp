@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include <qdrantd/common/executor.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
 #include <qdrantd/common/metrics.hpp>
 
 namespace qdrantd {

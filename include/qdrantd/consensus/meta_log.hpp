@@ -13,7 +13,7 @@
 #include <vector>
 
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/delta.hpp>
 #include <qdrantd/meta/state.hpp>

@@ -11,7 +11,7 @@
 
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/raft/message.hpp>
 
 namespace qdrantd::consensus {

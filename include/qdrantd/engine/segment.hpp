@@ -25,17 +25,17 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/answer_room.hpp>
+#include <qdrantd/common/memory/response_budget.hpp>
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/engine/effect.hpp>
+#include <qdrantd/engine/mutation.hpp>
 #include <qdrantd/engine/segment_manifest.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/memory_report.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/read_report.hpp>
-#include <qdrantd/model/vector_counts.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/report/read_report.hpp>
+#include <qdrantd/model/point/vector_counts.hpp>
 #include <qdrantd/store/kv_store.hpp>
 
 namespace qdrantd::engine {

@@ -21,10 +21,10 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/index/code_options.hpp>
-#include <qdrantd/index/code_pages.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/vector/vector_rows.hpp>
+#include <qdrantd/index/quantization_options.hpp>
+#include <qdrantd/index/quantized_pages.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/vector/vector_storage.hpp>
 
 namespace qdrantd::index {
 

@@ -22,10 +22,10 @@
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/indexed_fields.hpp>
-#include <qdrantd/model/term_statistics.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/filter/indexed_fields.hpp>
+#include <qdrantd/model/query/term_statistics.hpp>
 
 namespace qdrantd::index {
 

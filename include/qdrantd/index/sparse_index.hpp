@@ -17,7 +17,7 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/index/sparse_bounds.hpp>
-#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
 
 namespace qdrantd::index {
 

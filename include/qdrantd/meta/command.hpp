@@ -20,7 +20,7 @@
 #include <qdrantd/meta/resharding.hpp>
 #include <qdrantd/meta/restore.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
-#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
 
 namespace qdrantd::meta {
 

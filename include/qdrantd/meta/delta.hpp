@@ -9,7 +9,7 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/json_path.hpp>
+#include <qdrantd/model/json/json_path.hpp>
 
 namespace qdrantd::meta {
 

@@ -13,7 +13,7 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
-#include <qdrantd/model/shard_key.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
 
 namespace qdrantd::meta {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/model/shard_key.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::meta {

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/meta/answer_memory.hpp>
+#include <qdrantd/meta/proposal_result_cache.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/delta.hpp>
 #include <qdrantd/meta/shared_table.hpp>

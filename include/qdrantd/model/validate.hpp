@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::model {
 

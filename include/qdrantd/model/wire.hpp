@@ -13,9 +13,9 @@
 #include <string_view>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/strict_mode.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::model {
 

@@ -13,7 +13,7 @@
 
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/net/trust.hpp>
+#include <qdrantd/net/tls_client_config.hpp>
 
 namespace qdrantd::net {
 

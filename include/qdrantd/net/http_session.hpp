@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/net/http_post.hpp>
+#include <qdrantd/net/http_options.hpp>
 
 namespace qdrantd::net {
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/net/http_post.hpp>
+#include <qdrantd/net/http_options.hpp>
 
 namespace qdrantd::net {
 

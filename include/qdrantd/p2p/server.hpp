@@ -16,7 +16,7 @@
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 #include <qdrantd/net/certificates.hpp>

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/vector.hpp>
+#include <qdrantd/model/point/vector.hpp>
 
 namespace qdrantd::query {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/model/filter.hpp>
+#include <qdrantd/model/filter/filter.hpp>
 
 namespace qdrantd::query {
 

@@ -13,9 +13,9 @@
 
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/expression.hpp>
-#include <qdrantd/model/filter_eval.hpp>
-#include <qdrantd/model/strict_mode.hpp>
+#include <qdrantd/model/query/expression.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
 
 namespace qdrantd::query {
 

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::query {
 

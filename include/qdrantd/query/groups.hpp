@@ -14,9 +14,9 @@
 #include <unordered_set>
 #include <vector>
 
-#include <qdrantd/model/payload_reader.hpp>
-#include <qdrantd/model/point_key.hpp>
-#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/point/payload_reader.hpp>
+#include <qdrantd/model/point/point_key.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::query {
 

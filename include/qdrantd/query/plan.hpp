@@ -13,8 +13,8 @@
 #include <vector>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/point_key.hpp>
-#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/point/point_key.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::query {
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::query {
 

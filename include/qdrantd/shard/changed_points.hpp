@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/point/point_id.hpp>
 
 namespace qdrantd::shard {
 

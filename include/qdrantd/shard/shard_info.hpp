@@ -8,10 +8,10 @@
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/model/json_path.hpp>
-#include <qdrantd/model/optimization.hpp>
-#include <qdrantd/model/vector_counts.hpp>
-#include <qdrantd/shard/fed_copy.hpp>
+#include <qdrantd/model/json/json_path.hpp>
+#include <qdrantd/model/report/optimization.hpp>
+#include <qdrantd/model/point/vector_counts.hpp>
+#include <qdrantd/shard/catch_up_progress.hpp>
 
 namespace qdrantd::shard {
 

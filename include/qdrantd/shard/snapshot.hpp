@@ -21,8 +21,8 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/shard/made_shards.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/shard/shard_registry.hpp>
 #include <qdrantd/store/rocksdb_store.hpp>
 
 namespace qdrantd::shard {

@@ -16,9 +16,9 @@
 
 #include <qdrantd/common/ids.hpp>
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/replication/ready.hpp>
-#include <qdrantd/shard/stand_in.hpp>
+#include <qdrantd/shard/degraded_writes.hpp>
 #include <qdrantd/store/rocksdb_store.hpp>
 
 namespace qdrantd::shard {

@@ -5,8 +5,8 @@
 
 #include <cstddef>
 
-#include <qdrantd/model/read_report.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/model/report/read_report.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::shard {
 

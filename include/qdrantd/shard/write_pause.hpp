@@ -17,7 +17,7 @@
 #include <utility>
 
 #include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/executor.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
 #include <qdrantd/common/result.hpp>
 
 namespace qdrantd::shard {

@@ -10,7 +10,7 @@
 #include <cfloat>
 #include <cstddef>
 
-#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
 
 namespace qdrantd::vec {
 

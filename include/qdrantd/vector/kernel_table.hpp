@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include <qdrantd/model/collection_config.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/vector/code_block.hpp>
 
 namespace qdrantd::vec {

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/file_pages.hpp>
+#include <qdrantd/common/memory/mapping_guard.hpp>
 #include <qdrantd/common/result.hpp>
 
 namespace qdrantd::vec {

@@ -2,13 +2,13 @@
 // A message of the public API, behind a byte that says which one it is.
 #include <google/protobuf/io/coded_stream.h>
 
-#include "api/grpc/codec.hpp"
-#include "api/grpc/collection_codec.hpp"
-#include "api/grpc/config_codec.hpp"
-#include "api/grpc/decode_cluster.hpp"
-#include "api/grpc/decode_query.hpp"
-#include "api/grpc/decode_search.hpp"
-#include "api/grpc/message_memory.hpp"
+#include "api/grpc/codec/codec.hpp"
+#include "api/grpc/codec/collection/collection_codec.hpp"
+#include "api/grpc/codec/collection/config_codec.hpp"
+#include "api/grpc/codec/collection/decode_cluster.hpp"
+#include "api/grpc/codec/query/decode_query.hpp"
+#include "api/grpc/codec/query/decode_search.hpp"
+#include "api/grpc/server/message_arena.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::grpc_api {

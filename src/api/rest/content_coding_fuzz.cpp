@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A compressed body, behind a byte that says by what and how long its pieces are.
-#include "api/rest/content_coding.hpp"
+#include "api/rest/http/content_coding.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/rest/json_locate.hpp"
-#include "api/rest/json_text.hpp"
-#include "api/rest/json_value.hpp"
+#include "api/rest/json/json_diagnostics.hpp"
+#include "api/rest/json/json_text.hpp"
+#include "api/rest/json/json_value.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {

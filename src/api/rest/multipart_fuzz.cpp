@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A body whose boundary is `b`, behind a byte that says how long its pieces are.
-#include "api/rest/multipart.hpp"
+#include "api/rest/http/multipart.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {

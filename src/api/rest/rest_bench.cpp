@@ -6,11 +6,11 @@
 
 #include <qdrantd/common/random.hpp>
 
-#include "api/rest/decode_points.hpp"
-#include "api/rest/decode_query.hpp"
-#include "api/rest/encode_points.hpp"
-#include "api/rest/json_text.hpp"
-#include "api/rest/routes.hpp"
+#include "api/rest/codec/point/decode_points.hpp"
+#include "api/rest/codec/query/decode_query.hpp"
+#include "api/rest/codec/point/encode_points.hpp"
+#include "api/rest/json/json_text.hpp"
+#include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <qdrantd/access/caller.hpp>
 
-#include "api/rest/message.hpp"
+#include "api/rest/http/message.hpp"
 
 namespace qdrantd::rest {
 

@@ -3,30 +3,30 @@ qd_module(cluster/backups
   SOURCES
     backup_options.cpp
     backup_wire.cpp
-    catalog.cpp
+    repository/catalog.cpp
     cluster_backups.cpp
-    cut.cpp
-    folder_store.cpp
-    job_journal.cpp
-    job_record.cpp
-    job_supervisor.cpp
+    consistent_cut.cpp
+    store/directory_store.cpp
+    jobs/job_journal.cpp
+    jobs/job_record.cpp
+    jobs/job_supervisor.cpp
     linked_replicas.cpp
-    listing.cpp
-    making.cpp
-    manifest.cpp
-    peer_part.cpp
-    peers.cpp
-    restore_plan.cpp
-    restoring.cpp
-    retention.cpp
-    run_claim.cpp
-    s3_address.cpp
-    s3_answers.cpp
-    s3_credentials.cpp
-    s3_retry.cpp
-    s3_store.cpp
-    stored_shard.cpp
-    verifying.cpp
-  TESTS backups_test.cpp jobs_test.cpp s3_test.cpp
+    jobs/listing.cpp
+    jobs/backup_job.cpp
+    repository/manifest.cpp
+    backup_participant.cpp
+    backup_participants.cpp
+    jobs/restore_plan.cpp
+    jobs/restore_job.cpp
+    repository/retention.cpp
+    repository/run_claim.cpp
+    store/s3_address.cpp
+    store/s3_responses.cpp
+    store/s3_credentials.cpp
+    store/s3_retry.cpp
+    store/s3_store.cpp
+    repository/stored_shard.cpp
+    repository/verification.cpp
+  TESTS backups_test.cpp jobs/jobs_test.cpp store/s3_test.cpp
   FUZZ backup_fuzz.cpp
-  FUZZED backup_options.cpp backup_wire.cpp job_record.cpp manifest.cpp s3_answers.cpp)
+  FUZZED backup_options.cpp backup_wire.cpp jobs/job_record.cpp repository/manifest.cpp store/s3_responses.cpp)

@@ -3,9 +3,9 @@
 #include <qdrantd/cluster/backups/backup_options.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
-#include "cluster/backups/job_record.hpp"
-#include "cluster/backups/manifest.hpp"
-#include "cluster/backups/s3_answers.hpp"
+#include "cluster/backups/jobs/job_record.hpp"
+#include "cluster/backups/repository/manifest.hpp"
+#include "cluster/backups/store/s3_responses.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::cluster {

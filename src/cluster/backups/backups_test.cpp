@@ -10,13 +10,13 @@
 #include <qdrantd/store/file.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
-#include "cluster/backups/cut.hpp"
-#include "cluster/backups/restore_plan.hpp"
-#include "cluster/backups/retention.hpp"
-#include "cluster/backups/run_claim.hpp"
-#include "cluster/backups/s3_answers.hpp"
-#include "cluster/backups/stored_shard.hpp"
-#include "cluster/backups/verifying.hpp"
+#include "cluster/backups/consistent_cut.hpp"
+#include "cluster/backups/jobs/restore_plan.hpp"
+#include "cluster/backups/repository/retention.hpp"
+#include "cluster/backups/repository/run_claim.hpp"
+#include "cluster/backups/store/s3_responses.hpp"
+#include "cluster/backups/repository/stored_shard.hpp"
+#include "cluster/backups/repository/verification.hpp"
 
 namespace qdrantd::cluster {
 namespace {

@@ -8,18 +8,18 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/common/log.hpp>
 #include <qdrantd/common/metrics.hpp>
 
-#include "cluster/backups/job_supervisor.hpp"
-#include "cluster/backups/listing.hpp"
-#include "cluster/backups/making.hpp"
-#include "cluster/backups/restoring.hpp"
-#include "cluster/backups/retention.hpp"
-#include "cluster/backups/schedule_timer.hpp"
-#include "cluster/backups/ticker.hpp"
-#include "cluster/backups/verifying.hpp"
+#include "cluster/backups/jobs/job_supervisor.hpp"
+#include "cluster/backups/jobs/listing.hpp"
+#include "cluster/backups/jobs/backup_job.hpp"
+#include "cluster/backups/jobs/restore_job.hpp"
+#include "cluster/backups/repository/retention.hpp"
+#include "cluster/backups/jobs/schedule_timer.hpp"
+#include "cluster/backups/jobs/periodic_task.hpp"
+#include "cluster/backups/repository/verification.hpp"
 
 namespace qdrantd::cluster {
 

@@ -3,11 +3,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
-#include <qdrantd/common/guarded.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/common/concurrency/guarded.hpp>
 #include <qdrantd/common/log.hpp>
 
-#include "cluster/backups/window.hpp"
+#include "cluster/backups/repository/task_window.hpp"
 
 namespace qdrantd::cluster {
 

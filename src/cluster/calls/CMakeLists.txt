@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(cluster/calls
   SOURCES
-    registry.cpp
-    settled_elsewhere.cpp
+    collection_registry.cpp
+    wait_reconciled.cpp
     shard_call.cpp
   TESTS
-    registry_test.cpp
+    collection_registry_test.cpp
     shard_call_test.cpp
   FUZZ shard_call_fuzz.cpp
   FUZZED shard_call.cpp)

@@ -2,7 +2,7 @@
 #include <qdrantd/cluster/calls/shard_call.hpp>
 
 #include <qdrantd/common/bytes.hpp>
-#include <qdrantd/model/collection_config_json.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/wire.hpp>
 
 namespace qdrantd::cluster {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/cluster/copies/replica_wire.hpp>
+#include <qdrantd/cluster/copies/protocol/replica_wire.hpp>
 
 #include "tests/support/fuzzing.hpp"
 

@@ -2,13 +2,13 @@
 qd_module(cluster/health
   SOURCES
     findings.cpp
-    health_watch.cpp
-    own_condition.cpp
-    peer_condition.cpp
+    health_monitor.cpp
+    local_health_probe.cpp
+    peer_diagnostics.cpp
     shard_findings.cpp
-    standing.cpp
+    availability.cpp
   TESTS
     findings_test.cpp
-    health_watch_test.cpp
-    own_condition_test.cpp
-    peer_condition_test.cpp)
+    health_monitor_test.cpp
+    local_health_probe_test.cpp
+    peer_diagnostics_test.cpp)

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "cluster/health/standing.hpp"
+#include "cluster/health/availability.hpp"
 
 namespace qdrantd::cluster {
 

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/cluster/placement/placement_marks.hpp>
-#include <qdrantd/common/public_text.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
+#include <qdrantd/common/redaction.hpp>
 
-#include "cluster/health/standing.hpp"
+#include "cluster/health/availability.hpp"
 
 namespace qdrantd::cluster {
 

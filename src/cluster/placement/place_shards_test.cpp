@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <set>
 
-#include <qdrantd/cluster/placement/placement_marks.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/common/random.hpp>
 
 namespace qdrantd::cluster {

@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/placement/placement_marks.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 
 namespace qdrantd::cluster {
 

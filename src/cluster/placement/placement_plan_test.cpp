@@ -7,7 +7,7 @@
 #include <cstdlib>
 
 #include <qdrantd/cluster/placement/place_shards.hpp>
-#include <qdrantd/cluster/placement/placement_marks.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/common/random.hpp>
 
 namespace qdrantd::cluster {

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(cluster/routing
   SOURCES
-    elsewhere.cpp
+    remote_shard_client.cpp
     metadata_fence.cpp
     remote_shard.cpp
     replica_router.cpp
     routed_write.cpp
-    shard_door.cpp
+    shard_rpc_handler.cpp
     unloaded_shard.cpp
   TESTS
     metadata_fence_test.cpp

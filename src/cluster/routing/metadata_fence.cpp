@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <qdrantd/cluster/routing/open_requests.hpp>
+#include <qdrantd/cluster/routing/in_flight_requests.hpp>
 #include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/timer.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

@@ -8,7 +8,7 @@
 #include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/common/assert.hpp>
 #include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/gather.hpp>
+#include <qdrantd/common/concurrency/gather.hpp>
 
 #include "cluster/routing/routed_read.hpp"
 #include "cluster/routing/routed_write.hpp"

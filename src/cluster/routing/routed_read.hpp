@@ -19,7 +19,7 @@
 
 #include <qdrantd/cluster/routing/replica_router.hpp>
 #include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/timer.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

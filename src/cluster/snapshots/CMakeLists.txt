@@ -3,12 +3,12 @@ qd_module(cluster/snapshots
   SOURCES
     collection_archive.cpp
     local_snapshots.cpp
-    snapshot_difference.cpp
-    snapshot_files.cpp
-    snapshot_joining.cpp
+    partial_snapshot.cpp
+    snapshot_store.cpp
+    recovery_replicas.cpp
     snapshot_manifest.cpp
     snapshot_recovery.cpp
-    snapshot_start.cpp
+    startup_restore.cpp
     partial_restore.cpp
   FUZZ snapshot_fuzz.cpp
   FUZZED collection_archive.cpp snapshot_manifest.cpp)

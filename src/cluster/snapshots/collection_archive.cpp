@@ -8,9 +8,9 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/model/collection_config_json.hpp>
-#include <qdrantd/model/json_depth.hpp>
-#include <qdrantd/model/json_path.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
+#include <qdrantd/model/json/json_depth.hpp>
+#include <qdrantd/model/json/json_path.hpp>
 #include <qdrantd/store/file.hpp>
 
 namespace qdrantd::cluster {

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/common/log.hpp>

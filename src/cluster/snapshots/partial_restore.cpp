@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
-#include <qdrantd/meta/metadata_level.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/meta/feature_version.hpp>
 
 namespace qdrantd::cluster {
 

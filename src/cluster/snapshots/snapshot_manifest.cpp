@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/model/json_depth.hpp>
+#include <qdrantd/model/json/json_depth.hpp>
 
 namespace qdrantd::cluster {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>

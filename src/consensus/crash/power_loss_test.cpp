@@ -6,10 +6,10 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/testing/unreliable_disk.hpp>
+#include <qdrantd/store/testing/fault_injection_disk.hpp>
 
-#include "consensus/meta_commands.hpp"
-#include "consensus/node_cluster.hpp"
+#include "consensus/testing/meta_commands.hpp"
+#include "consensus/testing/node_cluster.hpp"
 
 namespace qdrantd::consensus {
 namespace {

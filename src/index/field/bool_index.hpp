@@ -3,7 +3,7 @@
 // are fine.
 #pragma once
 
-#include "index/field_index.hpp"
+#include "index/field/field_index.hpp"
 
 namespace qdrantd::index {
 

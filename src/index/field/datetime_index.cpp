@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/field/datetime_index.hpp"
 
-#include <qdrantd/model/datetime.hpp>
+#include <qdrantd/model/filter/datetime.hpp>
 
 namespace qdrantd::index {
 

@@ -3,8 +3,8 @@
 // none; concurrent const calls are fine.
 #pragma once
 
-#include "index/field_index.hpp"
-#include "index/sorted_postings.hpp"
+#include "index/field/field_index.hpp"
+#include "index/postings/sorted_postings.hpp"
 
 namespace qdrantd::index {
 

@@ -3,8 +3,8 @@
 // fine.
 #pragma once
 
-#include "index/field_index.hpp"
-#include "index/geo_cells.hpp"
+#include "index/field/field_index.hpp"
+#include "index/geo/geo_cells.hpp"
 
 namespace qdrantd::index {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/field/keyword_index.hpp"
 
-#include <qdrantd/model/datetime.hpp>
-#include <qdrantd/model/match.hpp>
+#include <qdrantd/model/filter/datetime.hpp>
+#include <qdrantd/model/filter/match.hpp>
 
 namespace qdrantd::index {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "index/field_index.hpp"
-#include "index/slot_list.hpp"
-#include "index/text/word_table.hpp"
+#include "index/field/field_index.hpp"
+#include "index/postings/slot_list.hpp"
+#include "index/text/term_map.hpp"
 
 namespace qdrantd::index {
 

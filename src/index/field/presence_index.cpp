@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include <qdrantd/model/match.hpp>
+#include <qdrantd/model/filter/match.hpp>
 
 namespace qdrantd::index {
 

@@ -11,8 +11,8 @@
 #include <roaring/roaring.hh>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/payload_reader.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/point/payload_reader.hpp>
 
 namespace qdrantd::index {
 

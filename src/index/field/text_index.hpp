@@ -9,14 +9,14 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/model/term_statistics.hpp>
+#include <qdrantd/model/query/term_statistics.hpp>
 #include <qdrantd/text/analyzer.hpp>
 
-#include "index/field_index.hpp"
+#include "index/field/field_index.hpp"
 #include "index/text/posting_list.hpp"
-#include "index/text/text_lengths.hpp"
-#include "index/text/text_ranking.hpp"
-#include "index/text/word_table.hpp"
+#include "index/text/document_lengths.hpp"
+#include "index/text/bm25_search.hpp"
+#include "index/text/term_map.hpp"
 
 namespace qdrantd::index {
 

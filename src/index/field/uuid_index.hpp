@@ -5,9 +5,9 @@
 
 #include <unordered_map>
 
-#include <qdrantd/model/point_id.hpp>
+#include <qdrantd/model/point/point_id.hpp>
 
-#include "index/field_index.hpp"
+#include "index/field/field_index.hpp"
 
 namespace qdrantd::index {
 

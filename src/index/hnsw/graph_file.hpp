@@ -9,8 +9,8 @@
 #include <string>
 
 #include <qdrantd/common/result.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/vector/vector_rows.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/vector/vector_storage.hpp>
 
 #include "index/hnsw/graph.hpp"
 

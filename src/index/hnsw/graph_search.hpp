@@ -10,8 +10,8 @@
 #include <span>
 #include <vector>
 
-#include "index/hnsw/row_lengths.hpp"
-#include "index/hnsw/walks.hpp"
+#include "index/hnsw/vector_norms.hpp"
+#include "index/hnsw/traversal.hpp"
 
 namespace qdrantd::index::hnsw {
 

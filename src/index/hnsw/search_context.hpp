@@ -10,11 +10,11 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/vector/row_codec.hpp>
+#include <qdrantd/vector/vector_codec.hpp>
 
 #include "index/hnsw/candidates.hpp"
-#include "index/hnsw/lending_pool.hpp"
-#include "index/hnsw/row_coder.hpp"
+#include "index/hnsw/object_pool.hpp"
+#include "index/quantization/quantizer.hpp"
 
 namespace qdrantd::index::hnsw {
 

@@ -9,7 +9,7 @@
 
 #include <qdrantd/common/random.hpp>
 
-#include "index/text/text_lengths.hpp"
+#include "index/text/document_lengths.hpp"
 
 namespace qdrantd::index {
 namespace {

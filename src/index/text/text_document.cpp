@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/text/text_document.hpp"
 
-#include "index/text/word_table.hpp"
+#include "index/text/term_map.hpp"
 
 namespace qdrantd::index {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/model/payload_reader.hpp>
+#include <qdrantd/model/point/payload_reader.hpp>
 #include <qdrantd/text/analyzer.hpp>
 
 namespace qdrantd::index {

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/testing/unreliable_disk.hpp>
+#include <qdrantd/store/testing/fault_injection_disk.hpp>
 
 #include "shard/crash/shard_model.hpp"
 

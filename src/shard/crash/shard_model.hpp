@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-#include "shard/shard_fixture.hpp"
+#include "shard/testing/shard_fixture.hpp"
 
 namespace qdrantd::shard {
 

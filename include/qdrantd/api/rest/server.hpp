@@ -22,11 +22,11 @@
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
-#include <qdrantd/cluster/services/cost_service.hpp>
+#include <qdrantd/cluster/services/usage_service.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/common/answer_room.hpp>
+#include <qdrantd/common/memory/response_budget.hpp>
 #include <qdrantd/common/result.hpp>
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/net/certificates.hpp>

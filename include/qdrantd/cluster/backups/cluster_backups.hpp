@@ -12,7 +12,7 @@
 
 #include <qdrantd/cluster/backups/backup_options.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/calls/registry.hpp>
+#include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/services/backup_service.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>

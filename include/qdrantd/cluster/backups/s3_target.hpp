@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include <qdrantd/net/trust.hpp>
+#include <qdrantd/net/tls_client_config.hpp>
 
 namespace qdrantd::cluster {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/common/timer.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

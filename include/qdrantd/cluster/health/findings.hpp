@@ -13,8 +13,8 @@
 #include <tuple>
 #include <vector>
 
-#include <qdrantd/cluster/copies/stand_in_rule.hpp>
-#include <qdrantd/cluster/health/peer_condition.hpp>
+#include <qdrantd/cluster/copies/degraded/degraded_write_policy.hpp>
+#include <qdrantd/cluster/health/peer_diagnostics.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/common/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/executor.hpp>
-#include <qdrantd/common/gate.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

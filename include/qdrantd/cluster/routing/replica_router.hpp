@@ -15,11 +15,11 @@
 #include <memory>
 #include <optional>
 
-#include <qdrantd/cluster/routing/open_requests.hpp>
+#include <qdrantd/cluster/routing/in_flight_requests.hpp>
 #include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/executor.hpp>
-#include <qdrantd/common/guarded.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/common/concurrency/guarded.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::cluster {

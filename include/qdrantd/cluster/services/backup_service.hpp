@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

@@ -15,7 +15,7 @@
 #include <qdrantd/cluster/services/quota_service.hpp>
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {

@@ -13,10 +13,10 @@
 
 #include <qdrantd/meta/resharding.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
-#include <qdrantd/model/filter.hpp>
-#include <qdrantd/model/vector_counts.hpp>
-#include <qdrantd/shard/fed_copy.hpp>
-#include <qdrantd/shard/stand_in.hpp>
+#include <qdrantd/model/filter/filter.hpp>
+#include <qdrantd/model/point/vector_counts.hpp>
+#include <qdrantd/shard/catch_up_progress.hpp>
+#include <qdrantd/shard/degraded_writes.hpp>
 #include <qdrantd/shard/state_digest.hpp>
 
 namespace qdrantd::cluster {

@@ -12,11 +12,11 @@
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>
 #include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/model/collection_patch.hpp>
-#include <qdrantd/model/memory_report.hpp>
-#include <qdrantd/model/point_id.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
+#include <qdrantd/model/point/point_id.hpp>
+#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/shard/shard_info.hpp>
 
 namespace qdrantd::cluster {

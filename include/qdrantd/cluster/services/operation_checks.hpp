@@ -5,7 +5,7 @@
 #pragma once
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>
-#include <qdrantd/model/config_checks.hpp>
+#include <qdrantd/model/config/config_checks.hpp>
 
 namespace qdrantd::cluster {
 

@@ -12,7 +12,7 @@
 
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

@@ -15,14 +15,14 @@
 #include <vector>
 
 #include <qdrantd/access/caller.hpp>
-#include <qdrantd/common/answer_room.hpp>
+#include <qdrantd/common/memory/response_budget.hpp>
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/model/query.hpp>
-#include <qdrantd/model/request_report.hpp>
-#include <qdrantd/model/shard_key.hpp>
-#include <qdrantd/model/update.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/report/request_report.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::cluster {
 

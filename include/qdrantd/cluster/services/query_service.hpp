@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/point_service.hpp>
-#include <qdrantd/model/query_tree.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::cluster {
 

@@ -10,8 +10,8 @@
 
 #include <qdrantd/common/deadline.hpp>
 #include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/reply.hpp>
-#include <qdrantd/model/quota.hpp>
+#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/model/config/quota.hpp>
 
 namespace qdrantd::cluster {
 

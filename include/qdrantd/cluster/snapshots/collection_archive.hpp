@@ -9,8 +9,8 @@
 #include <string>
 
 #include <qdrantd/cluster/snapshots/snapshot_manifest.hpp>
-#include <qdrantd/model/collection_config.hpp>
-#include <qdrantd/model/strict_mode.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 #include <qdrantd/store/archive.hpp>
 

@@ -11,15 +11,15 @@
 #include <mutex>
 #include <set>
 
-#include <qdrantd/cluster/calls/long_work.hpp>
-#include <qdrantd/cluster/calls/registry.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
 #include <qdrantd/cluster/snapshots/collection_archive.hpp>
-#include <qdrantd/cluster/snapshots/snapshot_files.hpp>
+#include <qdrantd/cluster/snapshots/snapshot_store.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_manifest.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_options.hpp>
-#include <qdrantd/common/executor.hpp>
+#include <qdrantd/common/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {

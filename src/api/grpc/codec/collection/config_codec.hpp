@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Parts of a collection's configuration between messages and the model (spec data.md §2.2-2.6).
+// What was not given is not sent back. Thread safety: free functions. Errors: kFormat with the
+// texts of spec data.md §6; ranges are checked by checked.hpp.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <qdrantd/common/result.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
+
+#include "qdrant/collections.pb.h"
+#include "qdrant/points.pb.h"
+
+namespace qdrantd::grpc_api {
+
+Result<model::Memory> decode_memory(qdrant::Memory memory);
+qdrant::Memory encode_memory(model::Memory memory);
+/// Of any message that may have a `memory`.
+template <typename Message>
+Status decode_memory_field(const Message& from, std::optional<model::Memory>& to) {
+    if (!from.has_memory()) return {};
+    QD_ASSIGN(to, decode_memory(from.memory()));
+    return {};
+}
+template <typename Message>
+void encode_memory_field(const std::optional<model::Memory>& from, Message& to) {
+    if (from) to.set_memory(encode_memory(*from));
+}
+
+/// The double that is written as short as the float: 0.99 stays 0.99.
+double widen_float(float value);
+
+Result<model::HnswConfigDiff> decode_hnsw(const qdrant::HnswConfigDiff& hnsw);
+void encode(const model::HnswConfigDiff& hnsw, qdrant::HnswConfigDiff& out);
+
+Result<model::OptimizersConfigDiff> decode_optimizers(const qdrant::OptimizersConfigDiff& config);
+void encode(const model::OptimizersConfig& config, qdrant::OptimizersConfigDiff& out);
+
+Result<model::QuantizationConfig> decode_quantization(const qdrant::QuantizationConfig& config);
+Result<model::CollectionPatch::Quantization> decode_quantization_patch(
+    const qdrant::QuantizationConfigDiff& config);
+void encode(const model::QuantizationConfig& config, qdrant::QuantizationConfig& out);
+
+/// JSON, as the model keeps it.
+Result<std::string> decode_strict_mode(const qdrant::StrictModeConfig& config);
+Status encode_strict_mode(const std::string& json, qdrant::StrictModeConfig& out);
+
+Result<model::VectorsConfig> decode_vectors_config(const qdrant::VectorsConfig& config);
+Result<std::map<std::string, model::CollectionPatch::VectorPatch>> decode_vector_patches(
+    const qdrant::VectorsConfigDiff& config);
+void encode(const model::VectorsConfig& vectors, qdrant::VectorsConfig& out);
+
+Result<std::map<std::string, model::SparseVectorParams>> decode_sparse_vectors(
+    const qdrant::SparseVectorConfig& config);
+void encode(const std::map<std::string, model::SparseVectorParams>& vectors,
+            qdrant::SparseVectorConfig& out);
+
+Result<model::NewVector> decode_new_vector(const qdrant::CreateVectorNameRequest& request);
+
+/// Of a payload index; kBadRequest where there is no type at all.
+Result<model::FieldSchema> decode_field_schema(const qdrant::CreateFieldIndexCollection& request);
+void encode(const model::FieldSchema& schema, qdrant::PayloadSchemaInfo& out);
+
+}  // namespace qdrantd::rpc

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+// Vectors as new clients send them, each kind in a message of its own, and as old ones did: numbers
+// in a row, with `indices` for a sparse vector and `vectors_count` for several rows.
+#include <algorithm>
+#include <limits>
+
+#include <fmt/core.h>
+
+#include "api/grpc/codec/codec.hpp"
+#include "api/grpc/codec/decode_errors.hpp"
+
+namespace qdrantd::grpc_api {
+
+namespace {
+
+/// All floats of a multivector, as stored (spec data.md §3.2).
+constexpr std::size_t kRowFloatsMax = 1'048'576;
+
+using Floats = google::protobuf::RepeatedField<float>;
+using Indices = google::protobuf::RepeatedField<std::uint32_t>;
+
+Result<model::VectorValue> dense_of(const Floats& data) {
+    if (data.empty()) return invalid("vector", "dense vector must not be empty");
+    return model::VectorValue(model::DenseVector(data.begin(), data.end()));
+}
+
+Result<model::SparseVector> sparse_of(const Indices& indices, const Floats& values) {
+    if (indices.size() != values.size()) {
+        return invalid("vector.values",
+                       "Validation error: must be the same length as indices [{}]");
+    }
+    model::SparseVector sparse{{indices.begin(), indices.end()}, {values.begin(), values.end()}};
+    if (!std::is_sorted(indices.begin(), indices.end())) {
+        std::vector<std::pair<std::uint32_t, float>> entries;
+        entries.reserve(sparse.indices.size());
+        for (std::size_t i = 0; i < sparse.indices.size(); ++i)
+            entries.emplace_back(sparse.indices[i], sparse.values[i]);
+        std::sort(entries.begin(), entries.end(),
+                  [](const auto& a, const auto& b) { return a.first < b.first; });
+        for (std::size_t i = 0; i < entries.size(); ++i)
+            std::tie(sparse.indices[i], sparse.values[i]) = entries[i];
+    }
+    if (std::adjacent_find(sparse.indices.begin(), sparse.indices.end()) != sparse.indices.end()) {
+        return invalid("vector.indices", "Validation error: must be unique [{}]");
+    }
+    return sparse;
+}
+
+Error uneven_rows(std::size_t found) {
+    if (found == 0) return invalid("vector", "all vectors must be non-empty");
+    return invalid("vector", fmt::format("all vectors must have the same dimension, found vector "
+                                         "with dimension {}",
+                                         found));
+}
+
+Status check_row_floats(std::size_t count) {
+    if (count < kRowFloatsMax) return {};
+    return invalid("vector", fmt::format("total number of values must be less than {}, found {}",
+                                         kRowFloatsMax, count));
+}
+
+Result<model::MultiVector> rows_of(const Floats& data, std::uint32_t count) {
+    const auto floats = static_cast<std::size_t>(data.size());
+    if (count == 0 || floats < count) return uneven_rows(0);
+    if (floats % count != 0) {
+        return invalid("vector", fmt::format("{} numbers do not make {} vectors of one dimension",
+                                             floats, count));
+    }
+    QD_TRY(check_row_floats(floats));
+    return model::MultiVector{static_cast<std::uint32_t>(floats / count),
+                              {data.begin(), data.end()}};
+}
+
+Result<model::VectorValue> flat_vector(const qdrant::Vector& vector) {
+    if (vector.has_indices()) {
+        QD_ASSIGN(auto sparse, sparse_of(vector.indices().data(), vector.data()));
+        return model::VectorValue(std::move(sparse));
+    }
+    if (!vector.has_vectors_count()) return dense_of(vector.data());
+    QD_ASSIGN(auto rows, rows_of(vector.data(), vector.vectors_count()));
+    return model::VectorValue(std::move(rows));
+}
+
+using InferenceKind = model::InferenceObject::Kind;
+
+/// `input_json`: what the model reads, as JSON.
+template <typename Message>
+Result<std::shared_ptr<model::InferenceObject>> inference_of(InferenceKind kind,
+                                                             const Message& message,
+                                                             const qdrant::Value& input) {
+    auto object = std::make_shared<model::InferenceObject>();
+    object->kind = kind;
+    object->model = message.model();
+    if (object->model.empty()) {
+        return invalid("model", "value \"\" invalid, must be at least 1 characters");
+    }
+    QD_ASSIGN(object->input_json, to_json(input));
+    if (!message.options().empty()) {
+        QD_ASSIGN(object->options_json, to_json(message.options()));
+    }
+    return object;
+}
+
+template <typename Message>
+Result<model::VectorValue> pending_vector(const Message& message) {
+    QD_ASSIGN(auto pending, decode_inference(message));
+    return model::VectorValue(std::move(pending));
+}
+
+}  // namespace
+
+Result<model::SparseVector> decode_sparse(const qdrant::SparseVector& vector) {
+    return sparse_of(vector.indices(), vector.values());
+}
+
+Result<model::MultiVector> decode_multivector(const qdrant::MultiDenseVector& rows) {
+    if (rows.vectors().empty()) return invalid("vector", "multivector must not be empty");
+    const auto dimension = static_cast<std::size_t>(rows.vectors(0).data_size());
+    std::size_t floats = 0;
+    for (const auto& row : rows.vectors()) {
+        const auto size = static_cast<std::size_t>(row.data_size());
+        if (size == 0 || size != dimension) return uneven_rows(size);
+        floats += size;
+    }
+    QD_TRY(check_row_floats(floats));
+    model::MultiVector multi;
+    multi.dimension = static_cast<std::uint32_t>(dimension);
+    multi.values.reserve(floats);
+    for (const auto& row : rows.vectors())
+        multi.values.insert(multi.values.end(), row.data().begin(), row.data().end());
+    return multi;
+}
+
+Result<model::PendingVector> decode_inference(const qdrant::Document& document) {
+    qdrant::Value text;
+    text.set_string_value(document.text());
+    QD_ASSIGN(auto object, inference_of(InferenceKind::kText, document, text));
+    object->text = document.text();
+    return model::PendingVector(std::move(object));
+}
+
+Result<model::PendingVector> decode_inference(const qdrant::Image& image) {
+    if (!image.has_image()) return malformed("Empty image value is not allowed");
+    QD_ASSIGN(auto object, inference_of(InferenceKind::kImage, image, image.image()));
+    return model::PendingVector(std::move(object));
+}
+
+Result<model::PendingVector> decode_inference(const qdrant::InferenceObject& object) {
+    if (!object.has_object()) return malformed("Empty object value is not allowed");
+    QD_ASSIGN(auto decoded, inference_of(InferenceKind::kObject, object, object.object()));
+    return model::PendingVector(std::move(decoded));
+}
+
+Result<model::VectorValue> decode_vector(const qdrant::Vector& vector) {
+    switch (vector.vector_case()) {
+        case qdrant::Vector::kDense:
+            return dense_of(vector.dense().data());
+        case qdrant::Vector::kSparse: {
+            QD_ASSIGN(auto sparse, decode_sparse(vector.sparse()));
+            return model::VectorValue(std::move(sparse));
+        }
+        case qdrant::Vector::kMultiDense: {
+            QD_ASSIGN(auto rows, decode_multivector(vector.multi_dense()));
+            return model::VectorValue(std::move(rows));
+        }
+        case qdrant::Vector::kDocument:
+            return pending_vector(vector.document());
+        case qdrant::Vector::kImage:
+            return pending_vector(vector.image());
+        case qdrant::Vector::kObject:
+            return pending_vector(vector.object());
+        case qdrant::Vector::VECTOR_NOT_SET:
+            break;
+    }
+    return flat_vector(vector);
+}
+
+Result<model::NamedVectors> decode_vectors(const qdrant::Vectors& vectors) {
+    model::NamedVectors decoded;
+    const auto add = [&](const std::string& name, const qdrant::Vector& vector) -> Status {
+        QD_ASSIGN(auto value, decode_vector(vector));
+        if (name.empty() && std::holds_alternative<model::SparseVector>(value)) {
+            return malformed("Sparse vector must be named");
+        }
+        decoded.push_back({name, std::move(value)});
+        return {};
+    };
+    switch (vectors.vectors_options_case()) {
+        case qdrant::Vectors::kVector:
+            QD_TRY(add("", vectors.vector()));
+            return decoded;
+        case qdrant::Vectors::kVectors:
+            for (const auto& [name, vector] : vectors.vectors().vectors())
+                QD_TRY(add(name, vector));
+            // The message has no order of its own.
+            std::sort(decoded.begin(), decoded.end(),
+                      [](const auto& a, const auto& b) { return a.name < b.name; });
+            return decoded;
+        case qdrant::Vectors::VECTORS_OPTIONS_NOT_SET:
+            break;
+    }
+    return malformed("Expected some vectors");
+}
+
+}  // namespace qdrantd::rpc

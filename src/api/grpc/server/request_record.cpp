@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "api/grpc/server/request_record.hpp"
+
+#include <qdrantd/audit/completed_request.hpp>
+#include <qdrantd/common/metrics.hpp>
+
+namespace qdrantd::grpc_api {
+
+namespace {
+
+constexpr std::string_view kUnknownMethod = "unknown";
+
+/// Of `ipv4:127.0.0.1:1234` or `ipv6:%5B::1%5D:1234`.
+std::string_view address_in(std::string_view peer) {
+    constexpr std::string_view kOpened = "%5B";
+    constexpr std::string_view kClosed = "%5D";
+    peer.remove_prefix(std::min(peer.find(':') + 1, peer.size()));
+    if (!peer.starts_with(kOpened)) return peer.substr(0, peer.rfind(':'));
+    peer.remove_prefix(kOpened.size());
+    return peer.substr(0, peer.find(kClosed));
+}
+
+void record(audit::AuditLog& log, const RequestRecord& served) {
+    const auto* method = served.method;
+    auto event = audit::make_event(
+        {method != nullptr ? method->operation : std::string_view(),
+         method != nullptr ? method->path : kUnknownMethod, *served.caller, served.collection,
+         address_in(served.client), served.forwarded, served.tracing_id, served.rejection},
+        log.options());
+    if (event) log.record(*std::move(event));
+}
+
+}  // namespace
+
+void add_origin(const grpc::ServerContextBase& context, RequestRecord& served) {
+    const auto first = [&context](const auto& names) {
+        for (const auto* name : names) {
+            const auto found = context.client_metadata().find(name);
+            if (found != context.client_metadata().end() && !found->second.empty())
+                return std::string(found->second.data(), found->second.size());
+        }
+        return std::string();
+    };
+    served.tracing_id = first(audit::kTracingHeaders);
+    served.forwarded = first(audit::kForwardedHeaders);
+}
+
+void record_request(const Options& options, const RequestRecord& served) {
+    static auto& answers = counter("qdrantd_grpc_answers_total", "Calls answered by gRPC");
+    answers.add();
+    const auto endpoint = served.method != nullptr ? served.method->path : kUnknownMethod;
+    options.served->grpc.record({{},
+                                 endpoint,
+                                 static_cast<int>(served.status),
+                                 served.status == grpc::StatusCode::OK,
+                                 served.collection,
+                                 served.latency});
+    if (options.audit) record(*options.audit, served);
+}
+
+}  // namespace qdrantd::rpc

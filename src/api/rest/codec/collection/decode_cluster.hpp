@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bodies of POST /collections/{c}/cluster and of the calls on shard keys (spec cluster.md §2.6).
+// Thread safety: free functions. Errors: texts of json_value.hpp.
+#pragma once
+
+#include <qdrantd/cluster/services/collection_cluster.hpp>
+
+#include "api/rest/json/json_value.hpp"
+
+namespace qdrantd::rest {
+
+Result<cluster::CollectionClusterOperation> decode_cluster_operation(const JsonValue& value);
+Result<cluster::CreateShardingKey> decode_create_sharding_key(const JsonValue& value);
+Result<cluster::DropShardingKey> decode_drop_sharding_key(const JsonValue& value);
+
+}  // namespace qdrantd::rest

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+// The handlers of each family and their places in the router. Ownership: `services` is borrowed by
+// the handlers and must outlive the router.
+#pragma once
+
+#include <string>
+
+#include <qdrantd/api/rest/server.hpp>
+
+#include "api/rest/codec/decode_common.hpp"
+#include "api/rest/http/message.hpp"
+#include "api/rest/http/query_params.hpp"
+#include "api/rest/http/router.hpp"
+
+namespace qdrantd::rest {
+
+struct Services {
+    cluster::PointService& points;
+    cluster::QueryService& queries;
+    cluster::CollectionService& collections;
+    cluster::ClusterService& cluster;
+    const Options& options;
+    const ResponseBudget& response_budget;
+    cluster::SnapshotService* snapshots = nullptr;
+    cluster::HealthService* health = nullptr;
+    cluster::BackupService* backups = nullptr;
+    cluster::UsageService* costs = nullptr;
+};
+
+using ServiceHandler = void (*)(const Services&, Request&, Responder);
+
+inline void add_route(Router& router, const Services& services, Method method,
+                      std::string_view pattern, ServiceHandler handler) {
+    router.add(method, pattern, [&services, handler](Request& request, Responder responder) {
+        handler(services, request, std::move(responder));
+    });
+}
+
+void add_service_routes(Router& router, const Services& services);
+void add_web_ui_routes(Router& router, const Services& services);
+void add_metrics_routes(Router& router, const Services& services);
+void add_telemetry_routes(Router& router, const Services& services);
+void add_cluster_routes(Router& router, const Services& services);
+void add_placement_routes(Router& router, const Services& services);
+void add_collection_cluster_routes(Router& router, const Services& services);
+void add_collection_routes(Router& router, const Services& services);
+void add_optimization_routes(Router& router, const Services& services);
+void add_truncate_routes(Router& router, const Services& services);
+void add_memory_routes(Router& router, const Services& services);
+void add_point_read_routes(Router& router, const Services& services);
+void add_query_routes(Router& router, const Services& services);
+void add_point_update_routes(Router& router, const Services& services);
+/// REQUIRES: there is a snapshot service.
+void add_snapshot_routes(Router& router, const Services& services);
+void add_partial_snapshot_routes(Router& router, const Services& services);
+/// REQUIRES: there is a backup service.
+void add_backup_routes(Router& router, const Services& services);
+/// REQUIRES: there is a cost service.
+void add_cost_routes(Router& router, const Services& services);
+/// REQUIRES: the cluster service has quotas.
+void add_quota_routes(Router& router, const Services& services);
+void add_audit_routes(Router& router, const Services& services);
+void add_diagnostics_routes(Router& router, const Services& services);
+/// Parts of the public API that this build answers with 501 only.
+void add_unimplemented_routes(Router& router);
+
+Result<PeerId> parse_peer_id(const std::string& text);
+
+/// What the request costs, to be told in its answer: where `explain_requested` says so in detail, else
+/// where the settings want it. Null: nobody asks.
+std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explain_requested,
+                                                Responder& responder);
+
+/// How a read is to be answered, by its URL and headers. Its answer takes room from then on.
+Result<cluster::ReadContext> read_context(const Services& services, const Request& request,
+                                          Responder& responder);
+
+/// Decodes the request's body; values out of range are errors too.
+template <typename T>
+Result<T> decode_body(Request& request, Result<T> (*decode)(const JsonValue&)) {
+    ValidationIssues issues;
+    QD_ASSIGN(const JsonValue root, request.parser->parse(request.body, issues));
+    auto decoded = decode(root);
+    if (decoded.ok()) QD_TRY(issues.status());
+    return decoded;
+}
+
+/// What a body asks, and the shard keys of each request in it.
+template <typename T>
+struct KeyedRequest {
+    T body;
+    std::vector<model::ShardKeySelector> keys;
+    bool explain_requested = false;  // `explain`: the answer is to say what it cost
+};
+using ShardKeyDecoder = Result<std::vector<model::ShardKeySelector>> (*)(const JsonValue&);
+
+template <typename T>
+Result<KeyedRequest<T>> decode_keyed_request(Request& request, Result<T> (*decode)(const JsonValue&),
+                              ShardKeyDecoder decode_keys = shard_keys_of_request) {
+    ValidationIssues issues;
+    QD_ASSIGN(const JsonValue root, request.parser->parse(request.body, issues));
+    QD_ASSIGN(auto body, decode(root));
+    QD_TRY(issues.status());
+    QD_ASSIGN(auto keys, decode_keys(root));
+    QD_ASSIGN(const bool explain_requested, is_explain_requested(root));
+    return KeyedRequest<T>{std::move(body), std::move(keys), explain_requested};
+}
+
+}  // namespace qdrantd::rest

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// `truncate_unapplied_wal` drops what a shard has logged and not applied, so that it comes up
+// again. There is never anything of that kind here: the batch that logs an operation also applies
+// it, or other replicas may have acknowledged it.
+#include "api/rest/handlers/routes.hpp"
+
+namespace qdrantd::rest {
+
+namespace {
+
+void truncate_log(const Services& services, Request& request, Responder responder) {
+    const auto params = QueryParams::parse(request.query);
+    const auto wait = params.ok() ? params->flag("wait", true) : Result<bool>(params.error());
+    if (!wait.ok()) return responder.reject(wait.error());
+    services.collections.exists(
+        request.params[0], [name = request.params[0],
+                            responder = std::move(responder)](const Result<bool>& found) mutable {
+            if (!found.ok()) return responder.error(found.error());
+            if (!*found) {
+                return responder.error(
+                    {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)});
+            }
+            responder.ok([](std::string& out) { out += "true"; });
+        });
+}
+
+}  // namespace
+
+void add_truncate_routes(Router& router, const Services& services) {
+    add_route(router, services, Method::kPost,
+              "/collections/{collection_name}/truncate_unapplied_wal", truncate_log);
+}
+
+}  // namespace qdrantd::rest

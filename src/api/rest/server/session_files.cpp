@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bodies that are files: uploads written and downloads read in parts, by threads that may block on
+// the disk. What those threads use is shared with them, for the session may end meanwhile.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include <boost/asio/async_result.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/beast/http/error.hpp>
+
+#include "api/rest/http/multipart.hpp"
+#include "api/rest/server/session.hpp"
+
+namespace qdrantd::rest {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+using boost::system::error_code;
+
+namespace {
+
+constexpr std::size_t kPartBytes = std::size_t{256} * 1024;
+
+TimePoint now() { return SystemClock::instance().now(); }
+
+Error gone() { return {ErrorCode::kCancelled, "the connection ended"}; }
+
+}  // namespace
+
+class ResponseFile {
+  public:
+    explicit ResponseFile(int file) : file_(file) {}
+    ResponseFile(const ResponseFile&) = delete;
+    ResponseFile& operator=(const ResponseFile&) = delete;
+    ~ResponseFile() {
+        if (file_ >= 0) ::close(file_);
+    }
+    /// Fills `part`; an error when the file ends before.
+    Status read(std::uint64_t offset, std::string& part) const {
+        for (std::size_t done = 0; done < part.size();) {
+            const auto n = ::pread(file_, part.data() + done, part.size() - done,
+                                   static_cast<off_t>(offset + done));
+            if (n < 0 && errno == EINTR) continue;
+            if (n <= 0) return Error{ErrorCode::kIo, "the file ended early"};
+            done += static_cast<std::size_t>(n);
+        }
+        return {};
+    }
+
+  private:
+    const int file_;
+};
+
+asio::awaitable<Status> Session::on_disk(UniqueFunction<Status()> work) {
+    deadline_ = TimePoint::max();
+    auto initiate = [&](auto completion) {
+        struct Waiting {
+            std::shared_ptr<Worker> worker;
+            decltype(completion) resume;
+        };
+        auto waiting =
+            std::make_shared<Waiting>(Waiting{worker_.shared_from_this(), std::move(completion)});
+        auto* worker = &worker_;
+        auto answer = [worker, waiting = std::move(waiting)](Status status) mutable {
+            worker->post([waiting = std::move(waiting), status = std::move(status)]() mutable {
+                auto resume = std::move(waiting->resume);
+                waiting.reset();
+                std::move(resume)(std::move(status));
+            });
+        };
+        auto shared = std::make_shared<decltype(answer)>(std::move(answer));
+        auto posted =
+            worker_.files().post([shared, work = std::move(work)]() mutable { (*shared)(work()); });
+        if (!posted.ok()) (*shared)(std::move(posted));
+    };
+    auto status = co_await asio::async_initiate<decltype(asio::use_awaitable), void(Status)>(
+        std::move(initiate), asio::use_awaitable);
+    deadline_ = now() + worker_.options().transfer_timeout;
+    co_return status;
+}
+
+asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarget& target) {
+    // What is refused anyway is not taken first.
+    if (auto wanted = target.check(request); !wanted.ok()) co_return wanted;
+    const auto boundary = multipart_boundary(header(http::field::content_type));
+    if (!boundary || !body_expected()) {
+        co_return make_error(
+            ErrorCode::kFormat, ErrorReason::kPreformatted,
+            "Format error in multipart body: a multipart/form-data body is expected");
+    }
+    if (!co_await send_continue()) co_return gone();
+    auto file = std::make_shared<std::shared_ptr<UploadedFile>>();
+    UniqueFunction<Status()> make = [file, &target]() -> Status {
+        QD_ASSIGN(const auto name, target.path());
+        QD_ASSIGN(*file, UploadedFile::create(name));
+        return {};
+    };
+    auto made = co_await on_disk(std::move(make));
+    if (!made.ok()) co_return made;
+    MultipartReader reader(*boundary, "snapshot");
+    std::string out;
+    Status fed;
+    auto on_chunk = [&](std::uint64_t, boost::beast::string_view piece, error_code& code) {
+        fed = reader.feed({piece.data(), piece.size()}, out);
+        if (!fed.ok()) code = http::error::body_limit;
+        return piece.size();
+    };
+    const bool chunked = parser_->chunked();
+    if (chunked) {
+        parser_->on_chunk_body(on_chunk);
+        parser_->eager(true);
+    }
+    const auto start = now();
+    const auto length = parser_->content_length().value_or(0);
+    std::uint64_t got = 0;
+    extend_transfer_deadline(start, 0);
+    while (chunked ? !parser_->is_done() : got < length) {
+        std::size_t used = 0;
+        if (chunked && begin_ < end_) {
+            error_code code;
+            used = parser_->put(asio::buffer(buffered().data(), end_ - begin_), code);
+            if (fed.ok() && code && code != http::error::need_more) {
+                fed = make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                                 "Format error in multipart body: malformed chunked encoding");
+            }
+        } else if (begin_ < end_) {
+            used = static_cast<std::size_t>(std::min<std::uint64_t>(length - got, end_ - begin_));
+            fed = reader.feed(buffered().substr(0, used), out);
+        }
+        consume(used);
+        got += used;
+        if (!fed.ok()) co_return fed;
+        if (out.size() >= kPartBytes) {
+            UniqueFunction<Status()> write = [written = *file, part = std::exchange(out, {})] {
+                return written->write(part);
+            };
+            auto written = co_await on_disk(std::move(write));
+            if (!written.ok()) co_return written;
+            continue;
+        }
+        if (used > 0) continue;
+        extend_transfer_deadline(start, static_cast<std::size_t>(got));
+        if (!co_await receive()) co_return gone();
+    }
+    if (auto whole = reader.finish(); !whole.ok()) co_return whole;
+    UniqueFunction<Status()> last = [whole = *file, part = std::move(out)]() -> Status {
+        QD_TRY(whole->write(part));
+        return whole->sync();
+    };
+    auto written = co_await on_disk(std::move(last));
+    if (!written.ok()) co_return written;
+    (*file)->set_name(reader.file_name());
+    request.upload = std::move(*file);
+    co_return Status();
+}
+
+asio::awaitable<Result<std::shared_ptr<ResponseFile>>> Session::open_file(const FileBody& sent) {
+    auto file = std::make_shared<std::shared_ptr<ResponseFile>>();
+    UniqueFunction<Status()> open = [file, path = sent.path]() -> Status {
+        const int number = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+        if (number < 0 && errno == ENOENT)
+            return Error{ErrorCode::kNotFound, "Not found: the file was removed meanwhile"};
+        if (number < 0) return Error{ErrorCode::kIo, "the file cannot be opened"};
+        *file = std::make_shared<ResponseFile>(number);
+        return {};
+    };
+    const auto opened = co_await on_disk(std::move(open));
+    if (!opened.ok()) co_return opened.error();
+    co_return *file;
+}
+
+asio::awaitable<bool> Session::write_file(const std::string& head, const FileBody& sent,
+                                          std::shared_ptr<ResponseFile> file) {
+    if (!co_await write_all(head, {})) co_return false;
+    for (std::uint64_t done = 0; done < sent.bytes;) {
+        auto part = std::make_shared<std::string>();
+        const auto size = std::min<std::uint64_t>(kPartBytes, sent.bytes - done);
+        UniqueFunction<Status()> fill = [file, part, at = sent.offset + done, size] {
+            part->resize(static_cast<std::size_t>(size));
+            return file->read(at, *part);
+        };
+        const auto filled = co_await on_disk(std::move(fill));
+        if (!filled.ok()) co_return false;
+        if (!co_await write_all({}, *part)) co_return false;
+        done += size;
+    }
+    co_return true;
+}
+
+}  // namespace qdrantd::rest

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/client/rest_client.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+namespace qdrantd::cli {
+namespace {
+
+TEST(RestClient, NoPatienceMendsCertificates) {
+    using boost::asio::ip::tcp;
+    boost::asio::io_context context;
+    const tcp::acceptor door(context, {boost::asio::ip::address_v4::loopback(), 0});
+    ServerAddress address;
+    address.url = fmt::format("https://127.0.0.1:{}", door.local_endpoint().port());
+    address.ca_file = "/no/such/file.pem";
+    // A server that restarts would be waited for, for minutes.
+    const auto answer = RestClient(address).send_with_retries("GET", "/", {});
+    ASSERT_FALSE(answer.ok());
+    EXPECT_EQ(answer.error().code, ErrorCode::kPreconditionFailed);
+    EXPECT_NE(answer.error().message.find("--ca-file"), std::string::npos);
+}
+
+TEST(RestClient, IsNamedWithoutItsPassword) {
+    ServerAddress address;
+    address.url = "ann:secret@host:6333/";
+    EXPECT_EQ(RestClient(address).display_url(), "http://host:6333");
+    EXPECT_EQ(RestClient(address).address().url, "http://ann:secret@host:6333");
+}
+
+}  // namespace
+}  // namespace qdrantd::cli

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/commands/bench.hpp"
+
+#include <atomic>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include <qdrantd/common/random.hpp>
+
+#include "cli/formats/npy_file.hpp"
+#include "cli/client/collection_spec.hpp"
+#include "cli/formats/filter_syntax.hpp"
+#include "cli/io/input_file.hpp"
+#include "cli/commands/latencies.hpp"
+#include "cli/io/text_format.hpp"
+#include "cli/io/terminal.hpp"
+
+namespace qdrantd::cli {
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::size_t kQueries = 500;
+constexpr std::size_t kJudgedQueries = 100;
+constexpr std::size_t kBatchPoints = 200;
+constexpr std::chrono::milliseconds kBetweenStateLooks{200};
+constexpr std::chrono::minutes kIndexPatience{10};
+constexpr std::size_t kQueryFileBytes = std::size_t{1} << 20;
+/// As the data that people search is, generated vectors lie in groups: in even noise all are
+/// equally far, and no graph finds its way.
+constexpr std::uint64_t kGroups = 200;
+constexpr float kSpread = 1.2F;
+
+/// Requests to one path, by several clients at once. `body` gives that of each request by its
+/// number; an empty one ends the work, as does `until`.
+Result<Measurement> run_load(const ServerAddress& address, const std::string& method,
+                          const std::string& path, std::size_t clients, Clock::time_point until,
+                          const std::function<std::string(std::uint64_t)>& body) {
+    std::atomic<std::uint64_t> next{0};
+    std::mutex mutex;
+    std::optional<Error> error;
+    Measurement measured;
+    const auto work = [&] {
+        RestClient server(address);
+        std::vector<double> latencies;
+        while (Clock::now() < until) {
+            const auto request = body(next++);
+            if (request.empty()) break;
+            const auto begun = Clock::now();
+            const auto answer = server.send(method, path, request);
+            const std::chrono::duration<double> took = Clock::now() - begun;
+            const auto rejection = answer.ok() ? check_response(*answer) : Status(answer.error());
+            if (!rejection.ok()) {
+                const std::lock_guard lock(mutex);
+                error = rejection.error();
+                break;
+            }
+            latencies.push_back(took.count());
+        }
+        const std::lock_guard lock(mutex);
+        measured.latencies.insert(measured.latencies.end(), latencies.begin(), latencies.end());
+    };
+    const auto begun = Clock::now();
+    std::vector<std::thread> threads;
+    for (std::size_t i = 0; i < clients; ++i)
+        threads.emplace_back(work);
+    for (auto& thread : threads)
+        thread.join();
+    if (error) return *error;
+    measured.seconds = std::chrono::duration<double>(Clock::now() - begun).count();
+    return measured;
+}
+
+/// The same for equal seeds.
+std::vector<float> group_centre(std::uint64_t group, std::uint64_t size) {
+    Random random(group + 1);
+    std::vector<float> centre(size);
+    for (auto& number : centre)
+        number = static_cast<float>(random.unit() * 2 - 1);
+    return centre;
+}
+
+std::string generated_vector(std::uint64_t number, std::uint64_t size) {
+    Random random(number + kGroups + 1);
+    const auto centre = group_centre(random.next() % kGroups, size);
+    std::string json = "[";
+    for (std::uint64_t i = 0; i < size; ++i) {
+        const auto noise = static_cast<float>(random.unit() * 2 - 1);
+        fmt::format_to(std::back_inserter(json), "{}{:.5f}", i == 0 ? "" : ",",
+                       centre[i] + noise * kSpread);
+    }
+    return json + "]";
+}
+
+std::string generated_points(std::uint64_t batch, const BenchOptions& options) {
+    const auto first = batch * kBatchPoints;
+    if (first >= options.points) return {};
+    std::string body = R"({"points":[)";
+    for (auto id = first; id < std::min(first + kBatchPoints, options.points); ++id) {
+        body += fmt::format(R"({}{{"id":{},"vector":{}}})", id == first ? "" : ",", id,
+                            generated_vector(id, options.size));
+    }
+    return body + "]}";
+}
+
+Result<std::vector<std::string>> queries_of_file(const std::string& path) {
+    QD_ASSIGN(auto file, InputFile::open(path));
+    QD_ASSIGN(auto reader,
+              NpyReader::open([&](std::string& out) { return file.read(out, kQueryFileBytes); }));
+    std::vector<std::string> queries;
+    for (std::string vector; queries.size() < kQueries; queries.push_back(vector)) {
+        QD_ASSIGN(const bool more, reader.next(vector));
+        if (!more) break;
+    }
+    return queries;
+}
+
+/// Random points of the collection: each is its own nearest neighbour, and the others are real.
+Result<std::vector<std::string>> queries_of_points(RestClient& server, const std::string& collection,
+                                                   const std::string& name) {
+    const auto body =
+        JsonObjectBuilder()
+            .add_json("query", R"({"sample":"random"})")
+            .add("limit", std::uint64_t{kQueries})
+            .add_json("with_vector", name.empty() ? "true" : json_array({json_string(name)}))
+            .done();
+    QD_ASSIGN(const auto answer, server.post(collection_path(collection) + "/points/query", body));
+    std::vector<std::string> queries;
+    for (const auto& point : answer["result"]["points"].items()) {
+        const auto vector = name.empty() ? point["vector"] : point["vector"][name];
+        if (vector.is_object() && !vector["indices"].given())
+            return Error{ErrorCode::kBadInput,
+                         "the collection has several vectors; name one with --using"};
+        if (vector.given()) queries.push_back(vector.dump());
+    }
+    return queries;
+}
+
+/// Whether smaller scores are nearer.
+Result<bool> has_distances(RestClient& server, const std::string& collection, const std::string& name) {
+    QD_ASSIGN(const auto info, server.get(collection_path(collection)));
+    const auto vectors = info["result"]["config"]["params"]["vectors"];
+    const auto distance = (name.empty() ? vectors : vectors[name])["distance"].text();
+    return distance == "Euclid" || distance == "Manhattan";
+}
+
+struct Search {
+    std::string path;
+    std::string options;  // members of the request behind the vector
+
+    [[nodiscard]] std::string body(const std::string& vector, bool exact) const {
+        return fmt::format(R"({{"query":{}{}{}}})", vector, options,
+                           exact ? R"(,"params":{"exact":true})" : "");
+    }
+};
+
+Result<std::vector<double>> scores_of(RestClient& server, const Search& search,
+                                      const std::string& body) {
+    QD_ASSIGN(const auto answer, server.post(search.path, body));
+    std::vector<double> scores;
+    for (const auto& point : answer["result"]["points"].items())
+        scores.push_back(point["score"].number());
+    return scores;
+}
+
+std::string measured_text(std::string_view what, const Measurement& measured, std::string_view unit) {
+    const auto requests = static_cast<double>(measured.latencies.size());
+    const auto ms = [&](double fraction) { return percentile(measured.latencies, fraction) * 1000; };
+    return fmt::format(
+        "{:<9} {} {}/s   p50 {:.1f} ms   p95 {:.1f} ms   p99 {:.1f} ms\n", what,
+        format_count(static_cast<std::uint64_t>(
+            requests * static_cast<double>(measured.units_per_request) / measured.seconds)),
+        unit, ms(0.5), ms(0.95), ms(0.99));
+}
+
+std::string measured_json(const Measurement& measured) {
+    const auto requests = static_cast<double>(measured.latencies.size());
+    return JsonObjectBuilder()
+        .add("requests", std::uint64_t{measured.latencies.size()})
+        .add("requests_per_second", requests / measured.seconds)
+        .add("p50_ms", percentile(measured.latencies, 0.5) * 1000)
+        .add("p95_ms", percentile(measured.latencies, 0.95) * 1000)
+        .add("p99_ms", percentile(measured.latencies, 0.99) * 1000)
+        .done();
+}
+
+class Bench {
+  public:
+    Bench(const Context& context, const BenchOptions& options)
+        : server_(context.server), json_(context.json), options_(options) {}
+
+    Result<int> run();
+
+  private:
+    Status upload(const std::string& collection);
+    Status search(const std::string& collection);
+
+    RestClient server_;
+    bool json_;
+    BenchOptions options_;
+    JsonObjectBuilder report_;
+};
+
+Status Bench::upload(const std::string& collection) {
+    const auto vectors = JsonObjectBuilder().add("size", options_.size).add("distance", "Cosine").done();
+    QD_TRY(
+        server_.put(collection_path(collection), JsonObjectBuilder().add_json("vectors", vectors).done()));
+    QD_ASSIGN(auto measured,
+              run_load(server_.address(), "PUT", collection_path(collection) + "/points?wait=true",
+                       options_.clients, Clock::time_point::max(), [this](std::uint64_t number) {
+                           return generated_points(number, options_);
+                       }));
+    measured.units_per_request = kBatchPoints;
+    report_.add_json("upload", measured_json(measured));
+    if (!json_) print(measured_text("upload", measured, "points"));
+    // Searches are judged on the finished index.
+    for (const auto until = Clock::now() + kIndexPatience; Clock::now() < until;) {
+        QD_ASSIGN(const auto info, server_.get(collection_path(collection)));
+        if (info["result"]["status"].text() == "green") return {};
+        std::this_thread::sleep_for(kBetweenStateLooks);
+    }
+    return Error{ErrorCode::kTimeout, "the index was not built within 10 minutes"};
+}
+
+Status Bench::search(const std::string& collection) {
+    auto queries = options_.queries.empty()
+                       ? queries_of_points(server_, collection, options_.using_vector)
+                       : queries_of_file(options_.queries);
+    if (!queries.ok()) return queries.error();
+    if (queries->empty()) return Error{ErrorCode::kBadInput, "there are no vectors to search with"};
+    Search search{collection_path(collection) + "/points/query",
+                  fmt::format(R"(,"limit":{})", options_.limit)};
+    if (!options_.using_vector.empty())
+        search.options += fmt::format(R"(,"using":{})", json_string(options_.using_vector));
+    if (!options_.filter.empty()) {
+        QD_ASSIGN(const auto filter,
+                  filter_json(fmt::format("{}", fmt::join(options_.filter, " "))));
+        search.options += fmt::format(R"(,"filter":{})", filter);
+    }
+    const auto exact = search;
+    if (options_.ef > 0)
+        search.options += fmt::format(R"(,"params":{{"hnsw_ef":{}}})", options_.ef);
+    const auto until = Clock::now() + std::chrono::seconds(options_.seconds);
+    QD_ASSIGN(const auto measured, run_load(server_.address(), "POST", search.path,
+                                            options_.clients, until, [&](std::uint64_t number) {
+                                                return search.body(
+                                                    (*queries)[number % queries->size()], false);
+                                            }));
+    QD_ASSIGN(const bool distances, has_distances(server_, collection, options_.using_vector));
+    double sum = 0;
+    const auto judged = std::min(queries->size(), kJudgedQueries);
+    for (std::size_t i = 0; i < judged; ++i) {
+        const auto& query = (*queries)[i];
+        QD_ASSIGN(const auto right, scores_of(server_, exact, exact.body(query, true)));
+        QD_ASSIGN(const auto found, scores_of(server_, search, search.body(query, false)));
+        sum += recall(right, found, distances);
+    }
+    const auto found = sum / static_cast<double>(judged);
+    report_.add_json("search", measured_json(measured)).add("recall", found);
+    if (!json_) {
+        print(measured_text("search", measured, "requests"));
+        print(fmt::format("{:<9} {:.3f} of the {} nearest, against exact search, {} queries\n",
+                          "recall", found, options_.limit, judged));
+    }
+    return {};
+}
+
+Result<int> Bench::run() {
+    if (!options_.collection.empty()) {
+        QD_TRY(search(options_.collection));
+    } else {
+        const auto made = fmt::format("qdrantd_bench_{:08x}", Random::entropy() & 0xFFFFFFFF);
+        auto done = upload(made);
+        if (done.ok()) done = search(made);
+        const auto removed = server_.remove(collection_path(made));
+        if (!done.ok()) return done.error();
+        QD_TRY(removed);
+    }
+    if (json_) print(report_.done() + "\n");
+    return kDone;
+}
+
+}  // namespace
+
+Result<int> run_bench(const Context& context, const BenchOptions& options) {
+    return Bench(context, options).run();
+}
+
+}  // namespace qdrantd::cli

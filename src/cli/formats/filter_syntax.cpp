@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/formats/filter_syntax.hpp"
+
+#include <array>
+#include <charconv>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "cli/formats/cell_types.hpp"
+#include "cli/formats/json.hpp"
+
+namespace qdrantd::cli {
+
+namespace {
+
+constexpr std::string_view kBlanks = " \t\r\n";
+
+struct Value {
+    std::string text;
+    bool quoted = false;
+};
+
+struct Condition {
+    std::string key, sign;
+    std::vector<Value> values;
+};
+
+struct Sign {
+    std::string_view text, range;
+};
+// Longer ones first.
+constexpr std::array<Sign, 6> kSigns{
+    {{"!=", ""}, {">=", "gte"}, {"<=", "lte"}, {"=", ""}, {">", "gt"}, {"<", "lt"}}};
+
+std::string_view range_word(std::string_view sign) {
+    for (const auto& known : kSigns) {
+        if (known.text == sign) return known.range;
+    }
+    return {};
+}
+
+/// Takes one value off the front: up to a blank or a comma, or all in quotes.
+Result<Value> take_value(std::string_view& rest) {
+    if (rest.empty() || (rest.front() != '"' && rest.front() != '\'')) {
+        const auto end = std::min(rest.find_first_of(" \t\r\n,"), rest.size());
+        Value value{std::string(rest.substr(0, end)), false};
+        rest.remove_prefix(end);
+        return value;
+    }
+    const auto end = rest.find(rest.front(), 1);
+    if (end == std::string_view::npos)
+        return Error{ErrorCode::kBadInput, fmt::format("the quote of {} is never closed", rest)};
+    Value value{std::string(rest.substr(1, end - 1)), true};
+    rest.remove_prefix(end + 1);
+    return value;
+}
+
+Result<Condition> take_condition(std::string_view& rest) {
+    const auto at = rest.find_first_of("=<>!");
+    const auto blank = rest.find_first_of(kBlanks);
+    Condition condition;
+    if (at != std::string_view::npos && at < blank) {
+        for (const auto& known : kSigns) {
+            if (rest.substr(at).starts_with(known.text)) {
+                condition.sign = known.text;
+                break;
+            }
+        }
+    }
+    if (condition.sign.empty() || at == 0) {
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("'{}' is no condition: write city=Berlin, year>=2020 or tag!=old",
+                                 rest.substr(0, blank))};
+    }
+    condition.key = rest.substr(0, at);
+    rest.remove_prefix(at + condition.sign.size());
+    for (;;) {
+        QD_ASSIGN(auto value, take_value(rest));
+        if (value.text.empty() && !value.quoted) {
+            return Error{ErrorCode::kBadInput,
+                         fmt::format("{}{} has no value", condition.key, condition.sign)};
+        }
+        condition.values.push_back(std::move(value));
+        if (!rest.starts_with(',')) return condition;
+        rest.remove_prefix(1);
+    }
+}
+
+bool is_integer(const std::string& text) {
+    std::int64_t number = 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
+    return is_json_number(text) && read.ec == std::errc() && read.ptr == text.data() + text.size();
+}
+
+std::string match_of(const Value& value) {
+    const bool plain =
+        !value.quoted && (is_integer(value.text) || value.text == "true" || value.text == "false");
+    return plain ? value.text : json_string(value.text);
+}
+
+std::string with_key(const Condition& condition, std::string_view kind, const std::string& body) {
+    return JsonObjectBuilder().add("key", condition.key).add_json(kind, body).done();
+}
+
+/// `=` and `!=` of one value or several.
+std::string equal_json(const Condition& condition) {
+    const auto& first = condition.values.front();
+    if (condition.values.size() > 1) {
+        std::vector<std::string> all;
+        for (const auto& value : condition.values)
+            all.push_back(match_of(value));
+        return with_key(condition, "match", JsonObjectBuilder().add_json("any", json_array(all)).done());
+    }
+    // The API matches no decimals: they are a range of one number.
+    if (!first.quoted && is_json_number(first.text) && !is_integer(first.text)) {
+        return with_key(
+            condition, "range",
+            JsonObjectBuilder().add_json("gte", first.text).add_json("lte", first.text).done());
+    }
+    return with_key(condition, "match", JsonObjectBuilder().add_json("value", match_of(first)).done());
+}
+
+Result<std::string> range_json(const Condition& condition) {
+    const auto& value = condition.values.front();
+    if (condition.values.size() > 1) {
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("{}{} takes one value", condition.key, condition.sign)};
+    }
+    // What is no number is a time, and the server says if it is none.
+    const auto text =
+        !value.quoted && is_json_number(value.text) ? value.text : json_string(value.text);
+    return with_key(condition, "range",
+                    JsonObjectBuilder().add_json(range_word(condition.sign), text).done());
+}
+
+}  // namespace
+
+Result<std::string> filter_json(std::string_view text) {
+    auto rest = text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
+    if (rest.starts_with('{')) {
+        const auto parsed = Json::parse(rest);
+        if (parsed.ok()) return std::string(rest);
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("the filter is no JSON: {}", parsed.error().message)};
+    }
+    std::vector<std::string> must;
+    std::vector<std::string> must_not;
+    while (!rest.empty()) {
+        QD_ASSIGN(const auto condition, take_condition(rest));
+        if (condition.sign == "=" || condition.sign == "!=") {
+            (condition.sign == "=" ? must : must_not).push_back(equal_json(condition));
+        } else {
+            QD_ASSIGN(auto range, range_json(condition));
+            must.push_back(std::move(range));
+        }
+        const auto next = rest.find_first_not_of(kBlanks);
+        if (next == 0)
+            return Error{ErrorCode::kBadInput, fmt::format("a blank is missing before '{}'", rest)};
+        rest.remove_prefix(std::min(next, rest.size()));
+    }
+    JsonObjectBuilder filter;
+    if (!must.empty()) filter.add_json("must", json_array(must));
+    if (!must_not.empty()) filter.add_json("must_not", json_array(must_not));
+    return filter.done();
+}
+
+}  // namespace qdrantd::cli

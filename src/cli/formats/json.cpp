@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/formats/json.hpp"
+
+#include <cmath>
+
+#include <fmt/format.h>
+
+namespace qdrantd::cli {
+
+Result<Json> Json::parse(std::string_view text) {
+    auto parser = std::make_shared<simdjson::dom::parser>();
+    simdjson::dom::element root;
+    const auto code = parser->parse(text.data(), text.size()).get(root);
+    if (code != simdjson::SUCCESS) return Error{ErrorCode::kFormat, simdjson::error_message(code)};
+    return Json(std::move(parser), root);
+}
+
+Json Json::operator[](std::string_view key) const {
+    simdjson::dom::element found;
+    if (!is_object() || element_.at_key(key).get(found) != simdjson::SUCCESS) return {};
+    return {owner_, found};
+}
+
+std::vector<Json> Json::items() const {
+    std::vector<Json> all;
+    simdjson::dom::array list;
+    if (owner_ == nullptr || element_.get(list) != simdjson::SUCCESS) return all;
+    for (const auto element : list)
+        all.push_back(Json(owner_, element));
+    return all;
+}
+
+std::vector<std::pair<std::string, Json>> Json::members() const {
+    std::vector<std::pair<std::string, Json>> all;
+    simdjson::dom::object object;
+    if (owner_ == nullptr || element_.get(object) != simdjson::SUCCESS) return all;
+    for (const auto member : object)
+        all.emplace_back(std::string(member.key), Json(owner_, member.value));
+    return all;
+}
+
+bool Json::given() const { return owner_ != nullptr && !element_.is_null(); }
+bool Json::is_object() const { return owner_ != nullptr && element_.is_object(); }
+bool Json::is_array() const { return owner_ != nullptr && element_.is_array(); }
+bool Json::is_string() const { return owner_ != nullptr && element_.is_string(); }
+
+std::string Json::text(std::string_view otherwise) const {
+    std::string_view value;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) value = otherwise;
+    return std::string(value);
+}
+
+std::int64_t Json::integer(std::int64_t otherwise) const {
+    std::int64_t value = 0;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    return value;
+}
+
+double Json::number(double otherwise) const {
+    double value = 0;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    return value;
+}
+
+bool Json::boolean(bool otherwise) const {
+    bool value = false;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    return value;
+}
+
+std::string Json::dump() const {
+    return owner_ == nullptr ? "null" : std::string(simdjson::minify(element_));
+}
+
+void JsonObjectBuilder::name(std::string_view key) {
+    if (!std::exchange(first_, false)) out_.character(',');
+    out_.string(key);
+    out_.character(':');
+}
+
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::string_view value) {
+    name(key);
+    out_.string(value);
+    return *this;
+}
+
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::uint64_t value) {
+    name(key);
+    out_.integer(value);
+    return *this;
+}
+
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::int64_t value) {
+    name(key);
+    out_.integer(value);
+    return *this;
+}
+
+JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, double value) {
+    if (!std::isfinite(value)) return add_json(key, "null");
+    name(key);
+    out_.real(value);
+    return *this;
+}
+
+JsonObjectBuilder& JsonObjectBuilder::add_json(std::string_view key, std::string_view json) {
+    name(key);
+    out_.text(json);
+    return *this;
+}
+
+std::string JsonObjectBuilder::done() {
+    out_.character('}');
+    return std::string(out_.text());
+}
+
+std::string json_string(std::string_view text) {
+    model::JsonWriter out;
+    out.string(text);
+    return std::string(out.text());
+}
+
+std::string json_array(const std::vector<std::string>& values) {
+    return fmt::format("[{}]", fmt::join(values, ","));
+}
+
+}  // namespace qdrantd::cli

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Some pieces of work at once on a pool, for one thread that waits for them. How to use: run()
+// each, finish() at the end; the first error is that of all. Thread safety: run() and finish() from
+// one thread. Ownership: borrows the pool; the work is over when the window is destroyed.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <functional>
+#include <mutex>
+
+#include <qdrantd/common/concurrency/executor.hpp>
+
+namespace qdrantd::cluster {
+
+class TaskWindow {
+  public:
+    explicit TaskWindow(Executor& pool, std::size_t most = 4) : pool_(pool), concurrency_(most) {}
+    ~TaskWindow() { ignore_result(finish(), "told to who asked"); }
+    TaskWindow(const TaskWindow&) = delete;
+    TaskWindow& operator=(const TaskWindow&) = delete;
+
+    /// Waits for a place. An error: of earlier work; this one does not run.
+    Status run(std::function<Status()> work) {
+        {
+            std::unique_lock lock(mutex_);
+            changed_.wait(lock, [this] { return running_ < concurrency_; });
+            if (!status_.ok()) return status_;
+            ++running_;
+        }
+        const auto posted = pool_.post([this, work = std::move(work)] { end(work()); });
+        if (!posted.ok()) end(posted);
+        return {};
+    }
+    Status finish() {
+        std::unique_lock lock(mutex_);
+        changed_.wait(lock, [this] { return running_ == 0; });
+        return status_;
+    }
+
+  private:
+    void end(const Status& status) {
+        const std::lock_guard lock(mutex_);
+        --running_;
+        if (status_.ok()) status_ = status;
+        changed_.notify_all();
+    }
+
+    Executor& pool_;
+    const std::size_t concurrency_;
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    std::size_t running_ = 0;
+    Status status_;
+};
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/backups/repository/verification.hpp"
+
+#include <optional>
+#include <unordered_set>
+
+#include <qdrantd/common/log.hpp>
+
+#include "cluster/backups/repository/task_window.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// Nothing if the part is corrupt.
+Result<std::optional<std::string>> read_or_mark(BackupStore& target, ContentStore& objects,
+                                                const std::string& digest) {
+    auto bytes = objects.get(digest);
+    if (bytes.ok()) return std::optional(*std::move(bytes));
+    if (bytes.error().code != ErrorCode::kChecksum) return bytes.error();
+    log_error("cluster", "backup_damaged", "error={:?}", describe(bytes.error()));
+    // A read-only target can be verified, too.
+    if (const auto marked = target.put(kCorruptMarkPrefix + digest, "-"); !marked.ok())
+        log_warn("cluster", "backup_part_not_marked", "error={:?}", describe(marked.error()));
+    return std::optional<std::string>();
+}
+
+void log_absent_part(const std::string& digest) {
+    log_error("cluster", "backup_damaged",
+              "error=\"part {} of the backup is missing, truncated or archived\"", digest);
+}
+
+}  // namespace
+
+Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManifest& manifest,
+                                    const TransferContext& moving, VerifyDepth depth) {
+    ContentStore objects(target);
+    QD_TRY(objects.load_index());
+    std::atomic<std::uint64_t> corrupt{0};
+    std::unordered_set<std::string> seen;
+    TaskWindow window(*moving.pool);
+    const auto check = [&](const std::string& digest, std::uint64_t bytes) -> Status {
+        QD_TRY(moving.check_cancelled());
+        const bool first = seen.insert(digest).second;
+        const bool listed = objects.listed_size(digest) == bytes;
+        if (first && !listed) {
+            log_absent_part(digest);
+            ++corrupt;
+        }
+        if (!first || !listed || depth == VerifyDepth::kListing) {
+            *moving.done += bytes;
+            return {};
+        }
+        return window.run([&target, &objects, &corrupt, &moving, digest, bytes]() -> Status {
+            QD_ASSIGN(const auto part, read_or_mark(target, objects, digest));
+            if (!part) ++corrupt;
+            *moving.done += bytes;
+            return {};
+        });
+    };
+    for (const auto& collection : manifest.collections) {
+        for (const auto& shard : collection.shards) {
+            std::optional<std::string> list;
+            if (objects.listed_size(shard.digest)) {
+                QD_ASSIGN(list, read_or_mark(target, objects, shard.digest));
+            } else {
+                log_absent_part(shard.digest);
+            }
+            if (!list) {
+                ++corrupt;
+                continue;
+            }
+            QD_ASSIGN(const auto stored, decode_stored_shard(*list));
+            for (const auto& [file, parts] : stored.files) {
+                for (std::size_t i = 0; i < parts.size(); ++i)
+                    QD_TRY(check(parts[i], part_bytes(file.bytes, i)));
+            }
+        }
+    }
+    QD_TRY(window.finish());
+    return corrupt.load();
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Backups in a folder that all peers see. A value is written beside its place and renamed.
+#include <filesystem>
+#include <system_error>
+
+#include <fmt/core.h>
+
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/store/file.hpp>
+
+#include "cluster/backups/store/backup_store.hpp"
+#include "cluster/backups/repository/open_file.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// Of values that are being written. Other names never contain it.
+constexpr std::string_view kUnfinished = ".unfinished-";
+
+Status write_new(const std::string& path, std::string_view bytes) {
+    QD_ASSIGN(const auto file, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
+    QD_TRY(file.write(bytes, 0));
+    return file.sync();
+}
+
+class FolderStore final : public BackupStore {
+  public:
+    explicit FolderStore(std::string directory) : directory_(std::move(directory)) {}
+
+    Status put(const std::string& key, std::string_view bytes) override {
+        const auto path = path_of(key);
+        QD_TRY(store::create_directories_durably(std::filesystem::path(path).parent_path().string()));
+        // Other peers may write the same value at the same time.
+        const auto beside = fmt::format("{}{}{:016x}", path, kUnfinished, Random::entropy());
+        auto written = write_new(beside, bytes);
+        if (written.ok()) written = store::rename_durably(beside, path);
+        if (!written.ok()) ignore_result(store::remove_file(beside), "why it failed says more");
+        return written;
+    }
+
+    Result<std::string> get(const std::string& key) override {
+        return store::read_file(path_of(key));
+    }
+
+    Status remove(const std::string& key) override { return store::remove_file(path_of(key)); }
+
+    Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
+        std::map<std::string, std::uint64_t> found;
+        const auto root = path_of(prefix);
+        std::error_code error;
+        if (!std::filesystem::exists(root, error) && !error) return found;
+        std::filesystem::recursive_directory_iterator entries(root, error);
+        for (; !error && entries != std::filesystem::recursive_directory_iterator();
+             entries.increment(error)) {
+            std::error_code gone;  // others may remove or rename it just now
+            if (!entries->is_regular_file(gone) || gone) continue;
+            const auto bytes = entries->file_size(gone);
+            const auto name = entries->path().lexically_relative(directory_).string();
+            if (!gone && name.find(kUnfinished) == std::string::npos) found.emplace(name, bytes);
+        }
+        if (error)
+            return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", root, error.message())};
+        return found;
+    }
+
+    std::string name() const override { return directory_; }
+
+  private:
+    [[nodiscard]] std::string path_of(const std::string& key) const { return directory_ + "/" + key; }
+
+    const std::string directory_;
+};
+
+}  // namespace
+
+std::unique_ptr<BackupStore> make_directory_store(std::string directory) {
+    while (directory.size() > 1 && directory.back() == '/')
+        directory.pop_back();
+    return std::make_unique<FolderStore>(std::move(directory));
+}
+
+std::unique_ptr<BackupStore> open_store(const BackupOptions& options,
+                                        std::function<Status()> check_cancelled) {
+    if (options.s3) return make_s3_store(*options.s3, std::move(check_cancelled));
+    return make_directory_store(options.directory);
+}
+
+}  // namespace qdrantd::cluster

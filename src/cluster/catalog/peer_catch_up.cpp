@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/catalog/peer_catch_up.hpp"
+
+#include <algorithm>
+
+#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// A peer that is there has applied an entry within some round trips.
+constexpr Duration kPatience = std::chrono::seconds(3);
+
+/// Replies once `peer` cannot hold a lease from before entry `index`: at `latest`, or sooner if the
+/// leader has not granted the peer a lease recently.
+void wait_for_lease_expiry(const PeerCatchUp::LeaseRemaining& lease_remaining, PeerId peer,
+                   std::uint64_t index, Deadline latest, Reply<bool> reply) {
+    if (!lease_remaining || latest.passed()) return reply(true);
+    lease_remaining(
+        peer, index, [latest, reply = std::move(reply)](const Result<Duration>& remaining) mutable {
+            const auto wait = remaining.ok() ? std::min(*remaining, latest.left()) : latest.left();
+            if (wait == Duration::zero()) return reply(true);
+            Timer::instance().after(wait, [reply = std::move(reply)]() mutable { reply(true); });
+        });
+}
+
+}  // namespace
+
+void PeerCatchUp::wait(const consensus::MetaSnapshot& now, Deadline deadline,
+                       UniqueFunction<void()> done) {
+    if (transport_ == nullptr) return done();
+    const auto& peers = now.state.peers();
+    auto gather = Gather<bool>::make(
+        peers.size(),
+        [done = std::move(done)](const Result<std::vector<bool>>&) mutable { done(); });
+    const auto failures = transport_->send_failures();
+    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kPatience).when()));
+    const auto leases_end = Deadline::after(replication::kLeaseDurationWithDrift);
+    std::size_t number = 0;
+    for (const auto& [peer, uri] : peers) {
+        auto part = gather->part(number++);
+        if (peer == self_) {
+            part(true);
+        } else if (failures.contains(uri)) {
+            wait_for_lease_expiry(lease_remaining_, peer, now.index, leases_end, std::move(part));
+        } else {
+            transport_->wait_applied(
+                peer, now.index, until,
+                [lease_remaining = lease_remaining_, peer = peer, index = now.index, leases_end,
+                 part = std::move(part)](const Result<std::uint64_t>& applied) mutable {
+                    if (applied.ok()) return part(true);
+                    log_warn("cluster", "peer_behind", "peer={} index={} error={:?}", peer.value,
+                             index, describe(applied.error()));
+                    wait_for_lease_expiry(lease_remaining, peer, index, leases_end, std::move(part));
+                });
+        }
+    }
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,466 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/catalog/reconciler.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <qdrantd/common/assert.hpp>
+#include <qdrantd/common/log.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// Those of other peers count, which may ask for what never comes.
+constexpr std::size_t kWaitingMax = 4096;
+/// Who waits says itself what it makes of its deadline; later it is forgotten.
+constexpr Duration kGrace = std::chrono::seconds(1);
+/// Shards opened before this peer is ready, where they could as well be opened on first use: what
+/// takes a few seconds.
+constexpr std::size_t kOpenedAhead = 256;
+
+Error server_stopping() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
+
+bool has_shards(const meta::CollectionRecord& record, PeerId self) {
+    return std::any_of(record.shards.begin(), record.shards.end(),
+                       [self](const auto& placement) { return placement.has(self); });
+}
+
+bool is_member(const meta::State& state, PeerId self) {
+    return state.peers().empty() || state.peers().contains(self);
+}
+
+/// Replica sets are left out: routers get them from the replica directory as soon as they apply.
+bool routes_differ(const meta::CollectionRecord& one, const meta::CollectionRecord& other) {
+    return &one != &other &&
+           (one.keys_version != other.keys_version || one.config_version != other.config_version ||
+            one.schema != other.schema);
+}
+
+collection::ShardAvailability use_of(meta::ShardStage stage) {
+    using meta::ShardStage;
+    if (stage == ShardStage::kActive) return collection::ShardAvailability::kAll;
+    if (stage == ShardStage::kActiveRead) return collection::ShardAvailability::kMirroredToFallback;
+    if (stage == ShardStage::kClosing) return collection::ShardAvailability::kClosing;
+    return collection::ShardAvailability::kFilling;
+}
+
+}  // namespace
+
+Reconciler::Reconciler(Options options)
+    : options_(std::move(options)), directories_(options_.storage_path) {
+    QD_ASSERT(options_.registry != nullptr);
+    QD_ASSERT(options_.strand != nullptr);
+    QD_ASSERT(options_.make_remote_client != nullptr);
+}
+
+Status Reconciler::load(MetaSnapshotPtr now, bool joining) {
+    QD_TRY(directories_.begin(now->state, joining));
+    adopt(std::move(now));
+    return {};
+}
+
+void Reconciler::start() {
+    {
+        const std::lock_guard lock(mutex_);
+        started_ = true;
+    }
+    schedule();
+}
+
+bool Reconciler::ready() const {
+    const std::lock_guard lock(mutex_);
+    return ready_;
+}
+
+// What changed does not matter here: the state tells what to do.
+void Reconciler::on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> /*deltas*/) {
+    adopt(std::move(now));
+    schedule();
+}
+
+void Reconciler::on_replaced(MetaSnapshotPtr now) {
+    {
+        const std::lock_guard lock(mutex_);
+        replaced_ = true;
+    }
+    adopt(std::move(now));
+    schedule();
+}
+
+/// Shows `now` to requests. Makes what is new; closes nothing, for this must not block.
+void Reconciler::adopt(MetaSnapshotPtr now) {
+    const std::lock_guard lock(mutex_);
+    if (now_ && now->index < now_->index) return;
+    CollectionRegistry::Table table;
+    for (const auto& [name, record] : now->state.collections()) {
+        auto& local = local_collections_[record->uid];
+        if (!local) local = make_local_collection(name, record, now->state, !started_);
+        if (routes_differ(*local->record, *record)) set_outdated(record->uid, true);
+        if (local->record->keys_version != record->keys_version) sharding_changed_at_ = now->index;
+        local->record = record;
+        (meta::is_staged(name) ? table.staged : table.collections).emplace(name, local->target);
+        table.by_incarnation.emplace(std::pair(record->uid, record->incarnation), local->target);
+    }
+    for (const auto& [alias, target] : now->state.aliases())
+        table.aliases.emplace(alias, target);
+    now_ = std::move(now);
+    options_.registry->publish(std::move(table));
+    applied_ = now_->index;
+}
+
+void Reconciler::set_outdated(std::uint64_t uid, bool outdated) {
+    if (outdated) {
+        outdated_.insert(uid);
+    } else {
+        outdated_.erase(uid);
+    }
+    any_outdated_ = !outdated_.empty();
+}
+
+bool Reconciler::routes_current(std::string_view name) const {
+    if (!any_outdated_) return true;
+    const std::lock_guard lock(mutex_);
+    if (name.empty()) return outdated_.empty();
+    const auto record = now_->state.collection(options_.registry->resolve(name));
+    return !record || !outdated_.contains(record->uid);
+}
+
+Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::string& name,
+                                            const meta::CollectionPtr& record,
+                                            const meta::State& state, bool existed_at_startup) const {
+    collection::CollectionOptions options;
+    options.name = meta::published_name(name);
+    options.directory = directories_.of(*record);
+    options.config = config_of(*record);
+    options.schema = record->schema;
+    options.searchers = options_.searchers;
+    options.open_shards = options_.open_shards;
+    if (options_.watch) options.watch = options_.watch(name);
+    options.open_concurrency = options_.open_concurrency;
+    if (options_.replication) options.replication = options_.replication(*record);
+    options.shard = options_.shard;
+    options.shard.must_exist = must_have_shards(*record, state);
+    options.shard.predates_process = existed_at_startup;
+    if (const auto back =
+            has_shards(*record, options_.self) ? directories_.restore_quarantined(*record) : Status();
+        !back.ok()) {
+        log_error("cluster", "folder_not_brought_back", "collection={} error={}", name,
+                  describe(back.error()));
+        options.shard.must_exist = true;  // rather than empty ones in their place
+    }
+    auto local = std::make_shared<LocalCollection>();
+    local->closed = stays_closed(*record, existed_at_startup);
+    options.layout = layout_of(name, *record, is_member(state, options_.self), local->closed);
+    local->name = meta::published_name(name);
+    local->target = collection::Collection::make(std::move(options));
+    local->record = record;
+    local->existed_at_startup = existed_at_startup;
+    return local;
+}
+
+/// Shards are made empty for a collection that came to be while this peer was a member. Those of an
+/// older one it had in an earlier life: they are here, or they are lost.
+bool Reconciler::must_have_shards(const meta::CollectionRecord& record,
+                                  const meta::State& state) const {
+    return !is_member(state, options_.self) || record.uid < state.admitted_at(options_.self);
+}
+
+/// Recovery mode spares what may have ended the process before. What is made meanwhile is opened.
+bool Reconciler::stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const {
+    return options_.closed && (existed_at_startup || directories_.has(record));
+}
+
+model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& record) const {
+    auto config = record.config;
+    options_.optimizers.apply_to(config.optimizers);
+    return config;
+}
+
+collection::ShardLayout Reconciler::layout_of(const std::string& name,
+                                           const meta::CollectionRecord& record, bool member,
+                                           bool closed) const {
+    collection::ShardLayout layout;
+    layout.keys_version = record.keys_version;
+    if (const auto& change = record.resharding; change && !change->over()) {
+        layout.ring = collection::RingChange{
+            .key = change->key,
+            .excluded_shard = change->excludes_shard() ? std::optional(change->shard) : std::nullopt,
+            .held = change->blocks_writes(),
+            .mixed = change->has_foreign_points(),
+            .filling = change->stage != meta::ReshardingStage::kWriteCommitted};
+    }
+    for (const auto& placement : record.shards) {
+        if (placement.key) layout.keys.emplace(placement.shard, *placement.key);
+        if (placement.stage != meta::ShardStage::kActive)
+            layout.uses.emplace(placement.shard, use_of(placement.stage));
+        if (placement.min_keys_version > 0)
+            layout.min_keys_version.emplace(placement.shard, placement.min_keys_version);
+        const bool alone = placement.is_only_on(options_.self);
+        if (member && placement.is_lost() && !placement.has(options_.self))
+            layout.lost.insert(placement.shard);
+        // Made its only copy by force: what it holds is all that is left, and is here or is lost.
+        if (alone && placement.set.forced_promotions > 0)
+            layout.must_exist.insert(placement.shard);
+        const bool here = alone || (options_.replication && placement.has(options_.self));
+        if (here && closed) {
+            layout.closed.emplace(placement.shard, options_.closed(record, placement));
+        } else if (here) {
+            layout.here.insert(placement.shard);
+        }
+        if (!alone || options_.replication)
+            layout.clients.emplace(placement.shard, options_.make_remote_client(name, record, placement));
+    }
+    return layout;
+}
+
+void Reconciler::when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline,
+                              Reply<bool> reply) {
+    // Those whose time is over make room first.
+    notify_waiters();
+    std::optional<Error> rejection;
+    {
+        const std::lock_guard lock(mutex_);
+        if (stopping_) {
+            rejection = server_stopping();
+        } else if (waiting_.size() >= kWaitingMax) {
+            rejection = Error{ErrorCode::kUnavailable, "too many wait for changes of metadata", 1};
+        } else {
+            const auto over =
+                deadline.is_never() ? deadline : Deadline::at(deadline.when() + kGrace);
+            waiting_.push_back({uid, index, over, std::exchange(reply, {})});
+        }
+    }
+    if (rejection) return reply(std::move(*rejection));
+    notify_waiters();
+}
+
+void Reconciler::notify_waiters() {
+    std::vector<std::pair<Reply<bool>, Result<bool>>> answers;
+    {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(waiting_, [&](Waiter& one) {
+            Result<bool> answer = true;
+            bool reconciled = false;
+            if (const auto local = local_collections_.find(one.uid); local != local_collections_.end()) {
+                reconciled = local->second->reconciled >= one.index;
+                if (reconciled && local->second->failure) answer = *local->second->failure;
+            } else {
+                reconciled = now_ && now_->index >= one.index && now_->state.next_uid() > one.uid;
+            }
+            if (!reconciled && !one.over.passed()) return false;
+            if (!reconciled)
+                answer = Error{ErrorCode::kTimeout, "the change of metadata was not seen in time"};
+            answers.emplace_back(std::move(one.reply), std::move(answer));
+            return true;
+        });
+    }
+    for (auto& [reply, answer] : answers)
+        reply(std::move(answer));
+}
+
+void Reconciler::schedule() {
+    {
+        const std::lock_guard lock(mutex_);
+        if (!started_ || posted_ || stopping_) return;
+        posted_ = true;
+    }
+    // The lane is for this alone and holds at most this one task: it refuses only when it ended.
+    if (!options_.strand->post([this] { run(); }).ok()) log_info("cluster", "lane_ended", "");
+}
+
+void Reconciler::run() {
+    {
+        const std::lock_guard lock(mutex_);
+        posted_ = false;
+    }
+    while (!stopping() && reconcile_all()) {
+    }
+}
+
+bool Reconciler::reconcile_all() {
+    MetaSnapshotPtr now;
+    std::vector<std::pair<std::uint64_t, LocalCollectionPtr>> locals;
+    bool replaced = false;
+    {
+        const std::lock_guard lock(mutex_);
+        now = now_;
+        replaced = std::exchange(replaced_, false);
+        // Newest first: who has just made one is waiting for it.
+        locals.assign(local_collections_.rbegin(), local_collections_.rend());
+    }
+    std::set<std::uint64_t> wanted;
+    for (const auto& [name, record] : now->state.collections())
+        wanted.insert(record->uid);
+    for (const auto& [uid, local] : locals) {
+        if (!wanted.contains(uid)) retire(uid, *local);
+    }
+    // What was made and removed while this peer had nothing to tell it by.
+    if (const auto tidied = replaced ? directories_.remove_leftovers(now->state) : Status(); !tidied.ok())
+        log_warn("cluster", "folders_not_tidied", "error={}", describe(tidied.error()));
+    for (const auto& [uid, local] : locals) {
+        if (stopping()) return false;
+        if (wanted.contains(uid) && !reconcile(*local, now->index)) return true;
+    }
+    for (const auto& [uid, local] : locals) {
+        if (stopping()) return false;
+        if (is_newer(now->index)) return true;
+        if (!wanted.contains(uid) || local->opened) continue;
+        const auto opened = opens_eagerly(*local) ? open(*local, now->index) : Status();
+        if (!opened.ok() && opened.error().code == ErrorCode::kCancelled) return !stopping();
+        // Its shards are tried again when they are asked for.
+        local->opened = true;
+        if (!opened.ok()) {
+            log_error("cluster", "collection_not_opened", "collection={} error={}", local->name,
+                      describe(opened.error()));
+        }
+    }
+    bool first = false;
+    bool more = false;
+    {
+        const std::lock_guard lock(mutex_);
+        first = !std::exchange(ready_, true);
+        more = now_->index > now->index;
+    }
+    if (first) log_info("cluster", "collections_opened", "count={}", locals.size());
+    if (first && options_.on_ready) options_.on_ready();
+    return more;
+}
+
+void Reconciler::retire(std::uint64_t uid, LocalCollection& local) {
+    local.target->abandon();
+    meta::CollectionPtr record;
+    {
+        const std::lock_guard lock(mutex_);
+        record = local.record;
+    }
+    directories_.remove(*record);
+    {
+        const std::lock_guard lock(mutex_);
+        local_collections_.erase(uid);
+        set_outdated(uid, false);
+    }
+    log_info("cluster", "collection_removed", "collection={}", local.name);
+    notify_waiters();
+}
+
+bool Reconciler::reconcile(LocalCollection& local, std::uint64_t index) {
+    meta::CollectionPtr record;
+    bool member = false;
+    {
+        const std::lock_guard lock(mutex_);
+        record = local.record;
+        member = is_member(now_->state, options_.self);
+    }
+    if (record != local.applied_record) update_shards(local, record, member);
+    if (any_outdated_) {
+        const std::lock_guard lock(mutex_);
+        set_outdated(record->uid, routes_differ(*record, *local.record));
+    }
+    Status opened;
+    if (!local.existed_at_startup && !local.opened) {
+        opened = open(local, index);
+        if (!opened.ok() && opened.error().code == ErrorCode::kCancelled) return false;
+        local.opened = opened.ok();
+        if (opened.ok() && local.reconciled == 0) {
+            log_info("cluster", "collection_created", "collection={} shards={}", local.name,
+                     record->shards.size());
+        } else if (!opened.ok()) {
+            log_error("cluster", "collection_not_opened", "collection={} error={}", local.name,
+                      describe(opened.error()));
+        }
+    }
+    {
+        const std::lock_guard lock(mutex_);
+        local.reconciled = index;
+        local.failure.reset();
+        if (!opened.ok()) local.failure = opened.error();
+    }
+    notify_waiters();
+    return true;
+}
+
+/// The collection was made from its first record, so only what differs from it is told.
+void Reconciler::update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member) {
+    const auto* before = local.applied_record.get();
+    const bool placed = before == nullptr || before->shards != record->shards;
+    if (placed || before->keys_version != record->keys_version)
+        local.target->place(layout_of(local.name, *record, member, local.closed));
+    if (placed) {
+        directories_.remove_other_shards(*record, options_.self, member);
+        // Shards that came here are opened with the others.
+        if (before != nullptr) local.opened = false;
+    }
+    if (before == nullptr || before->config_version != record->config_version)
+        local.target->set_config(config_of(*record));
+    if (before == nullptr || before->schema != record->schema)
+        local.target->set_field_indexes(record->schema);
+    local.applied_record = record;
+}
+
+/// Copies take part in what the others do from the start; for the rest there may be no room.
+bool Reconciler::opens_eagerly(const LocalCollection& local) const {
+    const auto& shards = local.applied_record->shards;
+    return !options_.open_shards ||
+           std::any_of(shards.begin(), shards.end(),
+                       [this](const auto& placement) {
+                           return placement.has(options_.self) &&
+                                  !placement.is_only_on(options_.self);
+                       }) ||
+           (options_.open_shards->count() < kOpenedAhead && options_.open_shards->has_room());
+}
+
+/// Opens at least one shard, then makes way for what is newer (kCancelled).
+Status Reconciler::open(LocalCollection& local, std::uint64_t index) {
+    bool first = true;
+    const auto start = SystemClock::instance().now();
+    auto opened = local.target->open([this, index, &first]() -> Status {
+        const bool go_on = !stopping() && (first || !is_newer(index));
+        first = false;
+        if (go_on) return {};
+        return Error{ErrorCode::kCancelled, "something newer is to be done first"};
+    });
+    local.open_time = local.open_time.load() + (SystemClock::instance().now() - start);
+    return opened;
+}
+
+Duration Reconciler::open_time(std::uint64_t uid) const {
+    const std::lock_guard lock(mutex_);
+    const auto local = local_collections_.find(uid);
+    return local == local_collections_.end() ? Duration() : local->second->open_time.load();
+}
+
+bool Reconciler::is_newer(std::uint64_t index) const {
+    const std::lock_guard lock(mutex_);
+    return now_->index > index;
+}
+
+bool Reconciler::stopping() const {
+    const std::lock_guard lock(mutex_);
+    return stopping_;
+}
+
+void Reconciler::begin_shutdown() {
+    std::vector<Waiter> waiting;
+    {
+        const std::lock_guard lock(mutex_);
+        stopping_ = true;
+        waiting.swap(waiting_);
+    }
+    for (auto& one : waiting)
+        one.reply(server_stopping());
+}
+
+void Reconciler::stop() {
+    begin_shutdown();
+    std::map<std::uint64_t, LocalCollectionPtr> locals;
+    {
+        const std::lock_guard lock(mutex_);
+        locals = local_collections_;
+    }
+    for (const auto& [uid, local] : locals)
+        local->target->stop();
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,497 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/catalog/replicated_collections.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/core.h>
+
+#include <qdrantd/cluster/calls/timed_reply.hpp>
+#include <qdrantd/cluster/placement/place_shards.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
+#include <qdrantd/cluster/snapshots/partial_restore.hpp>
+#include <qdrantd/common/clock.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/meta/feature_version.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
+#include <qdrantd/model/validate.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr std::uint32_t kShardsMax = 1024;
+/// How long shards on other peers are waited for where a collection is shown.
+constexpr auto kInfoWait = std::chrono::seconds(2);
+constexpr auto kMetadataReadWait = std::chrono::seconds(1);
+constexpr std::size_t kWarningsMax = 20;
+
+Error missing(std::string_view name) {
+    return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
+}
+
+model::CollectionConfig config_of(const model::CreateCollection& request,
+                                  const CollectionDefaults& defaults, std::size_t peers) {
+    model::CollectionConfig config;
+    auto& params = config.params;
+    params.vectors = request.vectors;
+    params.sparse_vectors = request.sparse_vectors;
+    params.custom_sharding = request.custom_sharding;
+    const auto automatic = request.custom_sharding
+                               ? 1  // of each key
+                               : static_cast<std::uint32_t>(peers) * defaults.shard_number_per_node;
+    params.shard_number = request.shard_number.value_or(defaults.shard_number.value_or(automatic));
+    params.replication_factor = request.replication_factor.value_or(defaults.replication_factor);
+    params.write_consistency_factor =
+        request.write_consistency_factor.value_or(defaults.write_consistency_factor);
+    params.on_disk_payload = request.on_disk_payload.value_or(defaults.on_disk_payload);
+    params.payload_memory = request.payload_memory;
+    if (!request.payload_memory && !request.on_disk_payload)
+        params.payload_memory = defaults.payload_memory;
+    params.id_tracker_memory = request.id_tracker_memory;
+    config.hnsw = request.hnsw.applied_to(defaults.hnsw);
+    config.optimizers = defaults.optimizers;
+    request.optimizers.apply_to(config.optimizers);
+    config.wal.wal_capacity_mb = request.wal_capacity_mb.value_or(defaults.wal.wal_capacity_mb);
+    config.wal.wal_segments_ahead =
+        request.wal_segments_ahead.value_or(defaults.wal.wal_segments_ahead);
+    config.wal.wal_retain_closed =
+        request.wal_retain_closed.value_or(defaults.wal.wal_retain_closed);
+    for (auto& [name, vector] : params.vectors.by_name) {
+        if (vector.on_disk || vector.memory) continue;
+        vector.on_disk = defaults.vectors_on_disk;
+        vector.memory = defaults.vectors_memory;
+    }
+    config.quantization = request.quantization ? request.quantization : defaults.quantization;
+    config.strict_mode_json = defaults.strict_mode_json;
+    config.metadata_json = request.metadata_json;
+    return config;
+}
+
+CollectionInfo info_of(const meta::CollectionRecord& record, const shard::ShardInfo& state) {
+    CollectionInfo info;
+    info.config = record.config;
+    info.points_count = state.points;
+    info.indexed_vectors_count = state.indexed_vectors;
+    info.segments_count = state.segments;
+    info.update_queue_length = state.queue_length;
+    info.last_operation = state.applied.value;
+    if (record.config.optimizers.prevent_unoptimized.value_or(false))
+        info.deferred_points = state.deferred_points;
+    info.optimizer_error = state.failure;
+    for (const auto& [path, reason] : state.failed_indexes) {
+        if (!info.optimizer_error.empty()) break;
+        info.optimizer_error =
+            fmt::format("the payload index on `{}` was not built: {}", path.to_string(), reason);
+    }
+    if (!info.optimizer_error.empty()) {
+        info.status = CollectionStatus::kRed;
+    } else if (state.optimizing || state.pending_vectors > 0) {
+        info.status = CollectionStatus::kYellow;
+    }
+    for (const auto& [path, schema] : record.schema) {
+        const auto points = state.indexed_payloads.find(path);
+        info.payload_schema[path] = {schema,
+                                     points == state.indexed_payloads.end() ? 0 : points->second};
+    }
+    return info;
+}
+
+/// The colour is that of who waits for it: green while every request is served.
+void add_findings(CollectionInfo& info, const std::vector<Finding>& found) {
+    for (const auto& finding : found) {
+        if (info.warnings.size() < kWarningsMax) info.warnings.push_back(finding.message);
+        if (finding.severity != Severity::kUnavailable) continue;
+        info.status = CollectionStatus::kRed;
+        if (info.optimizer_error.empty()) info.optimizer_error = finding.message;
+    }
+}
+
+void add_notes(CollectionInfo& info, const std::vector<std::string>& notes) {
+    for (const auto& note : notes) {
+        if (info.warnings.size() < kWarningsMax) info.warnings.push_back(note);
+    }
+}
+
+/// Other peers may have changed what it rests on.
+bool is_of_state(const Error& rejection) {
+    return rejection.code == ErrorCode::kAlreadyExists || rejection.code == ErrorCode::kBadInput ||
+           rejection.code == ErrorCode::kBadRequest;
+}
+
+/// The number of collections once `added` exists. A staged collection and the collection that it
+/// will replace count as one.
+std::size_t count_with(const meta::State& state, std::string_view added) {
+    std::set<std::string_view> names{meta::published_name(added)};
+    for (const auto& [name, record] : state.collections())
+        names.insert(meta::published_name(name));
+    return names.size();
+}
+
+bool all_on(PeerId peer, const meta::CollectionRecord& record) {
+    for (const auto& placement : record.shards) {
+        if (!placement.is_only_on(peer)) return false;
+    }
+    return true;
+}
+
+}  // namespace
+
+ReplicatedCollections::ReplicatedCollections(const Dependencies& parts)
+    : deps_(parts),
+      strand_(*deps_.control),
+      others_(std::make_shared<PeerCatchUp>(deps_.transport, deps_.self, deps_.lease_remaining)),
+      shards_({deps_.self, deps_.log, deps_.registry, &strand_, deps_.transport,
+               [this](std::uint64_t uid, const MetaSnapshotPtr& now, Deadline deadline,
+                      Reply<bool> reply) { when_applied_on_peers(uid, now, deadline, std::move(reply)); },
+               deps_.transfers_enabled, deps_.default_method, deps_.stage_of, deps_.points_stage_of,
+               deps_.calls, deps_.scrub_result_of, deps_.reports, deps_.resharding_enabled,
+               deps_.failed_transfers_of}) {}
+
+void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& now,
+                                       Deadline deadline, Reply<bool> reply) {
+    auto here = [others = others_, now, deadline,
+                 reply = std::move(reply)](Result<bool> settled) mutable {
+        if (!settled.ok()) {
+            reply(std::move(settled));
+            return;
+        }
+        others->wait(*now, deadline, [reply = std::move(reply)]() mutable { reply(true); });
+    };
+    // The change is made; not to see its end in time is no failure of it.
+    deps_.reconciler->when_reconciled(uid, now->index, deadline,
+                                    TimedReply<bool>::make(std::move(here), deadline, true));
+}
+
+void ReplicatedCollections::create(std::string name, model::CreateCollection request,
+                                   Deadline deadline, Reply<bool> reply) {
+    try_create(name, request, MetadataFreshness::kLocal, deadline, std::move(reply));
+}
+
+void ReplicatedCollections::try_create(const std::string& name,
+                                       const model::CreateCollection& request, MetadataFreshness knowledge,
+                                       Deadline deadline, Reply<bool> reply) {
+    strand_.run_async<bool>(
+        deadline, std::move(reply), [this, name, request, knowledge, deadline](Reply<bool> answer) {
+            propose_creation(name, request, knowledge, deadline, std::move(answer));
+        });
+}
+
+/// Shards with copies elsewhere stay open, so this peer can only have so many.
+Status ReplicatedCollections::check_open_shard_capacity(const std::vector<meta::ShardPlacement>& shards) const {
+    const auto here = std::count_if(shards.begin(), shards.end(), [this](const auto& placement) {
+        return placement.has(deps_.self) && !placement.is_only_on(deps_.self);
+    });
+    if (here == 0 || !deps_.open_shards ||
+        deps_.open_shards->could_keep_open(static_cast<std::size_t>(here)))
+        return {};
+    return Error{
+        ErrorCode::kUnavailable,
+        fmt::format("this peer has too few file descriptors for {} more replicated shards", here)};
+}
+
+Result<meta::CreateCollection> ReplicatedCollections::plan(
+    const std::string& name, const model::CreateCollection& request) const {
+    const auto now = deps_.log->published();
+    const auto& state = now->state;
+    const bool staged =
+        meta::is_staged(name) && state.cluster_keys().contains(meta::restore_key_of(name));
+    QD_TRY(model::validate_collection_name(staged ? meta::published_name(name) : name));
+    if (state.collections().contains(name)) {
+        return Error{ErrorCode::kAlreadyExists,
+                     fmt::format("Collection `{}` already exists!", name)};
+    }
+    if (state.aliases().contains(name)) {
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format(
+                "Can't create collection with name {}. Alias with the same name already exists",
+                name)};
+    }
+    if (deps_.max_collections != 0 && count_with(state, name) > deps_.max_collections) {
+        return Error{
+            ErrorCode::kBadRequest,
+            fmt::format("Can't create collection with name {}. Max collections limit reached: {}",
+                        name, deps_.max_collections)};
+    }
+    const auto marks = PlacementLabels::of(state);
+    const auto with_copies =
+        std::count_if(state.peers().begin(), state.peers().end(),
+                      [&](const auto& peer) { return !marks.witnesses.contains(peer.first); });
+    if (with_copies == 0 && !state.peers().empty()) {
+        return Error{ErrorCode::kBadRequest,
+                     fmt::format("Can't create collection with name {}. Every peer is a witness, "
+                                 "which has no replicas",
+                                 name)};
+    }
+    const auto peers = std::max<std::size_t>(static_cast<std::size_t>(with_copies), 1);
+    meta::CreateCollection change;
+    change.name = name;
+    change.incarnation = std::max<std::uint64_t>(Random::entropy(), 1);
+    auto defaults = deps_.defaults;
+    // What nobody asked for in this request must not keep older peers from reading it.
+    if (!check_feature_version(meta::kFeatureVersionAllDataTypes).ok()) defaults.quantization.reset();
+    model::CollectionPatch limits;
+    limits.strict_mode_json = request.strict_mode_json;
+    QD_ASSIGN(change.config, model::apply_patch(config_of(request, defaults, peers), limits));
+    QD_TRY(model::validate_config(change.config));
+    QD_TRY(check_feature_version(meta::required_feature_version(change.config)));
+    if (check_feature_version(meta::kFeatureVersionAllDataTypes).ok())
+        change.config.created_at = SystemClock::instance().wall_micros();
+    const auto& params = change.config.params;
+    if (params.shard_number > kShardsMax) {
+        return Error{ErrorCode::kBadInput, fmt::format("shard_number {} is above the limit of {}",
+                                                       params.shard_number, kShardsMax)};
+    }
+    const auto keys = params.custom_sharding ? request.keys : model::ShardKeys();
+    if (keys.size() > kShardsMax)
+        return Error{ErrorCode::kBadInput, fmt::format("more than {} shards", kShardsMax)};
+    const auto shards =
+        params.custom_sharding ? static_cast<std::uint32_t>(keys.size()) : params.shard_number;
+    change.shards = place_shards(state, deps_.self, shards, params.replication_factor);
+    exclude_unresponsive_peers(change.shards, unresponsive_peers(state, deps_.transport));
+    auto placement = change.shards.begin();
+    if (request.numbers.size() == change.shards.size()) {
+        for (const auto number : request.numbers)
+            (placement++)->shard = number;
+        placement = change.shards.begin();
+    }
+    for (const auto& [shard, key] : keys) {
+        placement->shard = shard;
+        placement->key = key;
+        ++placement;
+    }
+    QD_TRY(check_open_shard_capacity(change.shards));
+    return change;
+}
+
+void ReplicatedCollections::propose_creation(const std::string& name,
+                                             const model::CreateCollection& request,
+                                             MetadataFreshness knowledge, Deadline deadline,
+                                             Reply<bool> reply) {
+    auto change = plan(name, request);
+    if (!change.ok() && knowledge == MetadataFreshness::kLocal && is_of_state(change.error())) {
+        after_read_barrier<bool>(
+            deadline, std::move(reply), [this, name, request, deadline](Reply<bool> answer) {
+                try_create(name, request, MetadataFreshness::kCurrent, deadline, std::move(answer));
+            });
+        return;
+    }
+    if (!change.ok()) {
+        reply(std::move(change).error());
+        return;
+    }
+    const auto incarnation = change->incarnation;
+    deps_.log->propose(
+        std::move(*change), deadline,
+        [this, name = name, request = request, incarnation, deadline,
+         reply = std::move(reply)](Result<bool> made) mutable {
+            if (made.ok()) {
+                finish_creation(name, incarnation, deadline, std::move(reply));
+            } else if (made.error().code == ErrorCode::kPreconditionFailed && !deadline.passed()) {
+                // A peer that was to have shards left meanwhile: place them again.
+                create(std::move(name), std::move(request), deadline, std::move(reply));
+            } else {
+                reply(std::move(made));
+            }
+        });
+}
+
+void ReplicatedCollections::finish_creation(const std::string& name, std::uint64_t incarnation,
+                                            Deadline deadline, Reply<bool> reply) {
+    const auto now = deps_.log->published();
+    const auto record = now->state.collection(name);
+    if (!record || record->incarnation != incarnation) {  // made, and removed by somebody since
+        reply(true);
+        return;
+    }
+    const bool alone = all_on(deps_.self, *record);
+    when_applied_on_peers(record->uid, now, deadline,
+               [this, name, incarnation, alone, deadline,
+                reply = std::move(reply)](Result<bool> shown) mutable {
+                   // A server that stops has nothing to undo: the next start makes the shards.
+                   const bool failed = !shown.ok() && shown.error().code != ErrorCode::kUnavailable;
+                   if (!failed || !alone) {
+                       reply(std::move(shown));
+                   } else {
+                       undo_creation(name, incarnation, shown.error(), deadline, std::move(reply));
+                   }
+               });
+}
+
+/// Nobody has the shards that could not be made here, so the collection goes again, unless its name
+/// is somebody else's by now.
+void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t incarnation,
+                                          const Error& reason, Deadline deadline,
+                                          Reply<bool> reply) {
+    strand_.run_async<bool>(
+        Deadline::never(), std::move(reply),
+        [this, name, incarnation, reason, deadline](Reply<bool> answer) mutable {
+            deps_.log->propose(
+                meta::RemoveCollection{name, incarnation}, deadline,
+                [reason, answer = std::move(answer)](const Result<bool>& removed) mutable {
+                    if (!removed.ok()) {
+                        log_warn("cluster", "creation_not_undone", "error={:?}",
+                                 describe(removed.error()));
+                    }
+                    answer(reason);
+                });
+        });
+}
+
+void ReplicatedCollections::patch(std::string name, model::CollectionPatch patch, Deadline deadline,
+                                  Reply<bool> reply) {
+    try_patch(name, patch, MetadataFreshness::kLocal, deadline, std::move(reply));
+}
+
+Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const {
+    const bool alone = deps_.transport == nullptr;
+    if (alone || needed <= deps_.log->published()->state.feature_version()) return {};
+    return Error{ErrorCode::kPreconditionFailed,
+                 "some peers of this cluster are of a version that does not know this yet: it can "
+                 "be used as soon as all of them have been upgraded and are reachable"};
+}
+
+bool ReplicatedCollections::is_collection_name(const std::string& name) const {
+    return deps_.log->published()->state.collection(name) != nullptr;
+}
+
+void ReplicatedCollections::try_patch(const std::string& name, const model::CollectionPatch& patch,
+                                      MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply) {
+    strand_.run_async<bool>(deadline, std::move(reply),
+                          [this, name, patch, knowledge, deadline](Reply<bool> answer) {
+                              propose_patch(name, patch, knowledge, deadline, std::move(answer));
+                          });
+}
+
+void ReplicatedCollections::propose_patch(const std::string& name,
+                                          const model::CollectionPatch& patch, MetadataFreshness knowledge,
+                                          Deadline deadline, Reply<bool> reply) {
+    const auto real = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(real);
+    auto config = record ? model::apply_patch(record->config, patch) : missing(name);
+    if (knowledge == MetadataFreshness::kLocal && (!is_collection_name(name) || !config.ok())) {
+        after_read_barrier<bool>(
+            deadline, std::move(reply), [this, name, patch, deadline](Reply<bool> answer) {
+                try_patch(name, patch, MetadataFreshness::kCurrent, deadline, std::move(answer));
+            });
+        return;
+    }
+    if (!config.ok()) {
+        reply(std::move(config).error());
+        return;
+    }
+    if (auto valid = model::validate_config(*config); !valid.ok()) {
+        reply(std::move(valid).error());
+        return;
+    }
+    if (auto readable = check_feature_version(meta::required_feature_version(*config)); !readable.ok()) {
+        reply(std::move(readable).error());
+        return;
+    }
+    deps_.log->propose(
+        meta::SetCollectionConfig{real, record->config_version, std::move(*config),
+                                  record->incarnation},
+        deadline,
+        [this, name = name, uid = record->uid, patch = patch, deadline,
+         reply = std::move(reply)](Result<bool> set) mutable {
+            if (!set.ok()) {
+                reply(std::move(set));
+            } else if (*set) {
+                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
+            } else {
+                // Somebody was faster: patch what is there now.
+                this->patch(std::move(name), std::move(patch), deadline, std::move(reply));
+            }
+        });
+}
+
+void ReplicatedCollections::remove(std::string name, Deadline deadline, Reply<bool> reply) {
+    strand_.run_async<bool>(deadline, std::move(reply),
+                          [this, name = std::move(name), deadline](Reply<bool> answer) {
+                              propose_removal(name, deadline, std::move(answer));
+                          });
+}
+
+void ReplicatedCollections::propose_removal(const std::string& name, Deadline deadline,
+                                            Reply<bool> reply) {
+    const auto record = deps_.log->published()->state.collection(name);
+    // Not known here: another peer may have made it just now, so the log decides.
+    const auto uid = record ? record->uid : 0;
+    deps_.log->propose(
+        meta::RemoveCollection{name}, deadline,
+        [this, uid, deadline, reply = std::move(reply)](Result<bool> removed) mutable {
+            if (removed.ok() && *removed) {
+                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
+            } else {
+                reply(std::move(removed));
+            }
+        });
+}
+
+void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
+                                           Deadline deadline, Reply<bool> reply) {
+    if (deps_.fence == nullptr || is_collection_name(name))
+        return shards_.change(name, std::move(operation), deadline, std::move(reply));
+    // A stale alias would direct the change at another collection.
+    after_read_barrier<bool>(
+        deadline, std::move(reply),
+        [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
+            shards_.change(name, operation, deadline, std::move(answer));
+        });
+}
+
+void ReplicatedCollections::read_metadata(Task read) const {
+    if (deps_.fence == nullptr || deps_.fence->is_open(MetadataFence::kAllCollections))
+        return read();
+    deps_.fence->wait(MetadataFence::kAllCollections, Deadline::after(kMetadataReadWait),
+                       [read = std::move(read)](const Status& /*current*/) mutable { read(); });
+}
+
+void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
+    read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
+        describe_collection(name, std::move(reply));
+    });
+}
+
+void ReplicatedCollections::describe_collection(const std::string& name,
+                                                Reply<CollectionInfo> reply) {
+    auto target = deps_.registry->find(name);
+    const auto real = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(real);
+    if (!target.ok() || !record) {
+        reply(missing(name));
+        return;
+    }
+    (*target)->info(Deadline::after(kInfoWait), [this, real, record, target = *target,
+                                                 reply = std::move(reply)](
+                                                    const Result<shard::ShardInfo>& state) mutable {
+        if (!state.ok()) return reply(state.error());
+        auto info = info_of(*record, *state);
+        info.init_time_ms = static_cast<std::uint64_t>(deps_.reconciler->open_time(record->uid) /
+                                                       std::chrono::milliseconds(1));
+        add_notes(info, partial_restore_warnings(deps_.log->published()->state, *record));
+        if (deps_.findings_of) add_findings(info, deps_.findings_of(real));
+        if (deps_.warnings_of) add_notes(info, deps_.warnings_of(record->uid));
+        reply(std::move(info));
+    });
+}
+
+void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {
+    read_metadata([this, reply = std::move(reply)]() mutable {
+        const auto table = deps_.registry->table();
+        std::vector<std::string> names;
+        for (const auto& [name, target] : table->collections)
+            names.push_back(name);
+        reply(std::move(names));
+    });
+}
+
+void ReplicatedCollections::exists(std::string name, Reply<bool> reply) {
+    read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
+        reply(!deps_.registry->resolve(name).empty());
+    });
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,418 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/catalog/replicated_collections.hpp"
+
+#include <qdrantd/meta/feature_version.hpp>
+
+#include "cluster/testing/cluster_fixture.hpp"
+
+namespace qdrantd::cluster {
+namespace {
+
+/// Two peers that agree through one list of entries; each sees the other's when it is asked to.
+class TwoPeersTest : public ::testing::Test {
+  protected:
+    TwoPeersTest() {
+        transport_.logs = {{kFirst, &first_log_}, {kSecond, &second_log_}};
+        for (const auto peer : {kFirst, kSecond}) {
+            const auto put = await_reply<bool>([&](auto reply) {
+                first_log_.propose(meta::PutPeer{peer, fmt::format("http://{}", peer.value)},
+                                   Deadline::never(), std::move(reply));
+            });
+            EXPECT_TRUE(put.ok());
+        }
+        ignore_result(second_log_.catch_up(), "told to its proposer");
+        first_ = std::make_unique<TestPeer>(directory_.sub("1"), kFirst, first_log_, &transport_);
+        second_ = std::make_unique<TestPeer>(directory_.sub("2"), kSecond, second_log_, &transport_);
+        EXPECT_TRUE(first_->start().ok());
+        EXPECT_TRUE(second_->start().ok());
+        first_->calls.handlers = {{kSecond, &second_->table}};
+        second_->calls.handlers = {{kFirst, &first_->table}};
+    }
+    ~TwoPeersTest() override {
+        // Neither is called while the other goes.
+        first_->stop();
+        second_->stop();
+    }
+
+    static constexpr PeerId kFirst{1};
+    static constexpr PeerId kSecond{2};
+    TestDirectory directory_;
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
+    FakeLog first_log_{agreed_};
+    FakeLog second_log_{agreed_};
+    FakeTransport transport_;
+    std::unique_ptr<TestPeer> first_;
+    std::unique_ptr<TestPeer> second_;
+};
+
+TEST_F(TwoPeersTest, ACreationShowsOnBothWhenItIsAnswered) {
+    ASSERT_TRUE(first_->create("c").ok());
+    const auto record = second_log_.published()->state.collection("c");
+    ASSERT_NE(record, nullptr);
+    EXPECT_EQ(record->config.params.shard_number, 2U);  // one for each peer
+    EXPECT_TRUE(second_->registry.find("c").ok());
+    EXPECT_TRUE(second_->info("c").ok());
+    ASSERT_TRUE(second_->remove("c").ok());
+    EXPECT_FALSE(first_->registry.find("c").ok());
+    EXPECT_FALSE(*first_->remove("c"));
+}
+
+TEST_F(TwoPeersTest, WhatAMemberCannotReadIsRefusedUntilAllDo) {
+    ASSERT_TRUE(first_->create("c").ok());
+    const auto add = [this] {
+        return await_reply<model::UpdateResult>([this](auto reply) {
+            first_->collections.create_vector("c", "words", model::SparseVectorParams{}, true,
+                                              TestPeer::patience(), std::move(reply));
+        });
+    };
+    EXPECT_EQ(add().error().code, ErrorCode::kPreconditionFailed);
+    EXPECT_FALSE(first_log_.published()->state.collection("c")->config.created_at.has_value());
+    ASSERT_TRUE(*await_reply<bool>([this](auto reply) {
+        first_log_.propose(meta::RaiseFeatureVersion{meta::kCurrentFeatureVersion, {kFirst, kSecond}},
+                           Deadline::never(), std::move(reply));
+    }));
+    for (int round = 0; round < 2; ++round) {
+        const auto added = add();
+        ASSERT_TRUE(added.ok()) << describe(added.error());
+        EXPECT_EQ(added->status, model::UpdateStatus::kCompleted);
+        // Writes through the other peer may have it at once.
+        const auto known = *second_->registry.find("c");
+        EXPECT_TRUE(known->config()->params.has_vector("words"));
+    }
+    ASSERT_TRUE(first_->create("d").ok());
+    EXPECT_TRUE(first_log_.published()->state.collection("d")->config.created_at.has_value());
+}
+
+TEST_F(TwoPeersTest, OfTwoCreationsOneIsRefused) {
+    for (int round = 0; round < 10; ++round) {
+        const auto name = std::to_string(round);
+        auto other = std::async(std::launch::async, [&] { return second_->create(name, 1); });
+        const auto mine = first_->create(name, 1);
+        const auto its = other.get();
+        ASSERT_NE(mine.ok(), its.ok());
+        const auto& refused = mine.ok() ? its.error() : mine.error();
+        EXPECT_EQ(refused.code, ErrorCode::kAlreadyExists);
+        EXPECT_EQ(refused.message, fmt::format("Collection `{}` already exists!", name));
+    }
+}
+
+TEST_F(TwoPeersTest, PointsAreServedByEitherPeerWhereverTheyAre) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    ASSERT_TRUE(first_->put("c", 1, 60).ok());
+    ASSERT_TRUE(second_->put("c", 61, 40).ok());
+    for (auto* peer : {first_.get(), second_.get()}) {
+        EXPECT_EQ(*peer->count("c"), 100U);
+        const auto info = peer->info("c");
+        ASSERT_TRUE(info.ok());
+        EXPECT_EQ(info->points_count, 100U);
+        EXPECT_NE(info->status, CollectionStatus::kRed) << info->optimizer_error;
+        model::ScrollRequest scroll;
+        scroll.limit = 1000;
+        const auto page = await_reply<model::ScrollPage>(
+            [&](auto reply) { peer->points.scroll("c", scroll, {}, std::move(reply)); });
+        ASSERT_TRUE(page.ok());
+        ASSERT_EQ(page->points.size(), 100U);
+        for (std::uint64_t i = 0; i < 100; ++i)
+            EXPECT_EQ(page->points[i].id, model::PointId(i + 1));
+        model::Query near_seven;
+        near_seven.root.query = model::NearestInput{model::PointId(7), {}};
+        near_seven.root.limit = 99;
+        using Lists = std::vector<std::vector<model::ScoredPoint>>;
+        const auto hits = await_reply<Lists>(
+            [&](auto reply) { peer->queries.query("c", {near_seven}, {}, std::move(reply)); });
+        ASSERT_TRUE(hits.ok()) << describe(hits.error());
+        EXPECT_EQ(hits->front().size(), 99U);
+    }
+}
+
+TEST_F(TwoPeersTest, ErrorsOfTheOtherPeersShardsComeAsTheyAre) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    model::SetPayload missing;
+    missing.payload = model::Payload::trusted(R"({"a":1})");
+    for (std::uint64_t id = 1000; id < 1010; ++id) {
+        missing.selector = std::vector<model::PointId>{model::PointId(id)};
+        std::set<std::string> texts;
+        for (auto* peer : {first_.get(), second_.get()}) {
+            const auto set = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
+                peer->points.update("c", {missing}, {true, TestPeer::patience()}, std::move(reply));
+            });
+            ASSERT_FALSE(set.ok());
+            texts.insert(describe(set.error()));
+        }
+        EXPECT_EQ(texts.size(), 1U) << *texts.begin() << " and " << *texts.rbegin();
+    }
+}
+
+TEST_F(TwoPeersTest, AShardThatCannotBeReachedFailsOnlyWhatNeedsIt) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    ASSERT_TRUE(first_->put("c", 1, 100).ok());
+    const auto here = first_->registry.find("c").value();
+    first_->calls.handlers.clear();
+    first_->calls.gone = {kSecond};
+    EXPECT_EQ(first_->count("c").error().code, ErrorCode::kUnavailable);
+    // Both shards are meant, and nothing is written to the one that is here.
+    EXPECT_EQ(first_->put("c", 101, 100).error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(*second_->count("c"), 100U);
+    const auto info = first_->info("c");
+    ASSERT_TRUE(info.ok());
+    EXPECT_GT(info->points_count, 0U);
+    EXPECT_LT(info->points_count, 100U);
+    EXPECT_EQ(info->status, CollectionStatus::kRed);
+    int served = 0;
+    for (std::uint64_t id = 1; id <= 20; ++id)
+        served += first_->put("c", id, 1).ok() ? 1 : 0;
+    EXPECT_GT(served, 0);
+    EXPECT_LT(served, 20);
+}
+
+TEST_F(TwoPeersTest, AnIndexIsAnsweredWhenTheOtherPeersShardHasItToo) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    ASSERT_TRUE(first_->put("c", 1, 100).ok());
+    const auto path = model::JsonPath::key("k");
+    const auto made = await_reply<model::UpdateResult>([&](auto reply) {
+        first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
+                                               TestPeer::patience(), std::move(reply));
+    });
+    ASSERT_TRUE(made.ok()) << describe(made.error());
+    EXPECT_EQ(made->status, model::UpdateStatus::kCompleted);
+    EXPECT_EQ(second_->info("c")->payload_schema.at(path).points, 100U);
+    EXPECT_EQ(first_->info("c")->payload_schema.at(path).points, 100U);
+}
+
+TEST_F(TwoPeersTest, AnIndexIsWaitedForOnAPeerThatHasNotAppliedItYet) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    ASSERT_TRUE(first_->put("c", 1, 100).ok());
+    transport_.logs.erase(kSecond);  // nobody brings it up to date
+    const auto path = model::JsonPath::key("k");
+    const auto create = [&](Deadline deadline) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
+            first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
+                                                   deadline, std::move(reply));
+        });
+    };
+    const auto late = create(Deadline::after(std::chrono::milliseconds(200)));
+    ASSERT_TRUE(late.ok()) << describe(late.error());
+    EXPECT_EQ(late->status, model::UpdateStatus::kWaitTimeout);
+    EXPECT_TRUE(second_->info("c")->payload_schema.empty());
+    auto made = std::async(std::launch::async, [&] { return create(TestPeer::patience()); });
+    while (made.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready)
+        ignore_result(second_log_.catch_up(), "told to its proposer");
+    EXPECT_EQ(made.get()->status, model::UpdateStatus::kCompleted);
+    EXPECT_EQ(second_->info("c")->payload_schema.at(path).points, 100U);
+}
+
+TEST_F(TwoPeersTest, ACollectionThatThePeerHasNotHeardOfYetIsWaitedFor) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    const auto record = first_log_.published()->state.collection("c");
+    ShardAddress next{record->uid + 1, 77, ShardId(0)};
+    std::string body;
+    append_address(next, body);
+    append_read_options({}, body);
+    std::promise<Result<std::string>> promise;
+    auto answer = promise.get_future();
+    second_->table.handle(
+        kFirst, CallKind::kShardInfo, body, TestPeer::patience(),
+        [&](Result<std::string> result) { promise.set_value(std::move(result)); });
+    EXPECT_EQ(answer.wait_for(std::chrono::seconds(0)), std::future_status::timeout);
+    ASSERT_TRUE(second_->create("d", 1).ok());
+    EXPECT_EQ(answer.get().error().code, ErrorCode::kUnavailable);  // another life
+    second_->table.handle(kFirst, CallKind::kShardInfo, "damaged", TestPeer::patience(),
+                          [](const Result<std::string>& result) {
+                              EXPECT_EQ(result.error().code, ErrorCode::kFormat);
+                          });
+    second_->table.handle(kFirst, static_cast<CallKind>(200), body, TestPeer::patience(),
+                          [](const Result<std::string>& result) {
+                              EXPECT_EQ(result.error().code, ErrorCode::kUnsupported);
+                          });
+}
+
+TEST_F(TwoPeersTest, MoreThanOneReplicaIsNotServedYet) {
+    ASSERT_TRUE(first_->create("c", 1, 2).ok());
+    for (auto* peer : {first_.get(), second_.get()}) {
+        const auto counted = peer->count("c");
+        ASSERT_FALSE(counted.ok());
+        EXPECT_EQ(counted.error().code, ErrorCode::kUnavailable);
+        EXPECT_NE(counted.error().message.find("replicas on peers"), std::string::npos);
+    }
+}
+
+TEST_F(TwoPeersTest, ASilentPeerDoesNotFailAChange) {
+    transport_.logs.erase(kSecond);
+    EXPECT_TRUE(first_->create("c", 1).ok());
+    transport_.failures["http://2"].count = 1;
+    EXPECT_TRUE(first_->remove("c").ok());
+}
+
+TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
+    ASSERT_TRUE(first_->create("c", 1).ok());
+    const auto patch = [](TestPeer& peer, const std::string& metadata) {
+        model::CollectionPatch change;
+        change.metadata_json = metadata;
+        return await_reply<bool>([&](auto reply) {
+            peer.collections.patch("c", change, TestPeer::patience(), std::move(reply));
+        });
+    };
+    for (int round = 0; round < 20; ++round) {
+        const auto key = std::to_string(round);
+        auto other = std::async(std::launch::async, [&] {
+            return patch(*second_, fmt::format(R"({{"b{}":1}})", key));
+        });
+        ASSERT_TRUE(patch(*first_, fmt::format(R"({{"a{}":1}})", key)).ok());
+        ASSERT_TRUE(other.get().ok());
+    }
+    ignore_result(first_log_.catch_up(), "told to its proposer");
+    const auto metadata = first_->info("c")->config.metadata_json;
+    for (int round = 0; round < 20; ++round) {
+        EXPECT_NE(metadata.find(fmt::format("\"a{}\"", round)), std::string::npos) << metadata;
+        EXPECT_NE(metadata.find(fmt::format("\"b{}\"", round)), std::string::npos) << metadata;
+    }
+}
+
+TEST_F(TwoPeersTest, APatchNeverHitsAnotherLifeOfTheName) {
+    ASSERT_TRUE(first_->create("c", 1).ok());
+    const auto old = first_log_.published()->state.collection("c");
+    ASSERT_TRUE(second_->remove("c").ok());
+    ASSERT_TRUE(second_->create("c", 1).ok());
+    const auto set = await_reply<bool>([&](auto reply) {
+        first_log_.propose(
+            meta::SetCollectionConfig{"c", old->config_version, old->config, old->incarnation},
+            Deadline::never(), std::move(reply));
+    });
+    EXPECT_FALSE(*set);
+    const auto undone = await_reply<bool>([&](auto reply) {
+        first_log_.propose(meta::RemoveCollection{"c", old->incarnation}, Deadline::never(),
+                           std::move(reply));
+    });
+    EXPECT_FALSE(*undone);
+    EXPECT_NE(first_log_.published()->state.collection("c"), nullptr);
+}
+
+TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
+    // The second peer hears of the first one's changes only when it asks.
+    transport_.logs.erase(kSecond);
+    const auto patch = [&](const std::string& name) {
+        model::CollectionPatch change;
+        change.metadata_json = R"({"a":1})";
+        return await_reply<bool>([&](auto reply) {
+            second_->collections.patch(name, change, TestPeer::patience(), std::move(reply));
+        });
+    };
+    const auto index = [&](const std::string& name) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
+            second_->collections.create_field_index(name, model::JsonPath::key("k"),
+                                                    model::FieldSchema{model::FieldType::kInteger},
+                                                    true, TestPeer::patience(), std::move(reply));
+        });
+    };
+    const auto alias = [&](const std::string& target) {
+        return await_reply<bool>([&](auto reply) {
+            first_->collections.update_aliases({CreateAlias{target, "alias"}}, TestPeer::patience(),
+                                               std::move(reply));
+        });
+    };
+    ASSERT_TRUE(first_->create("a", 1).ok());
+    EXPECT_TRUE(patch("a").ok());
+    ASSERT_TRUE(first_->create("b", 1).ok());
+    EXPECT_TRUE(index("b").ok());
+    ASSERT_TRUE(first_->remove("a").ok());
+    EXPECT_TRUE(second_->create("a", 1).ok());
+    // An alias that went over to another collection meanwhile.
+    ASSERT_TRUE(alias("a").ok());
+    ASSERT_EQ(second_->registry.resolve("alias"), "");
+    ASSERT_TRUE(patch("alias").ok());
+    ASSERT_TRUE(alias("b").ok());
+    ASSERT_EQ(second_->registry.resolve("alias"), "a");
+    ASSERT_TRUE(patch("alias").ok());
+    EXPECT_NE(second_log_.published()->state.collection("b")->config.metadata_json, "");
+    // Without a leader nobody knows.
+    second_log_.without_leader = true;
+    EXPECT_EQ(second_->create("b", 1).error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(patch("absent").error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(index("absent").error().code, ErrorCode::kTimeout);
+}
+
+TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
+    ASSERT_TRUE(first_->create("c", 2).ok());
+    const auto removed = await_reply<bool>([&](auto reply) {
+        first_log_.propose(meta::RemovePeer{kSecond}, Deadline::never(), std::move(reply));
+    });
+    ASSERT_TRUE(removed.ok());
+    ASSERT_TRUE(first_->create("d").ok());
+    EXPECT_EQ(first_log_.published()->state.collection("d")->shards.size(), 1U);
+    const auto record = first_log_.published()->state.collection("c");
+    const auto uid = record->uid;
+    const auto told = await_reply<bool>([&](auto reply) {
+        first_->reconciler.when_reconciled(uid, first_log_.published()->index, Deadline::never(),
+                                        std::move(reply));
+    });
+    ASSERT_TRUE(told.ok());
+    EXPECT_NE(first_->count("c").error().message.find("no replica"), std::string::npos);
+    // The removed peer, told of it, deletes what it held.
+    const auto shards =
+        directory_.sub("2") + fmt::format("/collections/{}-{}", uid, record->incarnation);
+    ASSERT_FALSE(std::filesystem::is_empty(shards));
+    ignore_result(second_log_.catch_up(), "told to its proposer");
+    const auto settled = await_reply<bool>([&](auto reply) {
+        second_->reconciler.when_reconciled(uid, second_log_.published()->index, Deadline::never(),
+                                         std::move(reply));
+    });
+    ASSERT_TRUE(settled.ok());
+    EXPECT_TRUE(std::filesystem::is_empty(shards));
+}
+
+TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
+    ASSERT_TRUE(peer.start().ok());
+    ASSERT_TRUE(peer.create("c", 2).ok());
+    ASSERT_TRUE(peer.put("c", 1, 500).ok());
+    const auto path = model::JsonPath::key("k");
+    const model::FieldSchema schema{model::FieldType::kInteger};
+    const auto create = [&](bool wait) {
+        return await_reply<model::UpdateResult>([&](auto reply) {
+            peer.collections.create_field_index("c", path, schema, wait, Deadline::never(),
+                                                std::move(reply));
+        });
+    };
+    const auto drop = [&] {
+        return await_reply<model::UpdateResult>([&](auto reply) {
+            peer.collections.delete_field_index("c", path, true, Deadline::never(),
+                                                std::move(reply));
+        });
+    };
+    for (int round = 0; round < 20; ++round) {
+        ASSERT_EQ(create(false)->status, model::UpdateStatus::kAcknowledged);
+        // The same again waits for the building that is under way.
+        ASSERT_EQ(create(true)->status, model::UpdateStatus::kCompleted);
+        ASSERT_EQ(peer.info("c")->payload_schema.at(path).points, 500U);
+        ASSERT_EQ(drop()->status, model::UpdateStatus::kCompleted);
+        ASSERT_TRUE(peer.info("c")->payload_schema.empty());
+    }
+    EXPECT_EQ(await_reply<model::UpdateResult>([&](auto reply) {
+                  peer.collections.create_field_index("absent", path, schema, true,
+                                                      Deadline::never(), std::move(reply));
+              })
+                  .error()
+                  .message,
+              "Collection `absent` doesn't exist!");
+}
+
+TEST(ReplicatedCollections, ManyShardsDoNotHoldUpTheNextCollection) {
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
+    ASSERT_TRUE(peer.start().ok());
+    // So many that they are not made before this test is over, however it is scheduled.
+    auto large = std::async(std::launch::async, [&] { return peer.create("large", 1000); });
+    while (!log.published()->state.collection("large"))
+        std::this_thread::yield();
+    ASSERT_TRUE(peer.create("small", 1).ok());
+    EXPECT_NE(large.wait_for(std::chrono::seconds(0)), std::future_status::ready);
+    ASSERT_TRUE(peer.remove("large").ok());
+    EXPECT_TRUE(large.get().ok());
+    EXPECT_EQ(*peer.count("small"), 0U);
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

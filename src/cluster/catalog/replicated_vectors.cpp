@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+// Vectors that come and go while a collection lives: part of ReplicatedCollections.
+#include <fmt/core.h>
+
+#include <qdrantd/cluster/calls/wait_reconciled.hpp>
+#include <qdrantd/cluster/calls/timed_reply.hpp>
+#include <qdrantd/meta/feature_version.hpp>
+#include <qdrantd/model/validate.hpp>
+
+#include "cluster/catalog/replicated_collections.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// Where the request does not say.
+constexpr Duration kVectorWait = std::chrono::seconds(60);
+
+Deadline vector_deadline(Deadline deadline) {
+    return deadline.is_never() ? Deadline::after(kVectorWait) : deadline;
+}
+
+/// Whether `params` changed.
+Result<bool> apply_change(model::CollectionParams& params, const std::string& name,
+                          const std::optional<model::NewVector>& vector) {
+    if (vector) return model::add_named_vector(params, name, *vector);
+    return model::remove_vector(params, name);
+}
+
+}  // namespace
+
+void ReplicatedCollections::create_vector(std::string collection, std::string name,
+                                          model::NewVector vector, bool wait, Deadline deadline,
+                                          Reply<model::UpdateResult> reply) {
+    change_vector({std::move(collection), std::move(name), std::move(vector), wait,
+                   vector_deadline(deadline)},
+                  MetadataFreshness::kLocal, std::move(reply));
+}
+
+void ReplicatedCollections::delete_vector(std::string collection, std::string name, bool wait,
+                                          Deadline deadline, Reply<model::UpdateResult> reply) {
+    change_vector(
+        {std::move(collection), std::move(name), std::nullopt, wait, vector_deadline(deadline)},
+        MetadataFreshness::kLocal, std::move(reply));
+}
+
+void ReplicatedCollections::change_vector(VectorChange change, MetadataFreshness knowledge,
+                                          Reply<model::UpdateResult> reply) {
+    const auto deadline = change.deadline;
+    lane_.run_async<model::UpdateResult>(
+        deadline, std::move(reply),
+        [this, change = std::move(change), knowledge](Reply<model::UpdateResult> answer) {
+            propose_vector(change, knowledge, std::move(answer));
+        });
+}
+
+void ReplicatedCollections::propose_vector(const VectorChange& change, MetadataFreshness knowledge,
+                                           Reply<model::UpdateResult> reply) {
+    const auto real = deps_.registry->resolve(change.collection);
+    const auto record = deps_.log->published()->state.collection(real);
+    auto config = record ? record->config : model::CollectionConfig();
+    auto changed = record ? apply_change(config.params, change.name, change.vector)
+                          : Error{ErrorCode::kNotFound,
+                                  fmt::format("Collection `{}` doesn't exist!", change.collection)};
+    // Other peers may have changed what is refused or already there.
+    if (knowledge == MetadataFreshness::kLocal &&
+        (!is_collection_name(change.collection) || !changed.ok() || !*changed)) {
+        after_read_barrier<model::UpdateResult>(
+            change.deadline, std::move(reply), [this, change](Reply<model::UpdateResult> answer) {
+                change_vector(change, MetadataFreshness::kCurrent, std::move(answer));
+            });
+        return;
+    }
+    if (!changed.ok()) return reply(std::move(changed).error());
+    const auto uid = record->uid;
+    if (!*changed) return when_reconciled_everywhere(uid, change, std::move(reply));
+    auto allowed = model::validate_config(config);
+    if (allowed.ok()) allowed = check_feature_version(meta::required_feature_version(config));
+    if (allowed.ok() && change.vector) allowed = check_quota();
+    if (!allowed.ok()) return reply(std::move(allowed).error());
+    deps_.log->propose(
+        meta::SetCollectionConfig{real, record->config_version, std::move(config),
+                                  record->incarnation},
+        change.deadline,
+        [this, uid, change, reply = std::move(reply)](const Result<bool>& set) mutable {
+            if (!set.ok()) {
+                reply(set.error());
+            } else if (*set) {
+                when_reconciled_everywhere(uid, change, std::move(reply));
+            } else {
+                // Somebody was faster: change what is there now.
+                change_vector(change, MetadataFreshness::kLocal, std::move(reply));
+            }
+        });
+}
+
+void ReplicatedCollections::when_reconciled_everywhere(std::uint64_t uid, const VectorChange& change,
+                                                    Reply<model::UpdateResult> reply) {
+    const auto now = deps_.log->published();
+    const auto done =
+        change.wait ? model::UpdateStatus::kCompleted : model::UpdateStatus::kAcknowledged;
+    auto answer = TimedReply<model::UpdateResult>::make(
+        std::move(reply), change.deadline,
+        model::UpdateResult{now->index, model::UpdateStatus::kWaitTimeout});
+    when_applied_on_peers(
+        uid, now, change.deadline,
+        [calls = deps_.calls, self = deps_.self, uid, now, done, deadline = change.deadline,
+         answer = std::move(answer)](const Result<bool>& shown) mutable {
+            if (!shown.ok()) return answer(shown.error());
+            wait_reconciled_on_peers(calls, self, *now, uid, deadline,
+                                   [now, done, answer = std::move(answer)]() mutable {
+                                       answer(model::UpdateResult{now->index, done});
+                                   });
+        });
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/snapshots/local_snapshots.hpp>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+
+#include <qdrantd/common/fault_point.hpp>
+
+#include "cluster/testing/cluster_fixture.hpp"
+
+namespace qdrantd::cluster {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr PeerId kSelf(7);
+
+/// Refuses to rename an upload into the folder of snapshots, as between two disks.
+class TwoDisks final : public store::FileObserver {
+  public:
+    TwoDisks() { store::install_file_observer(this); }
+    ~TwoDisks() override { store::install_file_observer(nullptr); }
+    int before(store::FileStep step, const std::string& path) override {
+        if (step != store::FileStep::kRename || !path.ends_with("/kept.snapshot")) return 0;
+        return refused++ == 0 ? EXDEV : 0;
+    }
+    void after(store::FileStep, const std::string&) override {}
+    int refused = 0;
+};
+
+/// Does something once, as soon as an archive is written.
+class Meanwhile final : public store::FileObserver {
+  public:
+    explicit Meanwhile(std::function<void()> act) : act_(std::move(act)) {
+        store::install_file_observer(this);
+    }
+    ~Meanwhile() override { store::install_file_observer(nullptr); }
+    int before(store::FileStep /*step*/, const std::string& path) override {
+        if (path.find("work:tmp/") == std::string::npos) return 0;
+        // The first one is the whole archive, the second one the first collection in it.
+        if (first_.empty()) first_ = path;
+        if (path != first_ && !done_.exchange(true)) act_();
+        return 0;
+    }
+    void after(store::FileStep, const std::string&) override {}
+
+  private:
+    const std::function<void()> act_;
+    std::string first_;  // files are written by one thread until act_ runs
+    std::atomic<bool> done_ = false;
+};
+
+class LocalSnapshotsTest : public ::testing::Test {
+  protected:
+    LocalSnapshotsTest() : log_(agreed_), peer_(storage_, kSelf, log_, nullptr) {
+        const auto started = peer_.start();
+        EXPECT_TRUE(started.ok()) << describe(started.error());
+        begin({});
+    }
+    ~LocalSnapshotsTest() override {
+        install_fault_handler({});
+        snapshots_->stop();
+    }
+    void begin(SnapshotOptions options) {
+        if (snapshots_) snapshots_->stop();
+        snapshots_ = std::make_unique<LocalSnapshots>(LocalSnapshots::Dependencies{
+            kSelf, storage_, std::move(options), &peer_.registry, &peer_.collections, &log_,
+            [this](std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply) {
+                peer_.reconciler.when_reconciled(uid, index, deadline, std::move(reply));
+            }});
+    }
+    Result<SnapshotDescription> make(const std::string& collection) {
+        return await_reply<SnapshotDescription>([&](auto reply) {
+            snapshots_->create({collection, {}}, std::move(reply));
+        });
+    }
+    std::string path_of(const std::string& collection, const std::string& name) const {
+        return fmt::format("{}/snapshots/{}/{}", storage_, collection, name);
+    }
+    Result<bool> recover(const std::string& collection, const std::string& path) {
+        return await_reply<bool>([&](auto reply) {
+            snapshots_->recover({collection, {}}, "file://" + path, {}, std::move(reply));
+        });
+    }
+    /// What unfinished work left.
+    std::size_t leftovers() const {
+        std::size_t count = 0;
+        for (const auto* directory : {"/tmp", "/snapshots/work:tmp"}) {
+            if (!fs::exists(storage_ + directory)) continue;
+            for ([[maybe_unused]] const auto& entry : fs::directory_iterator(storage_ + directory))
+                ++count;
+        }
+        return count;
+    }
+    std::size_t changes() const {
+        const std::lock_guard lock(agreed_->mutex);
+        return agreed_->entries.size();
+    }
+
+    /// In memory where there is such a folder: much is synced here.
+    TestDirectory directory_{fs::exists("/dev/shm") ? "/dev/shm" : ::testing::TempDir()};
+    const std::string storage_ = directory_.sub("storage");
+    const std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
+    FakeLog log_;
+    TestPeer peer_;
+    std::unique_ptr<LocalSnapshots> snapshots_;
+};
+
+TEST_F(LocalSnapshotsTest, NothingIsMadeForASnapshotThatIsDamaged) {
+    ASSERT_TRUE(peer_.create("c", 2).ok());
+    ASSERT_TRUE(peer_.put("c", 1, 50).ok());
+    const auto made = make("c");
+    ASSERT_TRUE(made.ok()) << describe(made.error());
+    const auto path = path_of("c", made->name);
+    // In the last shard's files: the head and the list read well.
+    const auto bytes = *store::read_file(path);
+    const auto at = bytes.rfind("CURRENT");
+    ASSERT_NE(at, std::string::npos);
+    {
+        std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+        const auto content = bytes.find("MANIFEST-", at);
+        ASSERT_NE(content, std::string::npos);
+        file.seekp(static_cast<std::streamoff>(content));
+        file.put('X');
+    }
+    const auto before = changes();
+    const auto missing = recover("other", path);
+    ASSERT_FALSE(missing.ok());
+    EXPECT_EQ(missing.error().code, ErrorCode::kBadInput) << describe(missing.error());
+    EXPECT_EQ(changes(), before);
+    EXPECT_FALSE(recover("c", path).ok());
+    EXPECT_EQ(*peer_.count("c"), 50U);
+    EXPECT_EQ(leftovers(), 0U);
+}
+
+TEST_F(LocalSnapshotsTest, AFailedChangeLeavesAllShardsAndUndoesWhatWasMade) {
+    ASSERT_TRUE(peer_.create("c", 3).ok());
+    ASSERT_TRUE(peer_.put("c", 1, 50).ok());
+    const auto made = make("c");
+    ASSERT_TRUE(made.ok()) << describe(made.error());
+    ASSERT_TRUE(peer_.put("c", 100, 20).ok());
+    const auto path = path_of("c", made->name);
+    install_fault_handler([](std::string_view name) { return name == "shard.install.switched"; });
+    EXPECT_FALSE(recover("c", path).ok());
+    EXPECT_EQ(*peer_.count("c"), 70U);
+    EXPECT_FALSE(recover("other", path).ok());
+    EXPECT_EQ(log_.published()->state.collection("other"), nullptr);
+    install_fault_handler({});
+    const auto again = recover("other", path);
+    ASSERT_TRUE(again.ok()) << describe(again.error());
+    EXPECT_EQ(*peer_.count("other"), 50U);
+    ASSERT_TRUE(recover("c", path).ok());
+    EXPECT_EQ(*peer_.count("c"), 50U);
+    EXPECT_EQ(leftovers(), 0U);
+}
+
+TEST_F(LocalSnapshotsTest, OneOfEverythingLacksWhatIsRemovedMeanwhile) {
+    for (const auto* name : {"a", "b", "c", "d"})
+        ASSERT_TRUE(peer_.create(name).ok());
+    Result<SnapshotDescription> made = Error{};
+    {
+        const Meanwhile removal([&] {
+            EXPECT_TRUE(peer_.remove("b").ok());
+            EXPECT_TRUE(peer_.remove("c").ok());
+            EXPECT_TRUE(peer_.create("c").ok());  // another one of that name
+        });
+        made = make("");
+    }
+    ASSERT_TRUE(made.ok()) << describe(made.error());
+    const auto archive = *store::read_file(storage_ + "/snapshots/" + made->name);
+    const auto contents = archive.substr(archive.rfind("config.json"));
+    for (const auto* name : {"a", "d"})
+        EXPECT_NE(contents.find(fmt::format("\"{}\":", name)), std::string::npos) << name;
+    for (const auto* name : {"b", "c"})
+        EXPECT_EQ(contents.find(fmt::format("\"{}\":", name)), std::string::npos) << name;
+    EXPECT_EQ(leftovers(), 0U);
+}
+
+TEST_F(LocalSnapshotsTest, WorkHasLimitsOfTimeAndRoom) {
+    ASSERT_TRUE(peer_.create("c").ok());
+    const auto whole = make("c");
+    ASSERT_TRUE(whole.ok()) << describe(whole.error());
+    SnapshotOptions options;
+    options.time_max = Duration::zero();
+    begin(options);
+    const auto late = make("c");
+    ASSERT_FALSE(late.ok());
+    EXPECT_EQ(late.error().code, ErrorCode::kTimeout);
+    EXPECT_FALSE(recover("c", path_of("c", whole->name)).ok());
+    options = {};
+    options.free_bytes_min = UINT64_MAX;
+    begin(options);
+    const auto full = make("c");
+    ASSERT_FALSE(full.ok());
+    EXPECT_EQ(full.error().code, ErrorCode::kInsufficientStorage);
+    EXPECT_FALSE(snapshots_->new_upload_path().ok());
+    EXPECT_EQ(leftovers(), 0U);
+}
+
+TEST_F(LocalSnapshotsTest, AnUploadOnAnotherDiskIsKept) {
+    ASSERT_TRUE(peer_.create("c").ok());
+    ASSERT_TRUE(peer_.put("c", 1, 10).ok());
+    const auto made = make("c");
+    ASSERT_TRUE(made.ok()) << describe(made.error());
+    SnapshotOptions options;
+    options.temp_path = directory_.sub("temp");
+    begin(options);
+    const auto uploaded = snapshots_->new_upload_path();
+    ASSERT_TRUE(uploaded.ok()) << describe(uploaded.error());
+    EXPECT_TRUE(uploaded->starts_with(options.temp_path));
+    fs::copy_file(path_of("c", made->name), *uploaded);
+    TwoDisks disks;
+    const auto recovered = await_reply<bool>([&](auto reply) {
+        snapshots_->recover_upload({"c", {}}, {*uploaded, "kept.snapshot"}, {}, std::move(reply));
+    });
+    ASSERT_TRUE(recovered.ok()) << describe(recovered.error());
+    EXPECT_EQ(disks.refused, 2);
+    EXPECT_EQ(*store::read_file(path_of("c", "kept.snapshot")),
+              *store::read_file(path_of("c", made->name)));
+    snapshots_->stop();
+    EXPECT_FALSE(fs::exists(*uploaded));
+    EXPECT_EQ(leftovers(), 0U);
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

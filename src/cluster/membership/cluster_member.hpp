@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// ClusterService of a peer of a cluster. Thread safety: all methods. Ownership: borrows what Parts
+// names.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <qdrantd/cluster/copies/degraded/unmerged_tracker.hpp>
+#include <qdrantd/cluster/services/cluster_service.hpp>
+
+#include "cluster/catalog/peer_catch_up.hpp"
+#include "cluster/membership/readiness.hpp"
+
+namespace qdrantd::cluster {
+
+class ClusterMember final : public ClusterService {
+  public:
+    struct Dependencies {
+        PeerId self;
+        consensus::Consensus* consensus = nullptr;
+        consensus::Transport* transport = nullptr;
+        std::string version;
+        std::function<bool()> opened;                       // local collections are open
+        bool joining = false;                               // this start was to join others
+        std::shared_ptr<StartupRecoveryMonitor> replicas = nullptr;  // see Readiness
+        PlacementService* placement = nullptr;
+        QuotaService* quotas = nullptr;
+        const UnmergedTracker* unmerged = nullptr;
+    };
+    explicit ClusterMember(const Dependencies& parts);
+    ~ClusterMember() override { readiness_->stop(); }
+    ClusterMember(const ClusterMember&) = delete;
+    ClusterMember& operator=(const ClusterMember&) = delete;
+
+    [[nodiscard]] ClusterInfo info() const override;
+    void peers_health(Deadline deadline, Reply<std::map<PeerId, PeerHealth>> reply) override;
+    void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) override;
+    void recover(Reply<bool> reply) override;
+    void list_keys(Reply<std::vector<std::string>> reply) override;
+    void get_key(std::string key, Reply<std::optional<std::string>> reply) override;
+    void set_key(std::string key, std::optional<std::string> value_json, bool wait,
+                 Deadline deadline, Reply<bool> reply) override;
+    void ready(Deadline deadline, Reply<bool> reply) override;
+    void barrier(Deadline deadline, Reply<std::uint64_t> reply) override;
+    [[nodiscard]] PlacementService* placement() override { return placement_; }
+    [[nodiscard]] QuotaService* quotas() override { return quotas_; }
+
+  private:
+    /// That of a peer that was removed while it was away tells so, whatever its own metadata say.
+    [[nodiscard]] consensus::ConsensusStatus status() const;
+    /// Set when no change can be made from this peer now.
+    [[nodiscard]] std::optional<Error> change_rejection() const;
+
+    const PeerId self_;
+    const std::string version_;
+    consensus::Consensus& consensus_;
+    consensus::Transport& transport_;
+    const std::shared_ptr<Readiness> readiness_;
+    const std::shared_ptr<PeerCatchUp> others_;
+    PlacementService* const placement_;
+    QuotaService* const quotas_;
+    const UnmergedTracker* const unmerged_;
+};
+
+}  // namespace qdrantd::cluster

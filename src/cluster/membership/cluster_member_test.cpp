@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/membership/cluster_member.hpp"
+
+#include <qdrantd/cluster/placement/placement_labels.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
+
+#include "cluster/testing/cluster_fixture.hpp"
+#include "cluster/membership/standalone_cluster.hpp"
+
+namespace qdrantd::cluster {
+namespace {
+
+constexpr PeerId kSelf(1);
+constexpr PeerId kOther(2);
+
+/// Consensus over a FakeLog: what is committed is applied by catch_up().
+class FakeConsensus final : public consensus::Consensus {
+  public:
+    explicit FakeConsensus(FakeLog& log) : log_(log) {}
+
+    [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
+        return log_.published();
+    }
+    void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
+        log_.propose(std::move(change), deadline, std::move(reply));
+    }
+    void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
+        ignore_result(log_.catch_up(), "told to its proposer");
+        log_.barrier(deadline, std::move(reply));
+    }
+    void start() override {}
+    void stop() override {}
+    void step_down(Deadline, Reply<bool> reply) override { reply(false); }
+    [[nodiscard]] consensus::ConsensusStatus hashed_status() const override { return status(); }
+    [[nodiscard]] consensus::ConsensusStatus status() const override {
+        consensus::ConsensusStatus status;
+        status.identity = {kSelf, 1, "http://self:6335"};
+        status.role = raft::Role::kFollower;
+        status.leader = leader;
+        status.lane = lane;
+        status.lane_error = lane_error;
+        status.applied = log_.published()->index;
+        return status;
+    }
+    bool receive(raft::Message) override { return true; }
+    void report_unreachable(PeerId) override {}
+    void report_reachable(PeerId) override {}
+    void report_peer_down(PeerId) override {}
+    void admit(consensus::JoinRequest, Deadline, Reply<consensus::JoinResult> reply) override {
+        reply(Error{ErrorCode::kUnsupported, "not in this test"});
+    }
+    void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) override {
+        if (!force && published()->state.has_replicas(peer)) {
+            reply(Error{ErrorCode::kBadRequest, "has shards"});
+            return;
+        }
+        propose(meta::RemovePeer{peer}, deadline, std::move(reply));
+    }
+    void announce(std::string, Deadline, Reply<bool> reply) override { reply(true); }
+    void request_snapshot() override { ++snapshots_asked; }
+    void wait_applied(std::uint64_t index, Deadline, Reply<std::uint64_t> reply) override {
+        if (stuck) {
+            reply(Error{ErrorCode::kTimeout, "not applied in time"});
+            return;
+        }
+        ignore_result(log_.catch_up(index), "told to its proposer");
+        reply(published()->index);
+    }
+
+    int snapshots_asked = 0;
+    bool stuck = false;
+    PeerId leader;
+    consensus::ConsensusStatus::ThreadState lane = consensus::ConsensusStatus::ThreadState::kWorking;
+    std::string lane_error;
+
+  private:
+    FakeLog& log_;
+};
+
+class ClusterMemberTest : public ::testing::Test {
+  protected:
+    ClusterMemberTest() {
+        transport_.logs[kOther] = &other_log_;
+        agree(meta::PutPeer{kSelf, "http://self:6335"});
+    }
+    void agree(meta::Change change) {
+        const auto agreed = await_reply<bool>([&](auto reply) {
+            other_log_.propose(std::move(change), Deadline::never(), std::move(reply));
+        });
+        ASSERT_TRUE(agreed.ok());
+    }
+    std::unique_ptr<ClusterMember> make(bool joining = false) {
+        return std::make_unique<ClusterMember>(ClusterMember::Dependencies{
+            kSelf, &consensus_, &transport_, "1.19.0", [this] { return opened_; }, joining});
+    }
+    bool ready(ClusterMember& member) {
+        const auto answer =
+            await_reply<bool>([&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
+        return answer.ok() && *answer;
+    }
+
+    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
+    FakeLog log_{agreed_};
+    FakeLog other_log_{agreed_};
+    FakeConsensus consensus_{log_};
+    FakeTransport transport_;
+    bool opened_ = true;
+};
+
+TEST_F(ClusterMemberTest, AJoiningPeerIsReadyOnceItKnowsTheOthersAndHasCaughtUp) {
+    const auto member = make(true);
+    EXPECT_FALSE(ready(*member));  // knows nobody
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(2), "told to its proposer");
+    agree(meta::SetClusterKey{"k", "1"});
+    consensus_.stuck = true;
+    EXPECT_FALSE(ready(*member));  // behind the other
+    consensus_.stuck = false;
+    opened_ = false;
+    EXPECT_FALSE(ready(*member));  // its shards are not open
+    opened_ = true;
+    EXPECT_TRUE(ready(*member));
+    EXPECT_EQ(log_.published()->index, 3U);
+    // From now on for good.
+    opened_ = false;
+    consensus_.stuck = true;
+    EXPECT_TRUE(ready(*member));
+}
+
+TEST_F(ClusterMemberTest, APeerThatTheLeaderHasNotFoundIsNotReady) {
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto member = make();
+    transport_.leader = kOther;
+    EXPECT_FALSE(ready(*member));
+    consensus_.leader = kOther;
+    EXPECT_TRUE(ready(*member));
+}
+
+TEST_F(ClusterMemberTest, TheOnlyMemberIsReadyOnceItLeads) {
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto member = make();
+    EXPECT_FALSE(ready(*member));
+    consensus_.leader = kSelf;
+    EXPECT_TRUE(ready(*member));
+}
+
+TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerHasExpired) {
+    const PeerId unreachable(3);
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    agree(meta::PutPeer{unreachable, "http://third:6335"});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto time_until_acknowledged = [&](const Result<Duration>& remaining) {
+        PeerCatchUp others(&transport_, kSelf, [&](PeerId peer, auto, Reply<Duration> reply) {
+            EXPECT_EQ(peer, unreachable);
+            reply(remaining);
+        });
+        const auto began = SystemClock::instance().now();
+        const auto done = await_reply<bool>([&](Reply<bool> reply) {
+            others.wait(*log_.published(), Deadline::after(Duration::zero()),
+                        [reply = std::move(reply)]() mutable { reply(true); });
+        });
+        EXPECT_TRUE(done.ok());
+        return SystemClock::instance().now() - began;
+    };
+    const Duration lease = std::chrono::milliseconds(50);
+    EXPECT_GE(time_until_acknowledged(lease), lease);
+    transport_.failures["http://third:6335"].count = 1;
+    EXPECT_GE(time_until_acknowledged(Error{ErrorCode::kUnsupported, "an older leader"}),
+              replication::kLeaseDurationWithDrift);
+}
+
+TEST_F(ClusterMemberTest, APeerThatReachesNobodyPasses) {
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    transport_.logs.clear();
+    EXPECT_TRUE(ready(*make()));
+}
+
+TEST_F(ClusterMemberTest, TellsOfPeersWithATrailingSlashAndWhoIsSilent) {
+    agree(meta::PutPeer{kOther, "http://other:6335"});
+    agree(meta::PutPeer{PeerId(3), "http://third:6335/"});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    const auto member = make();
+    const auto info = member->info();
+    EXPECT_TRUE(info.enabled);
+    EXPECT_EQ(info.peers, (std::map<PeerId, std::string>{{kSelf, "http://self:6335/"},
+                                                         {kOther, "http://other:6335/"},
+                                                         {PeerId(3), "http://third:6335/"}}));
+    const auto health = await_reply<std::map<PeerId, PeerHealth>>(
+        [&](auto reply) { member->peers_health(Deadline::never(), std::move(reply)); });
+    ASSERT_TRUE(health.ok());
+    EXPECT_TRUE(health->at(kSelf).responsive);
+    EXPECT_EQ(health->at(kSelf).report.version, "1.19.0");
+    EXPECT_EQ(health->at(kSelf).report.role, "Follower");
+    EXPECT_TRUE(health->at(kOther).responsive);
+    EXPECT_FALSE(health->at(PeerId(3)).responsive);
+}
+
+TEST_F(ClusterMemberTest, KeysAreSetReadAndRemoved) {
+    const auto member = make();
+    const auto set = [&](std::optional<std::string> value) {
+        return await_reply<bool>([&](auto reply) {
+            member->set_key("k", value, true, Deadline::never(), std::move(reply));
+        });
+    };
+    const auto get = [&] {
+        return *await_reply<std::optional<std::string>>(
+            [&](auto reply) { member->get_key("k", std::move(reply)); });
+    };
+    EXPECT_EQ(get(), std::nullopt);
+    ASSERT_TRUE(set(R"({"a":1})").ok());
+    EXPECT_EQ(get(), R"({"a":1})");
+    EXPECT_EQ(*await_reply<std::vector<std::string>>(
+                  [&](auto reply) { member->list_keys(std::move(reply)); }),
+              std::vector<std::string>{"k"});
+    ASSERT_TRUE(set("null").ok());
+    EXPECT_EQ(get(), std::nullopt);
+    // That it was not there is no failure.
+    EXPECT_TRUE(*set(std::nullopt));
+}
+
+TEST_F(ClusterMemberTest, KeysOfTheClusterItselfAreNotTheUsers) {
+    const auto member = make();
+    const auto own = set_paused(true);
+    agree(own);
+    ignore_result(log_.catch_up(), "told to its proposer");
+    EXPECT_TRUE(consensus_.published()->state.cluster_keys().contains(own.key));
+    EXPECT_TRUE(await_reply<std::vector<std::string>>([&](auto reply) {
+                    member->list_keys(std::move(reply));
+                })->empty());
+    EXPECT_FALSE(await_reply<std::optional<std::string>>([&](auto reply) {
+                     member->get_key(own.key, std::move(reply));
+                 })->has_value());
+    const auto refused = await_reply<bool>([&](auto reply) {
+        member->set_key(own.key, "1", true, Deadline::never(), std::move(reply));
+    });
+    ASSERT_FALSE(refused.ok());
+    EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
+}
+
+TEST_F(ClusterMemberTest, AKeyThatCannotBeSetIsRefusedAlsoWhenNobodyWaits) {
+    const auto member = make();
+    const auto set = [&] {
+        return await_reply<bool>([&](auto reply) {
+            member->set_key("k", "1", false, Deadline::never(), std::move(reply));
+        });
+    };
+    EXPECT_TRUE(set().ok());
+    consensus_.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
+    consensus_.lane_error = "consensus has stopped: disk full";
+    EXPECT_EQ(set().error(), (Error{ErrorCode::kInternal, consensus_.lane_error}));
+    consensus_.lane = consensus::ConsensusStatus::ThreadState::kWorking;
+    agree(meta::RemovePeer{kSelf});
+    ignore_result(log_.catch_up(), "told to its proposer");
+    EXPECT_EQ(set().error(),
+              (Error{ErrorCode::kInternal, "this peer was removed from the cluster"}));
+}
+
+TEST_F(ClusterMemberTest, AJoiningPeerShowsItself) {
+    EXPECT_EQ(make(true)->info().peers,
+              (std::map<PeerId, std::string>{{kSelf, "http://self:6335/"}}));
+}
+
+TEST_F(ClusterMemberTest, RemovingAnUnknownPeerIsNoFailure) {
+    const auto member = make();
+    EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
+        member->remove_peer(PeerId(99), false, Deadline::never(), std::move(reply));
+    }));
+    EXPECT_TRUE(*await_reply<bool>([&](auto reply) { member->recover(std::move(reply)); }));
+    EXPECT_EQ(consensus_.snapshots_asked, 1);
+}
+
+TEST(StandaloneCluster, RefusesWithTheTextOfTheApi) {
+    const TestDirectory directory;
+    FakeLog log(std::make_shared<CommittedEntries>());
+    TestPeer peer(directory.sub("storage"), kSelf, log, nullptr);
+    StandaloneCluster alone(peer.collections);
+    EXPECT_FALSE(alone.info().enabled);
+    const auto refused = await_reply<bool>([&](auto reply) { alone.recover(std::move(reply)); });
+    EXPECT_EQ(refused.error(),
+              (Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"}));
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

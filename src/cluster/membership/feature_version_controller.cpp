@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/membership/feature_version_controller.hpp"
+
+#include <algorithm>
+
+#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/meta/feature_version.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr Duration kReportWait = std::chrono::seconds(2);
+constexpr Duration kRaiseWait = std::chrono::seconds(10);
+
+}  // namespace
+
+void FeatureVersionController::reconcile() {
+    const auto pass = gate_.enter();
+    if (!pass) return;
+    const auto now = log_.published();
+    if (now->state.feature_version() >= meta::kCurrentFeatureVersion) return;
+    const auto& peers = now->state.peers();
+    const auto failures = transport_.send_failures();
+    const auto is_away = [&](const auto& peer) { return failures.contains(peer.second); };
+    // A joining peer is no member yet. One that is away says nothing.
+    if (!peers.contains(self_) || std::any_of(peers.begin(), peers.end(), is_away)) {
+        schedule_reconcile();
+        return;
+    }
+    std::vector<PeerId> members;
+    for (const auto& [peer, uri] : peers)
+        members.push_back(peer);
+    auto gather = Gather<std::uint32_t>::make(
+        members.size(), [held = weak_from_this(),
+                         members](const Result<std::vector<std::uint32_t>>& levels) mutable {
+            const auto keeper = held.lock();
+            if (keeper) keeper->propose_if_supported(std::move(members), *levels);
+        });
+    for (std::size_t i = 0; i < members.size(); ++i) {
+        if (members[i] == self_) {
+            gather->part(i)(meta::kCurrentFeatureVersion);
+            continue;
+        }
+        transport_.request_report(
+            members[i], Deadline::after(kReportWait),
+            [part = gather->part(i)](const Result<consensus::PeerReport>& report) mutable {
+                part(report.ok() ? report->metadata_level : 0);
+            });
+    }
+}
+
+void FeatureVersionController::propose_if_supported(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels) {
+    const auto pass = gate_.enter();
+    if (!pass) return;
+    const auto least = *std::min_element(levels.begin(), levels.end());
+    if (least <= log_.published()->state.feature_version()) {
+        schedule_reconcile();
+        return;
+    }
+    const auto feature_version = std::min(least, meta::kCurrentFeatureVersion);
+    log_.propose(meta::RaiseFeatureVersion{feature_version, std::move(members)}, Deadline::after(kRaiseWait),
+                 [held = weak_from_this(), feature_version](const Result<bool>& raised) {
+                     if (raised.ok() && *raised)
+                         log_info("cluster", "metadata_level_raised", "level={}", feature_version);
+                     if (const auto keeper = held.lock()) keeper->schedule_reconcile();
+                 });
+}
+
+void FeatureVersionController::schedule_reconcile() {
+    Timer::instance().after(interval_, [held = weak_from_this()] {
+        if (const auto keeper = held.lock()) keeper->reconcile();
+    });
+}
+
+}  // namespace qdrantd::cluster

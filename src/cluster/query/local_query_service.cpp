@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/query/local_query_service.hpp"
+
+#include <fmt/core.h>
+
+#include <qdrantd/common/concurrency/large_reply.hpp>
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/model/validate.hpp>
+#include <qdrantd/query/references.hpp>
+
+#include "cluster/requests/bounded_calls.hpp"
+#include "cluster/query/group_query.hpp"
+#include "cluster/query/distance_matrix.hpp"
+#include "cluster/requests/read_options.hpp"
+#include "cluster/requests/strict_mode_checker.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// The places where the queries have objects instead of vectors.
+InferenceClient::Places pending_in(std::vector<model::Query>& queries) {
+    InferenceClient::Places places;
+    const query::InputVisitor visit = [&places](const auto& /*stage*/, model::VectorInput& input) {
+        auto* value = std::get_if<model::VectorValue>(&input);
+        if (value != nullptr && std::holds_alternative<model::PendingVector>(*value))
+            places.push_back(value);
+        return Status();
+    };
+    for (auto& query : queries)
+        ignore_result(query::for_each_input(query.root, visit), "looking does not fail");
+    return places;
+}
+
+/// Word statistics of a corpus need a vector that uses them, or a text.
+Status check_corpus(const model::CollectionParams& params, const model::QueryRequest& request) {
+    if (!request.params.idf_corpus || std::holds_alternative<model::TextScore>(request.ranking))
+        return {};
+    const auto found = params.sparse_vectors.find(request.using_vector);
+    if (found != params.sparse_vectors.end() && found->second.uses_idf()) return {};
+    return Error{ErrorCode::kBadInput,
+                 fmt::format("Validation failed: search param `idf` requires a sparse vector with "
+                             "the `idf` modifier, which vector \"{}\" is not",
+                             request.using_vector)};
+}
+
+Status validate_request(const model::CollectionParams& params, const model::QueryRequest& request) {
+    QD_TRY(model::validate_query(params, request));
+    return check_corpus(params, request);
+}
+
+/// Every question that the plan has for the shards.
+Status validate_plan(const model::CollectionParams& params, const query::Plan& plan) {
+    for (const auto& step : plan.steps) {
+        if (const auto* ask = std::get_if<query::ShardQueryStep>(&step.work))
+            QD_TRY(validate_request(params, ask->request));
+        if (const auto* pick = std::get_if<query::MmrStep>(&step.work))
+            QD_TRY(validate_request(params, pick->candidates));
+    }
+    return model::validate_vector_selector(params, plan.with_vector);
+}
+
+Result<std::vector<query::Plan>> make_plans(const model::CollectionParams& params, ResolvedQueries ready) {
+    // Asking the system each time takes as long as a small search.
+    static thread_local Random random(Random::entropy());
+    const auto seed = random.next();
+    std::vector<query::Plan> plans;
+    plans.reserve(ready.queries.size());
+    for (std::size_t i = 0; i < ready.queries.size(); ++i) {
+        QD_ASSIGN(auto plan, query::make_plan(std::move(ready.queries[i]),
+                                              std::move(ready.excluded_points[i]), seed + i));
+        QD_TRY(validate_plan(params, plan));
+        plans.push_back(std::move(plan));
+    }
+    return plans;
+}
+
+/// Before anything is asked or told for the request, whose queries may name other collections.
+Status check_rights(const access::Caller& caller, const std::vector<model::Query>& queries) {
+    const auto may = [&caller](const model::QueryStage& stage) -> Status {
+        if (!stage.lookup_from) return {};
+        return access::check(caller, access::Permission::kRead, stage.lookup_from->collection);
+    };
+    for (const auto& one : queries)
+        QD_TRY(query::for_each_stage(one.root, may));
+    return {};
+}
+
+}  // namespace
+
+template <typename T>
+Result<CollectionRegistry::CollectionPtr> LocalQueryService::admit(const std::string& name, const T& request,
+                                                         ReadContext& context) const {
+    QD_ASSIGN(auto target, deps_.registry->find(name));
+    QD_TRY(StrictModeChecker(*target).check(request, context.timeout_sec));
+    if (context.deadline.is_never()) context.deadline = Deadline::after(deps_.read_timeout);
+    return target;
+}
+
+QueryContext LocalQueryService::place(const CollectionRegistry::CollectionPtr& target,
+                                    const ReadContext& context) const {
+    return {target, read_options(*target, context), deps_.workers, context.report};
+}
+
+void LocalQueryService::prepare(const std::string& name, std::vector<model::Query> queries,
+                                const ReadContext& context, Reply<ResolvedQueries> reply) const {
+    // Held until models have filled the places in it.
+    const auto held = std::make_shared<std::vector<model::Query>>(std::move(queries));
+    InferenceClient::Request wanted{pending_in(*held), model::InferencePurpose::kSearch, context.deadline,
+                              context.models};
+    deps_.inference->fill(
+        std::move(wanted), [held, name, context, registry = deps_.registry,
+                            reply = std::move(reply)](const Status& filled) mutable {
+            if (!filled.ok()) return reply(filled.error());
+            look_up_vectors(*registry, name, std::move(*held), context, std::move(reply));
+        });
+}
+
+void LocalQueryService::query(const std::string& collection, std::vector<model::Query> queries,
+                              ReadContext context, Reply<std::vector<Hits>> reply) {
+    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    if (auto allowed = check_rights(*context.caller, queries); !allowed.ok())
+        return reply(std::move(allowed).error());
+    auto target = admit(collection, queries, context);
+    if (!target.ok()) return reply(std::move(target).error());
+    prepare(collection, std::move(queries), context,
+            [place = place(*target, context), keys = context.keys,
+             reply = std::move(reply)](Result<ResolvedQueries> ready) mutable {
+                if (!ready.ok()) return reply(std::move(ready).error());
+                auto made = make_plans(place.target->config()->params, std::move(*ready));
+                if (!made.ok()) return reply(std::move(made).error());
+                const auto plans = std::make_shared<std::vector<query::Plan>>(std::move(*made));
+                // Several are better searched at once.
+                place.options.may_run_inline = plans->size() == 1 && plans->front().steps.size() == 1;
+                BoundedCalls<Hits>::run(
+                    plans->size(),
+                    [place, keys, plans](std::size_t index, Reply<Hits> part) {
+                        auto own = place;
+                        own.options.shard_key = keys_at(keys, index);
+                        own.query = index;
+                        run_plan(own, std::move((*plans)[index]), std::move(part));
+                    },
+                    std::move(reply));
+            });
+}
+
+void LocalQueryService::groups(const std::string& collection, model::GroupsQuery query,
+                               ReadContext context, Reply<std::vector<model::PointGroup>> reply) {
+    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    std::vector<model::Query> one{query.query};
+    auto allowed = check_rights(*context.caller, one);
+    if (allowed.ok() && query.lookup)
+        allowed = access::check(*context.caller, access::Permission::kRead, query.lookup->collection);
+    if (!allowed.ok()) return reply(std::move(allowed).error());
+    auto target = admit(collection, query, context);
+    if (!target.ok()) return reply(std::move(target).error());
+    GroupsContext place{this->place(*target, context), {}};
+    if (query.lookup) {
+        auto lookup = find_for_lookup(*deps_.registry, *context.caller, query.lookup->collection);
+        if (!lookup.ok()) return reply(std::move(lookup).error());
+        const auto config = (*lookup)->config();
+        auto valid = model::validate_vector_selector(config->params, query.lookup->with_vector);
+        if (!valid.ok()) return reply(std::move(valid).error());
+        place.lookup = this->place(*lookup, context);
+        if (!config->params.custom_sharding) place.lookup.options.shard_key = {};
+    }
+    prepare(collection, std::move(one), context,
+            [place = std::move(place), query = std::move(query),
+             reply = std::move(reply)](Result<ResolvedQueries> ready) mutable {
+                if (!ready.ok()) return reply(std::move(ready).error());
+                const auto params = place.query.target->config()->params;
+                query.query = ready->queries.front();
+                auto excluded_points = ready->excluded_points.front();
+                const auto plans = make_plans(params, std::move(*ready));
+                if (!plans.ok()) return reply(plans.error());
+                run_groups(place, std::move(query), std::move(excluded_points), std::move(reply));
+            });
+}
+
+void LocalQueryService::matrix(const std::string& collection, model::MatrixRequest request,
+                               ReadContext context, Reply<model::DistanceMatrix> reply) {
+    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    auto target = admit(collection, request, context);
+    if (!target.ok()) return reply(std::move(target).error());
+    auto valid = model::validate_vector_selector(
+        (*target)->config()->params, {model::VectorSelector::Kind::kNames, {request.using_vector}});
+    if (!valid.ok()) return reply(std::move(valid).error());
+    run_matrix(place(*target, context), std::move(request), std::move(reply));
+}
+
+void LocalQueryService::facet(const std::string& collection, model::FacetRequest request,
+                              ReadContext context, Reply<std::vector<model::FacetHit>> reply) {
+    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    auto target = admit(collection, request, context);
+    if (!target.ok()) return reply(std::move(target).error());
+    (*target)->facet(std::move(request), read_options(**target, context, "facet"),
+                     std::move(reply));
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Asynchronous calls of one request, a few at a time, so that a long one takes its turn with
+// others. How to use: BoundedCalls<T>::run(). After the first error no more are begun; it is the
+// answer once those under way have ended. Thread safety: calls begin and answer on any threads.
+// Ownership: kept alive by its calls.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <qdrantd/common/concurrency/reply.hpp>
+
+namespace qdrantd::cluster {
+
+/// What one request has under way at once.
+inline constexpr std::size_t kConcurrentCallsMax = 8;
+
+template <typename T>
+class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
+  public:
+    using Call = std::function<void(std::size_t index, Reply<T>)>;
+
+    /// One result for each index below `count`, in their order.
+    static void run(std::size_t count, Call call, Reply<std::vector<T>> reply) {
+        if (count == 0) return reply(std::vector<T>{});
+        auto calls = std::shared_ptr<BoundedCalls>(
+            new BoundedCalls(count, std::move(call), std::move(reply)));
+        calls->start_more();
+    }
+
+  private:
+    BoundedCalls(std::size_t count, Call call, Reply<std::vector<T>> reply)
+        : call_(std::move(call)), reply_(std::move(reply)), results_(count) {}
+
+    /// By one thread at a time: a call may answer before it returns, and must not begin the next
+    /// one on top of itself.
+    void start_more() {
+        std::unique_lock lock(mutex_);
+        if (starting_) return;
+        starting_ = true;
+        while (!error_ && started_ < results_.size() && running_ < kConcurrentCallsMax) {
+            const auto index = started_++;
+            ++running_;
+            lock.unlock();
+            call_(index, [self = this->shared_from_this(), index](Result<T> result) {
+                self->on_result(index, std::move(result));
+            });
+            lock.lock();
+        }
+        starting_ = false;
+        const bool ended = running_ == 0 && (error_ || started_ == results_.size());
+        if (!ended || !reply_) return;
+        auto reply = std::exchange(reply_, {});
+        lock.unlock();
+        finish(std::move(reply));
+    }
+
+    void on_result(std::size_t index, Result<T> result) {
+        {
+            const std::lock_guard lock(mutex_);
+            --running_;
+            if (result.ok()) {
+                results_[index] = std::move(result).value();
+            } else if (!error_) {
+                error_ = std::move(result).error();
+            }
+        }
+        start_more();
+    }
+
+    /// Nobody else touches the state any more.
+    void finish(Reply<std::vector<T>> reply) {
+        if (error_) return reply(std::move(*error_));
+        std::vector<T> all;
+        all.reserve(results_.size());
+        for (auto& one : results_)
+            all.push_back(std::move(*one));
+        reply(std::move(all));
+    }
+
+    const Call call_;
+    std::mutex mutex_;
+    Reply<std::vector<T>> reply_;  // empty once given
+    std::size_t started_ = 0;
+    std::size_t running_ = 0;
+    bool starting_ = false;
+    std::optional<Error> error_;
+    std::vector<std::optional<T>> results_;
+};
+
+}  // namespace qdrantd::cluster

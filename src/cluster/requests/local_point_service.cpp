@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/requests/local_point_service.hpp"
+
+#include <qdrantd/collection/query_merge.hpp>
+#include <qdrantd/common/concurrency/large_reply.hpp>
+#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/common/concurrency/trampoline.hpp>
+#include <qdrantd/model/validate.hpp>
+#include <qdrantd/shard/update_size.hpp>
+
+#include "cluster/requests/read_options.hpp"
+#include "cluster/requests/strict_mode_checker.hpp"
+#include "cluster/requests/update_splitter.hpp"
+
+namespace qdrantd::cluster {
+
+namespace {
+
+/// How long a write waits for its application where the request does not say (data.md §1.5).
+constexpr auto kWriteWait = std::chrono::seconds(60);
+
+using Results = std::vector<model::UpdateResult>;
+
+/// Runs the operations of one request one after the other, ending with the first failure.
+class Sequence : public std::enable_shared_from_this<Sequence> {
+  public:
+    Sequence(CollectionRegistry::CollectionPtr target, std::vector<model::UpdateOperation> operations,
+             std::vector<model::ShardKeySelector> keys, collection::WriteOptions how,
+             Reply<Results> reply)
+        : target_(std::move(target)),
+          operations_(std::move(operations)),
+          keys_(std::move(keys)),
+          how_(how),
+          reply_(std::move(reply)) {}
+
+    void fail(Error error) { reply_(std::move(error)); }
+
+    /// Asks first how much the collection holds.
+    void start_within(const model::StrictMode& limits) {
+        target_->sizes(how_.deadline, [self = shared_from_this(),
+                                       limits](const Result<model::StoredSizes>& sizes) {
+            if (!sizes.ok()) return self->reply_(sizes.error());
+            auto stored = *sizes;
+            stored.resident_percent = resident_memory_percent();
+            for (const auto& operation : self->operations_) {
+                if (!model::is_subject_to_size_limits(limits, operation)) continue;
+                auto fits = model::check_size_limits(limits, operation, stored);
+                if (!fits.ok()) return self->reply_(std::move(fits).error());
+            }
+            self->next();
+        });
+    }
+
+    void next() {
+        trampoline_.run([this] { step(); });
+    }
+
+  private:
+    void step() {
+        const auto index = results_.size();
+        if (index == operations_.size()) return reply_(std::move(results_));
+        if (part_results_.empty()) {
+            // The first operation was validated when the request was admitted.
+            auto valid =
+                index == 0 ? Status()
+                           : model::validate_update(target_->config()->params, operations_[index]);
+            if (!valid.ok()) return reply_(std::move(valid).error());
+            parts_ = split_large_update(std::move(operations_[index]));
+        }
+        target_->update(std::move(parts_[part_results_.size()]), keys_at(keys_, index), how_,
+                        [self = shared_from_this()](Result<model::UpdateResult> result) {
+                            if (!result.ok()) return self->reply_(std::move(result).error());
+                            self->record(*result);
+                            self->next();
+                        });
+    }
+
+    void record(const model::UpdateResult& result) {
+        part_results_.push_back(result);
+        if (part_results_.size() < parts_.size()) return;
+        results_.push_back(collection::merge_results(part_results_));
+        part_results_.clear();
+    }
+
+    CollectionRegistry::CollectionPtr target_;
+    std::vector<model::UpdateOperation> operations_;
+    const std::vector<model::ShardKeySelector> keys_;
+    const collection::WriteOptions how_;
+    Reply<Results> reply_;
+    Results results_;
+    std::vector<model::UpdateOperation> parts_;  // of the current operation
+    Results part_results_;
+    Trampoline trampoline_;
+};
+
+/// The places where the operations have objects instead of vectors.
+InferenceClient::Places pending_in(std::vector<model::UpdateOperation>& operations) {
+    InferenceClient::Places places;
+    const auto look = [&places](auto& points) {
+        for (auto& point : points) {
+            for (auto& vector : point.vectors) {
+                if (std::holds_alternative<model::PendingVector>(vector.value))
+                    places.push_back(&vector.value);
+            }
+        }
+    };
+    for (auto& operation : operations) {
+        if (auto* upsert = std::get_if<model::UpsertPoints>(&operation)) look(upsert->points);
+        if (auto* update = std::get_if<model::UpdateVectors>(&operation)) look(update->points);
+    }
+    return places;
+}
+
+/// The collection of that name, if `check` allows the request there. Null once `reply` has been
+/// given the refusal.
+template <typename T, typename Check>
+CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, const std::string& name, Reply<T>& reply,
+                              Check check) {
+    auto target = registry.find(name);
+    if (!target.ok()) {
+        reply(std::move(target).error());
+        return nullptr;
+    }
+    Status allowed = check(**target);
+    if (!allowed.ok()) {
+        reply(std::move(allowed).error());
+        return nullptr;
+    }
+    return std::move(*target);
+}
+
+Status check_update(const collection::Collection& target,
+                    const std::vector<model::UpdateOperation>& operations,
+                    const WriteContext& context) {
+    const StrictModeChecker strict(target);
+    const auto config = target.config();
+    // Those behind it are looked at in their turn: what is in front of a mistake is done (spec
+    // data.md §3.11).
+    if (!operations.empty()) QD_TRY(model::validate_update(config->params, operations.front()));
+    for (const auto& operation : operations)
+        QD_TRY(strict.check(operation));
+    return strict.check_timeout(context.timeout_sec);
+}
+
+/// The filter of a deletion whose caller wants to know how its points are found.
+std::optional<model::Filter> explained_filter(const std::vector<model::UpdateOperation>& operations,
+                                              const WriteContext& context) {
+    if (!context.report || !context.report->detailed() || operations.size() != 1)
+        return std::nullopt;
+    const auto* removal = std::get_if<model::DeletePoints>(&operations.front());
+    const auto* filter =
+        removal == nullptr ? nullptr : std::get_if<model::Filter>(&removal->selector);
+    return filter == nullptr ? std::nullopt : std::optional(*filter);
+}
+
+}  // namespace
+
+collection::ReadOptions LocalPointService::options_of(const collection::Collection& target,
+                                                      ReadContext context,
+                                                      std::string_view stage) const {
+    if (context.deadline.is_never()) context.deadline = Deadline::after(read_timeout_);
+    return read_options(target, context, stage);
+}
+
+void LocalPointService::update(const std::string& collection,
+                               std::vector<model::UpdateOperation> operations, WriteContext context,
+                               Reply<Results> reply) {
+    const auto held = std::make_shared<std::vector<model::UpdateOperation>>(std::move(operations));
+    auto places = pending_in(*held);
+    if (places.empty()) return apply(collection, std::move(*held), context, std::move(reply));
+    // Before models are asked, which may cost.
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
+        const StrictModeChecker strict(found);
+        for (const auto& operation : *held)
+            QD_TRY(strict.check(operation));
+        return strict.check_timeout(context.timeout_sec);
+    });
+    if (!target) return;
+    if (context.deadline.is_never()) context.deadline = Deadline::after(kWriteWait);
+    inference_.fill(
+        {std::move(places), model::InferencePurpose::kUpdate, context.deadline, context.models},
+        [this, held, collection, context, reply = std::move(reply)](const Status& filled) mutable {
+            if (!filled.ok()) return reply(filled.error());
+            apply(collection, std::move(*held), context, std::move(reply));
+        });
+}
+
+void LocalPointService::apply(const std::string& collection,
+                              std::vector<model::UpdateOperation> operations, WriteContext context,
+                              Reply<Results> reply) {
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) {
+        return check_update(found, operations, context);
+    });
+    if (!target) return;
+    collection::WriteOptions how;
+    how.wait = context.wait;
+    how.deadline = context.deadline.is_never() ? Deadline::after(kWriteWait) : context.deadline;
+    how.timed = context.timeout_sec.has_value();
+    if (context.report) {
+        const bool indexed = !target->schema().empty();
+        for (const auto& operation : operations)
+            context.report->add(shard::write_usage(operation, indexed));
+    }
+    const auto limits = StrictModeChecker(*target).growth_limits(operations);
+    auto explained = explained_filter(operations, context);
+    const auto first_keys = keys_at(context.keys, 0);
+    if (limiter_) {
+        if (auto room = limiter_->check_capacity(); !room.ok()) return reply(std::move(room).error());
+        reply = [turns = limiter_, reply = std::move(reply)](Result<Results> results) mutable {
+            reply(std::move(results));
+            turns->leave();
+        };
+    }
+    auto sequence = std::make_shared<Sequence>(target, std::move(operations),
+                                               std::move(context.keys), how, std::move(reply));
+    const auto expire = [sequence](Error error) { sequence->fail(std::move(error)); };
+    if (explained) {
+        collection::ReadOptions read;
+        read.deadline = how.deadline;
+        read.include_deferred = true;
+        read.shard_key = first_keys;
+        read.report = context.report->stage("delete");
+        auto begin = [target, sequence, explained = std::move(explained), read] {
+            // Nothing hangs on this answer but what is told of it.
+            target->count(
+                {explained, true}, read,
+                [sequence](const Result<std::uint64_t>& /*points*/) { sequence->next(); });
+        };
+        return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
+    }
+    auto begin = [sequence, limits] {
+        if (limits != nullptr) {
+            sequence->start_within(*limits);
+        } else {
+            sequence->next();
+        }
+    };
+    return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
+}
+
+void LocalPointService::retrieve(const std::string& collection, model::RetrieveRequest request,
+                                 ReadContext context, Reply<std::vector<model::Record>> reply) {
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
+        QD_TRY(model::validate_vector_selector(found.config()->params, request.with_vector));
+        return StrictModeChecker(found).check_timeout(context.timeout_sec);
+    });
+    if (!target) return;
+    target->retrieve(std::move(request), options_of(*target, context, "points"),
+                     offload_if_large(context.room, workers_, std::move(reply)));
+}
+
+void LocalPointService::scroll(const std::string& collection, model::ScrollRequest request,
+                               ReadContext context, Reply<model::ScrollPage> reply) {
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
+        QD_TRY(model::validate_vector_selector(found.config()->params, request.with_vector));
+        return StrictModeChecker(found).check(request, context.timeout_sec);
+    });
+    if (!target) return;
+    target->scroll(std::move(request), options_of(*target, context, "scroll"),
+                   offload_if_large(context.room, workers_, std::move(reply)));
+}
+
+void LocalPointService::count(const std::string& collection, model::CountRequest request,
+                              ReadContext context, Reply<std::uint64_t> reply) {
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
+        if (context.is_internal) return {};
+        return StrictModeChecker(found).check(request, context.timeout_sec);
+    });
+    if (!target) return;
+    target->count(std::move(request), options_of(*target, context, "count"), std::move(reply));
+}
+
+void LocalPointService::clean_up(const std::string& collection, ShardId shard, WriteContext context,
+                                 Reply<model::UpdateResult> reply) {
+    const auto target = admit(registry_, collection, reply, [&](const auto& found) {
+        return StrictModeChecker(found).check_timeout(context.timeout_sec);
+    });
+    if (!target) return;
+    const auto deadline =
+        context.deadline.is_never() ? Deadline::after(kWriteWait) : context.deadline;
+    target->clean_up(shard, {context.wait, deadline, {}}, std::move(reply));
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/requests/strict_mode_checker.hpp"
+
+#include <algorithm>
+
+#include <qdrantd/query/formula.hpp>
+#include <qdrantd/query/plan.hpp>
+#include <qdrantd/query/references.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+bool searches_vectors(const model::QueryInput& query) {
+    return std::holds_alternative<model::NearestInput>(query) ||
+           std::holds_alternative<model::RecommendInput>(query) ||
+           std::holds_alternative<model::DiscoverInput>(query) ||
+           std::holds_alternative<model::FeedbackInput>(query);
+}
+
+Status check_formula_fields(const model::StrictModeContext& context, const model::Formula& formula) {
+    const auto inputs = query::formula_inputs(formula);
+    for (const auto& field : inputs.fields)
+        QD_TRY(model::check_field_use(context, *field.key, field.use));
+    for (const auto* condition : inputs.conditions)
+        QD_TRY(model::check_count(context, {*condition, false}));
+    return {};
+}
+
+Status check_stage(const model::StrictModeContext& context, const model::QueryStage& stage,
+                   std::uint64_t limit) {
+    model::QueryRequest request;
+    request.using_vector = stage.using_vector;
+    request.filter = stage.filter;
+    request.params = stage.params;
+    request.limit = limit;
+    // Over prefetches it compares the few points that they found.
+    if (stage.query && searches_vectors(*stage.query) && stage.prefetch.empty())
+        request.nearest.emplace();
+    QD_TRY(model::check_query_stage(context, request));
+    if (!stage.query) return {};
+    const auto* formula = std::get_if<std::shared_ptr<const model::Formula>>(&*stage.query);
+    return formula != nullptr ? check_formula_fields(context, **formula) : Status();
+}
+
+}  // namespace
+
+StrictModeChecker::StrictModeChecker(const collection::Collection& collection)
+    : limits_(collection.strict_mode()) {
+    if (!limits_) return;
+    config_ = collection.config();
+    schema_ = collection.schema();
+}
+
+Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t times) const {
+    const auto context = this->context();
+    return query::for_each_stage(root, [&](const model::QueryStage& stage) {
+        const auto limit =
+            &stage == &root ? query::saturating_product(root.limit, times) : stage.limit;
+        return check_stage(context, stage, limit);
+    });
+}
+
+Status StrictModeChecker::check(const std::vector<model::Query>& queries,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    QD_TRY(model::check_batch_size(*limits_, queries.size()));
+    for (const auto& query : queries)
+        QD_TRY(check(query.root, 1));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::GroupsQuery& query,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    QD_TRY(check(query.query.root, query.group_size));
+    QD_TRY(model::check_field_use(context(), query.group_by, model::FieldUsage::kGroups));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::MatrixRequest& request,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    model::QueryStage sample;
+    sample.filter = request.filter;
+    sample.limit = query::saturating_product(request.limit, request.sample);
+    QD_TRY(check(sample, 1));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::FacetRequest& request,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    model::QueryStage values;
+    values.filter = request.filter;
+    values.limit = request.limit;
+    values.params.exact = request.exact;
+    QD_TRY(check(values, 1));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::ScrollRequest& request,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    QD_TRY(model::check_scroll(context(), request));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::CountRequest& request,
+                            std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    QD_TRY(model::check_count(context(), request));
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+Status StrictModeChecker::check(const model::UpdateOperation& operation) const {
+    if (!limits_) return {};
+    return model::check_update(context(), operation);
+}
+
+Status StrictModeChecker::check_timeout(std::optional<std::uint64_t> timeout_sec) const {
+    if (!limits_) return {};
+    return model::check_timeout(*limits_, timeout_sec);
+}
+
+std::shared_ptr<const model::StrictMode> StrictModeChecker::growth_limits(
+    const std::vector<model::UpdateOperation>& operations) const {
+    if (!limits_) return nullptr;
+    const bool any = std::any_of(operations.begin(), operations.end(), [&](const auto& operation) {
+        return model::is_subject_to_size_limits(*limits_, operation);
+    });
+    return any ? limits_ : nullptr;
+}
+
+}  // namespace qdrantd::cluster

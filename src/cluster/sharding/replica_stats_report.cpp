@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/sharding/replica_stats_report.hpp"
+
+#include <algorithm>
+
+#include <qdrantd/common/bytes.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr std::uint8_t kVersion = 1;
+
+Error corrupt() { return {ErrorCode::kFormat, "what another peer tells of its copies is damaged"}; }
+
+ShardId take_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
+
+/// Where the target's part of a comment begins, or its size if it has none.
+std::size_t target_part(std::string_view comment) {
+    return std::min({comment.find("downloading ("), comment.find("restoring ("), comment.size()});
+}
+
+/// A comment has at most one part from the sender, followed by one from the target. If the source
+/// is not the primary, both report a stage; the primary sends the data, so its report wins.
+std::string join_comments(std::string_view known, std::string_view added, bool from_source) {
+    constexpr std::string_view kSeparator = " | ";
+    auto sender = known.substr(0, target_part(known));
+    auto target = known.substr(sender.size());
+    if (sender.ends_with(kSeparator)) sender.remove_suffix(kSeparator.size());
+    if (target_part(added) == 0) {
+        target = added;
+    } else if (sender.empty() || !from_source) {
+        sender = added;
+    }
+    std::string joined(sender);
+    if (!sender.empty() && !target.empty()) joined += kSeparator;
+    joined += target;
+    return joined;
+}
+
+}  // namespace
+
+std::string encode(const CollectionIncarnation& life) {
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(kVersion);
+    out.varint(life.uid);
+    out.u64(life.incarnation);
+    return bytes;
+}
+
+Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes) {
+    ByteReader in(bytes);
+    const auto version = in.u8();
+    CollectionIncarnation life;
+    life.uid = in.varint();
+    life.incarnation = in.u64();
+    if (version != kVersion || !in.ok() || !in.at_end()) return corrupt();
+    return life;
+}
+
+std::string encode(const ReplicaStatsReport& told) {
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(kVersion);
+    out.varint(told.replicas.size());
+    for (const auto& [shard, stats] : told.replicas) {
+        out.varint(shard.value);
+        for (const auto number : {stats.points, stats.vectors, stats.optimized,
+                                  stats.vector_bytes, stats.payload_bytes})
+            out.varint(number);
+        out.str(stats.status);
+    }
+    out.varint(told.comments.size());
+    for (const auto& [key, comment] : told.comments) {
+        out.varint(key.shard.value);
+        out.u8(key.to_shard ? 1 : 0);
+        if (key.to_shard) out.varint(key.to_shard->value);
+        out.u64(key.from.value);
+        out.u64(key.to.value);
+        out.str(comment);
+    }
+    return bytes;
+}
+
+Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes) {
+    ByteReader in(bytes);
+    if (in.u8() != kVersion) return corrupt();
+    ReplicaStatsReport told;
+    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+        auto& [shard, stats] = told.replicas.emplace_back();
+        shard = take_shard(in);
+        for (auto* number : {&stats.points, &stats.vectors, &stats.optimized,
+                             &stats.vector_bytes, &stats.payload_bytes})
+            *number = in.varint();
+        stats.status = in.str();
+    }
+    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+        auto& [key, comment] = told.comments.emplace_back();
+        key.shard = take_shard(in);
+        if (in.u8() != 0) key.to_shard = take_shard(in);
+        key.from = PeerId(in.u64());
+        key.to = PeerId(in.u64());
+        comment = in.str();
+    }
+    if (!in.ok() || !in.at_end()) return corrupt();
+    return told;
+}
+
+void merge_replica_stats(CollectionClusterInfo& info, PeerId peer, const ReplicaStatsReport& told) {
+    for (const auto& [shard, stats] : told.replicas) {
+        for (auto* replicas : {&info.local, &info.remote}) {
+            for (auto& copy : *replicas) {
+                if (copy.shard == shard && copy.peer == peer) copy.stats = stats;
+            }
+        }
+    }
+    info.comments.resize(info.transfers.size());
+    for (const auto& [key, comment] : told.comments) {
+        const auto listed = std::find_if(info.transfers.begin(), info.transfers.end(),
+                                         [&key = key](const auto& one) { return one.key == key; });
+        if (listed == info.transfers.end() || comment.empty()) continue;
+        auto& known = info.comments[static_cast<std::size_t>(listed - info.transfers.begin())];
+        known = join_comments(known, comment, key.from == peer);
+    }
+}
+
+}  // namespace qdrantd::cluster

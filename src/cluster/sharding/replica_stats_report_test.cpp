@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/sharding/replica_stats_report.hpp"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+namespace qdrantd::cluster {
+namespace {
+
+constexpr PeerId kOne(1);
+constexpr PeerId kTwo(2);
+
+TEST(ReplicaStatsReport, ComeBackAndAreRefusedWhenDamaged) {
+    ReplicaStatsReport told;
+    told.replicas = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
+    told.comments = {{{ShardId(3), ShardId(4), kOne, kTwo}, "transferring (1.00s)"}};
+    const auto bytes = encode(told);
+    const auto read = decode_replica_stats_report(bytes);
+    ASSERT_TRUE(read.ok());
+    EXPECT_EQ(read->comments, told.comments);
+    ASSERT_EQ(read->replicas.size(), 1U);
+    EXPECT_EQ(read->replicas.front().second.payload_bytes, 5U);
+    EXPECT_EQ(read->replicas.front().second.status, "green");
+    for (std::size_t length = 0; length < bytes.size(); ++length)
+        EXPECT_FALSE(decode_replica_stats_report(std::string_view(bytes).substr(0, length)).ok());
+    EXPECT_EQ(decode_collection_incarnation(encode(CollectionIncarnation{7, 8}))->incarnation, 8U);
+    EXPECT_FALSE(decode_collection_incarnation("").ok());
+}
+
+TEST(ReplicaStatsReport, SourceAndTargetOfATransferAreJoined) {
+    CollectionClusterInfo info;
+    info.local = {{ShardId(0), {}, kOne, "Active", 5}};
+    info.remote = {{ShardId(0), {}, kTwo, "Recovery"}};
+    const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
+    info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
+    merge_replica_stats(info, kTwo,
+             {{{ShardId(0), {9, 9, 0, 0, 0, "green"}}}, {{key, "downloading (2.00s)"}}});
+    merge_replica_stats(info, kOne, {{}, {{key, "transferring (2.10s)"}}});
+    EXPECT_EQ(info.comments,
+              std::vector<std::string>{"transferring (2.10s) | downloading (2.00s)"});
+    EXPECT_FALSE(info.local.front().stats);
+    EXPECT_EQ(info.remote.front().stats->points, 9U);
+}
+
+TEST(ReplicaStatsReport, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
+    const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
+    const std::string sending = "transferring (2.10s) | Transferring records (3/12)";
+    const std::vector<std::pair<PeerId, std::string>> reports{
+        {kOne, "transferring (0.40s)"}, {kTwo, "downloading (2.00s)"}, {PeerId(3), sending}};
+    std::vector<std::size_t> order{0, 1, 2};
+    do {
+        CollectionClusterInfo info;
+        info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
+        for (const auto index : order)
+            merge_replica_stats(info, reports[index].first, {{}, {{key, reports[index].second}}});
+        EXPECT_EQ(info.comments, std::vector<std::string>{sending + " | downloading (2.00s)"});
+    } while (std::next_permutation(order.begin(), order.end()));
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/snapshots/snapshot_store.hpp>
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <system_error>
+
+#include <fmt/core.h>
+
+#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/store/file.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kChecksumExtension = ".checksum";
+/// Of a checksum's file while it is written.
+constexpr std::string_view kLongestEnd = ".checksum.new";
+constexpr std::size_t kFileNameMax = 255;
+/// A larger file beside a snapshot is no checksum.
+constexpr std::uintmax_t kChecksumBytesMax = 256;
+constexpr int kNameTries = 3600;
+
+std::string formatted(std::int64_t seconds, const char* format) {
+    const auto time = static_cast<std::time_t>(seconds);
+    std::tm parts{};
+    ::gmtime_r(&time, &parts);
+    char text[32];
+    return {text, std::strftime(text, sizeof text, format, &parts)};
+}
+
+bool is_plain_name(const std::string& name) {
+    return !name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos &&
+           name.find('\\') == std::string::npos && name.find('\0') == std::string::npos;
+}
+
+/// Stands in for a collection name that does not fit into a file name: its beginning, cut at a
+/// character boundary, and a hash of the whole name.
+std::string shortened_name(std::string_view name) {
+    constexpr std::size_t kKeptBytes = 128;
+    auto kept = name.substr(0, kKeptBytes);
+    while (!kept.empty() && kept.size() < name.size() &&
+           (static_cast<unsigned char>(name[kept.size()]) & 0xC0U) == 0x80U)
+        kept.remove_suffix(1);
+    return fmt::format("{}-{:016x}", kept, checksum64(name));
+}
+
+Error no_snapshot(const std::string& name) {
+    return {ErrorCode::kNotFound, fmt::format("Snapshot {} not found", name)};
+}
+
+/// Hex digits written by us; nothing where there is no such file.
+std::optional<std::string> checksum_beside(const std::string& path) {
+    std::error_code error;
+    const auto size = fs::file_size(path + kChecksumExtension, error);
+    if (error || size > kChecksumBytesMax) return std::nullopt;
+    auto text = store::read_file(path + kChecksumExtension);
+    if (!text.ok()) return std::nullopt;
+    while (!text->empty() && (text->back() == '\n' || text->back() == ' '))
+        text->pop_back();
+    if (text->size() != 64) return std::nullopt;
+    return *std::move(text);
+}
+
+std::optional<std::string> percent_decoded(std::string_view text) {
+    const auto digit = [](char c) {
+        if (c >= '0' && c <= '9') return c - '0';
+        const char lower = static_cast<char>(c | 0x20);
+        return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+    };
+    std::string out;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] != '%') {
+            out.push_back(text[i]);
+            continue;
+        }
+        if (i + 2 >= text.size()) return std::nullopt;
+        const int high = digit(text[i + 1]);
+        const int low = digit(text[i + 2]);
+        if (high < 0 || low < 0) return std::nullopt;
+        out.push_back(static_cast<char>(high * 16 + low));
+        i += 2;
+    }
+    return out;
+}
+
+}  // namespace
+
+std::optional<std::string> snapshot_file_name(const std::string& name) {
+    const auto cut = name.find_last_of("/\\");
+    auto last = cut == std::string::npos ? name : name.substr(cut + 1);
+    const bool readable = std::none_of(last.begin(), last.end(), [](char c) {
+        return static_cast<unsigned char>(c) < 0x20 || c == 0x7F || c == '"';
+    });
+    if (!readable || last.starts_with('.') || !last.ends_with(SnapshotStore::kExtension) ||
+        last.size() + kLongestEnd.size() > kFileNameMax) {
+        return std::nullopt;
+    }
+    return last;
+}
+
+bool is_file_name(const std::string& name) { return is_plain_name(name); }
+
+std::string format_utc_time(std::int64_t seconds) { return formatted(seconds, "%Y-%m-%dT%H:%M:%S"); }
+
+Result<std::string> SnapshotStore::directory_of(const SnapshotScope& subject) const {
+    if (subject.collection.empty()) return root_;
+    if (!is_plain_name(subject.collection)) {
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("a collection called `{}` cannot have snapshots", subject.collection)};
+    }
+    // No collection name contains a colon, so the shortened name is not that of another collection.
+    const auto& name = subject.collection;
+    auto directory =
+        root_ + "/" + (name.size() <= kFileNameMax ? name : "long:" + shortened_name(name));
+    if (subject.shard) directory += fmt::format("/shards/{}", subject.shard->value);
+    return directory;
+}
+
+Result<std::string> SnapshotStore::new_name(const SnapshotScope& subject, PeerId self,
+                                            std::int64_t now_sec) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    std::string stem = subject.collection.empty() ? "full" : subject.collection;
+    // Lists leave out hidden files.
+    if (stem.starts_with('.')) stem = "_" + shortened_name(stem);
+    const auto scope = subject.shard                ? fmt::format("shard-{}", subject.shard->value)
+                       : subject.collection.empty() ? std::string("snapshot")
+                                                    : std::to_string(self.value);
+    for (int i = 0; i < kNameTries; ++i) {
+        const auto suffix =
+            fmt::format("-{}-{}{}", scope, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
+        const bool fits = stem.size() + suffix.size() + kLongestEnd.size() <= kFileNameMax;
+        auto name = (fits ? stem : shortened_name(stem)) + suffix;
+        if (!store::file_exists(fmt::format("{}/{}", directory, name))) return name;
+    }
+    return Error{ErrorCode::kUnavailable, "too many snapshots were made in the last hour"};
+}
+
+Result<std::vector<SnapshotDescription>> SnapshotStore::list(const SnapshotScope& subject) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    std::vector<SnapshotDescription> found;
+    std::error_code error;
+    fs::directory_iterator entries(directory, error);
+    for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
+        const auto name = entries->path().filename().string();
+        if (!name.ends_with(kExtension) || name.starts_with('.')) continue;
+        const auto one = find(subject, name);
+        if (!one.ok()) continue;  // just removed, or no file
+        found.push_back(
+            {name, format_utc_time(one->modified_sec), one->size, checksum_beside(one->path)});
+    }
+    if (error && error != std::errc::no_such_file_or_directory)
+        return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
+    std::sort(found.begin(), found.end(),
+              [](const auto& a, const auto& b) { return a.name < b.name; });
+    return found;
+}
+
+Result<StoredSnapshot> SnapshotStore::find(const SnapshotScope& subject,
+                                           const std::string& name) const {
+    if (!is_plain_name(name) || name.ends_with(kChecksumExtension)) return no_snapshot(name);
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    std::error_code error;
+    const auto path = fs::canonical(directory + "/" + name, error);
+    if (error) return no_snapshot(name);
+    // A link that leads out of the folder is nobody's snapshot.
+    const auto root = fs::canonical(root_, error);
+    const auto inside = error ? fs::path("..") : path.lexically_relative(root);
+    if (inside.empty() || *inside.begin() == "..") return no_snapshot(name);
+    struct stat found {};
+    if (::stat(path.c_str(), &found) != 0 || !S_ISREG(found.st_mode)) return no_snapshot(name);
+    StoredSnapshot snapshot;
+    snapshot.path = path.string();
+    snapshot.name = name;
+    snapshot.size = static_cast<std::uint64_t>(found.st_size);
+    snapshot.modified_sec = found.st_mtim.tv_sec;
+    snapshot.tag = fmt::format("{:x}-{:x}-{:x}-{:x}", found.st_ino, found.st_size,
+                               found.st_mtim.tv_sec, found.st_mtim.tv_nsec);
+    return snapshot;
+}
+
+Status SnapshotStore::remove(const SnapshotScope& subject, const std::string& name) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    QD_TRY(find(subject, name));
+    const auto path = directory + "/" + name;
+    QD_TRY(store::remove_file(path));
+    QD_TRY(store::remove_file(path + kChecksumExtension));
+    return store::sync_directory(directory);
+}
+
+Result<SnapshotDescription> SnapshotStore::add(const SnapshotScope& subject,
+                                               const std::string& name,
+                                               const std::string& temporary,
+                                               const store::ArchiveSummary& summary) const {
+    QD_ASSIGN(const auto directory, directory_of(subject));
+    const auto path = directory + "/" + name;
+    if (!summary.sha256.empty())
+        QD_TRY(store::write_file_durably(path + kChecksumExtension, summary.sha256));
+    QD_TRY(store::rename_durably(temporary, path));
+    QD_ASSIGN(const auto stored, find(subject, name));
+    SnapshotDescription description{name, format_utc_time(stored.modified_sec), stored.size, {}};
+    if (!summary.sha256.empty()) description.checksum = summary.sha256;
+    return description;
+}
+
+Result<std::string> SnapshotStore::path_of_file_url(const std::string& url) const {
+    constexpr std::string_view kScheme = "file://";
+    auto rest = std::string_view(url).substr(kScheme.size());
+    if (rest.starts_with("localhost/")) rest.remove_prefix(std::string_view("localhost").size());
+    const auto path = percent_decoded(rest);
+    if (!rest.starts_with('/') || !path || path->find('\0') != std::string::npos) {
+        return Error{ErrorCode::kBadInput,
+                     "Invalid snapshot URI, file path must be absolute or on localhost"};
+    }
+    std::error_code error;
+    const auto root = fs::weakly_canonical(root_, error);
+    const auto file = error ? fs::path() : fs::weakly_canonical(*path, error);
+    const auto inside = error ? fs::path("..") : file.lexically_relative(root);
+    if (inside.empty() || *inside.begin() == "..") {
+        return Error{
+            ErrorCode::kForbidden,
+            fmt::format("Snapshot file path must be inside the snapshots directory {}", root_)};
+    }
+    if (!fs::is_regular_file(file, error)) {
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("Snapshot file \"{}\" does not exist", *path)};
+    }
+    return file.string();
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// A peer that has copies of shards, over a log without a network, for tests of what joins copies:
+// its shards are real, what they say to others is caught. For tests only.
+#pragma once
+
+#include <qdrantd/cluster/copies/protocol/replica_directory.hpp>
+
+#include "cluster/testing/cluster_fixture.hpp"
+
+namespace qdrantd::cluster {
+
+/// Keeps what other peers are told; answers no call.
+class MessageRecorder final : public PeerCallHandler {
+  public:
+    void handle(PeerId, CallKind, std::string, Deadline, Reply<std::string> reply) override {
+        reply(Error{ErrorCode::kUnsupported, "not in this test"});
+    }
+    void on_message(PeerId, std::string message) override { told.lock()->push_back(std::move(message)); }
+
+    Guarded<std::vector<std::string>> told;
+};
+
+class ReplicaPeer {
+  public:
+    ReplicaPeer(std::string storage_dir, PeerId id, FakeLog& log)
+        : self(id),
+          log_(log),
+          shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
+          lane_({.name = "lane"}),
+          searchers_({.name = "search", .threads = 2}),
+          writers_({.name = "write", .threads = 2}),
+          background_({.name = "background", .threads = 2}),
+          calls(self),
+          directory({self, start_of(self), "boot", &calls, &registry, &reconciler}),
+          reconciler({std::move(storage_dir), self, &registry, &lane_, &searchers_, shard(),
+                      [](const auto&, const auto&, const auto&) {
+                          return collection::make_unusable_shard(
+                              {ErrorCode::kUnavailable, "not in this test"});
+                      },
+                      [this](const auto& record) { return directory.options_of(record); }}) {
+        directory.connect(
+            [this](ShardChange change) {
+                if (on_propose) on_propose(change);
+                proposed.lock()->push_back(std::move(change));
+            },
+            [this] { return log_.published(); });
+        directory.load(log_.published());
+        log_.observe(&directory);
+        EXPECT_TRUE(reconciler.load(log_.published(), false).ok());
+        reconciler.start();
+    }
+    ~ReplicaPeer() { stop(); }
+
+    void stop() {
+        reconciler.begin_shutdown();
+        log_.observe(nullptr);
+        lane_.stop();
+        reconciler.stop();
+        searchers_.stop();
+        writers_.stop();
+        background_.stop();
+    }
+
+    static replication::ProcessStart start_of(PeerId peer) {
+        return replication::ProcessStart(peer.value * 100);
+    }
+
+    const PeerId self;
+
+  private:
+    shard::ShardOptions shard() {
+        shard::ShardOptions options;
+        options.durability = shard::Durability::kOs;
+        options.writers = &writers_;
+        options.background = &background_;
+        options.shared = &shared_;
+        return options;
+    }
+
+    FakeLog& log_;
+    store::SharedResources shared_;
+    ThreadPool lane_;
+    ThreadPool searchers_;
+    ThreadPool writers_;
+    ThreadPool background_;
+
+  public:
+    FakeCalls calls;
+    CollectionRegistry registry;
+    /// Before the peer has copies.
+    std::function<void(const ShardChange&)> on_propose;
+    Guarded<std::vector<ShardChange>> proposed;
+    ReplicaDirectory directory;
+    Reconciler reconciler;
+};
+
+/// Agrees on collection `name` with one shard that the given peers have; the first is to reign.
+inline GlobalShardId make_shared_shard(FakeLog& log, const std::string& name,
+                                   const std::vector<PeerId>& peers) {
+    meta::CreateCollection change;
+    change.name = name;
+    change.incarnation = 77;
+    change.config.params.vectors.single = true;
+    change.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
+    change.shards = {meta::ShardPlacement(ShardId(0), peers)};
+    const auto made = await_reply<bool>(
+        [&](auto reply) { log.propose(change, Deadline::never(), std::move(reply)); });
+    EXPECT_TRUE(made.ok()) << describe(made.error());
+    const auto record = log.published()->state.collection(name);
+    EXPECT_NE(record, nullptr);
+    return {record->uid, record->incarnation, ShardId(0)};
+}
+
+/// Waits for `done`, looking now and then.
+template <typename Done>
+bool eventually(Done done) {
+    const auto deadline = Deadline::after(std::chrono::seconds(30));
+    while (!done()) {
+        if (deadline.passed()) return false;
+        std::this_thread::yield();
+    }
+    return true;
+}
+
+}  // namespace qdrantd::cluster

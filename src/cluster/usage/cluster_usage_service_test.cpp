@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/usage/cluster_usage_service.hpp"
+
+#include <optional>
+
+#include <gtest/gtest.h>
+
+namespace qdrantd::cluster {
+namespace {
+
+using std::chrono::seconds;
+
+constexpr PeerId kAskedPeer{1}, kSlowPeer{2}, kLostPeer{3};
+
+UnindexedField missing_index(const char* collection, const char* path, std::int64_t at) {
+    return {collection, *model::JsonPath::parse(path), {model::FieldSchema{}}, at};
+}
+
+SlowRequest slow_request(const char* body, Duration took) {
+    return {"c", "query", body, took, 7, 2};
+}
+
+/// Of a filter by `city`, which has no index.
+collection::SlowOperation slow_filter(std::string body) {
+    collection::SlowOperation work{"query", std::move(body), seconds(2), {}};
+    work.missing.push_back({*model::JsonPath::parse("city"), {model::FieldSchema{}}});
+    return work;
+}
+
+/// Answers as it was told to.
+class PeersWithCosts final : public PeerCalls {
+  public:
+    std::map<PeerId, Result<std::string>> answers;
+    std::vector<std::string> asked;
+
+    void call(PeerId to, CallKind kind, std::string body, Deadline /*deadline*/,
+              Reply<std::string> reply) override {
+        EXPECT_EQ(kind, CallKind::kUsageStats);
+        asked.push_back(std::move(body));
+        reply(answers.at(to));
+    }
+    void send_message(PeerId /*to*/, std::string /*message*/) override {}
+    [[nodiscard]] bool connection_refused(PeerId /*peer*/) const override { return false; }
+};
+
+class CostsOfPeers : public ::testing::Test {
+  protected:
+    CostsOfPeers() {
+        towns_->slow(slow_filter("here"));
+        peers_.answers.emplace(
+            kSlowPeer,
+            encode(UsageReport{
+                {slow_request("slowest", seconds(3)), slow_request("last", seconds(1))},
+                {missing_index("towns", "city", 1), missing_index("rivers", "length", 5)}}));
+        peers_.answers.emplace(kLostPeer, Error{ErrorCode::kUnavailable, "cannot be reached"});
+    }
+
+    UsageTracker book_{seconds(1)};
+    std::shared_ptr<collection::UsageObserver> towns_ = book_.watch("towns");
+    PeersWithCosts peers_;
+    ClusterUsageService costs_{{&book_, kAskedPeer, &peers_, [] {
+                          return std::vector<PeerId>{kSlowPeer, kLostPeer};
+                      }}};
+};
+
+TEST_F(CostsOfPeers, SlowRequestsAreOneListWithTheirPeers) {
+    std::vector<SlowRequest> all;
+    costs_.slow_requests([&](Result<std::vector<SlowRequest>> requests) { all = *requests; });
+    ASSERT_EQ(all.size(), 3U);
+    EXPECT_EQ(all[0].body, "slowest");
+    EXPECT_EQ(all[0].peer, kSlowPeer);
+    EXPECT_EQ(all[0].count, 2U);
+    EXPECT_EQ(all[0].at, 7);
+    EXPECT_EQ(all[1].body, "here");
+    EXPECT_EQ(all[1].peer, kAskedPeer);
+    EXPECT_EQ(all[2].body, "last");
+}
+
+TEST_F(CostsOfPeers, AFieldIsOneIssueHoweverManyPeersMissItsIndex) {
+    std::vector<UnindexedField> all;
+    costs_.unindexed_fields([&](Result<std::vector<UnindexedField>> fields) { all = *fields; });
+    ASSERT_EQ(all.size(), 2U);
+    EXPECT_EQ(all[0].collection, "rivers");
+    EXPECT_EQ(all[0].choices, std::vector<model::FieldSchema>(1));
+    EXPECT_EQ(all[1].field.to_string(), "city");
+    EXPECT_GT(all[1].at, 1);  // that of the newest
+}
+
+TEST_F(CostsOfPeers, AreForgottenEverywhere) {
+    CallTable table;
+    costs_.register_handlers(table);
+    costs_.clear_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
+    EXPECT_TRUE(book_.unindexed_fields().empty());
+    ASSERT_EQ(peers_.asked.size(), 2U);
+    towns_->slow(slow_filter("again"));
+    EXPECT_FALSE(book_.unindexed_fields().empty());
+    // As another peer asks this one.
+    table.handle(kSlowPeer, CallKind::kUsageStats, peers_.asked[0], Deadline::never(),
+                 [](const Result<std::string>& answer) { EXPECT_TRUE(answer.ok()); });
+    EXPECT_TRUE(book_.unindexed_fields().empty());
+}
+
+TEST_F(CostsOfPeers, DamagedBytesAreRefused) {
+    const auto bytes =
+        encode(UsageReport{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
+    EXPECT_TRUE(decode_usage_report(bytes).ok());
+    for (std::size_t size = 0; size < bytes.size(); ++size)
+        EXPECT_FALSE(decode_usage_report(std::string_view(bytes).substr(0, size)).ok()) << size;
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+// Real shards that have room for a few of them only, under everything that may meet their closing.
+#include <qdrantd/collection/collection.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+#include <future>
+#include <thread>
+
+#include <gtest/gtest.h>
+
+#include <qdrantd/common/concurrency/event_thread.hpp>
+#include <qdrantd/common/random.hpp>
+
+namespace qdrantd::collection {
+namespace {
+
+constexpr std::size_t kOpenAtMost = 4;
+
+std::uint64_t test_seed() {
+    const char* given = std::getenv("QDRANTD_SEED");
+    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+}
+
+template <typename T, typename Ask>
+Result<T> await_reply(Ask ask) {
+    std::promise<Result<T>> told;
+    auto answer = told.get_future();
+    ask(Reply<T>([&told](Result<T> result) { told.set_value(std::move(result)); }));
+    return answer.get();
+}
+
+/// The metadata of a shard, and what its copy here sends.
+class Consensus final : public shard::ReplicationPort {
+  public:
+    Consensus() {
+        set_.primary = kSelf;
+        set_.primary_start = kStart;
+        replication::ReplicaRecord copy;
+        copy.peer = kSelf;
+        copy.in_sync = true;
+        copy.state = replication::ReplicaState::kActive;
+        set_.replicas.push_back(copy);
+    }
+    std::optional<shard::ReplicationOptions> options() {
+        shard::ReplicationOptions options;
+        options.self = kSelf;
+        options.start = kStart;
+        options.set = set();
+        options.port = this;
+        return options;
+    }
+    replication::ReplicaSet set() const {
+        const std::lock_guard lock(mutex_);
+        return set_;
+    }
+    replication::ReplicaSet add_copy() {
+        replication::SetChange change;
+        change.kind = replication::ChangeKind::kSetState;
+        change.peer = PeerId(2);
+        const std::lock_guard lock(mutex_);
+        change.epoch = set_.epoch;
+        change.version = set_.version;
+        EXPECT_TRUE(replication::apply(set_, change));
+        return set_;
+    }
+    void send(replication::Message /*message*/) override { ++sent; }
+    void propose(const replication::SetChange& /*change*/) override { ++proposed; }
+    void transfer_needed(const replication::ResyncRequest& /*need*/) override {}
+    [[nodiscard]] bool lease_valid() override { return true; }
+
+    std::atomic<int> sent = 0;
+    std::atomic<int> proposed = 0;
+
+  private:
+    static constexpr PeerId kSelf{1};
+    static constexpr replication::ProcessStart kStart{77};
+    mutable std::mutex mutex_;
+    replication::ReplicaSet set_;
+};
+
+class IdleShardsTest : public ::testing::Test {
+  protected:
+    IdleShardsTest()
+        : directory_(std::filesystem::path(::testing::TempDir()) /
+                  fmt::format("qdrantd_idle_{:016x}", Random::entropy())),
+          shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
+          // One for each request of a test: those that wait for room hold up nobody who would make
+          // it.
+          searchers_({.name = "search", .threads = 8}),
+          writers_({.name = "write", .threads = 2}),
+          background_({.name = "background", .threads = 2}),
+          open_shards_(OpenShardCache::make(
+              {kOpenAtMost * OpenShardCache::kInitialFilesEstimate, 2 * kOpenAtMost * OpenShardCache::kInitialFilesEstimate,
+               1000, std::chrono::seconds(60)},
+              writers_)) {
+        std::filesystem::create_directories(directory_);
+    }
+    ~IdleShardsTest() override {
+        open_shards_->stop();
+        for (const auto& one : all_)
+            one->stop();
+        searchers_.stop();
+        writers_.stop();
+        background_.stop();
+        all_.clear();
+        std::filesystem::remove_all(directory_);
+    }
+
+    std::shared_ptr<Collection> make(const std::string& name, CollectionOptions options = {}) {
+        options.name = name;
+        options.directory = (directory_ / name).string();
+        options.config.params.vectors.single = true;
+        options.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
+        if (options.layout.here.empty()) options.layout.here = {ShardId(0)};
+        options.searchers = &searchers_;
+        options.open_shards = open_shards_;
+        options.shard.durability = shard::Durability::kOs;
+        options.shard.writers = &writers_;
+        options.shard.background = &background_;
+        options.shard.shared = &shared_;
+        return Collection::make(std::move(options));
+    }
+    void make_all(std::size_t number) {
+        for (std::size_t i = 0; i < number; ++i)
+            all_.push_back(make(std::to_string(i)));
+    }
+
+    static Result<model::UpdateResult> put(Collection& into, std::uint64_t id, bool wait = true) {
+        model::UpsertPoints upsert;
+        upsert.points.push_back({model::PointId(id),
+                                 {{"", model::DenseVector{1, 2}}},
+                                 model::Payload::trusted(R"({"k":1})")});
+        return await_reply<model::UpdateResult>([&](auto reply) {
+            into.update(std::move(upsert), {wait, Deadline::never(), {}}, std::move(reply));
+        });
+    }
+    static Result<std::uint64_t> count(Collection& of) {
+        return await_reply<std::uint64_t>([&](auto reply) { of.count({}, {}, std::move(reply)); });
+    }
+    /// Points found, and whether this thread found them.
+    static Result<std::pair<std::size_t, bool>> search(Collection& in, bool may_run_inline) {
+        model::QueryRequest request;
+        request.nearest =
+            model::NearestQuery{.target = model::VectorValue(model::DenseVector{1, 2})};
+        request.limit = 10;
+        ReadOptions options;
+        options.may_run_inline = may_run_inline;
+        const auto asker = std::this_thread::get_id();
+        return await_reply<std::pair<std::size_t, bool>>([&](auto reply) {
+            in.query(std::move(request), options,
+                     [asker, reply = std::move(reply)](
+                         Result<std::vector<model::ScoredPoint>> found) mutable {
+                         if (!found.ok()) return reply(std::move(found).error());
+                         reply(std::pair(found->size(), std::this_thread::get_id() == asker));
+                     });
+        });
+    }
+    static Result<shard::ShardInfo> info(Collection& of) {
+        return await_reply<shard::ShardInfo>(
+            [&](auto reply) { of.info(Deadline::never(), std::move(reply)); });
+    }
+
+    const std::filesystem::path directory_;
+    store::SharedResources shared_;
+    ThreadPool searchers_;
+    ThreadPool writers_;
+    ThreadPool background_;
+    std::shared_ptr<OpenShardCache> open_shards_;
+    std::vector<std::unique_ptr<Consensus>> consensus_;  // of shards that are copies
+    std::vector<std::shared_ptr<Collection>> all_;
+};
+
+TEST_F(IdleShardsTest, AClosedShardTellsWhatItHoldsWithoutOpening) {
+    make_all(3 * kOpenAtMost);
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+        for (std::uint64_t id = 0; id <= i; ++id)
+            ASSERT_TRUE(put(*all_[i], id).ok());
+    }
+    ASSERT_LE(open_shards_->count(), 2 * kOpenAtMost);
+    // The first ones are closed by now; asking opens none of them.
+    const auto tick = open_shards_->tick();
+    for (std::size_t i = 0; i < kOpenAtMost; ++i) {
+        const auto told = info(*all_[i]);
+        ASSERT_TRUE(told.ok()) << describe(told.error());
+        EXPECT_EQ(told->points, i + 1);
+        EXPECT_EQ(told->failure, "");
+        EXPECT_FALSE(told->optimizing);
+    }
+    EXPECT_EQ(open_shards_->tick(), tick);
+    for (std::size_t i = 0; i < all_.size(); ++i)
+        EXPECT_EQ(count(*all_[i]).value(), i + 1);
+    EXPECT_GT(open_shards_->tick(), tick);
+}
+
+TEST_F(IdleShardsTest, ClosedShardsTakeChangesOfTheirIndexes) {
+    make_all(3 * kOpenAtMost);
+    for (const auto& one : all_)
+        ASSERT_TRUE(put(*one, 1).ok());
+    model::FieldSchemas fields;
+    const auto path = model::JsonPath::parse("k").value();
+    fields[path].type = model::FieldType::kInteger;
+    for (const auto& one : all_) {
+        one->set_field_indexes(fields);
+        const auto built = await_reply<model::UpdateResult>([&](auto reply) {
+            one->when_indexed(path, fields[path], Deadline::never(), std::move(reply));
+        });
+        ASSERT_TRUE(built.ok()) << describe(built.error());
+        EXPECT_TRUE(info(*one)->indexed_payloads.contains(path));
+    }
+}
+
+TEST_F(IdleShardsTest, AnOnlyCopyIsClosedUntilItGetsAnother) {
+    auto& consensus = consensus_;
+    for (std::size_t i = 0; i < 3 * kOpenAtMost; ++i) {
+        consensus.push_back(std::make_unique<Consensus>());
+        CollectionOptions options;
+        options.replication = [&one = *consensus.back()](ShardId) { return one.options(); };
+        all_.push_back(make(std::to_string(i), std::move(options)));
+    }
+    for (std::uint64_t round = 1; round <= 3; ++round) {
+        for (const auto& one : all_) {
+            const auto put = this->put(*one, round);
+            ASSERT_TRUE(put.ok()) << describe(put.error());
+            EXPECT_EQ(count(*one).value(), round);
+        }
+    }
+    ASSERT_LE(open_shards_->count(), 2 * kOpenAtMost);
+    // Closed ones are there for who asks for reports; nobody was asked for a new reign.
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+        const auto report = all_[i]->replica(ShardId(0))->report();
+        ASSERT_TRUE(report) << i;
+        EXPECT_EQ(report->applied, report->appended.seq);
+        EXPECT_EQ(consensus[i]->proposed, 0);
+        EXPECT_EQ(consensus[i]->sent, 0);
+    }
+    const auto tick = open_shards_->tick();
+    all_.front()->replica(ShardId(0))->set_replicas(consensus.front()->add_copy());
+    const auto deadline = Deadline::after(std::chrono::seconds(60));
+    while (consensus.front()->sent == 0 && !deadline.passed())
+        std::this_thread::yield();
+    EXPECT_GT(consensus.front()->sent, 0);
+    EXPECT_GT(open_shards_->tick(), tick);
+    // From now on it stays.
+    for (std::size_t i = 1; i < all_.size(); ++i)
+        EXPECT_EQ(count(*all_[i]).value(), 3U);
+    const auto sent = consensus.front()->sent.load();
+    while (consensus.front()->sent == sent && !deadline.passed())
+        std::this_thread::yield();
+    EXPECT_GT(consensus.front()->sent, sent);
+}
+
+TEST_F(IdleShardsTest, AShortSearchIsDoneWhereItArrives) {
+    make_all(1);
+    auto& target = *all_.front();
+    ASSERT_TRUE(put(target, 1).ok());
+    EXPECT_EQ(search(target, true).value(), std::pair(std::size_t{1}, false));
+    const EventThread searches;
+    EXPECT_EQ(search(target, true).value(), std::pair(std::size_t{1}, true));
+    EXPECT_EQ(search(target, false).value(), std::pair(std::size_t{1}, false));
+    // Several shards are searched at once.
+    CollectionOptions options;
+    options.layout.here = {ShardId(0), ShardId(1)};
+    all_.push_back(make("two", std::move(options)));
+    ASSERT_TRUE(put(*all_.back(), 1).ok());
+    ASSERT_TRUE(put(*all_.back(), 2).ok());
+    ASSERT_TRUE(put(*all_.back(), 3).ok());
+    EXPECT_EQ(search(*all_.back(), true).value(), std::pair(std::size_t{3}, false));
+}
+
+/// Nothing is refused, and nothing is lost, whatever closes meanwhile.
+TEST_F(IdleShardsTest, UsesFromManyThreadsNeverMeetAClosedShard) {
+    const auto seed = test_seed();
+    SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
+    make_all(5 * kOpenAtMost);
+    constexpr std::size_t kThreads = 6;
+    std::vector<std::atomic<std::uint64_t>> written(all_.size());
+    std::vector<std::thread> threads;
+    for (std::size_t thread = 0; thread < kThreads; ++thread) {
+        threads.emplace_back([&, thread] {
+            Random random(seed + thread);
+            const EventThread searches;
+            for (std::uint64_t step = 0; step < 150; ++step) {
+                const auto which = random.below(all_.size());
+                auto& target = *all_[which];
+                const auto before = written[which].load();
+                switch (random.below(5)) {
+                    case 0: {
+                        const auto put = this->put(target, step * kThreads + thread, true);
+                        ASSERT_TRUE(put.ok()) << describe(put.error());
+                        ++written[which];
+                        break;
+                    }
+                    case 1: {
+                        const auto told = info(target);
+                        ASSERT_TRUE(told.ok()) << describe(told.error());
+                        EXPECT_EQ(told->failure, "");
+                        EXPECT_GE(told->points, before);
+                        break;
+                    }
+                    case 2: {
+                        const auto found = search(target, true);
+                        ASSERT_TRUE(found.ok()) << describe(found.error());
+                        EXPECT_GE(found->first, std::min<std::uint64_t>(before, 10));
+                        break;
+                    }
+                    default: {
+                        const auto found = count(target);
+                        ASSERT_TRUE(found.ok()) << describe(found.error());
+                        EXPECT_GE(*found, before);
+                    }
+                }
+            }
+        });
+    }
+    for (auto& thread : threads)
+        thread.join();
+    for (std::size_t i = 0; i < all_.size(); ++i)
+        EXPECT_EQ(count(*all_[i]).value(), written[i].load());
+}
+
+}  // namespace
+}  // namespace qdrantd::collection

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/collection/shard_map.hpp>
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace qdrantd::collection {
+
+namespace {
+
+/// Whether the operation names points, whose owners differ from key to key.
+struct NamesPoints {
+    bool operator()(const model::UpsertPoints&) const { return true; }
+    bool operator()(const model::UpdateVectors&) const { return true; }
+    bool operator()(const model::DeleteVectors& change) const { return change.ids.has_value(); }
+    bool operator()(const auto& change) const {
+        return std::holds_alternative<std::vector<model::PointId>>(change.selector);
+    }
+};
+
+}  // namespace
+
+ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
+                         bool custom, const ShardAvailabilityMap& uses,
+                         const std::optional<RingChange>& change)
+    : custom_(custom), moving_(change.has_value()), keys_(std::move(keys)), change_(change) {
+    std::sort(shards.begin(), shards.end());
+    for (const auto shard : shards) {
+        if (change && change->excluded_shard == shard) continue;
+        const auto* key = key_of(shard);
+        auto& group = groups_[key != nullptr ? std::optional(*key) : std::nullopt];
+        group.shards.push_back(shard);
+        const auto use = uses.find(shard);
+        if (use == uses.end()) continue;
+        group.use = std::max(group.use, use->second);
+        if (key != nullptr && use->second == ShardAvailability::kLost) lost_.insert(shard);
+    }
+    for (auto& [key, group] : groups_) {
+        group.ring.emplace(group.shards);
+        moving_ = moving_ || group.unready() || group.use == ShardAvailability::kMirroredToFallback;
+        if (!change || !change->mixed || change->key != key) continue;
+        for (const auto shard : group.shards) {
+            auto own = std::make_shared<model::Filter>();
+            own->must.emplace_back(group.ring->hash_ranges_of(shard));
+            ownership_filters_.emplace(shard, std::move(own));
+        }
+    }
+}
+
+const model::ShardKey* ShardMap::key_of(ShardId shard) const {
+    const auto found = keys_.find(shard);
+    return found == keys_.end() ? nullptr : &found->second;
+}
+
+bool ShardMap::owns(ShardId shard, const model::PointId& id) const {
+    const auto* key = key_of(shard);
+    const auto found = groups_.find(key != nullptr ? std::optional(*key) : std::nullopt);
+    return found != groups_.end() && found->second.ring->owner(id) == shard;
+}
+
+std::shared_ptr<const model::Filter> ShardMap::ownership_filter(ShardId shard) const {
+    const auto found = ownership_filters_.find(shard);
+    return found == ownership_filters_.end() ? nullptr : found->second;
+}
+
+bool ShardMap::may_clean_up(ShardId shard) const {
+    if (!change_ || !change_->filling) return true;
+    const auto* key = key_of(shard);
+    return change_->key != (key != nullptr ? std::optional(*key) : std::nullopt);
+}
+
+/// Spec cluster.md §4.2: a lost key takes nothing from those who do not ask for it.
+bool ShardMap::excludes(const model::ShardKeySelector& selector, ShardId shard) const {
+    return selector.empty() && lost_.size() < keys_.size() && lost_.contains(shard);
+}
+
+const ShardMap::Group* ShardMap::find(const model::ShardKey& key) const {
+    const auto found = groups_.find(key);
+    return found == groups_.end() ? nullptr : &found->second;
+}
+
+/// Spec cluster.md §4.3.
+Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& target,
+                                                            const model::ShardKey& fallback,
+                                                            Purpose what) const {
+    const auto* first = find(target);
+    const auto* second = find(fallback);
+    if (first == nullptr && second == nullptr) {
+        return Error{ErrorCode::kNotFound,
+                     fmt::format("Neither shard key {} nor its fallback {} exists",
+                                 model::to_string(target), model::to_string(fallback))};
+    }
+    Groups groups;
+    if (first != nullptr && first->usable()) groups.push_back(first);
+    const bool both =
+        what == Purpose::kWrite && first != nullptr && first->use == ShardAvailability::kMirroredToFallback;
+    if ((groups.empty() || both) && second != nullptr && second != first && second->usable())
+        groups.push_back(second);
+    if (!groups.empty()) return groups;
+    return Error{ErrorCode::kUnavailable,
+                 fmt::format("Neither shard key {} nor its fallback {} has active replicas",
+                             model::to_string(target), model::to_string(fallback))};
+}
+
+Result<ShardMap::Groups> ShardMap::groups_of(const model::ShardKeySelector& selector,
+                                                   Purpose what) const {
+    Groups groups;
+    if (selector.empty()) {
+        for (const auto& [key, group] : groups_) {
+            if (!group.unready()) groups.push_back(&group);
+        }
+        return groups;
+    }
+    if (selector.fallback)
+        return target_or_fallback(selector.keys.front(), *selector.fallback, what);
+    for (const auto& key : selector.keys) {
+        const auto* group = find(key);
+        if (group == nullptr) {
+            return Error{what == Purpose::kRead ? ErrorCode::kBadRequest : ErrorCode::kBadInput,
+                         fmt::format("Shard key {} not found", model::to_string(key))};
+        }
+        if (group->unready()) {
+            const auto* const rejection =
+                what == Purpose::kRead ? "it does not have enough active replicas"
+                                   : "Failed to apply operation to at least one `Active` replica. "
+                                     "Nothing was written";
+            return Error{ErrorCode::kInternal,
+                         fmt::format("Points are still to be copied to shard key {}: {}",
+                                     model::to_string(key), rejection)};
+        }
+        if (std::find(groups.begin(), groups.end(), group) == groups.end()) groups.push_back(group);
+    }
+    return groups;
+}
+
+bool ShardMap::is_held_by_resharding(const model::ShardKeySelector& selector) const {
+    if (!change_ || !change_->held) return false;
+    const auto& keys = selector.keys;
+    return selector.empty() || change_->key == selector.fallback ||
+           std::any_of(keys.begin(), keys.end(),
+                       [this](const model::ShardKey& key) { return change_->key == key; });
+}
+
+bool ShardMap::is_held(const model::ShardKeySelector& selector) const {
+    const auto closing = [](const Group* group) {
+        return group != nullptr && group->use == ShardAvailability::kClosing;
+    };
+    if (!moving_) return false;
+    if (is_held_by_resharding(selector)) return true;
+    if (selector.fallback) return closing(find(selector.keys.front()));
+    return selector.empty() && std::any_of(groups_.begin(), groups_.end(),
+                                           [&](const auto& one) { return closing(&one.second); });
+}
+
+Result<std::vector<ShardId>> ShardMap::for_read(const model::ShardKeySelector& selector) const {
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kRead));
+    std::vector<ShardId> shards;
+    for (const auto* group : groups) {
+        std::copy_if(group->shards.begin(), group->shards.end(), std::back_inserter(shards),
+                     [&](ShardId shard) { return !excludes(selector, shard); });
+    }
+    std::sort(shards.begin(), shards.end());
+    return shards;
+}
+
+Result<std::map<ShardId, std::vector<model::PointId>>> ShardMap::owners(
+    const model::ShardKeySelector& selector, const std::vector<model::PointId>& ids) const {
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kRead));
+    std::map<ShardId, std::vector<model::PointId>> owned;
+    for (const auto* group : groups) {
+        for (const auto& id : ids) {
+            const auto owner = group->ring->owner(id);
+            if (!excludes(selector, owner)) owned[owner].push_back(id);
+        }
+    }
+    return owned;
+}
+
+Result<RoutedUpdate> ShardMap::route(const model::ShardKeySelector& selector,
+                                        model::UpdateOperation operation) const {
+    if (custom_ && selector.empty() && std::visit(NamesPoints{}, operation))
+        return Error{ErrorCode::kBadInput, "Shard key not specified"};
+    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kWrite));
+    RoutedUpdate parts;
+    const auto add = [&](const auto& group, model::UpdateOperation part) {
+        auto routed = route_update(*group.ring, group.shards, std::move(part));
+        std::move(routed.begin(), routed.end(), std::back_inserter(parts));
+    };
+    for (std::size_t i = 1; i < groups.size(); ++i)
+        add(*groups[i], operation);
+    if (!groups.empty()) add(*groups.front(), std::move(operation));
+    std::sort(parts.begin(), parts.end(),
+              [](const auto& a, const auto& b) { return a.first < b.first; });
+    return parts;
+}
+
+}  // namespace qdrantd::collection

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/collection/shard_map.hpp>
+
+#include <gtest/gtest.h>
+
+namespace qdrantd::collection {
+namespace {
+
+using model::ShardKey;
+using Ids = std::vector<model::PointId>;
+
+const ShardKey kWord("a");
+const ShardKey kNumber(std::uint64_t{1});
+const ShardKey kDigit("1");
+
+/// Shards 1 and 2 of "a", 3 of 1, 4 of "1".
+ShardMap keyed() {
+    return {{ShardId(1), ShardId(2), ShardId(3), ShardId(4)},
+            {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}, {ShardId(4), kDigit}},
+            true};
+}
+
+model::UpsertPoints upsert(std::uint64_t points) {
+    model::UpsertPoints operation;
+    for (std::uint64_t id = 1; id <= points; ++id)
+        operation.points.push_back({model::PointId(id), {}, {}});
+    return operation;
+}
+
+std::size_t points_of(const RoutedUpdate& parts, ShardId shard) {
+    for (const auto& [id, part] : parts) {
+        if (id == shard) return std::get<model::UpsertPoints>(part).points.size();
+    }
+    return 0;
+}
+
+TEST(ShardMap, ReadsAskTheShardsOfTheirKeys) {
+    const auto shards = keyed();
+    EXPECT_EQ(shards.for_read({}).value().size(), 4U);
+    EXPECT_EQ(shards.for_read({{kWord}}).value(), (std::vector{ShardId(1), ShardId(2)}));
+    // A number is not the word of its digits.
+    EXPECT_EQ(shards.for_read({{kNumber}}).value(), std::vector{ShardId(3)});
+    EXPECT_EQ(shards.for_read({{kDigit, kNumber, kDigit}}).value(),
+              (std::vector{ShardId(3), ShardId(4)}));
+    EXPECT_EQ(shards.for_read({{ShardKey("x")}}).error(),
+              (Error{ErrorCode::kBadRequest, "Shard key \"x\" not found"}));
+    const auto owners = shards.owners({}, Ids{model::PointId(7)}).value();
+    EXPECT_EQ(owners.size(), 3U);  // one of each key
+    EXPECT_EQ(shards.owners({{kNumber}}, Ids{model::PointId(7)}).value().size(), 1U);
+}
+
+TEST(ShardMap, WritesByIdNeedAKey) {
+    const auto shards = keyed();
+    EXPECT_EQ(shards.route({}, upsert(3)).error(),
+              (Error{ErrorCode::kBadInput, "Shard key not specified"}));
+    EXPECT_EQ(shards.route({{ShardKey(std::uint64_t{9})}}, upsert(3)).error(),
+              (Error{ErrorCode::kBadInput, "Shard key 9 not found"}));
+    EXPECT_FALSE(shards.route({}, model::DeletePoints{Ids{model::PointId(1)}}).ok());
+    // By filter they go everywhere; without any key nowhere.
+    EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 4U);
+    EXPECT_TRUE(
+        ShardMap({}, {}, true).route({}, model::DeletePoints{model::Filter{}}).value().empty());
+}
+
+TEST(ShardMap, EachKeyGetsTheWholeWriteOverItsOwnRing) {
+    const auto shards = keyed();
+    const auto parts = shards.route({{kWord, kNumber}}, upsert(200)).value();
+    EXPECT_EQ(points_of(parts, ShardId(3)), 200U);
+    EXPECT_EQ(points_of(parts, ShardId(4)), 0U);
+    EXPECT_GT(points_of(parts, ShardId(1)), 0U);
+    EXPECT_EQ(points_of(parts, ShardId(1)) + points_of(parts, ShardId(2)), 200U);
+    // Where a point is written is where it is read.
+    const auto owners = shards.owners({{kWord}}, Ids{model::PointId(7)}).value();
+    const auto one = shards.route({{kWord}}, model::DeletePoints{Ids{model::PointId(7)}}).value();
+    ASSERT_EQ(one.size(), 1U);
+    EXPECT_EQ(one.front().first, owners.begin()->first);
+}
+
+TEST(ShardMap, AFallbackServesWhileTheTargetIsNotThere) {
+    const auto shards = keyed();
+    EXPECT_EQ(shards.for_read({{ShardKey("x")}, kNumber}).value(), std::vector{ShardId(3)});
+    EXPECT_EQ(shards.for_read({{kDigit}, kNumber}).value(), std::vector{ShardId(4)});
+    EXPECT_EQ(shards.for_read({{ShardKey("x")}, ShardKey("y")}).error().code, ErrorCode::kNotFound);
+}
+
+/// `use`: of shard 4, the target; shard 3 is its fallback.
+ShardMap filled(ShardAvailability use) {
+    return {{ShardId(3), ShardId(4)},
+            {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
+            true,
+            {{ShardId(4), use}}};
+}
+
+TEST(ShardMap, ATargetTakesOverOnceItIsFilled) {
+    const model::ShardKeySelector both{{kDigit}, kNumber};
+    const auto reads = [&](ShardAvailability use) { return filled(use).for_read(both).value(); };
+    const auto writes = [&](ShardAvailability use) {
+        std::vector<ShardId> shards;
+        const auto parts = filled(use).route(both, upsert(1)).value();
+        for (const auto& [shard, part] : parts)
+            shards.push_back(shard);
+        return shards;
+    };
+    const std::vector fallback{ShardId(3)};
+    const std::vector target{ShardId(4)};
+    for (const auto use : {ShardAvailability::kFilling, ShardAvailability::kClosing, ShardAvailability::kLost}) {
+        EXPECT_EQ(reads(use), fallback);
+        EXPECT_EQ(writes(use), fallback);
+    }
+    EXPECT_EQ(reads(ShardAvailability::kMirroredToFallback), target);
+    EXPECT_EQ(writes(ShardAvailability::kMirroredToFallback), (std::vector{ShardId(3), ShardId(4)}));
+    EXPECT_EQ(reads(ShardAvailability::kAll), target);
+    EXPECT_EQ(writes(ShardAvailability::kAll), target);
+    const auto may_run_inline = filled(ShardAvailability::kFilling).for_read({{kDigit}, ShardKey("x")});
+    EXPECT_EQ(may_run_inline.error().code, ErrorCode::kUnavailable);
+}
+
+TEST(ShardMap, AKeyThatIsBeingFilledIsLeftOutAndRefused) {
+    const auto shards = filled(ShardAvailability::kFilling);
+    EXPECT_TRUE(shards.moving());
+    EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
+    EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 1U);
+    EXPECT_EQ(shards.for_read({{kDigit}}).error().code, ErrorCode::kInternal);
+    EXPECT_EQ(shards.route({{kDigit}}, upsert(1)).error().code, ErrorCode::kInternal);
+    EXPECT_FALSE(filled(ShardAvailability::kLost).moving());
+}
+
+TEST(ShardMap, ReadsWithoutAKeyDoWithoutLostShards) {
+    const auto shards = filled(ShardAvailability::kLost);
+    EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
+    const auto owners = shards.owners({}, Ids{model::PointId(7)}).value();
+    EXPECT_EQ(owners.size(), 1U);
+    EXPECT_TRUE(owners.contains(ShardId(3)));
+    EXPECT_EQ(shards.for_read({{kDigit}}).value(), std::vector{ShardId(4)}) << "who asks is told";
+    EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 2U);
+    const ShardAvailabilityMap all{{ShardId(3), ShardAvailability::kLost}, {ShardId(4), ShardAvailability::kLost}};
+    const ShardMap none({ShardId(3), ShardId(4)}, {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
+                           true, all);
+    EXPECT_EQ(none.for_read({}).value().size(), 2U) << "who asks is told";
+}
+
+TEST(ShardMap, WritesWaitWhileATargetIsClosed) {
+    const auto shards = filled(ShardAvailability::kClosing);
+    EXPECT_TRUE(shards.is_held({{kDigit}, kNumber}));
+    EXPECT_TRUE(shards.is_held({}));
+    EXPECT_FALSE(shards.is_held({{kNumber}}));
+    EXPECT_FALSE(shards.is_held({{kNumber}, kDigit}));
+    EXPECT_FALSE(filled(ShardAvailability::kFilling).is_held({{kDigit}, kNumber}));
+}
+
+TEST(ShardMap, ACollectionWithoutKeysIsOneRing) {
+    const ShardMap shards({ShardId(0), ShardId(1)}, {}, false);
+    EXPECT_EQ(shards.for_read({}).value().size(), 2U);
+    EXPECT_FALSE(shards.for_read({{kWord}}).ok());
+    const auto parts = shards.route({}, upsert(100)).value();
+    EXPECT_EQ(points_of(parts, ShardId(0)) + points_of(parts, ShardId(1)), 100U);
+}
+
+TEST(ShardMap, AShardThatIsBeingFilledTakesNoRequests) {
+    const RingChange change{.key = std::nullopt, .excluded_shard = ShardId(2), .filling = true};
+    const ShardMap shards({ShardId(0), ShardId(1), ShardId(2)}, {}, false, {}, change);
+    EXPECT_EQ(shards.for_read({}).value(), (std::vector{ShardId(0), ShardId(1)}));
+    EXPECT_EQ(points_of(shards.route({}, upsert(100)).value(), ShardId(2)), 0U);
+    EXPECT_FALSE(shards.serves(ShardId(2)));
+    EXPECT_FALSE(shards.may_clean_up(ShardId(0)));
+    EXPECT_TRUE(shards.moving());
+    EXPECT_FALSE(shards.is_held({}));
+    EXPECT_EQ(shards.ownership_filter(ShardId(0)), nullptr);
+}
+
+TEST(ShardMap, OnlyTheKeyWhoseShardsChangeIsHeldAndMixed) {
+    const RingChange change{.key = kWord, .held = true, .mixed = true};
+    const ShardMap shards({ShardId(1), ShardId(2), ShardId(3)},
+                             {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}},
+                             true, {}, change);
+    EXPECT_TRUE(shards.is_held({}));
+    EXPECT_TRUE(shards.is_held({{kWord}}));
+    EXPECT_TRUE(shards.is_held({{kNumber}, kWord}));
+    EXPECT_FALSE(shards.is_held({{kNumber}}));
+    EXPECT_NE(shards.ownership_filter(ShardId(2)), nullptr);
+    EXPECT_EQ(shards.ownership_filter(ShardId(3)), nullptr);
+    EXPECT_TRUE(shards.may_clean_up(ShardId(3)));
+}
+
+}  // namespace
+}  // namespace qdrantd::collection

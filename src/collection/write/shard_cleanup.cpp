@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "collection/write/shard_cleanup.hpp"
+
+#include <utility>
+
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/replication/merge.hpp>
+
+namespace qdrantd::collection {
+
+namespace {
+
+constexpr std::uint64_t kPage = 5000;
+
+}  // namespace
+
+void ShardCleanup::run(Options options, Reply<model::UpdateResult> reply) {
+    const std::shared_ptr<ShardCleanup> cleanup(
+        new ShardCleanup(std::move(options), std::move(reply)));
+    if (!cleanup->options_.write_options.wait)
+        cleanup->complete(model::UpdateResult{std::nullopt, model::UpdateStatus::kAcknowledged});
+    cleanup->next(std::nullopt);
+}
+
+void ShardCleanup::next(std::optional<model::PointId> from) {
+    if (options_.write_options.deadline.passed())
+        complete(model::UpdateResult{last_operation_, model::UpdateStatus::kWaitTimeout});
+    model::ScrollRequest page;
+    page.offset = from;
+    page.limit = kPage;
+    page.with_payload = {};
+    ReadOptions all;
+    all.include_deferred = true;
+    options_.copy->scroll(std::move(page), all, [self = shared_from_this()](auto found) {
+        if (!found.ok()) return self->complete(std::move(found).error());
+        std::vector<model::PointId> foreign;
+        for (const auto& point : found->points) {
+            if (!self->options_.belongs(point.id)) foreign.push_back(point.id);
+        }
+        self->remove(std::move(foreign), found->next_offset);
+    });
+}
+
+void ShardCleanup::remove(std::vector<model::PointId> ids, std::optional<model::PointId> then) {
+    const auto continue_on_executor = [self = shared_from_this(), then] {
+        if (then) return self->next(then);
+        self->complete(model::UpdateResult{self->last_operation_, model::UpdateStatus::kCompleted});
+    };
+    if (ids.empty()) return continue_on_executor();
+    log_info("collection", "cleaned_up", "points={}", ids.size());
+    WriteOptions write_options;
+    write_options.id = {replication::kMigrationOrigin, Random::entropy()};
+    write_options.routing_version = options_.write_options.routing_version;
+    options_.shard->update(model::DeletePoints{std::move(ids)}, write_options,
+                           [self = shared_from_this(), continue_on_executor](auto removed) {
+                               if (!removed.ok()) return self->complete(std::move(removed).error());
+                               self->last_operation_ = removed->operation_id;
+                               continue_on_executor();
+                           });
+}
+
+void ShardCleanup::complete(Result<model::UpdateResult> result) {
+    if (auto reply = std::exchange(reply_, {})) return reply(std::move(result));
+    if (!result.ok()) log_warn("collection", "cleanup", "error={:?}", describe(result.error()));
+}
+
+}  // namespace qdrantd::collection

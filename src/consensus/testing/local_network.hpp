@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// Consensus of several peers in one process, each with its store in a folder; messages go straight
+// from one inbox to the next. For tests and benches. Thread safety: as its peers; peers come and go
+// on one thread. Ownership: owns the peers.
+#pragma once
+
+#include <future>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <shared_mutex>
+#include <thread>
+
+#include <qdrantd/consensus/consensus.hpp>
+
+#include "consensus/meta_snapshot_cell.hpp"
+
+namespace qdrantd::consensus {
+
+class LocalNetwork {
+  public:
+    explicit LocalNetwork(std::string directory, Duration tick = std::chrono::milliseconds(20))
+        : directory_(std::move(directory)) {
+        options_.tick = tick;
+        options_.raft.election_ticks = 10;
+    }
+    ~LocalNetwork() {
+        for (auto& [id, place] : endpoints_)
+            place->close();
+    }
+
+    class Observer final : public MetaObserver {
+      public:
+        void on_applied(std::shared_ptr<const MetaSnapshot> now, std::vector<meta::Delta>) override {
+            last_.set(std::move(now));
+        }
+        void on_replaced(std::shared_ptr<const MetaSnapshot> now) override {
+            last_.set(std::move(now));
+        }
+        [[nodiscard]] bool notified() const { return last() != nullptr; }
+        /// What it was told of last; none at first.
+        [[nodiscard]] std::shared_ptr<const MetaSnapshot> last() const { return last_.get(); }
+
+      private:
+        MetaSnapshotCell last_{nullptr};
+    };
+
+    Consensus& found(PeerId peer) { return restart(peer, Bootstrap{uri_of(peer)}); }
+    bool join(PeerId peer, PeerId by) {
+        std::promise<Result<JoinResult>> answer;
+        auto future = answer.get_future();
+        this->peer(by).admit({peer, uri_of(peer), false}, Deadline::after(std::chrono::seconds(30)),
+                             [&](Result<JoinResult> given) { answer.set_value(std::move(given)); });
+        auto given = future.get();
+        if (!given.ok()) return false;
+        restart(peer, Join{std::move(*given), uri_of(peer)});
+        return true;
+    }
+    Consensus& restart(PeerId peer, const Start& start) {
+        auto opened = try_open(peer, start);
+        auto& place = endpoint_of(peer);
+        const std::unique_lock lock(place.mutex);
+        place.peer = std::move(opened).value();
+        place.peer->start();
+        return *place.peer;
+    }
+    Result<std::unique_ptr<Consensus>> try_open(PeerId peer, const Start& start) {
+        QD_ASSIGN(auto store,
+                  MetaStore::open(directory_ + "/" + std::to_string(peer.value), shared_, peer));
+        auto& place = endpoint_of(peer);
+        return Consensus::open(std::move(store), start, options_, place, place.observer);
+    }
+    void stop(PeerId peer) { endpoint_of(peer).close(); }
+
+    [[nodiscard]] Consensus& peer(PeerId peer) { return *endpoint_of(peer).peer; }
+    [[nodiscard]] Observer& observer(PeerId peer) { return endpoint_of(peer).observer; }
+
+    template <typename Condition>
+    bool eventually(Condition condition) {
+        const auto deadline = Deadline::after(std::chrono::seconds(60));
+        while (!condition()) {
+            if (deadline.passed()) return false;
+            std::this_thread::yield();
+        }
+        return true;
+    }
+
+  private:
+    struct Endpoint final : Transport {
+        explicit Endpoint(LocalNetwork& owner) : network(owner) {}
+        void close() {
+            std::unique_ptr<Consensus> gone;
+            {
+                const std::unique_lock lock(mutex);
+                gone = std::move(peer);
+            }
+            if (gone) gone->stop();
+        }
+        void set_peers(const std::map<PeerId, std::string>&) override {}
+        void send(raft::Message message) override {
+            auto* to = network.find(message.to);
+            if (to == nullptr) return;
+            const std::shared_lock lock(to->mutex);
+            if (to->peer) to->peer->receive(std::move(message));
+        }
+        void request_report(PeerId, Deadline, Reply<PeerReport> reply) override {
+            reply(Error{ErrorCode::kUnavailable, "no network"});
+        }
+        void wait_applied(PeerId, std::uint64_t, Deadline, Reply<std::uint64_t> reply) override {
+            reply(Error{ErrorCode::kUnavailable, "no network"});
+        }
+        [[nodiscard]] std::map<std::string, SendFailure> send_failures() const override {
+            return {};
+        }
+
+        LocalNetwork& network;
+        Observer observer;
+        std::shared_mutex mutex;
+        std::unique_ptr<Consensus> peer;
+    };
+
+    static std::string uri_of(PeerId peer) { return "http://peer" + std::to_string(peer.value); }
+    Endpoint* find(PeerId peer) {
+        const std::lock_guard lock(endpoints_mutex_);
+        const auto found = endpoints_.find(peer);
+        return found == endpoints_.end() ? nullptr : found->second.get();
+    }
+    Endpoint& endpoint_of(PeerId peer) {
+        const std::lock_guard lock(endpoints_mutex_);
+        auto& place = endpoints_[peer];
+        if (!place) place = std::make_unique<Endpoint>(*this);
+        return *place;
+    }
+
+    const std::string directory_;
+    ConsensusOptions options_;
+    store::SharedResources shared_{store::SharedResources::Options{}};
+    std::mutex endpoints_mutex_;
+    std::map<PeerId, std::unique_ptr<Endpoint>> endpoints_;
+};
+
+}  // namespace qdrantd::consensus

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "index/field/field_index.hpp"
+
+#include <algorithm>
+
+#include "index/field/bool_index.hpp"
+#include "index/field/datetime_index.hpp"
+#include "index/field/geo_index.hpp"
+#include "index/field/keyword_index.hpp"
+#include "index/field/number_index.hpp"
+#include "index/field/text_index.hpp"
+#include "index/field/uuid_index.hpp"
+
+namespace qdrantd::index {
+
+CardinalityEstimate estimate_of(const MatchBounds& span, std::uint64_t total) {
+    const auto least = span.certain().cardinality();
+    if (span.is_exact()) return {least, least, least};
+    const auto most = span.is_open() ? std::max(total, least) : span.possible().cardinality();
+    return {least, (least + most) / 2, most};
+}
+
+Result<std::shared_ptr<FieldIndex>> FieldIndex::make(const model::FieldSchema& schema) {
+    using Made = std::shared_ptr<FieldIndex>;
+    switch (schema.type) {
+        case model::FieldType::kKeyword:
+            return Made(std::make_shared<KeywordIndex>(schema.prefix.value_or(false)));
+        case model::FieldType::kInteger:
+            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kIntegers));
+        case model::FieldType::kFloat:
+            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kAll));
+        case model::FieldType::kBool:
+            return Made(std::make_shared<BoolIndex>());
+        case model::FieldType::kGeo:
+            return Made(std::make_shared<GeoIndex>());
+        case model::FieldType::kDatetime:
+            return Made(std::make_shared<DatetimeIndex>());
+        case model::FieldType::kUuid:
+            return Made(std::make_shared<UuidIndex>());
+        case model::FieldType::kText:
+            break;
+    }
+    QD_ASSIGN(auto analyzer, text::Analyzer::make(schema.text.analyzer()));
+    return Made(std::make_shared<TextIndex>(
+        std::make_shared<const text::Analyzer>(std::move(analyzer)),
+        TextIndex::Features{schema.text.phrase_matching.value_or(false), schema.text.scoring}));
+}
+
+void FieldIndex::put(Slot slot, const ExtractedField& reading) {
+    std::size_t own = 0;
+    bool counted = !reading.text.words.empty();
+    for (const auto& value : reading.values.elements) {
+        if (value.kind == model::ValueView::Kind::kNull) continue;
+        if (accepts_type(value)) {
+            add(slot, value);
+            ++own;
+            counted = counted || counts_as_indexed(value);
+        } else {
+            other_types_.add(slot);
+        }
+    }
+    if (own == 0) return;
+    add_text(slot, reading.text);
+    own_type_.add(slot);
+    if (own > 1) multi_valued_.add(slot);
+    if (!counted) uncounted_.add(slot);
+}
+
+void FieldIndex::remove(Slot slot, const ExtractedField& reading) {
+    bool own = false;
+    for (const auto& value : reading.values.elements) {
+        if (!accepts_type(value)) continue;
+        erase(slot, value);
+        own = true;
+    }
+    if (own) erase_text(slot, reading.text);
+    own_type_.remove(slot);
+    other_types_.remove(slot);
+    multi_valued_.remove(slot);
+    uncounted_.remove(slot);
+}
+
+MatchBounds FieldIndex::find(const model::Range& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const model::ExactRange& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const model::DatetimeRange& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const GeoArea& /*area*/) const { return other_types_may_match(); }
+
+CardinalityEstimate FieldIndex::estimate(const model::Match& match) const {
+    return estimate_by_finding(match);
+}
+CardinalityEstimate FieldIndex::estimate(const model::Range& range) const {
+    return estimate_by_finding(range);
+}
+CardinalityEstimate FieldIndex::estimate(const model::ExactRange& range) const {
+    return estimate_by_finding(range);
+}
+CardinalityEstimate FieldIndex::estimate(const model::DatetimeRange& range) const {
+    return estimate_by_finding(range);
+}
+CardinalityEstimate FieldIndex::estimate(const GeoArea& area) const {
+    return estimate_by_finding(area);
+}
+
+MatchBounds FieldIndex::find_by_original_text(const model::Match& match) const {
+    bool by_text = std::holds_alternative<model::MatchText>(match);
+    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
+        by_text = std::holds_alternative<std::string>(value->value);
+    } else if (const auto* any = std::get_if<model::MatchAny>(&match)) {
+        by_text = std::holds_alternative<std::vector<std::string>>(any->values);
+    } else if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
+        by_text = std::holds_alternative<std::vector<std::string>>(except->values);
+        if (!by_text) return except_no_own_values();
+    }
+    return by_text ? any_value_may_match() : other_types_may_match();
+}
+
+MatchBounds FieldIndex::except_values(const Roaring& in_list) const {
+    // A slot with one value, and that in the list, has none outside it. With several values it may.
+    Roaring certain = own_type_ - in_list;
+    certain |= other_types_;
+    Roaring possible = in_list & multi_valued_;
+    possible |= certain;
+    return MatchBounds::between(std::move(certain), std::move(possible));
+}
+
+CardinalityEstimate FieldIndex::estimate_from_counts(std::uint64_t largest, std::uint64_t sum) const {
+    const auto most = std::min(sum, own_type_.cardinality());
+    return {std::min(largest, most), most, most};
+}
+
+std::size_t FieldIndex::bytes() const {
+    return own_type_.getSizeInBytes(false) + other_types_.getSizeInBytes(false) +
+           multi_valued_.getSizeInBytes(false) + uncounted_.getSizeInBytes(false);
+}
+
+}  // namespace qdrantd::index

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// The lengths of the rows of an inner-product (Dot) graph. If they differ, edges cannot be selected
+// by inner product, because a few long rows would prune all others. They are selected by Euclidean
+// distance after the inversion x -> x / |x|^2 instead (Zhou and others, "Möbius transformation for
+// fast inner product search on graph", 2019). For equal lengths both give the same graph.
+// How to use: observe() each row before it is linked; once norms_vary() holds, link through InvertedView.
+// Thread safety: all methods. Ownership: borrows the rows. Errors: std::bad_alloc.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <limits>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include <qdrantd/common/ids.hpp>
+#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/vector/distance.hpp>
+#include <qdrantd/vector/page_arena.hpp>
+#include <qdrantd/vector/vector_storage.hpp>
+
+namespace qdrantd::index::hnsw {
+
+class VectorNorms {
+  public:
+    explicit VectorNorms(const vec::VectorStorage& rows) : rows_(rows) {}
+
+    void observe(Slot slot);
+    /// Whether the observed lengths, apart from zero, differ by more than a tenth. Stays true.
+    [[nodiscard]] bool norms_vary() const { return norms_vary_.load(std::memory_order_acquire); }
+    void assume_varying();
+    /// Whether some observed row is more than four times as long as another.
+    [[nodiscard]] bool norms_vary_widely() const;
+    /// Appends the slots of the longest observed rows.
+    void append_longest(std::vector<Slot>& out) const;
+
+    /// 1 / |x|^2, positive and finite; computed on first use. REQUIRES: norms_vary().
+    [[nodiscard]] float inverse_square(Slot slot) const {
+        const Cell* cell = cell_of(slot);
+        const float known = cell == nullptr ? 0.0F : cell->load(std::memory_order_relaxed);
+        return known > 0 ? known : compute(slot);
+    }
+    /// REQUIRES: norms_vary().
+    void prefetch_data(Slot slot) const {
+        if (const Cell* cell = cell_of(slot)) prefetch(cell);
+    }
+    [[nodiscard]] std::size_t bytes() const { return cells_.bytes(); }
+
+  private:
+    using Cell = std::atomic<float>;
+    static constexpr std::uint32_t kBlockShift = 12;
+    static constexpr std::size_t kBlockSlots = std::size_t{1} << kBlockShift;
+
+    [[nodiscard]] Cell* cell_of(Slot slot) const {
+        Cell* block = blocks_[slot >> kBlockShift].load(std::memory_order_acquire);
+        return block == nullptr ? nullptr : block + (slot & (kBlockSlots - 1));
+    }
+    [[nodiscard]] double squared_length(Slot slot) const;
+    float compute(Slot slot) const;
+    /// REQUIRES: mutex_ is held.
+    void start_varying();
+
+    const vec::VectorStorage& rows_;
+    std::atomic<bool> norms_vary_{false};
+    // The table exists only once lengths vary, so that graphs of unit vectors pay nothing.
+    std::atomic<Cell*>* blocks_ = nullptr;
+    vec::PageArena table_;
+    mutable vec::PageArena cells_;
+    mutable std::mutex mutex_;  // guards the growth of blocks_, and the members below
+    double squared_norm_min_ = std::numeric_limits<double>::infinity();  // squared lengths
+    double squared_norm_max_ = 0;
+    std::vector<std::pair<double, Slot>> longest_;  // a heap with the shortest in front
+};
+
+/// Turns the inner products of a view into negative squared distances between the inverted rows.
+/// REQUIRES: lengths.norms_vary().
+template <typename View>
+class InvertedView {
+  public:
+    InvertedView(View& view, const VectorNorms& lengths) : view_(view), lengths_(lengths) {}
+
+    void bind_stored(Slot slot) {
+        view_.bind_stored(slot);
+        bound_inverse_square_ = lengths_.inverse_square(slot);
+    }
+    void prefetch_data(Slot slot) const {
+        view_.prefetch_data(slot);
+        lengths_.prefetch_data(slot);
+    }
+    void score(const Slot* slots, std::size_t count, float* out) const {
+        for (std::size_t i = 0; i < count; ++i)
+            prefetch_data(slots[i]);
+        score_prefetched(slots, count, out);
+    }
+    void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
+        view_.score_prefetched(slots, count, out);
+        for (std::size_t i = 0; i < count; ++i) {
+            const float other = lengths_.inverse_square(slots[i]);
+            out[i] = vec::clamp_similarity(out[i] * bound_inverse_square_ * other * 2 - bound_inverse_square_ - other);
+        }
+    }
+
+  private:
+    View& view_;
+    const VectorNorms& lengths_;
+    float bound_inverse_square_ = 0;
+};
+
+}  // namespace qdrantd::index::hnsw

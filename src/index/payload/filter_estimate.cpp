@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+// Estimates of how many points match (spec search.md §7.2). Parts are taken as independent; bounds
+// are those that hold however they depend on each other.
+#include <algorithm>
+#include <cmath>
+
+#include <qdrantd/model/filter/match.hpp>
+
+#include "index/payload/filter_planner.hpp"
+
+namespace qdrantd::index {
+
+namespace {
+
+using model::Condition;
+using model::Filter;
+
+/// Ids hash evenly.
+double share_of(const std::vector<std::uint64_t>& bounds) {
+    constexpr double kAll = 18446744073709551616.0;  // 2^64
+    double sum = 0;
+    for (std::size_t i = 0; i < bounds.size(); i += 2) {
+        const auto end = i + 1 < bounds.size() ? static_cast<double>(bounds[i + 1]) : kAll;
+        sum += end - static_cast<double>(bounds[i]);
+    }
+    return sum / kAll;
+}
+
+/// Does the index go over all its values to tell how many satisfy the clause?
+bool compares_all(const PathIndex& index, const decltype(model::FieldCondition::clause)& clause) {
+    if (index.schema.type != model::FieldType::kKeyword) return false;
+    const auto* match = std::get_if<model::Match>(&clause);
+    return match != nullptr ? std::holds_alternative<model::MatchText>(*match)
+                            : std::holds_alternative<model::DatetimeRange>(clause);
+}
+
+class Estimator {
+  public:
+    /// `is_long`: set in place of comparing all values of an index; null: that does not matter.
+    Estimator(const PathIndexes& indexes, std::uint64_t total, Deadline deadline,
+              bool* is_long = nullptr)
+        : indexes_(indexes), total_(total), deadline_(std::move(deadline)), is_long_(is_long) {}
+
+    CardinalityEstimate of(const Filter& filter, const model::JsonPath* outer) const {
+        std::vector<CardinalityEstimate> parts;
+        for (const auto& condition : filter.must)
+            parts.push_back(of(condition, outer));
+        for (const auto& condition : filter.must_not)
+            parts.push_back(outer ? unknown() : complement(of(condition, outer)));
+        if (!filter.should.empty()) parts.push_back(any_of(all_of(filter.should, outer)));
+        if (filter.min_should) {
+            parts.push_back(at_least(all_of(filter.min_should->conditions, outer),
+                                     filter.min_should->min_count));
+        }
+        return both(parts);
+    }
+
+  private:
+    using Estimates = std::vector<CardinalityEstimate>;
+
+    [[nodiscard]] CardinalityEstimate unknown() const { return {0, total_ / 2, total_}; }
+
+    Estimates all_of(const std::vector<Condition>& conditions, const model::JsonPath* outer) const {
+        Estimates all;
+        for (const auto& condition : conditions)
+            all.push_back(of(condition, outer));
+        return all;
+    }
+
+    /// `outer`: the array whose elements are asked, inside nested; else null.
+    CardinalityEstimate of(const Condition& condition, const model::JsonPath* outer) const {
+        if (deadline_.passed()) return unknown();
+        const auto at = [&](const model::JsonPath& key) { return outer ? outer->join(key) : key; };
+        if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+            return of_field(at(on->key), *on, outer != nullptr);
+        }
+        if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition)) {
+            return of_field(at(empty->key), {empty->key, model::FieldIsEmpty{true}},
+                            outer != nullptr);
+        }
+        if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
+            return of_field(at(null->key), {null->key, model::FieldIsNull{true}}, outer != nullptr);
+        }
+        if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
+            const auto path = at(in->key);
+            auto inside = of(*in->filter, &path);
+            inside.min = 0;  // different elements may meet the parts
+            return inside;
+        }
+        if (const auto* sub = std::get_if<model::SubFilter>(&condition)) {
+            return of(*sub->filter, outer);
+        }
+        return of_point(condition, outer != nullptr);
+    }
+
+    /// Conditions on the point itself; inside nested they never hold.
+    [[nodiscard]] CardinalityEstimate of_point(const Condition& condition, bool nested) const {
+        if (nested) return {};
+        if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {
+            const auto most = std::min<std::uint64_t>(ids->ids.size(), total_);
+            return {0, most, most};
+        }
+        if (const auto* slice = std::get_if<model::SliceCondition>(&condition)) {
+            return {0, total_ / std::max<std::uint64_t>(slice->total, 1), total_};
+        }
+        if (const auto* arcs = std::get_if<model::HashRangesCondition>(&condition)) {
+            return bounded(0, share_of(arcs->bounds), total_);
+        }
+        return unknown();
+    }
+
+    CardinalityEstimate of_field(const model::JsonPath& key, const model::FieldCondition& field,
+                                 bool nested) const {
+        const auto* index = ready(key);
+        if (!index || (nested && !needs_value(field))) return unknown();
+        if (is_long_ != nullptr && compares_all(*index, field.clause)) {
+            *is_long_ = true;
+            return unknown();
+        }
+        if (!index->rows) return clamped(std::visit(OfClause{*index, total_}, field.clause));
+        if (std::holds_alternative<model::ValuesCount>(field.clause)) return unknown();
+        // So many elements; a point may have several of them.
+        const OfClause of_rows{*index, index->rows->all().cardinality()};
+        const auto rows = std::visit(of_rows, field.clause);
+        return clamped({std::min<std::uint64_t>(rows.min, 1), rows.expected, rows.max});
+    }
+
+    /// A clause among `total` slots, or rows.
+    struct OfClause {
+        const PathIndex& index;
+        std::uint64_t total;
+
+        CardinalityEstimate operator()(const model::FieldIsEmpty& empty) const {
+            const auto some = index.presence.not_empty().cardinality();
+            return exactly(empty.wanted ? total - std::min(some, total) : some);
+        }
+        CardinalityEstimate operator()(const model::FieldIsNull& null) const {
+            const auto some = index.presence.null_elements().cardinality();
+            return exactly(null.wanted ? some : total - std::min(some, total));
+        }
+        CardinalityEstimate operator()(const model::ValuesCount& bounds) const {
+            const auto with_count = index.presence.with_count(bounds).cardinality();
+            if (!model::within(bounds, std::uint64_t{0})) return exactly(with_count);
+            const auto present = std::min(index.presence.present().cardinality(), total);
+            return exactly(with_count + total - present);
+        }
+        CardinalityEstimate operator()(const model::GeoRadius& circle) const {
+            return index.values->estimate(GeoArea(circle));
+        }
+        CardinalityEstimate operator()(const model::GeoBoundingBox& box) const {
+            return index.values->estimate(GeoArea(box));
+        }
+        CardinalityEstimate operator()(const model::GeoPolygon& polygon) const {
+            return index.values->estimate(GeoArea(polygon));
+        }
+        template <typename Clause>
+        CardinalityEstimate operator()(const Clause& clause) const {
+            return index.values->estimate(clause);
+        }
+        static CardinalityEstimate exactly(std::uint64_t n) { return {n, n, n}; }
+    };
+
+    [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
+        const auto found = indexes_.find(path);
+        return found != indexes_.end() && found->second.is_queryable() ? &found->second : nullptr;
+    }
+
+    [[nodiscard]] CardinalityEstimate exact(std::uint64_t n) const {
+        n = std::min(n, total_);
+        return {n, n, n};
+    }
+    [[nodiscard]] CardinalityEstimate clamped(CardinalityEstimate e) const {
+        return {std::min(e.min, total_), std::min(e.expected, total_), std::min(e.max, total_)};
+    }
+    [[nodiscard]] CardinalityEstimate complement(CardinalityEstimate e) const {
+        return {total_ - e.max, total_ - e.expected, total_ - e.min};
+    }
+
+    [[nodiscard]] double share(std::uint64_t n) const {
+        return total_ == 0 ? 0 : static_cast<double>(n) / static_cast<double>(total_);
+    }
+    [[nodiscard]] std::uint64_t part(double of_all) const {
+        return static_cast<std::uint64_t>(
+            std::llround(std::clamp(of_all, 0.0, 1.0) * static_cast<double>(total_)));
+    }
+
+    [[nodiscard]] CardinalityEstimate bounded(std::uint64_t min, double of_all,
+                                              std::uint64_t max) const {
+        return {min, std::clamp(part(of_all), min, std::max(min, max)), max};
+    }
+
+    [[nodiscard]] CardinalityEstimate both(const Estimates& parts) const {
+        double of_all = 1;
+        std::uint64_t missing = 0;  // at most so many fail one part or another
+        std::uint64_t max = total_;
+        for (const auto& e : parts) {
+            of_all *= share(e.expected);
+            missing += total_ - e.min;
+            max = std::min(max, e.max);
+        }
+        return bounded(total_ > missing ? total_ - missing : 0, of_all, max);
+    }
+
+    [[nodiscard]] CardinalityEstimate any_of(const Estimates& parts) const {
+        double of_none = 1;
+        std::uint64_t min = 0;
+        std::uint64_t max = 0;
+        for (const auto& e : parts) {
+            of_none *= 1 - share(e.expected);
+            min = std::max(min, e.min);
+            max = std::min(total_, max + e.max);
+        }
+        return bounded(min, 1 - of_none, max);
+    }
+
+    /// The probability that at least `count` of independent parts hold, by the sums of each number
+    /// of parts instead of all subsets.
+    [[nodiscard]] CardinalityEstimate at_least(const Estimates& parts, std::uint64_t count) const {
+        if (count == 0) return exact(total_);
+        if (count > parts.size()) return {};
+        std::vector<double> exactly(parts.size() + 1, 0.0);  // [k]: k of the parts so far hold
+        exactly[0] = 1;
+        std::uint64_t sum = 0;
+        for (const auto& e : parts) {
+            if (deadline_.passed()) return unknown();
+            const double holds = share(e.expected);
+            for (std::size_t k = parts.size(); k > 0; --k)
+                exactly[k] = exactly[k] * (1 - holds) + exactly[k - 1] * holds;
+            exactly[0] *= 1 - holds;
+            sum += e.max;
+        }
+        double of_all = 0;
+        for (auto k = static_cast<std::size_t>(count); k <= parts.size(); ++k)
+            of_all += exactly[k];
+        // Each match takes `count` of the places that the parts have together.
+        const auto max = std::min(total_, sum / count);
+        const auto min = count == parts.size() ? both(parts).min : 0;
+        return bounded(std::min(min, max), of_all, max);
+    }
+
+    const PathIndexes& indexes_;
+    std::uint64_t total_;
+    const Deadline deadline_;
+    bool* const is_long_;
+};
+
+}  // namespace
+
+CardinalityEstimate estimate_filter(const PathIndexes& indexes, const Filter& filter,
+                                    std::uint64_t total, const Deadline& deadline) {
+    return Estimator(indexes, total, deadline).of(filter, nullptr);
+}
+
+std::optional<CardinalityEstimate> try_estimate_filter(const PathIndexes& indexes,
+                                                    const Filter& filter, std::uint64_t total) {
+    bool is_long = false;
+    const auto estimate =
+        Estimator(indexes, total, Deadline::never(), &is_long).of(filter, nullptr);
+    return is_long ? std::nullopt : std::optional(estimate);
+}
+
+}  // namespace qdrantd::index

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+// Why nested conditions can be answered at all. An index with `nested` has its entries by element:
+// the whole inner filter is answered for elements, as others are for points, and then it is asked
+// which points have one. With others: `nested a { b = 1 }` says that one element of `a` has a `b`
+// of 1, and the index of `a[].b` says in which slots some element has. For one condition both are
+// the same; so they are for a disjunction. For a conjunction the index only bounds the answer from
+// above, since each part may be met by another element. A negation, and conditions that hold for
+// missing values, are not "some value is such" at all; the index says nothing about them.
+#include "index/payload/filter_planner.hpp"
+
+#include <qdrantd/model/filter/match.hpp>
+
+namespace qdrantd::index {
+
+namespace {
+
+bool allows_zero(const model::ValuesCount& bounds) {
+    return model::within(bounds, std::uint64_t{0});
+}
+
+MatchBounds conjunction(const std::vector<MatchBounds>& parts) {
+    MatchBounds all = parts.front();
+    for (std::size_t i = 1; i < parts.size(); ++i)
+        all = MatchBounds::intersect(all, parts[i]);
+    return all;
+}
+
+/// The slots, or rows, out of `all` that satisfy a clause.
+struct OfClause {
+    const PathIndex& index;
+    const Roaring& all;
+
+    MatchBounds operator()(const model::FieldIsEmpty& empty) const {
+        auto not_empty = MatchBounds::exactly(index.presence.not_empty());
+        return empty.wanted ? not_empty.negated(all) : not_empty;
+    }
+    MatchBounds operator()(const model::FieldIsNull& null) const {
+        auto has_null = MatchBounds::exactly(index.presence.null_elements());
+        return null.wanted ? has_null : has_null.negated(all);
+    }
+    MatchBounds operator()(const model::ValuesCount& bounds) const {
+        return MatchBounds::exactly(index.presence.with_count(bounds));
+    }
+    MatchBounds operator()(const model::GeoRadius& circle) const { return in(circle); }
+    MatchBounds operator()(const model::GeoBoundingBox& box) const { return in(box); }
+    MatchBounds operator()(const model::GeoPolygon& polygon) const { return in(polygon); }
+    template <typename Clause>
+    MatchBounds operator()(const Clause& clause) const {
+        return index.values->find(clause);
+    }
+
+  private:
+    template <typename Area>
+    [[nodiscard]] MatchBounds in(const Area& area) const {
+        return index.values->find(GeoArea(area));
+    }
+};
+
+/// Does the index take the strings of several elements for one text, which the condition asks of
+/// one?
+bool joins_texts(const PathIndex& index, const model::FieldCondition& field) {
+    const auto* match = std::get_if<model::Match>(&field.clause);
+    const auto* text = match ? std::get_if<model::MatchText>(match) : nullptr;
+    return text && text->kind == model::MatchText::Kind::kText && index.values->text();
+}
+
+}  // namespace
+
+bool needs_value(const model::FieldCondition& field) {
+    if (const auto* empty = std::get_if<model::FieldIsEmpty>(&field.clause)) return !empty->wanted;
+    if (const auto* null = std::get_if<model::FieldIsNull>(&field.clause)) return null->wanted;
+    if (const auto* count = std::get_if<model::ValuesCount>(&field.clause)) {
+        return !allows_zero(*count);
+    }
+    return true;
+}
+
+const PathIndex* FilterPlanner::ready(const model::JsonPath& path) const {
+    const auto found = indexes_.find(path);
+    if (found == indexes_.end() || !found->second.is_queryable()) return nullptr;
+    // Elements are told apart only by an index of these elements.
+    if (elements_ && found->second.rows.get() != elements_->rows) return nullptr;
+    return &found->second;
+}
+
+MatchBounds FilterPlanner::span(const model::Filter& filter) const {
+    std::vector<MatchBounds> parts;
+    for (const auto& condition : filter.must)
+        parts.push_back(span(condition));
+    for (const auto& condition : filter.must_not)
+        parts.push_back(span(condition).negated(universe_));
+    if (!filter.should.empty()) parts.push_back(any_of(filter.should));
+    if (filter.min_should) {
+        std::vector<MatchBounds> options;
+        for (const auto& condition : filter.min_should->conditions)
+            options.push_back(span(condition));
+        parts.push_back(MatchBounds::at_least(options, filter.min_should->min_count, universe_));
+    }
+    return parts.empty() ? MatchBounds::exactly(universe_) : conjunction(parts);
+}
+
+MatchBounds FilterPlanner::any_of(const std::vector<model::Condition>& conditions) const {
+    MatchBounds any = span(conditions.front());
+    for (std::size_t i = 1; i < conditions.size(); ++i)
+        any = MatchBounds::unite(any, span(conditions[i]));
+    return any;
+}
+
+MatchBounds FilterPlanner::span(const model::Condition& condition) const {
+    if (deadline_.passed()) return MatchBounds::open();
+    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+        return field(full_path(on->key), *on);
+    }
+    if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition)) {
+        return field(full_path(empty->key), {empty->key, model::FieldIsEmpty{true}});
+    }
+    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
+        return field(full_path(null->key), {null->key, model::FieldIsNull{true}});
+    }
+    if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
+        const auto array = full_path(in->key);
+        auto exact = elements_ ? std::nullopt : by_elements(array, *in->filter);
+        if (exact && exact->is_exact()) return *exact;
+        const auto bounds = nested(array, *in->filter);
+        return exact ? MatchBounds::tighten(*exact, bounds) : bounds;
+    }
+    if (const auto* sub = std::get_if<model::SubFilter>(&condition)) return span(*sub->filter);
+    if (elements_) return MatchBounds::exactly({});  // conditions on the point never hold there
+    if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {
+        return MatchBounds::exactly(ids_.at(ids));
+    }
+    return MatchBounds::open();  // has_vector and slice are not in the payload
+}
+
+MatchBounds FilterPlanner::field(const model::JsonPath& path,
+                              const model::FieldCondition& field) const {
+    const auto* index = ready(path);
+    if (!index || deadline_.passed()) return MatchBounds::open();
+    if (const auto* bounds = std::get_if<model::ValuesCount>(&field.clause)) {
+        return with_count(*index, *bounds);
+    }
+    if (elements_ || !index->rows) return std::visit(OfClause{*index, universe_}, field.clause);
+    // Of a point one element has to satisfy it, also where that is to lack a value
+    // (new-in-1.20.md §4).
+    const auto& rows = *index->rows;
+    return rows.slots_of(std::visit(OfClause{*index, rows.all()}, field.clause));
+}
+
+/// Missing values count as one of no length, but only where all are missing.
+MatchBounds FilterPlanner::with_count(const PathIndex& index, const model::ValuesCount& bounds) const {
+    const bool by_row = index.rows && !elements_;
+    const auto slots_of = [&](Roaring found) {
+        return by_row ? index.rows->slots_of(found) : std::move(found);
+    };
+    auto slots = slots_of(index.presence.with_count(bounds));
+    if (allows_zero(bounds)) slots |= universe_ - slots_of(index.presence.present());
+    return MatchBounds::exactly(std::move(slots));
+}
+
+std::optional<MatchBounds> FilterPlanner::by_elements(const model::JsonPath& array,
+                                                   const model::Filter& filter) const {
+    for (const auto& [path, index] : indexes_) {
+        if (!index.is_queryable() || index.schema.nested != array) continue;
+        const FilterPlanner elements(*this, {index.rows.get(), array});
+        return index.rows->slots_of(elements.span(filter));
+    }
+    return std::nullopt;
+}
+
+MatchBounds FilterPlanner::nested(const model::JsonPath& array, const model::Filter& filter) const {
+    std::vector<MatchBounds> parts;
+    for (const auto& condition : filter.must)
+        parts.push_back(nested(array, condition));
+    if (!filter.should.empty()) parts.push_back(nested_any(array, filter.should));
+    if (filter.min_should) {
+        std::vector<MatchBounds> options;
+        for (const auto& condition : filter.min_should->conditions)
+            options.push_back(nested(array, condition));
+        auto part = MatchBounds::at_least(options, filter.min_should->min_count, universe_);
+        // More than one option asks them of the same element, as a conjunction does.
+        if (filter.min_should->min_count > 1 && !part.is_open()) {
+            part = MatchBounds::between({}, part.possible());
+        }
+        parts.push_back(std::move(part));
+    }
+    if (parts.empty()) return MatchBounds::open();
+    auto all = conjunction(parts);
+    if (parts.size() == 1 && filter.must_not.empty()) return all;
+    return all.is_open() ? MatchBounds::open() : MatchBounds::between({}, all.possible());
+}
+
+MatchBounds FilterPlanner::nested_any(const model::JsonPath& array,
+                                   const std::vector<model::Condition>& conditions) const {
+    MatchBounds any = nested(array, conditions.front());
+    for (std::size_t i = 1; i < conditions.size(); ++i)
+        any = MatchBounds::unite(any, nested(array, conditions[i]));
+    return any;
+}
+
+MatchBounds FilterPlanner::nested(const model::JsonPath& array,
+                               const model::Condition& condition) const {
+    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+        if (!needs_value(*on)) return MatchBounds::open();
+        const auto path = array.join(on->key);
+        auto found = field(path, *on);
+        const auto* index = ready(path);
+        return index && joins_texts(*index, *on) ? MatchBounds::between({}, found.possible()) : found;
+    }
+    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
+        return field(array.join(null->key), {null->key, model::FieldIsNull{true}});
+    }
+    if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
+        return nested(array.join(in->key), *in->filter);
+    }
+    if (const auto* sub = std::get_if<model::SubFilter>(&condition)) {
+        return nested(array, *sub->filter);
+    }
+    if (std::holds_alternative<model::IsEmptyCondition>(condition)) return MatchBounds::open();
+    return MatchBounds::exactly({});  // conditions on the point never hold inside nested
+}
+
+void FilterPlanner::collect_fields(const model::Filter& filter, const model::JsonPath* array,
+                                FilterFields& fields) const {
+    for (const auto* conditions : {&filter.must, &filter.should, &filter.must_not}) {
+        for (const auto& condition : *conditions)
+            collect_field(condition, array, fields);
+    }
+    if (!filter.min_should) return;
+    for (const auto& condition : filter.min_should->conditions)
+        collect_field(condition, array, fields);
+}
+
+void FilterPlanner::collect_field(const model::Condition& condition, const model::JsonPath* array,
+                               FilterFields& fields) const {
+    const auto note = [&](const model::JsonPath& key) {
+        const auto path = array == nullptr ? key : array->join(key);
+        const auto* index = ready(path);
+        const bool is_queryable =
+            index != nullptr &&
+            (array == nullptr ? !span(condition).is_open() : !nested(*array, condition).is_open());
+        if (is_queryable) {
+            fields.indexed.emplace_back(path, index->schema.type);
+        } else {
+            fields.unindexed.push_back(path);
+        }
+    };
+    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) return note(on->key);
+    if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition))
+        return note(empty->key);
+    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) return note(null->key);
+    if (const auto* sub = std::get_if<model::SubFilter>(&condition))
+        return collect_fields(*sub->filter, array, fields);
+    const auto* in = std::get_if<model::NestedCondition>(&condition);
+    if (in == nullptr) return;  // about the point, not its payload
+    const auto path = array == nullptr ? in->key : array->join(in->key);
+    collect_fields(*in->filter, &path, fields);
+}
+
+}  // namespace qdrantd::index

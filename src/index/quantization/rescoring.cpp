@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "index/quantization/rescoring.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include <qdrantd/vector/disk_prefetcher.hpp>
+
+namespace qdrantd::index::hnsw {
+namespace {
+
+constexpr std::size_t kBlock = 8;
+// Three times the root mean square error leaves out one in some hundred at the border.
+constexpr float kMarginErrors = 3.0F;
+/// Rows asked for from the disk beyond those that are scored for certain.
+constexpr std::size_t kAskedAhead = 2 * kBlock;
+
+}  // namespace
+
+std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
+                    std::span<const Candidate> candidates, std::size_t k, std::size_t least,
+                    BoundedHeap& best) {
+    const std::size_t certain = std::max({k, kBlock, least});
+    const vec::DiskPrefetcher reads;
+    std::size_t asked = reads.from_disk() ? 0 : candidates.size();
+    best.reset(k);
+    double squared_errors = 0;
+    std::size_t done = 0;
+    std::array<const std::byte*, kBlock> pointers;
+    std::array<float, kBlock> exact;
+    while (done < candidates.size()) {
+        if (done >= certain) {
+            const auto error =
+                static_cast<float>(std::sqrt(squared_errors / static_cast<double>(done)));
+            if (candidate_similarity(candidates[done]) + kMarginErrors * error <
+                candidate_similarity(best.worst())) {
+                return done;
+            }
+        }
+        const std::size_t batch = std::min(kBlock, candidates.size() - done);
+        if (done + batch > asked) {
+            const std::size_t end =
+                std::min(std::max(certain, done + kAskedAhead), candidates.size());
+            for (; asked < end; ++asked)
+                reads.read_ahead(
+                    {rows.encoded(candidate_slot(candidates[asked])), rows.codec().encoded_bytes()});
+        }
+        for (std::size_t i = 0; i < batch; ++i)
+            pointers[i] = rows.encoded(candidate_slot(candidates[done + i]));
+        query.score_batch(pointers.data(), batch, exact.data());
+        for (std::size_t i = 0; i < batch; ++i) {
+            const Candidate estimate = candidates[done + i];
+            const double error =
+                static_cast<double>(exact[i]) - static_cast<double>(candidate_similarity(estimate));
+            squared_errors += error * error;
+            best.insert(make_candidate(exact[i], candidate_slot(estimate)));
+        }
+        done += batch;
+    }
+    return done;
+}
+
+}  // namespace qdrantd::index::hnsw

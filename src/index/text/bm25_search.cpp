@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "index/text/bm25_search.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <utility>
+
+namespace qdrantd::index {
+
+namespace {
+
+bool ranks_before(const ScoredDocument& a, const ScoredDocument& b) {
+    return a.score != b.score ? a.score > b.score : a.document < b.document;
+}
+
+}  // namespace
+
+Bm25Weights Bm25Weights::of(float k, float b, double mean_length) {
+    // Without a mean, lengths do not count.
+    if (!(mean_length > 0)) return {k, k, 0};
+    return {k, k * (1 - b), static_cast<float>(k * b / mean_length)};
+}
+
+float inverse_document_frequency(std::uint64_t documents, std::uint64_t having) {
+    const auto with = static_cast<double>(having);
+    const auto without = static_cast<double>(documents) - with;
+    return static_cast<float>(std::log1p((without + 0.5) / (with + 0.5)));
+}
+
+Bm25Search::Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
+                         const DocumentLengths& lengths, const Options& options)
+    : weights_(weights), lengths_(lengths), options_(options), sums_(kWindow, 0.0F) {
+    words_.reserve(words.size());
+    for (const auto& word : words) {
+        if (word.postings->size() == 0) continue;
+        auto& known = words_.emplace_back();
+        known.postings = word.postings;
+        known.weight = word.weight;
+    }
+    for (auto& word : words_)
+        by_upper_bound_.push_back(&word);
+}
+
+bool Bm25Search::may_enter(float most) const {
+    // Sums in another order differ in their last digits.
+    constexpr float kSlack = 1.00001F;
+    most *= kSlack;
+    if (options_.has_threshold && !(most > options_.above)) return false;
+    return best_.size() < options_.limit || most > best_.front().score;
+}
+
+std::vector<ScoredDocument> Bm25Search::run() {
+    if (options_.limit == 0) return {};
+    for (auto begin = next_begin(0); begin && options_.should_continue();
+         begin = next_begin(*begin + kWindow)) {
+        compute_window_bounds(*begin);
+        search_window(*begin);
+    }
+    return take_best();
+}
+
+std::vector<ScoredDocument> Bm25Search::run_over(const Roaring& documents) {
+    if (options_.limit == 0) return {};
+    std::uint32_t asked = 0;
+    for (const auto document : documents) {
+        if (++asked % kWindow == 0 && !options_.should_continue()) break;
+        consider(document);
+    }
+    return take_best();
+}
+
+std::optional<std::uint64_t> Bm25Search::next_begin(std::uint64_t from) const {
+    std::optional<std::uint64_t> next;
+    if (from > UINT32_MAX) return next;
+    for (const auto& word : words_) {
+        const auto block = word.postings->block_at(static_cast<Document>(from), word.block);
+        if (block == word.postings->blocks()) continue;
+        const auto first = std::max<std::uint64_t>(from, word.postings->bounds(block).first);
+        next = next ? std::min(*next, first) : first;
+    }
+    return next;
+}
+
+void Bm25Search::compute_window_bounds(std::uint64_t begin) {
+    for (auto& word : words_) {
+        const auto& postings = *word.postings;
+        word.block = postings.block_at(static_cast<Document>(begin), word.block);
+        word.most = 0;
+        for (auto at = word.block; at < postings.blocks(); ++at) {
+            const auto& bounds = postings.bounds(at);
+            if (bounds.first >= begin + kWindow) break;
+            word.most =
+                std::max(word.most, word.weight * weights_.score(bounds.most, bounds.shortest));
+        }
+    }
+    std::sort(by_upper_bound_.begin(), by_upper_bound_.end(),
+              [](const Word* a, const Word* b) { return a->most < b->most; });
+}
+
+void Bm25Search::search_window(std::uint64_t begin) {
+    // Documents that have only the first words, up to here, are not among the best.
+    float rest = 0;
+    std::size_t needed = 0;
+    while (needed < by_upper_bound_.size() && !may_enter(rest + by_upper_bound_[needed]->most))
+        rest += by_upper_bound_[needed++]->most;
+    if (needed == by_upper_bound_.size()) return;
+    for (auto i = needed; i < by_upper_bound_.size(); ++i) {
+        if (by_upper_bound_[i]->most > 0) accumulate_term(*by_upper_bound_[i], begin);
+    }
+    for (std::size_t i = 0; i < touched_.size(); ++i) {
+        for (auto& bits = touched_[i]; bits != 0; bits &= bits - 1) {
+            const auto place = i * 64 + static_cast<std::size_t>(std::countr_zero(bits));
+            const auto sum = std::exchange(sums_[place], 0.0F);
+            if (may_enter(sum + rest)) consider(static_cast<Document>(begin + place));
+        }
+    }
+}
+
+void Bm25Search::accumulate_term(Word& word, std::uint64_t begin) {
+    const auto& postings = *word.postings;
+    const auto end = begin + kWindow;
+    for (auto at = word.block; at < postings.blocks(); ++at) {
+        if (postings.bounds(at).first >= end) return;
+        if (word.unpacked != at) postings.unpack(at, word.documents);
+        word.unpacked = at;
+        const auto& block = word.documents;
+        for (std::size_t i = 0; i < block.size; ++i) {
+            const auto document = block.documents[i];
+            if (document < begin) continue;
+            if (document >= end) return;
+            const auto place = static_cast<std::size_t>(document - begin);
+            sums_[place] += word.weight * weights_.score(block.counts[i], lengths_.of(document));
+            touched_[place / 64] |= std::uint64_t{1} << (place % 64);
+        }
+    }
+}
+
+float Bm25Search::score_of(Document document) {
+    float sum = 0;
+    const auto length = lengths_.of(document);
+    for (auto& word : words_) {
+        const auto at = word.postings->block_at(document, word.block);
+        if (at == word.postings->blocks() || word.postings->bounds(at).first > document) continue;
+        if (word.unpacked != at) word.postings->unpack(at, word.documents);
+        word.unpacked = at;
+        const auto& block = word.documents;
+        const auto end = block.documents.begin() + static_cast<std::ptrdiff_t>(block.size);
+        const auto found = std::lower_bound(block.documents.begin(), end, document);
+        if (found == end || *found != document) continue;
+        const auto place = static_cast<std::size_t>(found - block.documents.begin());
+        sum += word.weight * weights_.score(block.counts[place], length);
+    }
+    return sum;
+}
+
+void Bm25Search::consider(Document document) {
+    if (!options_.wanted(document)) return;
+    const ScoredDocument scored{document, score_of(document)};
+    if (!(scored.score > 0) || (options_.has_threshold && !(scored.score > options_.above))) return;
+    if (best_.size() == options_.limit) {
+        if (!ranks_before(scored, best_.front())) return;
+        std::pop_heap(best_.begin(), best_.end(), ranks_before);
+        best_.pop_back();
+    }
+    best_.push_back(scored);
+    std::push_heap(best_.begin(), best_.end(), ranks_before);
+}
+
+std::vector<ScoredDocument> Bm25Search::take_best() {
+    std::sort_heap(best_.begin(), best_.end(), ranks_before);
+    return std::move(best_);
+}
+
+}  // namespace qdrantd::index

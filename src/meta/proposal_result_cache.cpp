@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/meta/proposal_result_cache.hpp>
+
+#include <qdrantd/common/assert.hpp>
+
+namespace qdrantd::meta {
+
+Result<bool> ProposalResult::result() const {
+    if (error.empty()) return answer;
+    return Error{static_cast<ErrorCode>(error_code), error};
+}
+
+const ProposalResult* ProposalResultCache::find(const ProposalId& id) const {
+    for (auto number = next_; number > first(); --number) {
+        const auto& known = at(number - 1);
+        if (known.id == id) return &known;
+    }
+    return nullptr;
+}
+
+void ProposalResultCache::put(std::uint64_t number, ProposalResult answer) {
+    const auto slot = number % kCapacity;
+    const auto block = slot / kBlockSize;
+    if (block >= blocks_.size()) blocks_.resize(block + 1);
+    blocks_[block].edit()[slot % kBlockSize] = std::move(answer);
+}
+
+void ProposalResultCache::add(ProposalResult answer) { put(next_++, std::move(answer)); }
+
+void ProposalResultCache::restore(std::uint64_t number, ProposalResult answer) {
+    put(number, std::move(answer));
+    next_ = std::max(next_, number + 1);
+}
+
+const ProposalResult& ProposalResultCache::at(std::uint64_t number) const {
+    QD_ASSERT(number >= first() && number < next_);
+    const auto slot = number % kCapacity;
+    return (*blocks_[slot / kBlockSize])[slot % kBlockSize];
+}
+
+bool ProposalResultCache::operator==(const ProposalResultCache& other) const {
+    if (next_ - first() != other.next_ - other.first()) return false;
+    for (std::uint64_t i = 0; i < next_ - first(); ++i) {
+        if (at(first() + i) != other.at(other.first() + i)) return false;
+    }
+    return true;
+}
+
+}  // namespace qdrantd::meta

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/model/query/inference_json.hpp>
+
+#include <fmt/core.h>
+
+#include <qdrantd/model/json/json_writer.hpp>
+
+#include "model/json/json_document.hpp"
+
+namespace qdrantd::model {
+
+namespace {
+
+using simdjson::dom::element;
+
+std::string_view name_of(InferenceObject::Kind kind) {
+    switch (kind) {
+        case InferenceObject::Kind::kText:
+            return "text";
+        case InferenceObject::Kind::kImage:
+            return "image";
+        case InferenceObject::Kind::kObject:
+            break;
+    }
+    return "object";
+}
+
+Error bad_answer(std::string_view what) {
+    return {ErrorCode::kInternal, fmt::format("the inference service answered {}", what)};
+}
+
+Status read_floats(const element& from, std::vector<float>& to) {
+    simdjson::dom::array array;
+    if (from.get(array)) return bad_answer("a vector that is no list");
+    for (const auto value : array) {
+        double number = 0;
+        if (value.get_double().get(number)) return bad_answer("a vector with a value that is none");
+        to.push_back(static_cast<float>(number));
+    }
+    return {};
+}
+
+Result<VectorValue> read_sparse(const simdjson::dom::object& object) {
+    std::vector<float> weights;
+    element values;
+    simdjson::dom::array indices;
+    if (object.at_key("values").get(values) || object.at_key("indices").get(indices))
+        return bad_answer("an object that is no vector");
+    QD_TRY(read_floats(values, weights));
+    if (indices.size() != weights.size()) return bad_answer("a sparse vector of unequal lists");
+    std::map<std::uint32_t, float> by_index;
+    for (const auto value : indices) {
+        std::uint64_t index = 0;
+        const float weight = weights[by_index.size()];
+        if (value.get_uint64().get(index) || index > UINT32_MAX ||
+            !by_index.emplace(static_cast<std::uint32_t>(index), weight).second)
+            return bad_answer("a sparse vector with an index that is none, or twice");
+    }
+    SparseVector sparse;
+    for (const auto& [index, weight] : by_index) {
+        sparse.indices.push_back(index);
+        sparse.values.push_back(weight);
+    }
+    return VectorValue(std::move(sparse));
+}
+
+Result<VectorValue> read_embedding(const element& value) {
+    simdjson::dom::object object;
+    if (!value.get(object)) return read_sparse(object);
+    simdjson::dom::array rows;
+    if (value.get(rows)) return bad_answer("something that is no vector");
+    if (rows.size() == 0 || !rows.at(0).is_array()) {
+        DenseVector dense;
+        QD_TRY(read_floats(value, dense));
+        return VectorValue(std::move(dense));
+    }
+    MultiVector multi;
+    for (const auto row : rows) {
+        const auto before = multi.values.size();
+        QD_TRY(read_floats(row, multi.values));
+        const auto dimension = multi.values.size() - before;
+        if (before == 0) multi.dimension = static_cast<std::uint32_t>(dimension);
+        if (dimension == 0 || dimension != multi.dimension)
+            return bad_answer("a multivector of unequal rows");
+    }
+    return VectorValue(std::move(multi));
+}
+
+}  // namespace
+
+std::string inference_request_json(const std::vector<PendingVector>& objects, InferencePurpose use,
+                                   std::string_view token) {
+    JsonWriter out;
+    out.text(R"({"inputs":[)");
+    for (std::size_t i = 0; i < objects.size(); ++i) {
+        const auto& object = *objects[i];
+        if (i > 0) out.character(',');
+        out.text(R"({"data":)");
+        out.text(object.input_json);
+        out.text(R"(,"data_type":)");
+        out.string(name_of(object.kind));
+        out.text(R"(,"model":)");
+        out.string(object.model);
+        if (!object.options_json.empty()) {
+            out.text(R"(,"options":)");
+            out.text(object.options_json);
+        }
+        out.character('}');
+    }
+    out.text(R"(],"inference":)");
+    out.string(use == InferencePurpose::kSearch ? "search" : "update");
+    if (!token.empty()) {
+        out.text(R"(,"token":)");
+        out.string(token);
+    }
+    out.character('}');
+    return std::string(out.text());
+}
+
+Result<InferenceResponse> parse_inference_response(std::string_view json) {
+    JsonDocument document;
+    if (document.parse(json)) return bad_answer("no JSON");
+    InferenceResponse answer;
+    simdjson::dom::array embeddings;
+    if (document.root().at_key("embeddings").get(embeddings))
+        return bad_answer("without `embeddings`");
+    for (const auto embedding : embeddings) {
+        QD_ASSIGN(auto vector, read_embedding(embedding));
+        answer.vectors.push_back(std::move(vector));
+    }
+    simdjson::dom::object models;
+    if (document.root().at_pointer("/usage/models").get(models)) return answer;
+    for (const auto& [name, model] : models) {
+        std::uint64_t tokens = 0;
+        if (!model.at_key("tokens").get_uint64().get(tokens))
+            answer.tokens.emplace(std::string(name), tokens);
+    }
+    return answer;
+}
+
+}  // namespace qdrantd::model

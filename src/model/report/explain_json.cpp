@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/model/report/explain_json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <qdrantd/model/json/json_writer.hpp>
+
+namespace qdrantd::model {
+
+namespace {
+
+/// Below it a scan costs about what a graph does.
+constexpr std::uint64_t kManyVectors = 10'000;
+/// Of what is there in any case: the fields of the object.
+constexpr std::size_t kFrameBytes = 64;
+
+/// With commas between thousands.
+std::string counted(std::uint64_t number) {
+    auto text = std::to_string(number);
+    for (auto at = text.size(); at > 3;) {
+        at -= 3;
+        text.insert(at, 1, ',');
+    }
+    return text;
+}
+
+void write_number(JsonWriter& out, std::string_view name, std::uint64_t value) {
+    out.character(',');
+    out.string(name);
+    out.character(':');
+    out.integer(value);
+}
+
+void write_seconds(JsonWriter& out, double seconds) {
+    out.text(R"(,"time":)");
+    out.real(seconds);
+}
+
+template <typename List, typename Write>
+void write_list(JsonWriter& out, const List& list, Write write) {
+    out.character('[');
+    for (bool first = true; const auto& one : list) {
+        if (!std::exchange(first, false)) out.character(',');
+        write(one);
+    }
+    out.character(']');
+}
+
+void write_read(JsonWriter& out, const ReadReport& read) {
+    out.string(name_of(read.strategy));
+    write_number(out, "points", read.points);
+    if (read.estimated) {
+        out.text(R"(,"matches":{"estimated":)");
+        out.integer(*read.estimated);
+        write_number(out, "found", read.matched);
+        out.text(read.matched_all ? R"(,"complete":true})" : R"(,"complete":false})");
+    }
+    out.text(R"(,"indexes":)");
+    write_list(out, read.indexes, [&out](const auto& index) {
+        out.text(R"({"field":)");
+        out.string(index.field);
+        out.text(R"(,"type":)");
+        out.string(index.type);
+        out.character('}');
+    });
+    out.text(R"(,"without_index":)");
+    write_list(out, read.missing, [&out](const auto& field) { out.string(field); });
+    if (read.hnsw_ef != 0) write_number(out, "hnsw_ef", read.hnsw_ef);
+    write_number(out, "points_scored", read.points_scored);
+    write_number(out, "vectors_read", read.vectors_read);
+    write_number(out, "payloads_read", read.payloads_read);
+    write_seconds(out, static_cast<double>(read.microseconds) / 1e6);
+}
+
+std::string shard_json(const ShardReport& shard) {
+    JsonWriter out;
+    out.character('{');
+    if (shard.peer) {
+        out.text(R"("peer_id":)");
+        out.integer(shard.peer->value);
+        out.character(',');
+    }
+    out.text(R"("shard_id":)");
+    out.integer(std::uint64_t{shard.shard.value});
+    out.text(R"(,"strategy":)");
+    if (shard.read) {
+        write_read(out, *shard.read);
+    } else {
+        out.text("null");
+    }
+    out.character('}');
+    return std::string(out.text());
+}
+
+/// Without its shards, which go in front of the last two bytes.
+std::string stage_json(const StageReport& stage) {
+    JsonWriter out;
+    out.text(R"({"name":)");
+    out.string(stage.name());
+    write_number(out, "query", stage.query());
+    write_seconds(out, std::chrono::duration<double>(stage.elapsed()).count());
+    out.text(R"(,"shards":[]})");
+    return std::string(out.text());
+}
+
+/// Joins pieces of lists while there is room for them.
+class Pieces {
+  public:
+    explicit Pieces(std::size_t bytes) : left_(bytes) {}
+
+    /// Whether it was added.
+    bool add(std::string& list, std::string_view piece) {
+        if (piece.size() + 1 > left_) {
+            ++left_out_;
+            return false;
+        }
+        left_ -= piece.size() + 1;
+        if (list.back() != '[') list.push_back(',');
+        list += piece;
+        return true;
+    }
+    [[nodiscard]] std::uint64_t left_out() const { return left_out_; }
+
+  private:
+    std::size_t left_;
+    std::uint64_t left_out_ = 0;
+};
+
+/// What the shards of one stage did together.
+struct StageSum {
+    std::set<std::string> missing;
+    std::uint64_t checked = 0;  // payloads, where a field had no index
+    std::uint64_t compared = 0;
+    std::set<std::uint64_t> silent;  // peers
+
+    explicit StageSum(const StageReport& stage) {
+        for (const auto& shard : stage.shards()) {
+            if (!shard.read) {
+                if (shard.peer) silent.insert(shard.peer->value);
+                continue;
+            }
+            const auto& read = *shard.read;
+            if (!read.missing.empty()) checked += read.payloads_checked;
+            missing.insert(read.missing.begin(), read.missing.end());
+            if (read.strategy == ReadStrategy::kScan) compared += read.vectors_read;
+        }
+    }
+};
+
+}  // namespace
+
+std::vector<std::string> explain_advice(const RequestReport& report) {
+    std::vector<std::string> advice;
+    const auto say = [&advice](std::string sentence) {
+        if (std::find(advice.begin(), advice.end(), sentence) == advice.end())
+            advice.push_back(std::move(sentence));
+    };
+    for (const auto& stage : report.stages()) {
+        const StageSum sum(*stage);
+        if (sum.checked > 0) {
+            say(fmt::format("no index on `{}`: {} payloads were read",
+                            fmt::join(sum.missing, "`, `"), counted(sum.checked)));
+        }
+        if (sum.compared >= kManyVectors) {
+            say(fmt::format("no graph was used: {} vectors were compared one by one",
+                            counted(sum.compared)));
+        }
+        for (const auto peer : sum.silent)
+            say(fmt::format("peer {} runs an older version, which does not tell what it did",
+                            peer));
+    }
+    return advice;
+}
+
+std::string explain_json(const RequestReport& report, std::size_t bytes_max) {
+    Pieces pieces(bytes_max - kFrameBytes);
+    std::string out = R"({"advice":[)";
+    for (const auto& sentence : explain_advice(report)) {
+        JsonWriter quoted;
+        quoted.string(sentence);
+        pieces.add(out, quoted.text());
+    }
+    out += R"(],"stages":[)";
+    for (const auto& stage : report.stages()) {
+        if (!pieces.add(out, stage_json(*stage))) continue;
+        const auto end = out.substr(out.size() - 2);
+        out.resize(out.size() - end.size());
+        for (const auto& shard : stage->shards())
+            pieces.add(out, shard_json(shard));
+        out += end;
+    }
+    out.push_back(']');
+    if (pieces.left_out() > 0) out += fmt::format(R"(,"left_out":{})", pieces.left_out());
+    out.push_back('}');
+    return out;
+}
+
+}  // namespace qdrantd::model

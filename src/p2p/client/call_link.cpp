@@ -1,0 +1,397 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "p2p/client/call_link.hpp"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/metrics.hpp>
+
+#include "p2p/call_limits.hpp"
+#include "p2p/error_wire.hpp"
+#include "p2p/status_map.hpp"
+
+namespace qdrantd::p2p {
+
+namespace {
+
+std::uint64_t milliseconds_left(Deadline deadline) {
+    if (deadline.is_never()) return 0;
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline.left()).count();
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(left, 1));
+}
+
+Result<std::string> result_of(internal::CallAnswer& answer) {
+    if (answer.error() == 0) return std::move(*answer.mutable_body());
+    auto error = decode_error(error_code_from_wire(answer.error()), std::move(*answer.mutable_text()),
+                              answer.reason());
+    if (answer.retry_after() > 0) error.retry_after_sec = answer.retry_after() - 1;
+    return error;
+}
+
+}  // namespace
+
+CallLink::CallLink(LinkContext context, PeerId peer, PeerUri uri, Opener opener)
+    : context_(std::move(context)),
+      peer_(peer),
+      uri_(std::move(uri)),
+      uri_text_(uri_.text()),
+      opener_(std::move(opener)),
+      last_heard_at_(SystemClock::instance().now()) {}
+
+Error CallLink::unreachable_error() const {
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
+                      fmt::format("peer {} at {} cannot be reached: {}", peer_.value, uri_text_,
+                                  last_error_.message));
+}
+
+void CallLink::on_peer_heard() {
+    last_heard_at_.store(SystemClock::instance().now(), std::memory_order_relaxed);
+}
+
+CallLink::MembershipStatus CallLink::membership_status() const {
+    const std::lock_guard lock(mutex_);
+    if (stage_ == Stage::kOpen) return MembershipStatus::kAccepted;
+    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemovedText;
+    return removed ? MembershipStatus::kRemoved : MembershipStatus::kUnknown;
+}
+
+/// A try that ends within a moment, and is not made all the time.
+bool CallLink::should_retry_now() const {
+    if (!failing_) return true;
+    return connection_refused_ && (stage_ == Stage::kConnecting ||
+                        SystemClock::instance().now() - last_end_ >= context_.options.backoff_min);
+}
+
+std::optional<Error> CallLink::call_rejection(cluster::CallKind kind, const std::string& body) const {
+    if (stage_ == Stage::kClosed) return Error{ErrorCode::kUnavailable, "this peer is stopping"};
+    if (stage_ != Stage::kOpen && !should_retry_now()) return unreachable_error();
+    if (body.size() > kRequestBytesMax) {
+        return Error{ErrorCode::kBadRequest,
+                     fmt::format("the request for peer {} has {} bytes, more than the {} that "
+                                 "peers send each other",
+                                 peer_.value, body.size(), kRequestBytesMax)};
+    }
+    const bool full = waiting_.size() >= kCallsMax || call_bytes_ + body.size() > kWaitingBytesMax;
+    if (full && !is_urgent(kind)) {
+        return Error{ErrorCode::kUnavailable,
+                     fmt::format("{} requests wait for peer {}", waiting_.size(), peer_.value)};
+    }
+    return std::nullopt;
+}
+
+void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
+                    Reply<std::string> reply) {
+    Lock lock(mutex_);
+    if (auto why = call_rejection(kind, body)) {
+        lock.unlock();
+        reply(std::move(*why));
+        return;
+    }
+    const auto id = next_id_++;
+    auto& waiting = waiting_[id];
+    waiting.reply = std::move(reply);
+    waiting.deadline = deadline;
+    if (!deadline.is_never()) {
+        waiting.timer = Timer::instance().at(deadline.when(), [weak = weak_from_this(), id] {
+            if (const auto self = weak.lock()) self->expire(id);
+        });
+    }
+    if (deadline.token().stop_possible()) {
+        // The callback runs under the locks of whoever cancels, so the timer thread does the work.
+        waiting.on_cancel =
+            std::make_unique<OnCancel>(deadline.token(), [link = weak_from_this(), id] {
+                Timer::instance().after(Duration::zero(), [link, id] {
+                    if (const auto self = link.lock()) self->expire(id);
+                });
+            });
+    }
+    call_bytes_ += body.size();
+    auto place = calls_.end();
+    if (is_urgent(kind)) {
+        place = std::find_if(calls_.begin(), place,
+                             [](const auto& other) { return !is_urgent(other.kind); });
+    }
+    calls_.insert(place, {id, kind, std::move(body)});
+    pump(std::move(lock));
+}
+
+void CallLink::send_message(std::string message) {
+    Lock lock(mutex_);
+    if (stage_ == Stage::kClosed || (stage_ != Stage::kOpen && !should_retry_now())) return;
+    if (message.size() > kRequestBytesMax || messages_.size() >= kMessagesMax ||
+        message_bytes_ + message.size() > kWaitingBytesMax) {
+        static auto& dropped =
+            counter("qdrantd_p2p_messages_dropped_total",
+                    "Messages of replicas that were larger or more than a stream takes.");
+        dropped.add();
+        return;
+    }
+    message_bytes_ += message.size();
+    messages_.push_back(std::move(message));
+    pump(std::move(lock));
+}
+
+void CallLink::expire(std::uint64_t id) {
+    Lock lock(mutex_);
+    const auto found = waiting_.find(id);
+    if (found == waiting_.end()) return;
+    auto waiting = std::move(found->second);
+    waiting_.erase(found);
+    // The peer knows the deadline, but it cannot know of a cancellation.
+    if (waiting.sent && waiting.deadline.cancelled() && stage_ == Stage::kOpen) {
+        cancelled_.push_back(id);
+        pump(std::move(lock));
+    } else {
+        lock.unlock();
+    }
+    Timer::instance().cancel(waiting.timer);
+    waiting.reply(
+        Error{ErrorCode::kTimeout, fmt::format("no answer of peer {} in time", peer_.value)});
+}
+
+void CallLink::dial() {
+    const std::lock_guard lock(mutex_);
+    if (dialling_ || (stage_ != Stage::kIdle && stage_ != Stage::kBackoff)) return;
+    dialling_ = true;
+    context_.loop.post([self = shared_from_this()] { self->connect(); });
+}
+
+/// On the loop.
+void CallLink::connect() {
+    Lock lock(mutex_);
+    dialling_ = false;
+    if (stage_ != Stage::kIdle && stage_ != Stage::kBackoff) return;
+    if (context_.identity.cluster_id == 0) return;
+    auto pass = context_.gate.enter();
+    if (!pass) return;
+    stage_ = Stage::kConnecting;
+    broken_ = false;
+    writing_ = true;  // the hello
+    attempt_started_at_ = SystemClock::instance().now();
+    const auto attempt = ++attempt_;
+    const Route route{context_.identity.cluster_id, context_.identity.peer, peer_};
+    stream_ = opener_(uri_, context_.options.dial, context_.loop, route, shared_from_this(),
+                      std::move(pass));
+    lock.unlock();
+    const auto limit = context_.options.dial.connection_timeout;
+    context_.loop.after(limit, [weak = weak_from_this(), attempt, limit] {
+        const auto self = weak.lock();
+        if (!self) return;
+        std::shared_ptr<CallStream> stream;
+        {
+            const std::lock_guard held(self->mutex_);
+            if (self->attempt_ != attempt || self->stage_ != Stage::kConnecting) return;
+            stream = self->stream_;
+        }
+        const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
+        if (stream)
+            stream->cancel({ErrorCode::kUnavailable, fmt::format("no answer within {} ms", ms)});
+    });
+}
+
+/// Moves what waits into the frame.
+void CallLink::fill(internal::CallFrame& frame) {
+    std::size_t bytes = 0;
+    int items = 0;
+    const auto fits = [&](std::size_t next) {
+        if (items == kFrameItemsMax || (items > 0 && bytes + next > kFrameBytes)) return false;
+        bytes += next;
+        ++items;
+        return true;
+    };
+    const auto take_call = [&] {
+        auto& next = calls_.front();
+        const auto waiting = waiting_.find(next.id);
+        const bool wanted = waiting != waiting_.end();  // its time has not run out
+        const auto size = next.body.size();
+        if (wanted && !fits(size)) return false;
+        if (wanted) {
+            auto& call = *frame.add_calls();
+            call.set_id(next.id);
+            call.set_kind(static_cast<std::uint32_t>(next.kind));
+            call.set_left_ms(milliseconds_left(waiting->second.deadline));
+            *call.mutable_body() = std::move(next.body);
+            waiting->second.sent = true;
+        }
+        call_bytes_ -= size;
+        calls_.pop_front();
+        return true;
+    };
+    while (!calls_.empty() && is_urgent(calls_.front().kind) && take_call()) {
+    }
+    // A peer of an older version answers that the kind is unsupported, and nobody waits for that.
+    while (!cancelled_.empty() && fits(0)) {
+        auto& call = *frame.add_calls();
+        call.set_id(cancelled_.front());
+        call.set_kind(static_cast<std::uint32_t>(cluster::CallKind::kCancel));
+        cancelled_.pop_front();
+    }
+    while (!messages_.empty() && fits(messages_.front().size())) {
+        message_bytes_ -= messages_.front().size();
+        *frame.add_messages() = std::move(messages_.front());
+        messages_.pop_front();
+    }
+    while (!calls_.empty() && take_call()) {
+    }
+}
+
+/// The stream is not held by a pointer that might be the last one to it (call_stream.hpp).
+void CallLink::pump(Lock lock) {
+    if (stage_ == Stage::kIdle || stage_ == Stage::kBackoff) {
+        lock.unlock();
+        return dial();
+    }
+    if (stage_ != Stage::kOpen || writing_) return;
+    if (calls_.empty() && cancelled_.empty() && messages_.empty()) return;
+    auto& stream = *stream_;
+    writing_ = true;
+    // It stays empty where all calls have run out of time, which does no harm.
+    fill(stream.begin_write());
+    lock.unlock();
+    stream.write();
+}
+
+void CallLink::collect_chunks(const internal::CallFrame& frame) {
+    for (const auto& answer : frame.answers()) {
+        if (!answer.more()) continue;
+        const std::lock_guard lock(mutex_);
+        const auto found = waiting_.find(answer.id());
+        if (found != waiting_.end() && found->second.body.size() < kResponseBytesMax)
+            found->second.body += answer.body();
+    }
+}
+
+void CallLink::on_frame(internal::CallFrame frame) {
+    on_peer_heard();
+    if (frame.has_hello()) {
+        Lock lock(mutex_);
+        if (stage_ != Stage::kConnecting) return;
+        // The end of the stream may have been told before its first frame: nothing is written then.
+        stage_ = broken_ ? Stage::kBroken : Stage::kOpen;
+        log_debug("p2p", "calls reach peer", "peer={} uri={}", peer_.value, uri_text_);
+        failing_ = false;
+        outage_.end();
+        unknown_since_.reset();
+        consecutive_failures_ = 0;
+        connection_refused_ = false;
+        pump(std::move(lock));
+        return;
+    }
+    for (auto& answer : *frame.mutable_answers()) {
+        if (answer.more()) continue;
+        Waiting waiting;
+        {
+            const std::lock_guard lock(mutex_);
+            const auto found = waiting_.find(answer.id());
+            if (found == waiting_.end()) continue;
+            if (auto& body = found->second.body; !body.empty()) {
+                body += answer.body();
+                answer.set_body(std::move(body));
+            }
+            waiting = std::move(found->second);
+            waiting_.erase(found);
+        }
+        if (!waiting.deadline.is_never()) Timer::instance().cancel(waiting.timer);
+        waiting.reply(result_of(answer));
+    }
+}
+
+void CallLink::on_written(bool ok) {
+    Lock lock(mutex_);
+    writing_ = false;
+    if (ok) pump(std::move(lock));
+}
+
+void CallLink::on_broken() {
+    const std::lock_guard lock(mutex_);
+    broken_ = true;
+    if (stage_ == Stage::kOpen) stage_ = Stage::kBroken;
+}
+
+std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
+    std::unordered_map<std::uint64_t, Waiting> kept;
+    if (keep_unsent) {
+        for (const auto& call : calls_) {
+            if (auto unsent = waiting_.extract(call.id)) kept.insert(std::move(unsent));
+        }
+    } else {
+        calls_.clear();
+        call_bytes_ = 0;
+    }
+    std::vector<Reply<std::string>> replies;
+    for (auto& [id, waiting] : waiting_) {
+        if (!waiting.deadline.is_never()) Timer::instance().cancel(waiting.timer);
+        replies.push_back(std::move(waiting.reply));
+    }
+    waiting_ = std::move(kept);
+    cancelled_.clear();
+    messages_.clear();
+    message_bytes_ = 0;
+    return replies;
+}
+
+bool CallLink::is_join_race(const Error& rejection) {
+    if (rejection.reason != ErrorReason::kCallerUnknownText) return false;
+    const auto now = SystemClock::instance().now();
+    if (!unknown_since_) unknown_since_ = now;
+    return now - *unknown_since_ < kCallerUnknownWaitMax;
+}
+
+/// On the loop.
+void CallLink::on_ended(Error error) {
+    Lock lock(mutex_);
+    stream_.reset();
+    if (stage_ == Stage::kClosed) return;
+    const bool was_open = stage_ == Stage::kBroken;
+    const bool waits = !was_open && is_join_race(error);
+    stage_ = Stage::kBackoff;
+    last_error_ = std::move(error);
+    last_end_ = SystemClock::instance().now();
+    const auto level = outage_.should_warn(last_end_) ? LogLevel::kWarn : LogLevel::kDebug;
+    log_at(level, "p2p", was_open ? "stream of calls broke" : "calls do not reach peer",
+           "peer={} uri={} error={:?}", peer_.value, uri_text_, last_error_.message);
+    failing_ = !was_open && !waits;
+    connection_refused_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
+    refused_at_ = attempt_started_at_;  // a sign of life may have come since
+    auto replies = take_replies(was_open || waits);
+    // Those that are told now were sent where the stream was open.
+    const auto why = was_open ? Error{ErrorCode::kUnavailable,
+                                      fmt::format("the connection to peer {} at {} broke: {}",
+                                                  peer_.value, uri_text_, last_error_.message)}
+                              : unreachable_error();
+    const bool on_connection_refused = connection_refused_;
+    const auto attempt = attempt_;
+    const auto pause = was_open ? Duration::zero()
+                       : waits  ? context_.options.backoff_min
+                                : context_.backoff_after(consecutive_failures_++);
+    lock.unlock();
+    if (on_connection_refused) context_.options.on_connection_refused(peer_);
+    for (auto& reply : replies)
+        reply(why);
+    context_.loop.after(pause, [weak = weak_from_this(), attempt] {
+        const auto self = weak.lock();
+        if (!self) return;
+        {
+            const std::lock_guard held(self->mutex_);
+            if (self->attempt_ != attempt || self->dialling_) return;
+        }
+        self->connect();
+    });
+}
+
+void CallLink::close() {
+    Lock lock(mutex_);
+    stage_ = Stage::kClosed;
+    auto replies = take_replies(false);
+    const auto stream = stream_;
+    lock.unlock();
+    for (auto& reply : replies) {
+        reply(Error{ErrorCode::kUnavailable,
+                    fmt::format("the way to peer {} was closed", peer_.value)});
+    }
+    if (stream) stream->cancel({ErrorCode::kCancelled, "the link was closed"});
+}
+
+}  // namespace qdrantd::p2p

@@ -1,0 +1,510 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copies that take writes alone, over real stores: what each of them acknowledged is there when
+// they are together again, and the later write of a point wins.
+#include <gtest/gtest.h>
+
+#include <qdrantd/replication/merge.hpp>
+#include <qdrantd/shard/snapshot.hpp>
+#include <qdrantd/shard/unmerged_writes.hpp>
+#include <qdrantd/store/file.hpp>
+
+#include "shard/degraded/divergent_log_merge.hpp"
+#include "shard/degraded/divergent_log_reader.hpp"
+#include "shard/snapshot/directory_exchange.hpp"
+#include "shard/testing/replicated_fixture.hpp"
+#include "shard/shard_meta.hpp"
+
+namespace qdrantd::shard {
+namespace {
+
+using model::PointId;
+
+constexpr Epoch kFirstOwn{1ULL << 33};
+constexpr Epoch kSecondOwn{1ULL << 34};
+
+model::UpdateOperation put(std::uint64_t first, std::uint64_t last, const std::string& payload) {
+    std::vector<model::Point> points;
+    for (auto id = first; id <= last; ++id)
+        points.push_back(test_point(id, 1, payload));
+    return upsert(std::move(points));
+}
+
+model::UpdateOperation patch(std::uint64_t id, const std::string& payload) {
+    model::SetPayload patch;
+    patch.selector = std::vector{PointId(id)};
+    patch.payload = model::Payload::trusted(payload);
+    return patch;
+}
+
+model::UpdateOperation remove(std::uint64_t id) {
+    return model::DeletePoints{std::vector{PointId(id)}};
+}
+
+model::UpdateOperation change_vector(std::uint64_t id, float value) {
+    model::UpdateVectors update;
+    update.points.push_back({PointId(id), {{"", model::DenseVector{value, value, value, value}}}});
+    return update;
+}
+
+/// Waits for the answer that `ask` is given a reply for.
+template <typename T, typename Ask>
+Result<T> answered(Ask ask) {
+    std::promise<Result<T>> told;
+    ask([&](Result<T> result) { told.set_value(std::move(result)); });
+    return told.get_future().get();
+}
+
+struct StandInTest : testing::Test {
+    StandInTest() {
+        replicas.start(1);
+        replicas.start(2);
+        EXPECT_TRUE(replicas.write(put(1, 10, R"({"a":1})")).ok());
+    }
+
+    std::string payload_of(std::size_t i, std::uint64_t id) {
+        model::RetrieveRequest request;
+        request.ids = {PointId(id)};
+        request.with_payload = model::PayloadSelector::all();
+        const auto found = replicas.shard(i).retrieve(request, Deadline::never());
+        return found.ok() && found->size() == 1 ? *found->front().payload_json : "none";
+    }
+    /// The payload and the vectors, without the id.
+    std::string content_of(std::size_t i, const PointId& id) {
+        const auto found = replicas.shard(i).retrieve(
+            {{id}, model::PayloadSelector::all(), model::VectorSelector::all()}, Deadline::never());
+        if (found.value().empty()) return "none";
+        auto text = *found->front().payload_json;
+        for (const auto& vector : found->front().vectors.value_or(model::NamedVectors()))
+            text += fmt::format(" {}", std::get<model::DenseVector>(vector.value).front());
+        return text;
+    }
+    /// Both replicas accept writes without quorum.
+    void split() {
+        replicas.cut(2, true);
+        lose_majority();
+        ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+        ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+    }
+    bool has_marker(std::size_t i) { return has_unmerged_marker(replicas.peer(i).directory); }
+    void lose_majority() {
+        replicas.commits = false;
+        replicas.peer(1).port.leased = false;
+        replicas.peer(2).port.leased = false;
+    }
+    Status become_degraded_primary(std::size_t i, Epoch epoch) {
+        return answered<void>(
+            [&](Reply<void> reply) { replicas.shard(i).become_degraded_primary(epoch, std::move(reply)); });
+    }
+    void write(std::size_t i, const model::UpdateOperation& operation) {
+        const auto done = replicas.try_write(i, operation, {30 + i, ++operations});
+        ASSERT_TRUE(done.ok()) << describe(done.error());
+    }
+    /// Consensus is back, and takes the log of this copy for the shard's.
+    void adopt(std::size_t i) {
+        replicas.commits = true;
+        replicas.peer(1).port.leased = true;
+        replicas.peer(2).port.leased = true;
+        const auto report = replicas.shard(i).report();
+        ASSERT_TRUE(report);
+        const auto set = replicas.set();
+        replication::SetChange change;
+        change.kind = replication::ChangeKind::kForcePromote;
+        change.epoch = set.epoch;
+        change.version = set.version;
+        change.peer = PeerId(i);
+        change.start = report->start;
+        change.epoch_floor = kSecondOwn;
+        ASSERT_TRUE(replicas.change(change));
+    }
+    Result<MergeOutcome> merge(std::size_t to, std::vector<replication::Entry> entries) {
+        return answered<MergeOutcome>([&](Reply<MergeOutcome> reply) {
+            replicas.shard(to).merge(std::move(entries), {50, ++operations},
+                                   Deadline::after(std::chrono::seconds(20)), std::move(reply));
+        });
+    }
+    /// Hands the branch over in small calls.
+    MergeOutcome merge_branch(std::size_t from, std::size_t to) {
+        MergeOutcome sum;
+        std::optional<replication::DivergentRange> divergence;
+        EXPECT_TRUE(wait_until([&] {
+            divergence = replicas.shard(from).divergence();
+            return divergence.has_value();
+        }));
+        if (!divergence) return sum;
+        EXPECT_EQ(divergence->primary, PeerId(to));
+        for (DivergentLogCursor cursor{divergence->after, 0}; cursor.after < divergence->last;) {
+            auto page = replicas.shard(from).read_divergent_log(cursor, 200).value();
+            cursor = page.next;
+            const auto outcome = merge(to, std::move(page.entries));
+            EXPECT_TRUE(outcome.ok()) << describe(outcome.error());
+            if (!outcome.ok()) return sum;
+            sum.merged += outcome->merged;
+            sum.overruled += outcome->overruled;
+            sum.named.insert(sum.named.end(), outcome->named.begin(), outcome->named.end());
+        }
+        std::sort(sum.named.begin(), sum.named.end());
+        return sum;
+    }
+    /// The files of copy 1 take the place of those of copy 2.
+    void fill_second() {
+        replicas.set_state(2, replication::ReplicaState::kCatchingUp);
+        EXPECT_TRUE(wait_until([&] {
+            const auto mark = answered<replication::SnapshotPosition>(
+                [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
+            return mark.ok() && answered<void>([&](Reply<void> reply) {
+                                    replicas.shard(2).begin_install(*mark, std::move(reply));
+                                }).ok();
+        }));
+        const auto staged = replicas.peer(2).directory + ".staged";
+        std::filesystem::remove_all(staged);
+        ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
+        SnapshotTarget home;
+        home.directory = replicas.peer(2).directory;
+        home.config = test_config();
+        home.shared = &replicas.peer(2).home->shared;
+        home.new_incarnation = false;
+        const auto prepared = prepare_snapshot(staged, home);
+        ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
+        ASSERT_TRUE(install_snapshot(staged, home).ok());
+        const auto ended = answered<void>(
+            [&](Reply<void> reply) { replicas.shard(2).end_install(true, std::move(reply)); });
+        EXPECT_TRUE(ended.ok()) << describe(ended.error());
+        std::filesystem::remove_all(staged);
+    }
+
+    ReplicaGroup replicas{2, 2};
+    std::uint64_t operations = 0;
+};
+
+TEST_F(StandInTest, TheSurvivorTakesWritesAlsoAfterARestartAndIsAdopted) {
+    replicas.stop(1, true);
+    lose_majority();
+    EXPECT_FALSE(replicas.settled(2));
+    EXPECT_EQ(become_degraded_primary(2, Epoch(1)).error().code, ErrorCode::kPreconditionFailed);
+    ASSERT_TRUE(become_degraded_primary(2, kFirstOwn).ok());
+    write(2, put(11, 12, "{}"));
+    EXPECT_TRUE(replicas.settled(2));
+    EXPECT_EQ(replicas.count(2), 12U);
+    std::optional<DegradedStatus> before;
+    EXPECT_TRUE(wait_until([&] { return (before = replicas.shard(2).degraded_mode()).has_value(); }));
+    EXPECT_GE(before->operations, 2U);
+    EXPECT_GE(before->since, replication::WriteTime(1'700'000'000'000'000));
+
+    replicas.stop(2, true);
+    replicas.start(2);
+    EXPECT_TRUE(wait_until([&] {
+        const auto report = replicas.shard(2).report();
+        return report && report->divergence;
+    }));
+    EXPECT_FALSE(replicas.shard(2).degraded_mode());
+    EXPECT_FALSE(replicas.settled(2));
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+    write(2, remove(1));
+    std::optional<DegradedStatus> after;
+    EXPECT_TRUE(wait_until([&] { return (after = replicas.shard(2).degraded_mode()).has_value(); }));
+    EXPECT_EQ(after->since, before->since);
+    EXPECT_GT(after->operations, before->operations);
+
+    adopt(2);
+    replicas.start(1);
+    replicas.expect_equal({2, 1});
+    EXPECT_EQ(replicas.count(1), 11U);
+    EXPECT_FALSE(replicas.shard(2).report()->divergence);
+    EXPECT_FALSE(replicas.shard(2).degraded_mode());
+    EXPECT_FALSE(replicas.shard(1).divergence());
+}
+
+TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
+    replicas.cut(2, true);
+    lose_majority();
+    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+    write(1, put(1, 2, R"({"of":1})"));
+    write(2, put(1, 1, R"({"of":2})"));
+    write(2, remove(2));
+    write(1, patch(2, R"({"later":1})"));  // finds it here, and overrules the removal
+    write(2, patch(3, R"({"of":2})"));
+    write(1, put(3, 3, R"({"of":1})"));
+    write(1, remove(4));
+    write(2, patch(4, R"({"of":2})"));  // later, so it brings the whole point back
+    write(1, remove(5));
+    write(2, put(5, 5, R"({"of":2})"));
+    write(2, put(6, 6, R"({"of":2})"));
+    write(1, remove(6));
+    write(1, patch(7, R"({"of":1})"));
+    write(2, remove(7));
+    write(2, change_vector(8, 9));
+    write(2, put(20, 22, R"({"of":2})"));
+    write(2, patch(21, R"({"again":2})"));
+
+    adopt(1);
+    replicas.cut(2, false);
+    const auto outcome = merge_branch(2, 1);
+    EXPECT_EQ(outcome.merged, 8U);
+    EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(6)}));
+    const auto check = [&](std::size_t i) {
+        EXPECT_EQ(payload_of(i, 1), R"({"of":2})");
+        EXPECT_EQ(payload_of(i, 2), R"({"of":1,"later":1})");
+        EXPECT_EQ(payload_of(i, 3), R"({"of":1})");
+        EXPECT_EQ(payload_of(i, 4), R"({"a":1,"of":2})");
+        EXPECT_EQ(payload_of(i, 5), R"({"of":2})");
+        EXPECT_EQ(payload_of(i, 6), "none");
+        EXPECT_EQ(payload_of(i, 7), "none");
+        EXPECT_EQ(payload_of(i, 21), R"({"of":2,"again":2})");
+        EXPECT_EQ(replicas.count(i), 11U);
+    };
+    check(1);
+    // The copy that stood in fell over before it heard the last answer.
+    replicas.stop(2, true);
+    replicas.start(2);
+    EXPECT_EQ(merge_branch(2, 1).merged, 0U);
+    check(1);
+
+    EXPECT_FALSE(has_marker(1)) << "its log was adopted";
+    EXPECT_TRUE(has_marker(2));
+    replicas.shard(2).divergence_merged();
+    EXPECT_TRUE(wait_until([&] { return !has_marker(2); }));
+    EXPECT_TRUE(wait_until([&] { return !replicas.shard(2).report()->divergence; }));
+    fill_second();
+    replicas.expect_equal({1, 2});
+    check(2);
+}
+
+/// One operation of every kind on `ids`, with values that identify the `round`.
+std::vector<model::UpdateOperation> every_operation(const std::vector<PointId>& ids, int round) {
+    const auto payload = model::Payload::trusted(fmt::format(R"({{"round{}":true}})", round));
+    const model::NamedVectors vectors{
+        {"", model::DenseVector{static_cast<float>(10 + round), 0, 0, 0}}};
+    const auto key = model::JsonPath::parse("a").value();
+    model::UpsertPoints upserts;
+    model::UpdateVectors updates;
+    for (const auto& id : ids) {
+        upserts.points.push_back({id, vectors, payload});
+        updates.points.push_back({id, vectors});
+    }
+    model::Filter filter;
+    filter.must.emplace_back(model::HasIdCondition{ids});
+    return {upserts,
+            updates,
+            model::DeletePoints{ids},
+            model::DeletePoints{filter},
+            model::DeleteVectors{{""}, ids, std::nullopt},
+            model::SetPayload{payload, ids, std::nullopt},
+            model::SetPayload{payload, filter, key},
+            model::OverwritePayload{payload, ids},
+            model::DeletePayload{{key}, ids},
+            model::ClearPayload{ids}};
+}
+
+TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsAdopted) {
+    const auto kinds = every_operation({}, 0).size();
+    // Each pair gets two points: on one the adopted side writes first, on the other second.
+    const auto id_of = [](std::size_t first_side, std::size_t earlier, std::size_t later) {
+        return PointId(first_side * 1000 + earlier * 20 + later);
+    };
+    std::vector<model::Point> points;
+    for (const std::size_t side : {1U, 2U}) {
+        for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
+            points.push_back(test_point(0, 1, R"({"a":{"b":1},"c":2})"));
+            points.back().id = id_of(side, pair / kinds, pair % kinds);
+        }
+    }
+    ASSERT_TRUE(replicas.write(upsert(points)).ok());
+    split();
+    for (const int round : {0, 1}) {
+        for (const std::size_t first_side : {1U, 2U}) {
+            for (std::size_t kind = 0; kind < kinds; ++kind) {
+                std::vector<PointId> ids;
+                for (std::size_t other = 0; other < kinds; ++other)
+                    ids.push_back(round == 0 ? id_of(first_side, kind, other)
+                                             : id_of(first_side, other, kind));
+                write(round == 0 ? first_side : 3 - first_side, every_operation(ids, round)[kind]);
+            }
+        }
+    }
+    std::map<PointId, std::string> expected;
+    for (std::size_t i = 0; i < points.size(); ++i)
+        expected[points[i].id] = content_of(i < kinds * kinds ? 2 : 1, points[i].id);
+
+    adopt(1);
+    replicas.cut(2, false);
+    merge_branch(2, 1);
+    for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
+        const auto one = id_of(1, pair / kinds, pair % kinds);
+        const auto mirrored = id_of(2, pair / kinds, pair % kinds);
+        SCOPED_TRACE(fmt::format("operation {}, then operation {}", pair / kinds, pair % kinds));
+        EXPECT_EQ(content_of(1, one), expected[one]);
+        EXPECT_EQ(content_of(1, mirrored), expected[mirrored]);
+        EXPECT_EQ(content_of(1, one), content_of(1, mirrored));
+    }
+    EXPECT_EQ(merge_branch(2, 1).merged, 0U) << "a repeated merge changes nothing";
+}
+
+TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
+    using State = std::optional<model::Point>;
+    struct OnePoint final : LastWrites {
+        Result<std::optional<LastWrite>> of(const PointId& /*id*/) override {
+            return std::optional(LastWrite{WriteTime(5), !state});
+        }
+        Result<model::Point> point(const PointId& /*id*/) override { return *state; }
+        State state;
+    };
+    const auto last_write_wins = [](const State& incoming, const State& stored) {
+        OnePoint here;
+        here.state = stored;
+        engine::Mutation mutation = engine::RemovePoints{{PointId(1)}};
+        if (incoming) mutation = engine::PutPoints{{*incoming}};
+        const replication::Entry entry{{}, {}, encode_shared(mutation), WriteTime(5)};
+        return !decide_merge({entry}, {}, here).value().entries.empty();
+    };
+    const std::vector<State> states{std::nullopt, test_point(1, 1), test_point(1, 2),
+                                    test_point(1, 1, R"({"a":1})")};
+    for (std::size_t a = 0; a < states.size(); ++a) {
+        EXPECT_FALSE(last_write_wins(states[a], states[a]));
+        for (std::size_t b = 0; b < a; ++b)
+            EXPECT_NE(last_write_wins(states[a], states[b]), last_write_wins(states[b], states[a])) << a << " " << b;
+    }
+}
+
+TEST_F(StandInTest, MigrationNeverOverrulesAClientsWrite) {
+    split();
+    write(2, put(1, 2, R"({"of":2})"));
+    ASSERT_TRUE(replicas.try_write(1, put(1, 1, "{}"), {replication::kMigrationOrigin, 1}).ok());
+    ASSERT_TRUE(replicas.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
+    adopt(1);
+    replicas.cut(2, false);
+    EXPECT_EQ(merge_branch(2, 1).overruled, 0U);
+    EXPECT_EQ(payload_of(1, 1), R"({"of":2})");
+    EXPECT_EQ(payload_of(1, 2), R"({"of":2})");
+}
+
+TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrites) {
+    split();
+    write(2, patch(1, R"({"applied":2})"));
+    replicas.stop(2, false);
+    const auto root = fast_test_directory("quarantine");
+    const auto collection = root + "/7-70";
+    ASSERT_TRUE(store::create_directories_durably(collection + "/staged").ok());
+    std::filesystem::copy(replicas.peer(2).directory, collection + "/0",
+                          std::filesystem::copy_options::recursive);
+    auto& shared = replicas.peer(2).home->shared;
+    {
+        // A crash can leave an acknowledged entry in the log only.
+        ShardData::Options options;
+        options.directory = collection + "/0";
+        options.shared = &shared;
+        options.schema = {test_config(), {}};
+        options.replicated = options.relocated = true;
+        const auto data = ShardData::open(std::move(options)).value();
+        const engine::PatchPayload logged{engine::PatchPayload::Kind::kMerge,
+                                          {PointId(1)},
+                                          model::Payload::trusted(R"({"logged":2})"),
+                                          {}};
+        const auto last = data->log().last();
+        store::WriteBatch batch;
+        data->log().append({last.epoch, replication::next(last.seq)}, {}, *encode_shared(logged),
+                           batch, WriteTime(data->log().latest().value + 1));
+        ASSERT_TRUE(data->store().write(batch, store::Sync::kSync).ok());
+    }
+    ASSERT_TRUE(exchange_directories(collection, {{"0", collection + "/staged"}}, {}).status.ok());
+    EXPECT_FALSE(has_unmerged_marker(collection + "/0"));
+
+    const auto kept = std::filesystem::directory_iterator(quarantine_directory(root))->path();
+    EXPECT_TRUE(kept.filename().string().starts_with("7-70-0-")) << kept;
+    {
+        const auto replica = DetachedReplica::open(kept.string(), test_config(), shared).value();
+        const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
+        EXPECT_EQ(page.next.after, replica->last());
+        const auto mutation = engine::decode_mutation(*page.entries.back().mutation).value();
+        const auto& point = std::get<engine::PutPoints>(mutation).points.at(0);
+        EXPECT_EQ(point.payload.json(), R"({"a":1,"applied":2,"logged":2})");
+        EXPECT_EQ(point.vectors, test_point(1, 1).vectors);
+    }
+    std::filesystem::remove_all(root);
+}
+
+TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {
+    replicas.stop(1, false);
+    replicas.peer(1).change = [](ShardOptions& options) { options.log_tail_bytes = 0; };
+    replicas.start(1);
+    replicas.expect_equal({1, 2});
+    replicas.cut(2, true);
+    lose_majority();
+    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+    write(2, put(1, 4, R"({"of":2})"));
+    write(1, put(1, 1, R"({"of":1})"));
+    write(1, remove(2));
+    for (std::uint64_t i = 100; i < 140; ++i)
+        write(1, put(i, i, "{}"));
+    const auto wrote = replicas.applied(1);
+    adopt(1);
+    // While it reigns as it was adopted, the log is kept for those that come back.
+    replicas.stop(1, true);
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(200, 200, "{}")).ok());
+    // Makes a checkpoint, and with it cuts the log.
+    const auto directory = replicas.peer(1).directory + ".snapshot";
+    EXPECT_TRUE(wait_until([&] {
+        std::filesystem::remove_all(directory);
+        EXPECT_TRUE(replicas.shard(1).snapshot(directory).ok());
+        return !replicas.shard(1).changed_since(OpSeq(wrote.value - 30)).ok();
+    }));
+    std::filesystem::remove_all(directory);
+    replicas.cut(2, false);
+    const auto outcome = merge_branch(2, 1);
+    EXPECT_EQ(outcome.merged, 2U);
+    EXPECT_EQ(outcome.overruled, 2U);
+    EXPECT_EQ(payload_of(1, 1), R"({"of":1})");
+    EXPECT_EQ(payload_of(1, 2), "none");
+    EXPECT_EQ(payload_of(1, 3), R"({"of":2})");
+}
+
+TEST_F(StandInTest, ASnapshotThatBeginsAnewKnowsOfNoTimes) {
+    ASSERT_TRUE(replicas.write(remove(3)).ok());
+    const auto staged = replicas.peer(1).directory + ".anew";
+    std::filesystem::remove_all(staged);
+    ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
+    SnapshotTarget home;
+    home.directory = replicas.peer(1).directory + ".home";
+    home.config = test_config();
+    home.shared = &replicas.peer(1).home->shared;
+    const auto prepared = prepare_snapshot(staged, home);
+    ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
+    ShardData::Options options;
+    options.directory = staged;
+    options.must_exist = true;
+    options.shared = home.shared;
+    options.schema = {home.config, {}};
+    const auto opened = ShardData::open(std::move(options));
+    ASSERT_TRUE(opened.ok()) << describe(opened.error());
+    EXPECT_EQ((*opened)->log().latest(), replication::WriteTime());
+    EXPECT_FALSE((*opened)->times().of_removal(PointId(3)).value());
+    std::filesystem::remove_all(staged);
+}
+
+TEST(DegradedStatus, WithoutACommonTimeAShardKeepsItsFormat) {
+    ReplicaGroup replicas(1, 1);
+    const auto format = [&] {
+        const auto store =
+            store::open_rocksdb(replicas.peer(1).directory + "/store", store_families(),
+                                replicas.peer(1).home->shared, store::OpenMode::kReadOnly);
+        return decode_format((*store)->get(engine::kMetaFamily, kFormatKey).value().value())
+            .value()
+            .version;
+    };
+    replicas.timed = false;
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(1, 1, "{}")).ok());
+    replicas.stop(1, false);
+    EXPECT_EQ(format(), kReplicatedFormatVersion);
+    replicas.timed = true;
+    replicas.start(1);
+    ASSERT_TRUE(replicas.write(put(2, 2, "{}")).ok());
+    EXPECT_EQ(replicas.count(1), 2U);
+    replicas.stop(1, false);
+    EXPECT_EQ(format(), kTimedFormatVersion);
+}
+
+}  // namespace
+}  // namespace qdrantd::shard

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/degraded/divergent_log_merge.hpp"
+
+#include <algorithm>
+#include <type_traits>
+#include <unordered_map>
+
+#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/replication/merge.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+model::PointId id_of(const model::PointId& id) { return id; }
+template <typename Point>
+model::PointId id_of(const Point& point) {
+    return point.id;
+}
+
+/// The content of a point in a form that orders two versions the same way on every replica.
+std::string canonical_bytes(model::Point point) {
+    std::sort(point.vectors.begin(), point.vectors.end(),
+              [](const auto& a, const auto& b) { return a.name < b.name; });
+    engine::PutPoints put;
+    put.points.push_back(std::move(point));
+    std::string bytes;
+    engine::encode_mutation(std::move(put), bytes);
+    return bytes;
+}
+
+/// One call at work: what its earlier entries did counts for the later ones.
+class Merging {
+  public:
+    explicit Merging(LastWrites& here) : here_(here) {}
+
+    /// Removes the points that lose from the effect. Returns whether any are left.
+    Result<bool> prune(engine::Mutation& mutation, WriteTime time) {
+        if (auto* put = std::get_if<engine::PutPoints>(&mutation))
+            return keep(put->points, time, After::kThere);
+        if (auto* remove = std::get_if<engine::RemovePoints>(&mutation))
+            return keep(remove->ids, time, After::kRemoved);
+        // Only peers of older versions send partial updates instead of whole points.
+        if (auto* vectors = std::get_if<engine::PutVectors>(&mutation))
+            return keep(vectors->points, time, After::kChanged);
+        if (auto* patch = std::get_if<engine::PatchPayload>(&mutation))
+            return keep(patch->ids, time, After::kChanged);
+        return false;
+    }
+
+    [[nodiscard]] MergeOutcome outcome() const {
+        MergeOutcome outcome;
+        for (const auto& [id, point] : points_) {
+            outcome.merged += point.merged ? 1 : 0;
+            if (!point.overruled) continue;
+            ++outcome.overruled;
+            if (outcome.named.size() < MergeOutcome::kSampleIdsMax) outcome.named.push_back(id);
+        }
+        return outcome;
+    }
+
+  private:
+    enum class After : std::uint8_t { kThere, kRemoved, kChanged };
+    struct Point {
+        std::optional<LastWrite> last;
+        bool merged = false;
+        bool overruled = false;
+    };
+
+    enum class Verdict : std::uint8_t { kWins, kLoses, kSame };
+
+    /// Equal times usually mean that the same write was merged before. Two different writes are
+    /// ordered by their content, so that the result does not depend on which replica decides: a
+    /// delete wins, and otherwise the point with the greater encoding. `incoming` is null for a
+    /// delete.
+    Result<Verdict> break_tie(const model::Point* incoming, bool exists_here) {
+        if (incoming == nullptr) return exists_here ? Verdict::kWins : Verdict::kSame;
+        if (!exists_here) return Verdict::kLoses;
+        QD_ASSIGN(auto stored, here_.point(incoming->id));
+        const auto order = canonical_bytes(*incoming).compare(canonical_bytes(std::move(stored)));
+        if (order == 0) return Verdict::kSame;
+        return order > 0 ? Verdict::kWins : Verdict::kLoses;
+    }
+
+    Result<Verdict> judge(const Point& point, WriteTime time, After after,
+                          const model::Point* incoming) {
+        const auto& last = point.last;
+        const bool exists = last && !last->removed;
+        if (last && last->time == time) {
+            if (after == After::kChanged || point.merged || time == WriteTime())
+                return Verdict::kSame;
+            return break_tie(incoming, exists);
+        }
+        const bool later = replication::last_write_wins(time, last ? std::optional(last->time) : std::nullopt);
+        return later && (exists || after != After::kChanged) ? Verdict::kWins : Verdict::kLoses;
+    }
+
+    Result<bool> last_write_wins(const model::PointId& id, WriteTime time, After after,
+                      const model::Point* incoming) {
+        auto at = points_.find(id);
+        if (at == points_.end()) {
+            QD_ASSIGN(const auto last, here_.of(id));
+            at = points_.emplace(id, Point{last}).first;
+        }
+        auto& point = at->second;
+        QD_ASSIGN(const auto verdict, judge(point, time, after, incoming));
+        if (verdict == Verdict::kLoses) point.overruled = true;
+        if (verdict != Verdict::kWins) return false;
+        point.last = LastWrite{time, after == After::kRemoved};
+        point.merged = true;
+        return true;
+    }
+
+    template <typename Points>
+    Result<bool> keep(Points& points, WriteTime time, After after) {
+        Points kept;
+        for (auto& point : points) {
+            const model::Point* incoming = nullptr;
+            if constexpr (std::is_same_v<typename Points::value_type, model::Point>)
+                incoming = &point;
+            QD_ASSIGN(const bool won, last_write_wins(id_of(point), time, after, incoming));
+            if (won) kept.push_back(std::move(point));
+        }
+        points = std::move(kept);
+        return !points.empty();
+    }
+
+    LastWrites& here_;
+    std::unordered_map<model::PointId, Point> points_;
+};
+
+}  // namespace
+
+Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& divergence,
+                                   const std::vector<replication::EpochStart>& history,
+                                   LastWrites& here) {
+    MergeDecision decision;
+    Merging merging(here);
+    for (const auto& entry : divergence) {
+        if (!entry.mutation || entry.mutation->empty() || replication::log_contains(history, entry.position))
+            continue;
+        auto mutation = engine::decode_mutation(*entry.mutation);
+        if (!mutation.ok()) return Error{ErrorCode::kBadInput, mutation.error().message};
+        QD_ASSIGN(const bool remains, merging.prune(*mutation, entry.time));
+        if (!remains) continue;
+        std::string bytes;
+        engine::encode_mutation(*mutation, bytes);
+        decision.entries.push_back(
+            {std::make_shared<const std::string>(std::move(bytes)), entry.id, entry.time});
+    }
+    decision.outcome = merging.outcome();
+    decision.outcome.operations = decision.entries.size();
+    return decision;
+}
+
+}  // namespace qdrantd::shard

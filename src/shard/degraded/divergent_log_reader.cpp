@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/degraded/divergent_log_reader.hpp"
+
+#include <deque>
+#include <unordered_map>
+
+#include <qdrantd/shard/update_size.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+/// Nothing means that the point does not exist.
+using PointState = std::optional<model::Point>;
+
+constexpr std::size_t kTailReadBytes = 4UL << 20;
+
+/// In the order in which the effect lists them.
+std::vector<model::PointId> ids_written_by(const engine::Mutation& mutation) {
+    if (const auto* removal = std::get_if<engine::RemovePoints>(&mutation)) return removal->ids;
+    if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation)) return patch->ids;
+    std::vector<model::PointId> ids;
+    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
+        for (const auto& point : put->points)
+            ids.push_back(point.id);
+    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation)) {
+        for (const auto& point : vectors->points)
+            ids.push_back(point.id);
+    }
+    return ids;
+}
+
+model::Payload patched_payload(const model::Payload& old, const engine::PatchPayload& patch) {
+    using PatchKind = engine::PatchPayload::Kind;
+    switch (patch.kind) {
+        case PatchKind::kMerge:
+            return model::merge_payload(old, patch.payload);
+        case PatchKind::kMergeAt:
+            return model::merge_payload_at(old, patch.keys.front(), patch.payload);
+        case PatchKind::kOverwrite:
+            return patch.payload;
+        case PatchKind::kRemoveKeys:
+            return model::remove_from_payload(old, patch.keys);
+        case PatchKind::kClear:
+            break;
+    }
+    return {};
+}
+
+/// Applies the effect to the point that it lists at `index`.
+void apply_to_point(const engine::Mutation& mutation, std::size_t index, PointState& point) {
+    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
+        point = put->points[index];
+    } else if (std::holds_alternative<engine::RemovePoints>(mutation)) {
+        point.reset();
+    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation); vectors && point) {
+        point->vectors = vectors->points[index].vectors;
+    } else if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation); patch && point) {
+        point->payload = patched_payload(point->payload, *patch);
+    }
+}
+
+bool is_partial_update(const engine::Mutation& mutation) {
+    return std::holds_alternative<engine::PutVectors>(mutation) ||
+           std::holds_alternative<engine::PatchPayload>(mutation);
+}
+
+/// The states of points on this replica. A crash can leave acknowledged entries logged but not
+/// applied, and a replica outside the in-sync set never applies them, so they are replayed here.
+class PointHistory {
+  public:
+    explicit PointHistory(const ShardData& data)
+        : data_(data), segment_(data.segment()), applied_(data.applied().seq), loaded_(applied_) {}
+
+    /// Whether a later entry of the log replaces what entry `seq` did to the point.
+    [[nodiscard]] bool is_superseded(const model::PointId& id, OpSeq seq, bool removal) const {
+        if (seq > applied_) return false;
+        const auto written = segment_->last_write_seq(id);
+        return written ? *written > seq : !removal;
+    }
+
+    /// REQUIRES: `seq` wrote the point and is not superseded; it never decreases between calls.
+    Result<PointState> after(const model::PointId& id, OpSeq seq) {
+        QD_TRY(load_tail(seq));
+        PointState point;
+        if (segment_->last_write_seq(id)) {
+            QD_ASSIGN(auto vectors, segment_->vectors_of(id));
+            QD_ASSIGN(auto payload, segment_->payload_of(id));
+            point = model::Point{id, std::move(vectors), std::move(payload)};
+        }
+        if (const auto steps = steps_.find(id); steps != steps_.end()) {
+            for (const auto& step : steps->second)
+                apply_to_point(*step.mutation, step.index, point);
+        }
+        return point;
+    }
+
+  private:
+    struct TailStep {
+        const engine::Mutation* mutation = nullptr;
+        std::size_t index = 0;
+    };
+
+    Status load_tail(OpSeq through) {
+        while (loaded_ < through) {
+            QD_ASSIGN(const auto records,
+                      data_.log().read_from(replication::next(loaded_), kTailReadBytes));
+            if (records.empty()) return Error{ErrorCode::kInternal, "the log ends unexpectedly"};
+            for (const auto& record : records) {
+                if (record.position.seq > through) break;
+                QD_ASSIGN(auto mutation, engine::decode_mutation(record.mutation));
+                const auto& kept = tail_.emplace_back(std::move(mutation));
+                std::size_t index = 0;
+                for (const auto& id : ids_written_by(kept))
+                    steps_[id].push_back({&kept, index++});
+                loaded_ = record.position.seq;
+            }
+        }
+        return {};
+    }
+
+    const ShardData& data_;
+    const std::shared_ptr<engine::Segment> segment_;
+    const OpSeq applied_;
+    OpSeq loaded_;
+    std::deque<engine::Mutation> tail_;  // the unapplied entries up to `loaded_`
+    std::unordered_map<model::PointId, std::vector<TailStep>> steps_;
+};
+
+/// Fills one page, record by record.
+class BranchPageBuilder {
+  public:
+    BranchPageBuilder(const ShardData& data, DivergentLogCursor from, std::size_t bytes_max)
+        : history_(data), page_{{}, from}, bytes_max_(bytes_max) {}
+
+    /// Returns false if the page is full before the end of the record.
+    Result<bool> add(const LogRecord& record) {
+        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        const auto seq = record.position.seq;
+        const auto ids = ids_written_by(mutation);
+        const bool removes = std::holds_alternative<engine::RemovePoints>(mutation);
+        engine::PutPoints put;
+        engine::RemovePoints removal;
+        auto& index = page_.next.points;
+        for (; index < ids.size(); ++index) {
+            if (history_.is_superseded(ids[index], seq, removes)) continue;
+            PointState point;
+            if (is_partial_update(mutation)) {
+                QD_ASSIGN(point, history_.after(ids[index], seq));
+                if (!point) continue;
+            } else {
+                apply_to_point(mutation, index, point);
+            }
+            if (!reserve(point)) break;
+            if (point) {
+                put.points.push_back(*std::move(point));
+            } else {
+                removal.ids.push_back(ids[index]);
+            }
+        }
+        if (!put.points.empty()) append(record, std::move(put));
+        if (!removal.ids.empty()) append(record, std::move(removal));
+        if (index < ids.size()) return false;
+        page_.next = {seq, 0};
+        return true;
+    }
+
+    DivergentLogPage take() { return std::move(page_); }
+
+  private:
+    /// The first point is taken whatever its size.
+    bool reserve(const PointState& point) {
+        auto size = sizeof(model::PointId);
+        if (point) size += vectors_bytes(point->vectors) + point->payload.json().size();
+        if (bytes_ > 0 && bytes_ + size > bytes_max_) return false;
+        bytes_ += size;
+        return true;
+    }
+
+    void append(const LogRecord& record, const engine::Mutation& mutation) {
+        page_.entries.push_back({record.position, record.id, encode_shared(mutation), record.time});
+    }
+
+    PointHistory history_;
+    DivergentLogPage page_;
+    const std::size_t bytes_max_;
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+replication::Mutation encode_shared(const engine::Mutation& mutation) {
+    std::string bytes;
+    engine::encode_mutation(mutation, bytes);
+    return std::make_shared<const std::string>(std::move(bytes));
+}
+
+Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
+                                    std::size_t bytes_max) {
+    QD_ASSIGN(const auto records, data.log().read_from(replication::next(from.after), bytes_max));
+    BranchPageBuilder builder(data, from, bytes_max);
+    for (const auto& record : records) {
+        QD_ASSIGN(const bool complete, builder.add(record));
+        if (!complete) break;
+    }
+    return builder.take();
+}
+
+}  // namespace qdrantd::shard

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/degraded/write_times.hpp"
+
+#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/engine/segment.hpp>
+
+#include "shard/shard_meta.hpp"
+
+namespace qdrantd::shard {
+
+namespace {
+
+using engine::kMetaFamily;
+
+/// Of operations further back, a whole block has the time of its first one: some seconds are less
+/// than clocks differ by after so long, and what a copy that stays away costs has a limit.
+constexpr std::uint64_t kExactMax = 1ULL << 24;
+constexpr std::size_t kBlockMax = 4096;  // as OperationLog::times() gives them
+constexpr std::string_view kTimesKey = "times";
+constexpr std::string_view kBlockPrefix = "time/";    // then the last operation of it, big endian
+constexpr std::string_view kRemovedPrefix = "gone/";  // then which set, and the point
+
+OpSeq behind(OpSeq seq) { return OpSeq(seq.value + 1); }
+
+std::string block_key(OpSeq last) {
+    std::string key(kBlockPrefix);
+    ByteWriter(key).u64_be(last.value);
+    return key;
+}
+
+std::string removed_prefix(std::uint8_t set) {
+    std::string key(kRemovedPrefix);
+    ByteWriter(key).u8(set);
+    return key;
+}
+
+std::string removed_key(std::uint8_t set, const model::PointId& id) {
+    auto key = removed_prefix(set);
+    id.append_key(key);
+    return key;
+}
+
+std::uint8_t other(std::uint8_t set) { return set == 0 ? 1 : 0; }
+
+/// Small for small numbers of either sign: times grow, but for those of merged writes.
+std::uint64_t folded(std::uint64_t difference) {
+    return (difference << 1) ^ (std::uint64_t{0} - (difference >> 63));
+}
+std::uint64_t unfolded(std::uint64_t value) {
+    return (value >> 1) ^ (std::uint64_t{0} - (value & 1));
+}
+
+Error damaged_times(std::string_view what) {
+    return {ErrorCode::kChecksum, fmt::format("shard metadata: damaged row '{}'", what)};
+}
+
+}  // namespace
+
+std::string WriteTimes::encode(const Row& row) {
+    std::string body;
+    ByteWriter writer(body);
+    writer.u64(row.known.value);
+    writer.u64(row.rotated_at.value);
+    writer.u8(row.removed);
+    return seal_row(body);
+}
+
+std::string WriteTimes::encode(const Block& block, bool coarse) {
+    std::string body;
+    ByteWriter writer(body);
+    writer.u64(block.first.value);
+    writer.varint(block.times.size());
+    WriteTime before;
+    for (const auto time : block.times) {
+        if (coarse && before != WriteTime()) break;
+        writer.varint(folded(time.value - before.value));
+        before = time;
+    }
+    return seal_row(body);
+}
+
+Result<WriteTimes::Block> WriteTimes::decode_block(std::string_view bytes) {
+    QD_ASSIGN(const auto body, unseal_row(bytes, kBlockPrefix));
+    ByteReader reader(body);
+    Block block;
+    block.first = OpSeq(reader.u64());
+    const auto count = reader.varint();
+    if (count > kBlockMax) return damaged_times(kBlockPrefix);
+    WriteTime time;
+    for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
+        if (!reader.at_end()) time = WriteTime(time.value + unfolded(reader.varint()));
+        block.times.push_back(time);
+    }
+    if (!reader.ok() || !reader.at_end()) return damaged_times(kBlockPrefix);
+    return block;
+}
+
+Result<std::unique_ptr<WriteTimes>> WriteTimes::open(store::KvStore& store,
+                                                     const OperationLog& log) {
+    std::unique_ptr<WriteTimes> times(new WriteTimes(store, log));
+    QD_ASSIGN(const auto bytes, store.get(kMetaFamily, kTimesKey));
+    if (!bytes) return times;
+    QD_ASSIGN(const auto body, unseal_row(*bytes, kTimesKey));
+    ByteReader reader(body);
+    auto& row = times->row_;
+    row.known = OpSeq(reader.u64());
+    row.rotated_at = OpSeq(reader.u64());
+    row.removed = reader.u8();
+    if (!reader.ok() || !reader.at_end() || row.removed > 1) return damaged_times(kTimesKey);
+    return times;
+}
+
+WriteTimes::Row WriteTimes::row() const {
+    const std::lock_guard lock(mutex_);
+    return row_;
+}
+
+Result<WriteTime> WriteTimes::of(OpSeq seq) {
+    if (seq <= row().known) return WriteTime();
+    if (read_ && read_->has(seq)) return read_->times[seq.value - read_->first.value];
+    const auto logged = log_.times(seq, seq);
+    if (logged.ok()) return logged->front();
+    if (logged.error().code != ErrorCode::kNotFound) return logged.error();
+    // It was taken over before its record was cut.
+    const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
+    if (!rows->valid()) {
+        QD_TRY(rows->status());
+        return WriteTime();
+    }
+    QD_ASSIGN(auto block, decode_block(rows->value()));
+    read_ = std::move(block);
+    return read_->has(seq) ? read_->times[seq.value - read_->first.value] : WriteTime();
+}
+
+Result<std::optional<WriteTime>> WriteTimes::of_removal(const model::PointId& id) const {
+    const auto newer = row().removed;
+    for (const auto set : {newer, other(newer)}) {
+        QD_ASSIGN(const auto bytes, store_.get(kMetaFamily, removed_key(set, id)));
+        if (!bytes) continue;
+        ByteReader reader(*bytes);
+        const WriteTime time(reader.u64());
+        if (!reader.ok() || !reader.at_end()) return damaged_times(kRemovedPrefix);
+        return std::optional(time);
+    }
+    return std::optional<WriteTime>();
+}
+
+void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime time,
+                              store::WriteBatch& batch) const {
+    // It counts as older than all others, and so does a point that never was.
+    if (time == WriteTime()) return;
+    const auto set = row().removed;
+    std::string value;
+    ByteWriter(value).u64(time.value);
+    for (const auto& id : ids)
+        batch.put(kMetaFamily, removed_key(set, id), value);
+}
+
+Status WriteTimes::preserve_before(OpSeq seq) {
+    auto first = std::max(behind(row().known), log_.first());
+    if (log_.latest() == WriteTime()) return {};
+    store::WriteBatch batch;
+    while (first < seq) {
+        Block block;
+        block.first = first;
+        QD_ASSIGN(block.times, log_.times(first, OpSeq(seq.value - 1)));
+        first = OpSeq(first.value + block.times.size());
+        batch.put(kMetaFamily, block_key(OpSeq(first.value - 1)), encode(block, false));
+        if (first.value > kExactMax) QD_TRY(downsample(OpSeq(first.value - kExactMax), batch));
+    }
+    if (batch.count() == 0) return {};
+    // The cutting is synced, and comes later.
+    return store_.write(batch, store::Sync::kNoSync);
+}
+
+/// The block that `seq` is in, if there is one.
+Status WriteTimes::downsample(OpSeq seq, store::WriteBatch& batch) const {
+    const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
+    if (!rows->valid()) return rows->status();
+    QD_ASSIGN(const auto block, decode_block(rows->value()));
+    if (block.has(seq)) batch.put(kMetaFamily, rows->key(), encode(block, true));
+    return {};
+}
+
+bool WriteTimes::settled(OpSeq applied) const { return row().known >= applied; }
+
+Status WriteTimes::change(const Row& row, store::WriteBatch& batch) {
+    const auto rows =
+        store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
+    if (rows->valid())
+        batch.erase_range(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
+    batch.put(kMetaFamily, kTimesKey, encode(row));
+    QD_TRY(store_.write(batch, store::Sync::kNoSync));
+    const std::lock_guard lock(mutex_);
+    row_ = row;
+    return {};
+}
+
+Status WriteTimes::rotate(OpSeq applied) {
+    const auto before = row();
+    const Row now{before.rotated_at, applied, other(before.removed)};
+    store::WriteBatch batch;
+    const auto first = removed_prefix(now.removed);
+    const auto last = removed_prefix(static_cast<std::uint8_t>(now.removed + 1));
+    if (store_.iterate(kMetaFamily, first, last)->valid())
+        batch.erase_range(kMetaFamily, first, last);
+    return change(now, batch);
+}
+
+Status WriteTimes::forget(OpSeq applied) {
+    store::WriteBatch batch;
+    batch.erase_range(kMetaFamily, removed_prefix(0), removed_prefix(2));
+    return change({applied, applied, 0}, batch);
+}
+
+}  // namespace qdrantd::shard

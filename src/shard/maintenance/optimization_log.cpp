@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/maintenance/optimization_log.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <qdrantd/common/random.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+/// Of version 4, by chance (RFC 9562).
+model::PointId random_uuid() {
+    Random random(Random::entropy());
+    std::array<std::uint8_t, 16> bytes{};
+    for (auto& byte : bytes)
+        byte = static_cast<std::uint8_t>(random.next());
+    bytes[6] = static_cast<std::uint8_t>((bytes[6] & 0x0FU) | 0x40U);
+    bytes[8] = static_cast<std::uint8_t>((bytes[8] & 0x3FU) | 0x80U);
+    return model::PointId::uuid(bytes);
+}
+
+}  // namespace
+
+void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, const Status& end,
+                          const engine::IndexingProgress& state) {
+    using Kind = model::Optimization::Kind;
+    using End = model::Optimization::End;
+    model::Optimization one;
+    one.kind = kind;
+    if (!end.ok()) {
+        one.end = end.error().code == ErrorCode::kCancelled ? End::kCancelled : End::kFailed;
+        one.reason = end.error().message;
+    }
+    one.started_micros = started;
+    one.ended_micros = std::max(started, now());  // the clock may be set back
+    one.points = state.points;
+    one.indexed_vectors = state.indexed_vectors;
+    auto ended = ended_.lock();
+    if (!ended->empty() && kind == Kind::kIndexing && ended->front().kind == kind &&
+        started - ended->front().ended_micros <= kCoalesceMicros) {
+        one.id = ended->front().id;
+        one.started_micros = ended->front().started_micros;
+        ended->front() = std::move(one);
+        return;
+    }
+    one.id = random_uuid();
+    ended->push_front(std::move(one));
+    if (ended->size() > kEntriesMax) ended->pop_back();
+}
+
+std::vector<model::Optimization> OptimizationLog::list() const {
+    const auto ended = ended_.read();
+    return {ended->begin(), ended->end()};
+}
+
+}  // namespace qdrantd::shard

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/maintenance/purger.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+
+#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/store/write_reserve.hpp>
+
+#include "shard/maintenance/checkpoint.hpp"
+#include "shard/shard_meta.hpp"
+
+namespace qdrantd::shard {
+
+namespace {
+
+constexpr Duration kPurgeRetryMin = std::chrono::milliseconds(200);
+constexpr Duration kPurgeRetryMax = std::chrono::seconds(5);
+/// Vacuums that follow each other more quickly share one purge.
+constexpr Duration kPurgeInterval = std::chrono::seconds(20);
+/// A replica that is absent for longer needs a snapshot transfer when it returns.
+constexpr Duration kAbsentReplicaWait = std::chrono::minutes(10);
+
+/// The rows of an old segment are erased before its directory, once no reader uses it.
+bool has_old_segment(const ShardData& data) {
+    const auto current = data.segment_number();
+    std::error_code error;
+    std::filesystem::directory_iterator entries(
+        fmt::format("{}/{}", data.directory(), kSegmentsDirectory), error);
+    for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
+        const auto name = entries->path().filename().string();
+        std::uint32_t number = current;
+        std::from_chars(name.data(), name.data() + name.size(), number);
+        if (number < current) return true;
+    }
+    return static_cast<bool>(error);
+}
+
+bool has_space_to_rewrite(const ShardData& data) {
+    const auto& reserve = store::write_reserve_of(data.shared());
+    if (reserve && reserve->is_released()) return false;
+    std::error_code error;
+    const auto space = std::filesystem::space(data.directory(), error);
+    // If the file system does not say, the rewrite itself reports a lack of space.
+    return error || space.available > data.store().disk_bytes();
+}
+
+}  // namespace
+
+Purger::Purger(Options options, const replication::ReplicaSet& replicas)
+    : options_(std::move(options)) {
+    set_replicas(replicas);
+}
+
+void Purger::request(OpSeq copied, store::WriteBatch& batch) {
+    std::string body;
+    ByteWriter(body).u64(copied.value);
+    batch.put(engine::kMetaFamily, kPurgeKey, seal_row(body));
+}
+
+void Purger::set_replicas(const replication::ReplicaSet& replicas) {
+    using replication::ReplicaState;
+    replica_is_behind_ =
+        std::any_of(replicas.replicas.begin(), replicas.replicas.end(), [](const auto& replica) {
+            return !replica.in_sync &&
+                   (replica.state == ReplicaState::kDead || replica.state == ReplicaState::kCatchingUp);
+        });
+}
+
+bool Purger::idle() const {
+    const std::lock_guard lock(mutex_);
+    return !scheduled_;
+}
+
+void Purger::wake() {
+    const auto data = options_.data();
+    if (!data) return;
+    // An error is found again, and reported, by the purge.
+    if (const auto row = data->store().get(engine::kMetaFamily, kPurgeKey); row.ok() && !*row)
+        return;
+    {
+        const std::lock_guard lock(mutex_);
+        woken_ = true;
+        if (std::exchange(scheduled_, true)) return;
+        waiting_since_ = SystemClock::instance().now();
+    }
+    schedule(kPurgeRetryMin);
+}
+
+void Purger::schedule(Duration pause) {
+    options_.background->after(pause, [this, pause] { run(pause); });
+}
+
+void Purger::run(Duration pause) {
+    {
+        const std::lock_guard lock(mutex_);
+        woken_ = false;
+    }
+    // A shard that is opened again wakes the purger again.
+    bool again = false;
+    if (const auto data = options_.data()) {
+        const auto purged = catch_out_of_memory([&] { return purge(*data); });
+        if (purged.ok()) {
+            again = !*purged;
+        } else if (const auto code = purged.error().code; code != ErrorCode::kCancelled) {
+            log_warn("shard", "purge_failed", "folder={} error={:?}", data->directory(),
+                     describe(purged.error()));
+            again = code == ErrorCode::kInsufficientStorage ||
+                    (code == ErrorCode::kUnavailable && purged.error() != out_of_memory());
+            if (!again) options_.on_error(purged.error());
+        }
+    }
+    {
+        const std::lock_guard lock(mutex_);
+        scheduled_ = again || woken_;
+        if (!scheduled_) return;
+    }
+    schedule(std::min(2 * pause, kPurgeRetryMax));
+}
+
+bool Purger::must_wait(const ShardData& data, OpSeq copied) const {
+    const auto now = SystemClock::instance().now();
+    {
+        const std::lock_guard lock(mutex_);
+        if (now < not_before_) return true;
+        if (replica_is_behind_ && now - waiting_since_ < kAbsentReplicaWait) return true;
+    }
+    return std::min(data.log_pin(), data.log_retained_from()) < copied || has_old_segment(data) ||
+           !has_space_to_rewrite(data);
+}
+
+Result<bool> Purger::purge(ShardData& data) {
+    QD_ASSIGN(const auto row, data.store().get(engine::kMetaFamily, kPurgeKey));
+    if (!row) return true;
+    QD_ASSIGN(const auto body, unseal_row(*row, kPurgeKey));
+    const OpSeq copied(ByteReader(body).u64());
+    if (must_wait(data, copied)) return false;
+    QD_TRY(make_checkpoint(data, options_.log_tail_bytes, false, copied));
+    if (data.log().first() < copied) return false;
+    QD_TRY(data.store().purge(options_.background->stop_flag()));
+    {
+        const std::lock_guard lock(mutex_);
+        waiting_since_ = SystemClock::instance().now();
+        not_before_ = waiting_since_ + kPurgeInterval;
+    }
+    // A vacuum holds this lock while it commits the next request.
+    const std::lock_guard lock(data.checkpointing());
+    QD_ASSIGN(const auto latest, data.store().get(engine::kMetaFamily, kPurgeKey));
+    if (latest != row) return false;
+    store::WriteBatch batch;
+    batch.erase(engine::kMetaFamily, kPurgeKey);
+    QD_TRY(data.store().write(batch, store::Sync::kSync));
+    log_info("shard", "purged", "folder={} through={}", data.directory(), copied.value);
+    return true;
+}
+
+}  // namespace qdrantd::shard

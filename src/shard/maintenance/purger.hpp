@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Removes the data that a vacuum dropped from the shard's other files: the operation log, the
+// write-ahead log and the tables of the store. The request is a row that is committed together with
+// the new segment, so a restart resumes the purge.
+// How to use: add request() to the batch that switches segments; call wake() after that batch and
+// after opening the shard. Thread safety: all methods. Ownership: borrows what Options names;
+// nothing runs after the background has stopped. Errors: reported to Options::on_error, except a
+// lack of disk space or file descriptors, after which the purge is tried again.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+
+#include <qdrantd/replication/replica_set.hpp>
+
+#include "shard/task_group.hpp"
+#include "shard/shard_data.hpp"
+
+namespace qdrantd::shard {
+
+class Purger {
+  public:
+    struct Options {
+        TaskGroup* background = nullptr;
+        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
+        std::function<void(const Error&)> on_error;
+        std::uint64_t log_tail_bytes = 0;
+    };
+    Purger(Options options, const replication::ReplicaSet& replicas);
+
+    /// `copied`: the last operation before the vacuum began to copy the live points.
+    static void request(OpSeq copied, store::WriteBatch& batch);
+    void wake();
+    /// A replica that is out of sync catches up from the log, which delays a purge for a while.
+    void set_replicas(const replication::ReplicaSet& replicas);
+    /// False while a purge is waiting or running.
+    [[nodiscard]] bool idle() const;
+
+  private:
+    void schedule(Duration pause);
+    void run(Duration pause);
+    /// False if the purge must be tried again.
+    Result<bool> purge(ShardData& data);
+    [[nodiscard]] bool must_wait(const ShardData& data, OpSeq copied) const;
+
+    const Options options_;
+    std::atomic<bool> replica_is_behind_{false};
+    mutable std::mutex mutex_;
+    bool scheduled_ = false;
+    bool woken_ = false;
+    TimePoint waiting_since_{};
+    TimePoint not_before_{};
+};
+
+}  // namespace qdrantd::shard

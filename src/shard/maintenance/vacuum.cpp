@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/maintenance/vacuum.hpp"
+
+#include <condition_variable>
+
+#include <qdrantd/common/assert.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/engine/payload_index_load.hpp>
+#include <qdrantd/store/file.hpp>
+
+#include "shard/maintenance/purger.hpp"
+#include "shard/maintenance/with_write_reserve.hpp"
+#include "shard/shard_meta.hpp"
+
+namespace qdrantd::shard {
+
+namespace {
+
+constexpr std::size_t kCopyBytes = 4UL << 20;
+constexpr std::size_t kCopyPoints = 256;  // of one version in one effect
+constexpr std::size_t kCatchUpBytes = 4UL << 20;
+constexpr std::size_t kIndexSlice = 128;
+constexpr int kIndexRounds = 3;
+constexpr Duration kOldPause = std::chrono::milliseconds(50);
+
+OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
+
+Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
+
+/// Whether what lives fits beside the old segment into a part of the reserve, should that be all
+/// that is left. Deletions need the rest.
+bool fits_reserve(const ShardData& data) {
+    const auto& reserve = store::write_reserve_of(data.shared());
+    if (!reserve) return true;
+    const auto segment = data.segment();
+    const auto payloads = static_cast<double>(data.store().estimated_bytes(engine::kPayloadFamily));
+    // Payloads are in RocksDB's log, too, until it is written out.
+    const auto needed = static_cast<double>(segment->info().vector_bytes) +
+                        2 * (1 - segment->deleted_ratio()) * payloads;
+    return needed <= static_cast<double>(reserve->bytes()) / 2;
+}
+
+bool is_released(const ShardData& data) {
+    const auto& reserve = store::write_reserve_of(data.shared());
+    return reserve && reserve->is_released();
+}
+
+/// The outcome of a task that another thread runs or drops.
+class Outcome {
+  public:
+    void set(Status status) {
+        const std::lock_guard lock(mutex_);
+        if (!status_) status_ = std::move(status);
+        done_.notify_all();
+    }
+    Status wait() {
+        std::unique_lock lock(mutex_);
+        done_.wait(lock, [this] { return status_.has_value(); });
+        return *status_;
+    }
+
+  private:
+    std::mutex mutex_;
+    std::condition_variable done_;
+    std::optional<Status> status_;
+};
+
+/// Says "cancelled" when it goes without having been told.
+struct OutcomeGuard {
+    explicit OutcomeGuard(std::shared_ptr<Outcome> told) : outcome(std::move(told)) {}
+    OutcomeGuard(OutcomeGuard&&) noexcept = default;
+    OutcomeGuard& operator=(OutcomeGuard&&) = delete;
+    ~OutcomeGuard() {
+        if (outcome) outcome->set(cancelled());
+    }
+    std::shared_ptr<Outcome> outcome;
+};
+
+}  // namespace
+
+// The writer waits, so the log is not cut behind what was applied before it is pinned.
+SegmentRebuild::SegmentRebuild(std::shared_ptr<ShardData> data)
+    : data_(std::move(data)),
+      old_number_(data_->segment_number()),
+      number_(old_number_ + 1),
+      schema_version_(data_->schema_version()) {
+    const auto old = data_->segment();
+    old_ = old;
+    source_.emplace(Source{old, old->live_points()});
+    reached_ = source_->points.seq();
+    copied_ = reached_;
+    QD_ASSERT(reached_ == data_->applied().seq);
+    data_->pin_log(next(reached_));
+}
+
+Status SegmentRebuild::create() {
+    const auto options = data_->segment_options(number_);
+    QD_TRY(store::remove_tree(options.directory));
+    QD_TRY(store::create_directories_durably(options.directory));
+    QD_ASSIGN(auto segment, engine::Segment::create(options));
+    segment_ = data_->adopt(std::move(segment));
+    return {};
+}
+
+SegmentRebuild::~SegmentRebuild() {
+    data_->pin_log(OpSeq(UINT64_MAX));
+    if (switching_ || !segment_) return;
+    segment_.reset();
+    store::WriteBatch batch;
+    engine::Segment::erase_keys(number_, batch);
+    auto removed = data_->store().write(batch, store::Sync::kSync);
+    if (removed.ok()) removed = store::remove_tree(data_->segment_directory(number_));
+    // Opening the shard removes it, too.
+    if (!removed.ok()) log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
+}
+
+Status SegmentRebuild::write(store::WriteBatch& batch) {
+    auto written = data_->store().write(batch, store::Sync::kNoSync);
+    batch.clear();
+    if (!written.ok()) {
+        segment_->discard();
+        return written;
+    }
+    segment_->publish(reached_);
+    return {};
+}
+
+Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
+    store::WriteBatch batch;
+    OpSeq version;
+    engine::PutPoints put;
+    const auto stage = [&]() -> Status {
+        if (put.points.empty()) return {};
+        QD_TRY(segment_->stage(version, put, batch));
+        put.points.clear();
+        QD_TRY(data_->fault_point_step("shard.vacuum.copy"));
+        if (batch.bytes() < kCopyBytes) return {};
+        return write(batch);
+    };
+    const auto take = [&](OpSeq written, model::Point point) -> Status {
+        if (stopping()) return cancelled();
+        if (written != version || put.points.size() >= kCopyPoints) {
+            QD_TRY(stage());
+            version = written;
+        }
+        put.points.push_back(std::move(point));
+        return {};
+    };
+    QD_TRY(source_->points.for_each_in_storage_order(take));
+    source_.reset();
+    QD_TRY(stage());
+    QD_TRY(write(batch));
+    return {};
+}
+
+Result<bool> SegmentRebuild::catch_up(std::size_t bytes_max) {
+    const auto applied = data_->applied().seq;
+    if (reached_ >= applied) return true;
+    QD_ASSIGN(const auto records, data_->log().read_from(next(reached_), bytes_max));
+    store::WriteBatch batch;
+    const auto before = reached_;
+    for (const auto& record : records) {
+        const auto seq = record.position.seq;
+        if (seq > applied) break;
+        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        const auto staged = segment_->stage(seq, mutation, batch);
+        if (!staged.ok()) {
+            segment_->discard();
+            reached_ = before;
+            return staged.error();
+        }
+        reached_ = seq;
+    }
+    QD_TRY(write(batch));
+    return reached_ >= applied;
+}
+
+bool SegmentRebuild::is_current() const {
+    return data_->schema_version() == schema_version_ && data_->segment_number() == old_number_;
+}
+
+Status SegmentRebuild::checkpoint() {
+    QD_ASSIGN(manifest_, segment_->checkpoint(true, 0));
+    return {};
+}
+
+Status SegmentRebuild::activate() {
+    QD_ASSERT(reached_ == data_->applied().seq);
+    QD_TRY(data_->fault_point_step("shard.vacuum.switch"));
+    store::WriteBatch batch;
+    batch.put(engine::kMetaFamily, kManifestKey, encode_manifest(manifest_));
+    Purger::request(copied_, batch);
+    // Whether a write that failed comes back after a crash is not known: from here on neither
+    // generation may be touched, and an error closes the store.
+    switching_ = true;
+    const auto written = data_->store().write(batch, store::Sync::kSync);
+    if (!written.ok()) return Error{ErrorCode::kIo, written.error().message};
+    // It may have linked less than the one whose place it takes.
+    segment_->make_all_visible();
+    data_->set_segment(segment_, manifest_);
+    // Who changed the configuration since is_current() may have seen the old segment only.
+    if (data_->schema_version() != schema_version_)
+        QD_TRY(segment_->set_config(data_->schema().config));
+    segment_->release_files(manifest_);
+    return data_->fault_point_step("shard.vacuum.switched");
+}
+
+void Vacuum::start_if_needed() {
+    const auto data = options_.data();
+    if (!data) return;
+    const auto optimizers = data->schema().config.optimizers;
+    const auto segment = data->segment();
+    // Payload indexes say which points are best stored together, and damage that is copied would
+    // get new checksums.
+    if (!segment->payload_index_load().is_done() || !segment->is_verified()) return;
+    const double deleted_ratio = segment->deleted_ratio();
+    if (optimizers.is_disabled() || deleted_ratio <= optimizers.deleted_threshold) return;
+    // The minimum size saves the work of a rebuild, and an empty shard has none.
+    if (deleted_ratio < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
+    if (is_released(*data) && !fits_reserve(*data)) return;
+    {
+        const std::lock_guard lock(mutex_);
+        if (running_) return;
+        running_ = true;
+    }
+    const auto posted = options_.background->post([this] {
+        Status status;
+        if (auto now = options_.data()) {
+            const auto started = options_.log->now();
+            status = catch_out_of_memory([&]() -> Status {
+                if (!fits_reserve(*now)) return run(std::move(now));
+                return with_write_reserve(*now, [&] { return run(now); });
+            });
+            const auto after = options_.data();
+            options_.log->add(model::Optimization::Kind::kVacuum, started, status,
+                              after ? after->segment()->indexing_progress() : engine::IndexingProgress());
+        }
+        {
+            const std::lock_guard lock(mutex_);
+            running_ = false;
+        }
+        if (status.ok()) {
+            options_.on_done();
+            return;
+        }
+        const auto code = status.error().code;
+        if (code == ErrorCode::kCancelled) return;
+        log_warn("shard", "vacuum", "error={:?}", describe(status.error()));
+        if (code != ErrorCode::kInsufficientStorage) options_.on_error(status.error());
+    });
+    if (posted.ok()) return;
+    const std::lock_guard lock(mutex_);
+    running_ = false;
+}
+
+bool Vacuum::running() const {
+    const std::lock_guard lock(mutex_);
+    return running_;
+}
+
+Status Vacuum::run(std::shared_ptr<ShardData> data) {
+    const bool fits = fits_reserve(*data);
+    const auto stopping = [this, &data, fits] {
+        return options_.background->stopping() || options_.data() != data ||
+               (!fits && is_released(*data));
+    };
+    std::unique_ptr<SegmentRebuild> next_one;
+    const auto begin = [&]() -> Status {
+        next_one = std::make_unique<SegmentRebuild>(data);
+        return {};
+    };
+    QD_TRY(between_batches(*data, begin));
+    QD_TRY(next_one->create());
+    QD_TRY(data->fault_point_step("shard.vacuum.begin"));
+    QD_TRY(next_one->copy(stopping));
+    const auto catch_up = [&]() -> Status {
+        while (!stopping()) {
+            QD_ASSIGN(const bool done, next_one->catch_up(kCatchUpBytes));
+            if (done) return {};
+        }
+        return cancelled();
+    };
+    QD_TRY(catch_up());
+    // Each round links what came during the one before. Where more comes than one thread links, the
+    // rest is left to the indexer, which has several.
+    for (int round = 0; round < kIndexRounds; ++round) {
+        for (auto left = next_one->index_some(0); left > 0; left -= std::min(left, kIndexSlice)) {
+            if (next_one->index_some(kIndexSlice) == 0) break;
+            if (stopping() || !next_one->is_current()) return cancelled();
+            QD_TRY(catch_up());
+        }
+    }
+    QD_TRY(data->fault_point_step("shard.vacuum.indexed"));
+    QD_TRY(next_one->checkpoint());
+    QD_TRY(data->fault_point_step("shard.vacuum.files"));
+    QD_TRY(catch_up());
+    QD_TRY(switch_over(*data, *next_one, catch_up));
+    remove_old(data, next_one->old_number(), next_one->weak_old_segment());
+    return {};
+}
+
+Status Vacuum::between_batches(const ShardData& data, const std::function<Status()>& work) {
+    auto outcome = std::make_shared<Outcome>();
+    options_.run_between_batches([this, guard = OutcomeGuard(outcome), &data, &work] {
+        // Where a write failed, the store may hold a batch that was never published.
+        const bool served = options_.data().get() == &data;
+        guard.outcome->set(served ? work() : Status(cancelled()));
+    });
+    return outcome->wait();
+}
+
+Status Vacuum::switch_over(ShardData& data, SegmentRebuild& next_one,
+                           const std::function<Status()>& catch_up) {
+    // Checkpoints wait outside the lane, so that writers do not wait for one.
+    const std::lock_guard lock(data.checkpointing());
+    QD_TRY(catch_up());
+    const auto work = [&]() -> Status {
+        if (!next_one.is_current()) return cancelled();
+        for (bool done = false; !done;) {
+            QD_ASSIGN(done, next_one.catch_up(kCatchUpBytes));
+        }
+        return next_one.activate();
+    };
+    return between_batches(data, work);
+}
+
+/// Once no search uses the old segment any more.
+void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t number,
+                        const std::weak_ptr<engine::Segment>& old) {
+    options_.background->after(kOldPause, [this, weak, number, old] {
+        const auto data = weak.lock();
+        if (!data) return;
+        if (!old.expired()) {
+            remove_old(weak, number, old);
+            return;
+        }
+        store::WriteBatch batch;
+        engine::Segment::erase_keys(number, batch);
+        // Durable before the folder goes, by which the next start would find the rows.
+        auto removed = data->store().write(batch, store::Sync::kSync);
+        if (removed.ok()) removed = store::remove_tree(data->segment_directory(number));
+        if (removed.ok()) removed = engine::Segment::reclaim_keys(number, data->store());
+        if (!removed.ok()) {
+            log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
+            return;
+        }
+        options_.on_done();
+    });
+}
+
+}  // namespace qdrantd::shard

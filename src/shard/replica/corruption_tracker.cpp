@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/replica/corruption_tracker.hpp"
+
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/common/random.hpp>
+#include <qdrantd/store/file.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+constexpr const char* kDamagedFile = "damaged";
+
+}  // namespace
+
+std::string CorruptionTracker::path() const { return directory_ + "/" + kDamagedFile; }
+
+void CorruptionTracker::note(const Error& reason) {
+    if (!found_) found_ = ReplicaCorruption{reason, replication::ProcessStart(Random::entropy() | 1)};
+    any_ = true;
+}
+
+void CorruptionTracker::load() {
+    if (self_ == PeerId()) return;
+    const auto text = store::read_file(path());
+    if (!text.ok()) return;
+    const std::lock_guard lock(mutex_);
+    note({ErrorCode::kChecksum, *text});
+    content_ = true;
+}
+
+void CorruptionTracker::record_open_failure(const Error& reason) {
+    if (self_ == PeerId()) return;
+    const std::lock_guard lock(mutex_);
+    note(reason);
+}
+
+bool CorruptionTracker::record_bad_content(const Error& reason) {
+    if (self_ == PeerId()) return false;
+    {
+        const std::lock_guard lock(mutex_);
+        if (std::exchange(content_, true)) return false;
+        note(reason);
+    }
+    log_error("shard", "damaged", "folder={} error={:?}", directory_, describe(reason));
+    const auto kept = store::write_file_durably(path(), reason.message);
+    if (!kept.ok())
+        log_warn("shard", "damage_not_kept", "folder={} error={:?}", directory_,
+                 describe(kept.error()));
+    return true;
+}
+
+void CorruptionTracker::opened() {
+    const std::lock_guard lock(mutex_);
+    if (content_) return;
+    found_.reset();
+    any_ = false;
+}
+
+void CorruptionTracker::forget() {
+    const std::lock_guard lock(mutex_);
+    found_.reset();
+    content_ = any_ = false;
+}
+
+void CorruptionTracker::on_replica_set_changed(const replication::ReplicaSet& set) {
+    const std::lock_guard lock(mutex_);
+    if (set.version > set_.version) set_ = set;
+}
+
+std::optional<ReplicaCorruption> CorruptionTracker::found() const {
+    const std::lock_guard lock(mutex_);
+    return found_;
+}
+
+std::optional<Error> CorruptionTracker::open_blocker() const {
+    const std::lock_guard lock(mutex_);
+    if (!found_ || !content_ || set_.in_sync(self_)) return std::nullopt;
+    return found_->reason;
+}
+
+bool CorruptionTracker::is_corrupt_in_sync() const {
+    const std::lock_guard lock(mutex_);
+    return found_ && content_ && set_.in_sync(self_);
+}
+
+bool CorruptionTracker::has_in_sync_peer() const {
+    const std::lock_guard lock(mutex_);
+    return set_.in_sync(self_) && set_.in_sync_count() > 1;
+}
+
+bool CorruptionTracker::is_replaceable() const {
+    const std::lock_guard lock(mutex_);
+    return set_.in_sync_count() > (set_.in_sync(self_) ? 1U : 0U);
+}
+
+bool CorruptionTracker::others_serve_reads() const {
+    return any_.load(std::memory_order_relaxed) && is_replaceable();
+}
+
+std::optional<replication::ProcessStart> CorruptionTracker::released_start() const {
+    const std::lock_guard lock(mutex_);
+    const auto* self = set_.find(self_);
+    if (!found_ || self == nullptr || self->in_sync || self->unfenced_start != found_->start)
+        return std::nullopt;
+    return found_->start;
+}
+
+}  // namespace qdrantd::shard

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/replica/replicated_inbox.hpp"
+
+#include <qdrantd/common/random.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+Error too_many() { return {ErrorCode::kUnavailable, "too much waits for the shard", 1}; }
+
+/// Peers of one machine need not wake at the same instants.
+Duration phase_of(Duration tick) {
+    static const auto chance = Random::entropy();
+    return Duration(static_cast<Duration::rep>(chance % static_cast<std::uint64_t>(tick.count())));
+}
+
+}  // namespace
+
+ReplicatedInbox::ReplicatedInbox(Options options, replication::ReplicaSet set)
+    : options_(std::move(options)),
+      set_(std::move(set)),
+      clock_(options_.tick, phase_of(options_.tick)) {}
+
+std::size_t ReplicatedInbox::bytes_of(const replication::Message& message) {
+    std::size_t bytes = sizeof(message);
+    for (const auto& entry : message.entries)
+        bytes += replication::entry_bytes(entry);
+    return bytes;
+}
+
+bool ReplicatedInbox::wake_strand() {
+    if (closed_ || waking_) return !closed_;
+    // Under the lock, so that close() waits for it.
+    waking_ = options_.wake().ok();
+    return waking_;
+}
+
+void ReplicatedInbox::put(replication::Message message) {
+    const auto bytes = bytes_of(message);
+    const std::lock_guard lock(mutex_);
+    const bool full = inputs_.messages.size() >= options_.messages_max ||
+                      message_bytes_ + bytes > options_.message_bytes_max;
+    if (closed_ || (full && !inputs_.messages.empty())) return;
+    message_bytes_ += bytes;
+    inputs_.messages.push_back(std::move(message));
+    // The next tick finds it where the lane has no room.
+    wake_strand();
+}
+
+void ReplicatedInbox::put_set(const replication::ReplicaSet& set) {
+    const std::lock_guard lock(mutex_);
+    if (set.version <= set_.version) return;
+    set_ = set;
+    mark_.invalidate();
+    wake_strand();
+}
+
+void ReplicatedInbox::put_majority(bool seen) {
+    const std::lock_guard lock(mutex_);
+    if (majority_ == seen) return;
+    majority_ = inputs_.majority = seen;
+    wake_strand();
+}
+
+void ReplicatedInbox::put_read(Reply<bool> reply) {
+    ReplyGuard<bool> read(std::move(reply));
+    {
+        const std::lock_guard lock(mutex_);
+        if (!closed_ && inputs_.reads.size() < options_.reads_max) {
+            inputs_.reads.push_back(std::move(read));
+            wake_strand();
+            return;
+        }
+    }
+    read.complete(false);
+}
+
+Status ReplicatedInbox::put(ReplicaTask task) {
+    // Destroyed after the lock where it is not taken.
+    auto held = std::move(task);
+    const std::lock_guard lock(mutex_);
+    if (closed_) return Error{ErrorCode::kUnavailable, "the shard is stopping"};
+    if (inputs_.tasks.size() >= options_.tasks_max) return too_many();
+    inputs_.tasks.push_back(std::move(held));
+    wake_strand();
+    return {};
+}
+
+void ReplicatedInbox::wake() {
+    const std::lock_guard lock(mutex_);
+    // A turn that failed before take() would be waited for without end.
+    waking_ = false;
+    wake_strand();
+}
+
+void ReplicatedInbox::close() {
+    ReplicaInputs left;
+    {
+        const std::lock_guard lock(mutex_);
+        closed_ = true;
+        if (armed_) Timer::instance().cancel(armed_->ticket);
+        mark_.invalidate();
+        std::swap(left, inputs_);
+    }
+    for (auto& read : left.reads)
+        read.complete(false);
+}
+
+ReplicaInputs ReplicatedInbox::take() {
+    const std::lock_guard lock(mutex_);
+    waking_ = false;
+    message_bytes_ = 0;
+    auto inputs = std::exchange(inputs_, {});
+    inputs.ticks = clock_.take(SystemClock::instance().now());
+    return inputs;
+}
+
+std::optional<VersionedReplicaSet> ReplicatedInbox::newer_set(std::optional<std::uint64_t> generation) const {
+    const std::lock_guard lock(mutex_);
+    const auto now = mark_.poll().generation;
+    if (generation == now) return std::nullopt;
+    return VersionedReplicaSet{set_, now};
+}
+
+void ReplicatedInbox::start() {
+    const std::lock_guard lock(mutex_);
+    const auto now = SystemClock::instance().now();
+    clock_.start(now);
+    arm(clock_.finish_step(now, 1));
+}
+
+void ReplicatedInbox::finish_step(std::uint32_t quiesce_ticks) {
+    const std::lock_guard lock(mutex_);
+    if (closed_) return;
+    const auto when = clock_.finish_step(SystemClock::instance().now(), quiesce_ticks);
+    if (!armed_ || armed_->when != when) arm(when);
+}
+
+void ReplicatedInbox::arm(TimePoint when) {
+    if (armed_) Timer::instance().cancel(armed_->ticket);
+    const auto number = ++timer_generation_;
+    const auto ticket = Timer::instance().at(when, [weak = weak_from_this(), number] {
+        if (const auto self = weak.lock()) self->on_tick(number);
+    });
+    armed_ = Armed{when, ticket, number};
+}
+
+void ReplicatedInbox::on_tick(std::uint64_t number) {
+    const std::lock_guard lock(mutex_);
+    // Another one was set when this one had begun.
+    if (closed_ || !armed_ || armed_->number != number) return;
+    armed_.reset();
+    // The lane tells when the next one is to come; without room for it that is seen here.
+    if (!wake_strand()) arm(SystemClock::instance().now() + options_.tick);
+}
+
+}  // namespace qdrantd::shard

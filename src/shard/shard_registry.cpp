@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/shard/shard_registry.hpp>
+
+#include <filesystem>
+
+#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/common/log.hpp>
+#include <qdrantd/store/file.hpp>
+
+namespace qdrantd::shard {
+
+namespace {
+
+constexpr std::uint32_t kVersion = 1;
+constexpr std::size_t kChecksumBytes = 8;
+
+std::string encode(const std::string& name, const std::set<ShardId>& ids) {
+    std::string out;
+    ByteWriter writer(out);
+    writer.u32(kVersion);
+    writer.str(name);
+    writer.varint(ids.size());
+    for (const auto id : ids)
+        writer.u32(id.value);
+    writer.u64(checksum64(out));
+    return out;
+}
+
+Result<std::set<ShardId>> decode(std::string_view bytes, const std::string& name,
+                                 const std::string& path) {
+    ByteReader reader(bytes);
+    const auto version = reader.u32();
+    if (reader.ok() && version != kVersion) {
+        return Error{ErrorCode::kFormat, fmt::format("{}: has version {}, this build reads {}",
+                                                     path, version, kVersion)};
+    }
+    const Error corrupt{ErrorCode::kChecksum, fmt::format("{}: damaged", path)};
+    if (bytes.size() < kChecksumBytes) return corrupt;
+    ByteReader checksum(bytes.substr(bytes.size() - kChecksumBytes));
+    if (checksum64(bytes.substr(0, bytes.size() - kChecksumBytes)) != checksum.u64()) {
+        return corrupt;
+    }
+    const auto found = reader.str();
+    std::set<ShardId> ids;
+    const auto count = reader.varint();
+    for (std::uint64_t i = 0; i < count && reader.ok(); ++i)
+        ids.insert(ShardId(reader.u32()));
+    if (!reader.ok() || reader.left() != kChecksumBytes) return corrupt;
+    if (found != name) {
+        return Error{ErrorCode::kChecksum,
+                     fmt::format("{}: belongs to the folder `{}`", path, found)};
+    }
+    return ids;
+}
+
+std::string without_slash(std::string directory) {
+    while (directory.size() > 1 && directory.back() == '/')
+        directory.pop_back();
+    return directory;
+}
+
+}  // namespace
+
+ShardRegistry::ShardRegistry(const std::string& collection_folder)
+    : path_(path_of(collection_folder)),
+      name_(std::filesystem::path(without_slash(collection_folder)).filename().string()) {}
+
+std::string ShardRegistry::path_of(const std::string& collection_folder) {
+    return without_slash(collection_folder) + kExtension;
+}
+
+std::string ShardRegistry::place_of(ShardId id) const { return fmt::format("{}/{}", name_, id.value); }
+
+Status ShardRegistry::load() {
+    if (ids_) return {};
+    const auto bytes = store::read_file(path_);
+    if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
+        ids_.emplace();
+        return {};
+    }
+    if (!bytes.ok()) return bytes.error();
+    auto ids = decode(*bytes, name_, path_);
+    if (!ids.ok() && ids.error().code == ErrorCode::kChecksum && !assumed_.empty()) {
+        log_warn("shard", "record_renewed", "error={:?}", describe(ids.error()));
+        return save(assumed_);
+    }
+    QD_ASSIGN(ids_, std::move(ids));
+    return {};
+}
+
+void ShardRegistry::assume(std::set<ShardId> ids) {
+    const std::lock_guard lock(mutex_);
+    assumed_ = std::move(ids);
+}
+
+Status ShardRegistry::save(std::set<ShardId> ids) {
+    // What an error leaves behind is read again.
+    ids_.reset();
+    QD_TRY(store::write_file_durably(path_, encode(name_, ids)));
+    ids_ = std::move(ids);
+    return {};
+}
+
+void ShardRegistry::block_opening(ShardId id) {
+    const std::lock_guard lock(mutex_);
+    closed_.insert(id);
+}
+
+Status ShardRegistry::may_open(ShardId id) const {
+    if (!closed_.contains(id)) return {};
+    return Error{ErrorCode::kIo,
+                 fmt::format("shard {} stays closed until the next start: the disk failed while "
+                             "its folder was replaced",
+                             id.value)};
+}
+
+Result<bool> ShardRegistry::contains(ShardId id) {
+    const std::lock_guard lock(mutex_);
+    QD_TRY(may_open(id));
+    QD_TRY(load());
+    return ids_->contains(id);
+}
+
+Status ShardRegistry::add(ShardId id) {
+    const std::lock_guard lock(mutex_);
+    QD_TRY(may_open(id));
+    QD_TRY(load());
+    auto ids = *ids_;
+    if (!ids.insert(id).second) return {};
+    return save(std::move(ids));
+}
+
+Status ShardRegistry::remove(ShardId id) {
+    const std::lock_guard lock(mutex_);
+    QD_TRY(load());
+    auto ids = *ids_;
+    if (ids.erase(id) == 0) return {};
+    return save(std::move(ids));
+}
+
+Status ShardRegistry::clear() {
+    const std::lock_guard lock(mutex_);
+    ids_.reset();
+    QD_TRY(store::remove_file(path_));
+    return store::sync_directory(std::filesystem::path(path_).parent_path().string());
+}
+
+}  // namespace qdrantd::shard

@@ -1,0 +1,399 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/shard/snapshot.hpp>
+
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+#include <qdrantd/common/fault_point.hpp>
+
+#include "shard/testing/shard_fixture.hpp"
+
+namespace qdrantd::shard {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t kIds = 40;
+
+/// The k-th operation, from 1: every seventh removes a point, the others put one.
+model::UpdateOperation operation(std::uint64_t k) {
+    const auto id = k % kIds + 1;
+    if (k % 7 == 0) {
+        model::DeletePoints removal;
+        removal.selector = std::vector<model::PointId>{model::PointId(id)};
+        return removal;
+    }
+    return upsert({test_point(id, static_cast<float>(k), fmt::format("{{\"k\":{}}}", k))});
+}
+
+/// What is there after `count` operations: id -> the operation that put it.
+std::map<std::uint64_t, std::uint64_t> model_after(std::uint64_t count) {
+    std::map<std::uint64_t, std::uint64_t> points;
+    for (std::uint64_t k = 1; k <= count; ++k) {
+        if (k % 7 == 0) {
+            points.erase(k % kIds + 1);
+        } else {
+            points[k % kIds + 1] = k;
+        }
+    }
+    return points;
+}
+
+void expect_state(const Shard& shard, std::uint64_t count) {
+    EXPECT_EQ(shard.info().failure, "");
+    EXPECT_EQ(shard.info().applied.value, count);
+    const auto found = all_points(shard);
+    ASSERT_TRUE(found.ok()) << describe(found.error());
+    const auto wanted = model_after(count);
+    ASSERT_EQ(found->size(), wanted.size());
+    for (const auto& [id, k] : wanted) {
+        const auto at = found->find(model::PointId(id));
+        ASSERT_NE(at, found->end()) << id;
+        EXPECT_EQ(std::get<model::DenseVector>(at->second.vectors->front().value)[0],
+                  static_cast<float>(k));
+        EXPECT_EQ(at->second.payload_json, fmt::format("{{\"k\":{}}}", k));
+    }
+}
+
+class SnapshotTest : public ::testing::Test {
+  protected:
+    SnapshotTest() {
+        fs::remove_all(root_);
+        fs::create_directories(root_ + "/old");
+        fs::create_directories(root_ + "/new");
+    }
+    ~SnapshotTest() override {
+        install_fault_handler({});
+        fs::remove_all(root_);
+    }
+    std::unique_ptr<Shard> open(const std::string& collection, std::uint32_t id = 0) {
+        auto options = home_.options(fmt::format("{}/{}/{}", root_, collection, id));
+        options.id = ShardId(id);
+        options.made = std::make_shared<ShardRegistry>(root_ + "/" + collection);
+        auto opened = Shard::open(std::move(options));
+        EXPECT_TRUE(opened.ok()) << describe(opened.error());
+        return std::move(opened).value();
+    }
+    SnapshotTarget target(std::uint32_t id = 3) {
+        SnapshotTarget home;
+        home.directory = fmt::format("{}/new/{}", root_, id);
+        home.id = ShardId(id);
+        home.made = std::make_shared<ShardRegistry>(root_ + "/new");
+        home.config = test_config();
+        home.shared = &home_.shared;
+        return home;
+    }
+    /// A snapshot of `count` operations, in `directory`.
+    void make(const std::string& directory, std::uint64_t count) {
+        const auto shard = open("old");
+        for (std::uint64_t k = 1; k <= count; ++k)
+            ASSERT_TRUE(apply(*shard, operation(k)).ok());
+        const auto made = shard->snapshot(directory);
+        ASSERT_TRUE(made.ok()) << describe(made.error());
+        EXPECT_EQ(made->applied.value, count);
+        shard->stop();
+        carry(directory, directory + ".carried");
+        fs::remove_all(directory);
+        fs::rename(directory + ".carried", directory);
+    }
+    /// What archives carry: the covered part of each file.
+    static void carry(const std::string& from, const std::string& to) {
+        const auto list = read_snapshot_list(from);
+        ASSERT_TRUE(list.ok()) << describe(list.error());
+        for (const auto& file : list->files) {
+            const auto target = to + "/" + file.name;
+            fs::create_directories(fs::path(target).parent_path());
+            fs::copy_file(from + "/" + file.name, target);
+            fs::resize_file(target, file.bytes);
+        }
+        fs::copy_file(from + "/snapshot-list", to + "/snapshot-list");
+    }
+    Status restore(const std::string& staged, const SnapshotTarget& home) {
+        QD_TRY(prepare_snapshot(staged, home));
+        return install_snapshot(staged, home);
+    }
+
+    const std::string root_ = ::testing::TempDir() + "/snapshot_test." + std::to_string(::getpid());
+    const std::string staged_ = root_ + "/staged";
+    ShardTestEnv home_;
+};
+
+TEST_F(SnapshotTest, IsLinkedWhileWritesWait) {
+    home_.pause = WritePause::make();
+    const auto shard = open("old");
+    for (std::uint64_t k = 1; k <= 20; ++k)
+        ASSERT_TRUE(apply(*shard, operation(k)).ok());
+    ASSERT_TRUE(shard->checkpoint_for_snapshot().ok());
+    const auto begun = home_.pause->begin(std::chrono::minutes(1));
+    ASSERT_TRUE(begun.ok());
+    auto waits = send(*shard, operation(21));
+    const auto linked = shard->link_snapshot(staged_, Deadline::after(std::chrono::seconds(30)));
+    ASSERT_TRUE(linked.ok()) << describe(linked.error());
+    EXPECT_TRUE(home_.pause->end(*begun));
+    EXPECT_TRUE(waits.get().ok());
+    const auto list = list_snapshot(staged_, home_.shared);
+    ASSERT_TRUE(list.ok()) << describe(list.error());
+    EXPECT_EQ(list->applied.value, 20);
+    EXPECT_GT(list->files.size(), 3);
+}
+
+TEST_F(SnapshotTest, IsTheStateAtItsNumberWhileWritesGoOn) {
+    const auto shard = open("old");
+    std::atomic<bool> ending{false};
+    std::uint64_t written = 0;
+    std::thread writer([&] {
+        while (!ending.load()) {
+            std::vector<std::future<Result<model::UpdateResult>>> answers;
+            for (int i = 0; i < 20; ++i)
+                answers.push_back(send(*shard, operation(++written)));
+            for (auto& answer : answers)
+                EXPECT_TRUE(answer.get().ok());
+        }
+    });
+    std::vector<std::uint64_t> numbers;
+    for (int i = 0; i < 4; ++i) {
+        const auto before = shard->info().applied.value;
+        EXPECT_TRUE(wait_until([&] { return shard->info().applied.value > before + 50; }));
+        const auto made = shard->snapshot(fmt::format("{}{}", staged_, i));
+        if (!made.ok()) ADD_FAILURE() << describe(made.error());
+        if (made.ok()) numbers.push_back(made->applied.value);
+    }
+    ending.store(true);
+    writer.join();
+    shard->stop();
+    ASSERT_EQ(numbers.size(), 4U);
+    for (std::size_t i = 0; i < numbers.size(); ++i) {
+        SCOPED_TRACE(numbers[i]);
+        const auto directory = fmt::format("{}{}.carried", staged_, i);
+        carry(fmt::format("{}{}", staged_, i), directory);
+        const auto id = static_cast<std::uint32_t>(i);
+        const auto restored = restore(directory, target(id));
+        ASSERT_TRUE(restored.ok()) << describe(restored.error());
+        const auto copy = open("new", id);
+        expect_state(*copy, numbers[i]);
+        copy->stop();
+    }
+}
+
+TEST_F(SnapshotTest, RestoredShardGoesOnAndComesBack) {
+    make(staged_, 100);
+    ASSERT_TRUE(restore(staged_, target()).ok());
+    EXPECT_FALSE(fs::exists(staged_));
+    {
+        const auto shard = open("new", 3);
+        expect_state(*shard, 100);
+        for (std::uint64_t k = 101; k <= 150; ++k)
+            ASSERT_TRUE(apply(*shard, operation(k)).ok());
+        expect_state(*shard, 150);
+    }
+    const auto again = open("new", 3);
+    expect_state(*again, 150);
+    again->stop();
+}
+
+TEST_F(SnapshotTest, TakesThePlaceOfTheShardThatWasThere) {
+    make(staged_, 30);
+    {
+        const auto old = open("new", 3);
+        for (std::uint64_t k = 1; k <= 5; ++k)
+            ASSERT_TRUE(apply(*old, operation(k)).ok());
+    }
+    ASSERT_TRUE(restore(staged_, target()).ok());
+    const auto shard = open("new", 3);
+    expect_state(*shard, 30);
+    shard->stop();
+    // The old one is gone.
+    EXPECT_FALSE(fs::exists(staged_));
+    EXPECT_EQ(std::distance(fs::directory_iterator(root_ + "/new"), {}), 1);
+}
+
+TEST_F(SnapshotTest, ANewLifeBeginsInTheEpochItIsGiven) {
+    make(staged_, 30);
+    auto home = target();
+    home.epoch = Epoch(9);
+    ASSERT_TRUE(restore(staged_, home).ok());
+    const auto shard = open("new", 3);
+    expect_state(*shard, 30);
+    const auto list = shard->snapshot(root_ + "/again");
+    ASSERT_TRUE(list.ok()) << describe(list.error());
+    EXPECT_EQ(list->epoch, Epoch(9));
+    EXPECT_EQ(list->applied, OpSeq(30));
+    shard->stop();
+}
+
+TEST_F(SnapshotTest, EmptyShardCanBeRestored) {
+    make(staged_, 0);
+    ASSERT_TRUE(restore(staged_, target()).ok());
+    const auto shard = open("new", 3);
+    expect_state(*shard, 0);
+    ASSERT_TRUE(apply(*shard, operation(1)).ok());
+    expect_state(*shard, 1);
+    shard->stop();
+}
+
+TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
+    make(staged_, 60);
+    const auto list = read_snapshot_list(staged_);
+    ASSERT_TRUE(list.ok());
+    const auto reject = [&](const std::string& what, const auto& corruption) {
+        SCOPED_TRACE(what);
+        const auto copy = root_ + "/damaged";
+        fs::remove_all(copy);
+        fs::copy(staged_, copy, fs::copy_options::recursive);
+        corruption(copy);
+        const auto status = restore(copy, target());
+        ASSERT_FALSE(status.ok());
+        EXPECT_EQ(status.error().code, ErrorCode::kBadInput) << describe(status.error());
+        EXPECT_FALSE(fs::exists(target().directory));
+    };
+    for (const auto& file : list->files) {
+        const auto path = "/" + file.name;
+        reject("missing " + path, [&](const std::string& at) { fs::remove(at + path); });
+        if (file.bytes == 0) continue;
+        reject("cut " + path,
+               [&](const std::string& at) { fs::resize_file(at + path, file.bytes - 1); });
+        reject("flipped " + path, [&](const std::string& at) {
+            std::fstream stream(at + path, std::ios::in | std::ios::out | std::ios::binary);
+            stream.seekg(static_cast<std::streamoff>(file.bytes / 2));
+            const auto byte = static_cast<char>(stream.get() ^ 0x40);
+            stream.seekp(static_cast<std::streamoff>(file.bytes / 2));
+            stream.put(byte);
+        });
+    }
+    reject("one more file", [](const std::string& at) { std::ofstream(at + "/store/more") << 1; });
+    reject("no list", [](const std::string& at) { fs::remove(at + "/snapshot-list"); });
+    reject("cut list", [](const std::string& at) { fs::resize_file(at + "/snapshot-list", 30); });
+}
+
+TEST_F(SnapshotTest, OtherVectorsAreRefused) {
+    make(staged_, 10);
+    auto home = target();
+    home.config.params.vectors.by_name[""].size = kTestDimension + 1;
+    const auto status = prepare_snapshot(staged_, home);
+    ASSERT_FALSE(status.ok());
+    EXPECT_NE(status.error().message.find("not compatible"), std::string::npos);
+}
+
+TEST_F(SnapshotTest, StepThatFailsLeavesTheOldShard) {
+    for (const auto* step :
+         {"shard.checkpoint.begin", "shard.checkpoint.manifest", "shard.checkpoint.end",
+          "shard.install.begin", "shard.install.switched"}) {
+        SCOPED_TRACE(step);
+        fs::remove_all(root_ + "/old");
+        fs::remove_all(root_ + "/old.shards");
+        fs::remove_all(root_ + "/new");
+        fs::remove_all(root_ + "/new.shards");
+        fs::remove_all(staged_);
+        make(staged_, 40);
+        {
+            const auto old = open("new", 3);
+            ASSERT_TRUE(apply(*old, operation(1)).ok());
+        }
+        install_fault_handler([&](std::string_view name) { return name == step; });
+        const auto status = restore(staged_, target());
+        install_fault_handler({});
+        EXPECT_FALSE(status.ok());
+        const auto shard = open("new", 3);
+        expect_state(*shard, 1);
+        shard->stop();
+    }
+}
+
+TEST_F(SnapshotTest, FailedMakingLeavesNothing) {
+    const auto shard = open("old");
+    ASSERT_TRUE(apply(*shard, operation(1)).ok());
+    for (const auto* step : {"shard.snapshot.copy", "shard.snapshot.linked"}) {
+        install_fault_handler([&](std::string_view name) { return name == step; });
+        EXPECT_FALSE(shard->snapshot(staged_).ok());
+        install_fault_handler({});
+        EXPECT_FALSE(fs::exists(staged_)) << step;
+    }
+    EXPECT_TRUE(shard->snapshot(staged_).ok());
+    expect_state(*shard, 1);
+    shard->stop();
+}
+
+TEST_F(SnapshotTest, EndsWhereverItIsToldTo) {
+    make(staged_, 60);
+    const auto last_ask = [](const auto& work) {
+        for (int last = 1;; ++last) {
+            int asked = 0;
+            const auto status = work([&asked, last]() -> Status {
+                if (++asked < last) return {};
+                return Error{ErrorCode::kCancelled, "enough"};
+            });
+            if (status.ok()) return last;
+            EXPECT_EQ(status.error().code, ErrorCode::kCancelled) << describe(status.error());
+        }
+    };
+    const auto shard = open("old");
+    const auto copy = root_ + "/copy";
+    EXPECT_GT(last_ask([&](const auto& check_cancelled) -> Status {
+                  EXPECT_FALSE(fs::exists(copy));
+                  QD_TRY(shard->snapshot(copy, check_cancelled));
+                  return {};
+              }),
+              3);
+    shard->stop();
+    EXPECT_GT(last_ask([&](const auto& check_cancelled) {
+                  const auto again = root_ + "/again";
+                  fs::remove_all(again);
+                  fs::copy(staged_, again, fs::copy_options::recursive);
+                  return prepare_snapshot(again, target(), check_cancelled);
+              }),
+              3);
+}
+
+TEST_F(SnapshotTest, SeveralTakeTheirPlacesTogetherOrNotAtAll) {
+    make(staged_, 40);
+    const auto other = root_ + "/other";
+    fs::copy(staged_, other, fs::copy_options::recursive);
+    {
+        const auto old = open("new", 3);
+        ASSERT_TRUE(apply(*old, operation(1)).ok());
+    }
+    ASSERT_TRUE(prepare_snapshot(staged_, target(3)).ok());
+    ASSERT_TRUE(prepare_snapshot(other, target(4)).ok());
+    const std::vector<PreparedSnapshot> both{{staged_, target(3)}, {other, target(4)}};
+    install_fault_handler([](std::string_view name) { return name == "shard.install.switched"; });
+    EXPECT_FALSE(install_snapshots(both).ok());
+    install_fault_handler({});
+    EXPECT_FALSE(fs::exists(target(4).directory));
+    {
+        const auto old = open("new", 3);
+        expect_state(*old, 1);
+    }
+    const auto kept = std::make_shared<ShardRegistry>(root_ + "/new");
+    EXPECT_TRUE(*kept->contains(ShardId(3)));
+    EXPECT_FALSE(*kept->contains(ShardId(4)));
+    kept->block_opening(ShardId(3));
+    EXPECT_FALSE(kept->contains(ShardId(3)).ok());
+    EXPECT_FALSE(kept->add(ShardId(3)).ok());
+}
+
+TEST_F(SnapshotTest, HugeListIsNotRead) {
+    std::ofstream(root_ + "/old/snapshot-list") << "x";
+    const auto cut = read_snapshot_list(root_ + "/old");
+    ASSERT_FALSE(cut.ok());
+    EXPECT_EQ(cut.error().message.find("too large"), std::string::npos);
+    fs::resize_file(root_ + "/old/snapshot-list", (std::uintmax_t{64} << 20) + 1);
+    const auto huge = read_snapshot_list(root_ + "/old");
+    ASSERT_FALSE(huge.ok());
+    EXPECT_EQ(huge.error().code, ErrorCode::kBadInput);
+    EXPECT_NE(huge.error().message.find("too large"), std::string::npos);
+}
+
+TEST_F(SnapshotTest, ListsWithForeignNamesAreRefused) {
+    SnapshotFileList list;
+    list.files = {{"store/CURRENT", 5, 1}};
+    ASSERT_TRUE(SnapshotFileList::decode(list.encode()).ok());
+    for (const auto* name : {"../store/x", "store/../x", "/etc/passwd", "durable-mark", "store",
+                             "segments/x", "store/a/b", "segments/1/.."}) {
+        list.files = {{name, 5, 1}};
+        EXPECT_FALSE(SnapshotFileList::decode(list.encode()).ok()) << name;
+    }
+}
+
+}  // namespace
+}  // namespace qdrantd::shard

@@ -1,0 +1,458 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/replication/script_replicas.hpp"
+
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include <qdrantd/replication/describe.hpp>
+#include <qdrantd/replication/lease_release.hpp>
+
+#include "replication/core.hpp"
+
+namespace qdrantd::replication {
+namespace {
+
+std::vector<std::string> split(const std::string& text, char at) {
+    std::vector<std::string> parts;
+    std::istringstream stream(text);
+    for (std::string part; std::getline(stream, part, at);)
+        parts.push_back(part);
+    return parts;
+}
+
+std::uint64_t to_number(const std::string& text) {
+    return std::strtoull(text.c_str(), nullptr, 10);
+}
+
+bool lists(const Message& message, const std::string& name, const std::string& value) {
+    if (name == "from") return message.from == PeerId(to_number(value));
+    if (name == "to") return message.to == PeerId(to_number(value));
+    if (name == "kind") return describe(message.kind) == value;
+    if (name == "epoch") return message.epoch == Epoch(to_number(value));
+    return true;
+}
+
+}  // namespace
+
+std::uint64_t ScriptReplicas::Arguments::number(std::size_t at) const {
+    return at < words.size() ? to_number(words[at]) : 0;
+}
+
+std::uint64_t ScriptReplicas::Arguments::named_number(const std::string& name,
+                                                    std::uint64_t otherwise) const {
+    const auto at = named.find(name);
+    return at == named.end() ? otherwise : to_number(at->second);
+}
+
+ScriptReplicas::Arguments ScriptReplicas::parse(const std::string& line) {
+    Arguments arguments;
+    for (const auto& word : split(line, ' ')) {
+        const auto equals = word.find('=');
+        if (equals != std::string::npos && word.find('"') == std::string::npos &&
+            (word.size() < 2 || word[0] != 's' || equals != 2)) {
+            arguments.named[word.substr(0, equals)] = word.substr(equals + 1);
+        } else if (!word.empty()) {
+            arguments.words.push_back(word);
+        }
+    }
+    return arguments;
+}
+
+std::string ScriptReplicas::run(const std::string& line) {
+    out_.clear();
+    auto arguments = parse(line);
+    const auto command = arguments.words.at(0);
+    arguments.words.erase(arguments.words.begin());
+    try {
+        if (!setup(command, arguments) && !make_request(command, arguments) && !move(command, arguments) &&
+            !show(command, arguments))
+            return "unknown command\n";
+        pump_all();
+    } catch (const sim::Violation& violation) {
+        print(std::string("violation: ") + violation.what());
+    } catch (const std::out_of_range&) {
+        return "bad command\n";
+    }
+    return out_.empty() ? "ok\n" : out_;
+}
+
+void ScriptReplicas::add_replicas(const Arguments& arguments) {
+    ReplicaSet set;
+    const auto members = arguments.named.contains("members")
+                             ? split(arguments.named.at("members"), ',')
+                             : arguments.words;
+    for (const auto& word : arguments.words) {
+        ReplicaRecord copy;
+        copy.peer = PeerId(to_number(word));
+        copy.in_sync = std::find(members.begin(), members.end(), word) != members.end();
+        copy.state = copy.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(copy);
+        replicas_[copy.peer.value];
+    }
+    set.primary = set.replicas.front().peer;
+    set.primary_start = ProcessStart(set.primary.value * 10 + 1);
+    set.write_consistency_factor = static_cast<std::uint32_t>(arguments.named_number("factor", 1));
+    message_entries_ = arguments.named_number("entries", message_entries_);
+    sets_.push_back(set);
+    for (auto& [id, copy] : replicas_)
+        start(id, false);
+}
+
+void ScriptReplicas::start(std::uint64_t id, bool may_have_lost_entries) {
+    auto& copy = replicas_.at(id);
+    Config config;
+    config.self = PeerId(id);
+    config.start = ProcessStart(id * 10 + ++copy.starts);
+    config.message_entries_max = message_entries_;
+    config.eager = true;
+    StartState state;
+    state.hard_state = copy.disk.hard;
+    state.log_first = copy.disk.first;
+    state.log_last = copy.disk.last();
+    state.history = copy.disk.history.starts();
+    state.applied = copy.disk.applied;
+    state.set = sets_.at(copy.index);
+    state.may_have_lost_entries = may_have_lost_entries;
+    copy.replica.emplace(config, state);
+    copy.write.reset();
+}
+
+bool ScriptReplicas::setup(const std::string& command, const Arguments& arguments) {
+    if (command == "copies") {
+        add_replicas(arguments);
+    } else if (command == "log-level") {
+        quiet_ = arguments.words.at(0) == "quiet";
+    } else if (command == "crash") {
+        auto& copy = replicas_.at(arguments.number(0));
+        copy.replica.reset();
+        copy.write.reset();
+        // What the machine had not synced is gone.
+        if (arguments.named.contains("keep")) {
+            Write cut;
+            cut.truncate_after = OpSeq(arguments.named_number("keep", 0));
+            copy.disk.write(cut);
+        }
+    } else if (command == "start") {
+        start(arguments.number(0),
+              arguments.words.size() > 1 && arguments.words.at(1) == "doubtful");
+    } else if (command == "slow-disk" || command == "fast-disk") {
+        replicas_.at(arguments.number(0)).slow = command == "slow-disk";
+    } else if (command == "full-disk" || command == "free-disk") {
+        replicas_.at(arguments.number(0)).full = command == "full-disk";
+    } else if (command == "write") {
+        finish_write(arguments.number(0));
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void ScriptReplicas::change(const Arguments& arguments) {
+    static const std::map<std::string, ChangeKind> kinds = {
+        {"admit", ChangeKind::kAdmit},
+        {"remove", ChangeKind::kRemove},
+        {"promote", ChangeKind::kPromote},
+        {"force-promote", ChangeKind::kForcePromote},
+        {"set-state", ChangeKind::kSetState}};
+    const auto& newest = sets_.back();
+    SetChange made;
+    made.kind = kinds.at(arguments.words.at(0));
+    made.peer = PeerId(arguments.number(1));
+    made.epoch = Epoch(arguments.named_number("epoch", newest.epoch.value));
+    made.version = SetVersion(arguments.named_number("version", newest.version.value));
+    if (const auto* copy = newest.find(made.peer)) made.incarnation = copy->incarnation;
+    if (made.kind == ChangeKind::kPromote || made.kind == ChangeKind::kForcePromote)
+        made.start = ProcessStart(made.peer.value * 10 + replicas_.at(made.peer.value).starts);
+    made.removed = PeerId(arguments.named_number("removed", 0));
+    made.lease_ms = static_cast<std::uint32_t>(arguments.named_number("lease", 0));
+    if (arguments.named.contains("state"))
+        made.state =
+            arguments.named.at("state") == "dead" ? ReplicaState::kDead : ReplicaState::kCatchingUp;
+    commit(made);
+}
+
+void ScriptReplicas::commit(const SetChange& change) {
+    auto set = sets_.back();
+    const bool done = apply(set, change);
+    print(fmt::format("{}: {}", describe(change), done ? "done" : "void"));
+    sets_.push_back(set);
+}
+
+bool ScriptReplicas::make_request(const std::string& command, const Arguments& arguments) {
+    if (command == "change") {
+        change(arguments);
+    } else if (command == "commit-proposal") {
+        const auto at = arguments.number(0);
+        const auto proposal = proposals_.at(at);
+        proposals_.erase(proposals_.begin() + static_cast<std::ptrdiff_t>(at));
+        commit(proposal);
+    } else if (command == "propose") {
+        propose(arguments);
+    } else if (command == "read") {
+        read(arguments);
+    } else if (command == "hand-over") {
+        const auto status =
+            replicas_.at(arguments.number(0)).replica->transfer_leadership(PeerId(arguments.number(1)));
+        if (!status.ok()) print(describe(status.error()));
+    } else if (command == "take-state") {
+        take_state(arguments);
+    } else if (command == "install-state") {
+        install_state(arguments.number(0));
+    } else {
+        return lease(command, arguments);
+    }
+    return true;
+}
+
+void ScriptReplicas::take_state(const Arguments& arguments) {
+    auto& source = replicas_.at(arguments.number(0));
+    auto& target = replicas_.at(arguments.number(1));
+    target.source = arguments.number(0);
+    target.mark = source.replica->pin(PeerId(arguments.number(1)));
+    target.state = source.disk.content;
+    target.ids = source.disk.ids;
+    print(target.mark ? "state at " + describe(target.mark->at) : "no state");
+}
+
+void ScriptReplicas::install_state(std::uint64_t id) {
+    auto& target = replicas_.at(id);
+    // The planted bug: records read earlier are taken for the state at the end of the stream.
+    if (mutant(Mutant::kStateFromEnd))
+        target.mark = replicas_.at(target.source).replica->pin(PeerId(id));
+    const auto status = target.replica->begin_install(target.mark.value());
+    if (!status.ok()) {
+        print(describe(status.error()));
+        return;
+    }
+    target.disk.install(*target.mark, target.state, target.ids);
+    target.replica->end_install(true);
+}
+
+bool ScriptReplicas::lease(const std::string& command, const Arguments& arguments) {
+    if (command != "ask-lease" && command != "grant-lease" && command != "lease") return false;
+    auto& copy = replicas_.at(arguments.number(0));
+    const auto now = TimePoint(std::chrono::milliseconds(arguments.named_number("at", 0) + 10'000));
+    if (command == "ask-lease") {
+        copy.asked = copy.lease.make_request(PeerId(arguments.number(0)), now, copy.index);
+    } else if (command == "grant-lease") {
+        copy.lease.on_grant({copy.asked.number, arguments.named_number("commit", 0)}, now);
+    } else {
+        print(copy.lease.valid(now, copy.index) ? "valid" : "not valid");
+    }
+    return true;
+}
+
+void ScriptReplicas::propose(const Arguments& arguments) {
+    auto& copy = replicas_.at(arguments.number(0));
+    Operation operation;
+    operation.ticket = arguments.number(1);
+    operation.id = {9, arguments.named_number("id", operation.ticket)};
+    operation.wait = arguments.named_number("wait", 1) == 1;
+    const auto mutation = std::make_shared<const std::string>(arguments.words.at(2));
+    if (arguments.named_number("dependent", 0) == 1) {
+        mutations_[operation.ticket] = mutation;
+    } else {
+        operation.mutation = mutation;
+    }
+    if (const auto existing_seq = copy.disk.ids.find(operation.id); existing_seq != copy.disk.ids.end())
+        operation.existing_seq = existing_seq->second;
+    const auto status = copy.replica->propose(operation);
+    if (!status.ok()) print(describe(status.error()));
+}
+
+void ScriptReplicas::read(const Arguments& arguments) {
+    auto& copy = replicas_.at(arguments.number(0));
+    const auto note = copy.replica->begin_read_barrier();
+    if (!note) {
+        print("not in the set");
+        return;
+    }
+    print(fmt::format("noted {}", note->barrier_seq.value));
+    const auto status = copy.replica->await_read(arguments.number(1), *note);
+    if (!status.ok()) print(describe(status.error()));
+}
+
+void ScriptReplicas::apply_set(std::uint64_t id, std::size_t through) {
+    auto& copy = replicas_.at(id);
+    while (copy.index < through) {
+        ++copy.index;
+        if (!copy.replica) continue;
+        copy.replica->on_replica_set_changed(sets_.at(copy.index));
+        for (auto& message : release_messages(sets_.at(copy.index - 1), sets_.at(copy.index), PeerId(id))) {
+            if (!quiet_) print("  " + describe(message));
+            in_flight_.push_back(std::move(message));
+        }
+        pump(id);
+    }
+}
+
+void ScriptReplicas::finish_write(std::uint64_t id) {
+    auto& copy = replicas_.at(id);
+    if (!copy.write) return;
+    const auto write = *std::exchange(copy.write, std::nullopt);
+    if (copy.full) {
+        copy.replica->on_write_failed();
+    } else {
+        copy.disk.write(write);
+        if (write.apply_with_write) copy.disk.apply_through(write.entries.back().position.seq);
+        copy.replica->written();
+    }
+    pump(id);
+}
+
+void ScriptReplicas::pump(std::uint64_t id) {
+    auto& copy = replicas_.at(id);
+    while (copy.replica && copy.replica->has_ready()) {
+        auto ready = copy.replica->ready();
+        for (auto& message : ready.messages) {
+            for (auto seq = next(message.previous.seq); seq <= message.fill_through;
+                 seq = next(seq))
+                message.entries.push_back(copy.disk.at(seq));
+            message.fill_through = OpSeq(0);
+            if (!quiet_) print("  " + describe(message));
+            in_flight_.push_back(message);
+        }
+        const auto tell = [&](const std::string& line) {
+            if (!quiet_) print(fmt::format("  {} {}", id, line));
+        };
+        for (const auto& change : ready.proposals) {
+            tell("proposes " + describe(change));
+            proposals_.push_back(change);
+        }
+        for (const auto& answer : ready.responses)
+            print(fmt::format("  {} {}", id, describe(answer)));
+        for (const auto& need : ready.transfers)
+            tell(describe(need));
+        if (ready.apply) {
+            tell(describe(*ready.apply));
+            copy.disk.apply_through(ready.apply->last);
+            copy.replica->applied(ready.apply->last);
+        }
+        for (const auto& done : ready.reads)
+            print(fmt::format("  {} {} at {}", id, describe(done), copy.disk.applied.value));
+        if (ready.resolve) copy.replica->resolved(*ready.resolve, mutations_[*ready.resolve]);
+        if (!ready.write) continue;
+        tell(describe(*ready.write));
+        copy.write = ready.write;
+        if (!copy.slow) finish_write(id);
+    }
+}
+
+void ScriptReplicas::pump_all() {
+    for (auto& [id, copy] : replicas_)
+        pump(id);
+}
+
+bool ScriptReplicas::matches(const Message& message, const Arguments& arguments) const {
+    for (const auto& [name, value] : arguments.named) {
+        if (!lists(message, name, value)) return false;
+    }
+    return true;
+}
+
+bool ScriptReplicas::deliver(const Arguments& arguments) {
+    const auto bag = std::exchange(in_flight_, {});
+    bool any = false;
+    for (const auto& message : bag) {
+        if (!matches(message, arguments)) {
+            in_flight_.push_back(message);
+            continue;
+        }
+        any = true;
+        auto& copy = replicas_.at(message.to.value);
+        if (!copy.replica) continue;
+        const auto status = copy.replica->step(message);
+        if (!status.ok()) print(describe(status.error()));
+        pump(message.to.value);
+    }
+    return any;
+}
+
+void ScriptReplicas::stabilize(const Arguments& arguments) {
+    pump_all();
+    for (int i = 0; i < 100 && deliver(arguments); ++i)
+        pump_all();
+}
+
+/// An append that no primary of today would send: entries of the given epochs behind `previous`.
+void ScriptReplicas::inject(const Arguments& arguments) {
+    Message message;
+    message.from = PeerId(arguments.named_number("from", 0));
+    message.to = PeerId(arguments.number(0));
+    message.epoch = Epoch(arguments.named_number("epoch", 1));
+    message.committed = OpSeq(arguments.named_number("confirmed", 0));
+    const auto previous_entry = split(arguments.named.at("previous"), '/');
+    message.previous = {Epoch(to_number(previous_entry.at(0))),
+                        OpSeq(to_number(previous_entry.at(1)))};
+    for (const auto& epoch : split(arguments.named.at("entries"), ',')) {
+        const auto seq = message.previous.seq.value + message.entries.size() + 1;
+        message.entries.push_back({{Epoch(to_number(epoch)), OpSeq(seq)},
+                                   {8, seq},
+                                   std::make_shared<std::string>("sz=1")});
+    }
+    in_flight_.push_back(message);
+}
+
+bool ScriptReplicas::move(const std::string& command, const Arguments& arguments) {
+    if (command == "deliver") {
+        deliver(arguments);
+    } else if (command == "stabilize") {
+        stabilize(arguments);
+    } else if (command == "drop" || command == "hold") {
+        auto bag = std::exchange(in_flight_, {});
+        for (auto& message : bag) {
+            const bool hit = matches(message, arguments);
+            if (!hit) in_flight_.push_back(message);
+            if (hit && command == "hold") held_.push_back(message);
+        }
+    } else if (command == "inject") {
+        inject(arguments);
+    } else if (command == "release") {
+        in_flight_.insert(in_flight_.end(), held_.begin(), held_.end());
+        if (arguments.words.empty() || arguments.words[0] != "copy") held_.clear();
+    } else if (command == "tick") {
+        auto& copy = replicas_.at(arguments.number(0));
+        for (std::uint64_t i = 0; i < arguments.number(1); ++i) {
+            copy.replica->tick();
+            pump(arguments.number(0));
+        }
+    } else if (command == "apply-set") {
+        for (std::size_t i = 0; i < arguments.words.size(); ++i)
+            apply_set(arguments.number(i), sets_.size() - 1);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+bool ScriptReplicas::show(const std::string& command, const Arguments& arguments) {
+    if (command == "status") {
+        for (std::size_t i = 0; i < arguments.words.size(); ++i) {
+            const auto& copy = replicas_.at(arguments.number(i));
+            print(copy.replica ? describe(*copy.replica) : "down");
+        }
+    } else if (command == "set") {
+        print(describe(sets_.back()));
+    } else if (command == "log") {
+        for (std::size_t i = 0; i < arguments.words.size(); ++i) {
+            std::string text = arguments.words[i] + ":";
+            for (const auto& entry : replicas_.at(arguments.number(i)).disk.log)
+                text += " [" + describe(entry) + "]";
+            print(text);
+        }
+    } else if (command == "content") {
+        for (std::size_t i = 0; i < arguments.words.size(); ++i) {
+            const auto& disk = replicas_.at(arguments.number(i)).disk;
+            std::string text = fmt::format("{} at {}:", arguments.words[i], disk.applied.value);
+            for (const auto& [point, value] : disk.content.points)
+                text += fmt::format(" {}={}", point, value);
+            print(text);
+        }
+    } else {
+        return false;
+    }
+    return true;
+}
+
+}  // namespace qdrantd::replication

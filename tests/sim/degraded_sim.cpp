@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs the simulation of copies that take writes without a majority over many seeds.
+//   stand_in_sim --seeds 2000 --start 1 [--turns 1200] [--threads 2] [--mutant NAME] [--trace]
+//   [--twice]
+//   stand_in_sim --mutants [--seeds 10000]         every planted bug: how many seeds until it is
+//   found
+#include "tests/sim/replication_mutant_names.hpp"
+#include "tests/sim/seed_sim.hpp"
+#include "tests/sim/degraded_world.hpp"
+
+int main(int argc, char** argv) {
+    using namespace qdrantd;
+    using replication::Mutant;
+    sim::SeedSim sim;
+    sim.program = "stand_in_sim";
+    sim.turn = "turn";
+    sim.turns = 1200;
+    sim.mutant_names = replication::sim::kMutantNames;
+    sim.must_detect = [](std::size_t i) {
+        const auto which = static_cast<Mutant>(i);
+        // A merge decides as other operations do that depend on the state.
+        return which == Mutant::kDependentTooEarly ||
+               (replication::sim::is_degraded_mode_mutant(which) && !replication::sim::is_redundant_guard(which));
+    };
+    sim.run = [](const sim::SeedRun& run) {
+        replication::active_mutant = static_cast<Mutant>(run.mutant);
+        return sim::run_world<replication::sim::degraded::World>(run, "turn");
+    };
+    return sim::seed_sim_main(sim, argc, argv);
+}
