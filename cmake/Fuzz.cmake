@@ -3,9 +3,9 @@
 # module's unit tests. The preset `fuzz` makes a program of libFuzzer from each, with clang, and compiles nothing but what they read with:
 # the sources that a module lists as FUZZED, and the modules that are pure as a whole.
 option(QD_FUZZ "Build the fuzz targets, and nothing else" OFF)
-set(QD_FUZZED_WHOLE common text raft model access replication meta)
-set(QD_FUZZED_IN_PART store engine shard cluster/services cluster/calls cluster/copies cluster/placement cluster/snapshots cluster/backups
-                      p2p api/rest api/grpc cli daemon)
+set(QD_FUZZED_WHOLE base text raft model access replication meta)
+set(QD_FUZZED_IN_PART storage segment shard cluster/services cluster/calls cluster/replicas cluster/placement cluster/snapshots cluster/backups
+                      p2p api/rest api/grpc cli server)
 
 if(QD_FUZZ)
   add_custom_target(fuzz)

@@ -64,7 +64,7 @@ endforeach()
 # Sets `out` to the largest precompiled header that holds only what `module` may use.
 function(qd_precompiled_tier module out)
   qd_layer_uses(${module} uses)
-  if(module MATCHES "^(cluster|api/|p2p|daemon)" AND NOT module STREQUAL "cluster/services")
+  if(module MATCHES "^(cluster|api/|p2p|server)" AND NOT module STREQUAL "cluster/services")
     set(${out} cluster PARENT_SCOPE)
   elseif(module STREQUAL "model" OR "model" IN_LIST uses)
     set(${out} model PARENT_SCOPE)

@@ -17,7 +17,7 @@ from portable_folder import REPOSITORY, CannotPackage, make_portable_folder
 from wheel_file import make_wheel
 
 KINDS = ("deb", "archive", "wheel", "image")
-# Of src/page/missing/index.html.
+# Of src/ui/missing/index.html.
 NO_PAGE = b"Its web page was not built."
 
 

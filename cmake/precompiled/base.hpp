@@ -34,20 +34,20 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/unique_function.hpp>
 
 namespace qdrantd::precompiled {
 

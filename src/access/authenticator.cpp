@@ -8,8 +8,8 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/clock.hpp>
 
 #include "access/token.hpp"
 

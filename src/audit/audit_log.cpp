@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 #include "audit/log_files.hpp"
 #include "audit/rejection_limiter.hpp"

@@ -12,8 +12,8 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::audit {
 

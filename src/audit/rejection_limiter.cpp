@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::audit {
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <unordered_set>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 namespace qdrantd::audit {
 

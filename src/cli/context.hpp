@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "cli/client/rest_client.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 namespace qdrantd::cluster {
 

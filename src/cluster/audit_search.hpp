@@ -13,7 +13,7 @@
 #include <qdrantd/audit/audit_log.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/services/audit_service.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::cluster {
 

@@ -14,7 +14,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 

@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -38,7 +38,7 @@ std::vector<ForeignData> find_foreign_data(const std::string& storage_path) {
             for (; !error && entries != std::filesystem::directory_iterator();
                  entries.increment(error)) {
                 const auto& directory = entries->path();
-                if (store::file_exists((directory / writer.file).string()))
+                if (storage::file_exists((directory / writer.file).string()))
                     data.collections.push_back(directory.filename().string());
             }
         }

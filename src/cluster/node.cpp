@@ -10,19 +10,19 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/backups/cluster_backups.hpp>
-#include <qdrantd/cluster/copies/degraded/divergent_log_merger.hpp>
-#include <qdrantd/cluster/copies/degraded/cluster_clock_file.hpp>
-#include <qdrantd/cluster/copies/repair/replica_scrubber.hpp>
-#include <qdrantd/cluster/copies/repair/replica_repairer.hpp>
-#include <qdrantd/cluster/copies/protocol/replica_report_collector.hpp>
-#include <qdrantd/cluster/copies/failover/graceful_shutdown.hpp>
-#include <qdrantd/cluster/copies/migration/point_migration_scheduler.hpp>
-#include <qdrantd/cluster/copies/protocol/replica_directory.hpp>
-#include <qdrantd/cluster/copies/failover/replica_control_loop.hpp>
-#include <qdrantd/cluster/copies/migration/resharding_scheduler.hpp>
-#include <qdrantd/cluster/copies/failover/startup_recovery_monitor.hpp>
-#include <qdrantd/cluster/copies/degraded/degraded_primary_manager.hpp>
-#include <qdrantd/cluster/copies/resync/resync_manager.hpp>
+#include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
+#include <qdrantd/cluster/replicas/degraded/cluster_clock_file.hpp>
+#include <qdrantd/cluster/replicas/repair/replica_scrubber.hpp>
+#include <qdrantd/cluster/replicas/repair/replica_repairer.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_report_collector.hpp>
+#include <qdrantd/cluster/replicas/failover/graceful_shutdown.hpp>
+#include <qdrantd/cluster/replicas/migration/point_migration_scheduler.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
+#include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
+#include <qdrantd/cluster/replicas/migration/resharding_scheduler.hpp>
+#include <qdrantd/cluster/replicas/failover/startup_recovery_monitor.hpp>
+#include <qdrantd/cluster/replicas/degraded/degraded_primary_manager.hpp>
+#include <qdrantd/cluster/replicas/resync/resync_manager.hpp>
 #include <qdrantd/cluster/health/health_monitor.hpp>
 #include <qdrantd/cluster/placement/placement_controller.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
@@ -32,12 +32,12 @@
 #include <qdrantd/cluster/routing/shard_rpc_handler.hpp>
 #include <qdrantd/cluster/routing/unloaded_shard.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/common/resource_gauges.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/base/resource_gauges.hpp>
 #include <qdrantd/consensus/standalone_meta.hpp>
-#include <qdrantd/store/metadata_reserve.hpp>
-#include <qdrantd/store/write_reserve.hpp>
+#include <qdrantd/storage/metadata_reserve.hpp>
+#include <qdrantd/storage/write_reserve.hpp>
 
 #include "cluster/audit_search.hpp"
 #include "cluster/membership/cluster_member.hpp"
@@ -203,9 +203,9 @@ class LocalNode final : public Node {
     /// A full disk must not keep the server from starting: then collections can be deleted.
     Result<std::unique_ptr<consensus::MetaStore>> open_store(PeerId wanted) {
         spare_.maintain();
-        auto reserve = std::make_shared<store::WriteReserve>(options_.storage_path);
+        auto reserve = std::make_shared<storage::WriteReserve>(options_.storage_path);
         reserve->start();
-        store::set_write_reserve(shared_, std::move(reserve));
+        storage::set_write_reserve(shared_, std::move(reserve));
         while (true) {
             auto store = consensus::MetaStore::open(options_.storage_path + "/meta", shared_,
                                                     wanted, [this] { spare_.maintain(); });
@@ -719,8 +719,8 @@ class LocalNode final : public Node {
 
     const NodeOptions options_;
     const std::unique_ptr<DirectoryLock> lock_;
-    store::MetadataReserve spare_;  // of the metadata's thread
-    store::SharedResources shared_;
+    storage::MetadataReserve spare_;  // of the metadata's thread
+    storage::SharedResources shared_;
     ThreadPool control_;
     ThreadPool reconciling_;
     ThreadPool searchers_;

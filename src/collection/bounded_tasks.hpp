@@ -9,8 +9,8 @@
 #include <functional>
 #include <mutex>
 
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::collection {
 

@@ -7,9 +7,9 @@
 
 #include <qdrantd/collection/shard_map.hpp>
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "collection/read/shard_key_tagging.hpp"
 #include "collection/read/facet_merge.hpp"

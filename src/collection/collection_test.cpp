@@ -4,8 +4,8 @@
 #include <qdrantd/collection/hash_ring.hpp>
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/collection/update_router.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/filter/filter_eval.hpp>
 
 namespace qdrantd::collection {

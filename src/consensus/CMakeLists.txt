@@ -10,7 +10,7 @@ target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOUR
 # Power loss, in process; slower than unit tests.
 add_executable(consensus_crash_test crash/power_loss_test.cpp testing/node_cluster.cpp)
 target_include_directories(consensus_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
-target_link_libraries(consensus_crash_test PRIVATE qd_consensus qd_store_testing qd_warnings GTest::gtest GTest::gtest_main)
+target_link_libraries(consensus_crash_test PRIVATE qd_consensus qd_storage_testing qd_warnings GTest::gtest GTest::gtest_main)
 qd_precompile(consensus_crash_test model TEST)
 add_test(NAME consensus_crash_test COMMAND consensus_crash_test)
 set_tests_properties(consensus_crash_test PROPERTIES LABELS crash TIMEOUT 300)

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::consensus {
 

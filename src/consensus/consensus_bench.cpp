@@ -6,8 +6,8 @@
 
 #include <benchmark/benchmark.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "consensus/testing/local_network.hpp"
 

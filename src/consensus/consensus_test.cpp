@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "consensus/testing/local_network.hpp"
 #include "consensus/testing/meta_commands.hpp"

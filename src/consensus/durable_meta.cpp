@@ -3,10 +3,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::consensus {
 
@@ -57,7 +57,7 @@ Status DurableMeta::load_all() {
     watermark_.reset();
     QD_TRY(open_watermark());
     QD_ASSIGN(store_,
-              opener_(watermark_ ? store::OpenMode::kMustExist : store::OpenMode::kOpenOrCreate));
+              opener_(watermark_ ? storage::OpenMode::kMustExist : storage::OpenMode::kOpenOrCreate));
     return load();
 }
 
@@ -84,7 +84,7 @@ Status DurableMeta::make_identity(PeerId wanted) {
 }
 
 template <typename T>
-Result<bool> DurableMeta::load_row(store::ColumnFamily family, std::string_view key, T& out) {
+Result<bool> DurableMeta::load_row(storage::ColumnFamily family, std::string_view key, T& out) {
     QD_ASSIGN(const auto row, store_->get(family, key));
     if (!row) return false;
     QD_ASSIGN(const auto payload, unseal(family, key, *row));
@@ -157,14 +157,14 @@ Status DurableMeta::load_tables() {
     return rows->status();
 }
 
-void DurableMeta::put(store::WriteBatch& batch, store::ColumnFamily family, std::string_view key,
+void DurableMeta::put(storage::WriteBatch& batch, storage::ColumnFamily family, std::string_view key,
                       std::string_view payload) const {
     batch.put(family, key, seal(family, key, payload));
 }
 
 Status DurableMeta::write(const MetaWrite& change) {
     QD_ASSERT(store_ != nullptr);
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     if (change.identity) {
         put(batch, kIdentityFamily, kIdentityKey,
             encode(StoredIdentity{*change.identity, stored_.store_number}));
@@ -190,7 +190,7 @@ Status DurableMeta::write(const MetaWrite& change) {
     return {};
 }
 
-void DurableMeta::add_log(store::WriteBatch& batch, const MetaWrite& change) const {
+void DurableMeta::add_log(storage::WriteBatch& batch, const MetaWrite& change) const {
     const auto erase = [&](raft::Index from, raft::Index to) {
         if (to - from > kSingleErasures) {
             batch.erase_range(kLogFamily, log_key(from), log_key(to));
@@ -220,7 +220,7 @@ void DurableMeta::add_log(store::WriteBatch& batch, const MetaWrite& change) con
     }
 }
 
-void DurableMeta::add_tables(store::WriteBatch& batch, const MetaWrite& change) const {
+void DurableMeta::add_tables(storage::WriteBatch& batch, const MetaWrite& change) const {
     const bool anew = change.base || change.forget_raft;
     if (anew) batch.erase_range(kTablesFamily, "", "\xff");
     if (change.state == nullptr) return;
@@ -233,10 +233,10 @@ void DurableMeta::add_tables(store::WriteBatch& batch, const MetaWrite& change) 
     }
 }
 
-Status DurableMeta::commit(store::WriteBatch& batch, bool sync, bool persist_mark) {
+Status DurableMeta::commit(storage::WriteBatch& batch, bool sync, bool persist_mark) {
     if (before_write_) before_write_();
     put(batch, kRaftFamily, kWritesKey, encode(writes_ + 1));
-    QD_TRY(store_->write(batch, sync ? store::Sync::kSync : store::Sync::kNoSync));
+    QD_TRY(store_->write(batch, sync ? storage::Sync::kSync : storage::Sync::kNoSync));
     ++writes_;
     if (!sync || !watermark_) return {};
     const auto marked = watermark_->advance(writes_);

@@ -43,7 +43,7 @@ struct MetaWrite {
 
 class DurableMeta final : public MetaStore, public raft::LogReader {
   public:
-    using Opener = std::function<Result<std::unique_ptr<store::KvStore>>(store::OpenMode)>;
+    using Opener = std::function<Result<std::unique_ptr<storage::KvStore>>(storage::OpenMode)>;
     /// `mark_path` empty: no mark is kept (stores in memory).
     static Result<std::unique_ptr<DurableMeta>> open(Opener opener, std::string mark_path,
                                                      PeerId wanted);
@@ -86,18 +86,18 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     Status load_tables();
     Status make_identity(PeerId wanted);
     template <typename T>
-    Result<bool> load_row(store::ColumnFamily family, std::string_view key, T& out);
-    void put(store::WriteBatch& batch, store::ColumnFamily family, std::string_view key,
+    Result<bool> load_row(storage::ColumnFamily family, std::string_view key, T& out);
+    void put(storage::WriteBatch& batch, storage::ColumnFamily family, std::string_view key,
              std::string_view payload) const;
-    void add_log(store::WriteBatch& batch, const MetaWrite& change) const;
-    void add_tables(store::WriteBatch& batch, const MetaWrite& change) const;
-    Status commit(store::WriteBatch& batch, bool sync, bool persist_mark);
+    void add_log(storage::WriteBatch& batch, const MetaWrite& change) const;
+    void add_tables(storage::WriteBatch& batch, const MetaWrite& change) const;
+    Status commit(storage::WriteBatch& batch, bool sync, bool persist_mark);
     void adopt(const MetaWrite& change);
 
     const Opener opener_;
     const std::string watermark_path_;
     std::function<void()> before_write_;
-    std::unique_ptr<store::KvStore> store_;
+    std::unique_ptr<storage::KvStore> store_;
     std::unique_ptr<StoreWatermark> watermark_;
     bool is_new_ = false;
     std::uint64_t writes_ = 0;
@@ -114,8 +114,8 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
 };
 
 /// The database of a metadata store.
-Result<std::unique_ptr<store::KvStore>> open_meta_database(const std::string& directory,
-                                                      store::SharedResources& shared,
-                                                      store::OpenMode mode);
+Result<std::unique_ptr<storage::KvStore>> open_meta_database(const std::string& directory,
+                                                      storage::SharedResources& shared,
+                                                      storage::OpenMode mode);
 
 }  // namespace qdrantd::consensus

@@ -3,29 +3,29 @@
 
 #include <filesystem>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "consensus/durable_meta.hpp"
 
 namespace qdrantd::consensus {
 
-Result<std::unique_ptr<store::KvStore>> open_meta_database(const std::string& directory,
-                                                      store::SharedResources& shared,
-                                                      store::OpenMode mode) {
-    return store::open_rocksdb(directory,
-                               {{"identity", store::ColumnFamilyKind::kSmall},
-                                {"log", store::ColumnFamilyKind::kLog},
-                                {"raft", store::ColumnFamilyKind::kSmall},
-                                {"tables", store::ColumnFamilyKind::kSmall}},
+Result<std::unique_ptr<storage::KvStore>> open_meta_database(const std::string& directory,
+                                                      storage::SharedResources& shared,
+                                                      storage::OpenMode mode) {
+    return storage::open_rocksdb(directory,
+                               {{"identity", storage::ColumnFamilyKind::kSmall},
+                                {"log", storage::ColumnFamilyKind::kLog},
+                                {"raft", storage::ColumnFamilyKind::kSmall},
+                                {"tables", storage::ColumnFamilyKind::kSmall}},
                                shared, mode);
 }
 
 Result<std::unique_ptr<MetaStore>> MetaStore::open(const std::string& directory,
-                                                   store::SharedResources& shared, PeerId wanted,
+                                                   storage::SharedResources& shared, PeerId wanted,
                                                    std::function<void()> before_write) {
     const auto parent = std::filesystem::path(directory).parent_path().string();
-    if (!parent.empty()) QD_TRY(store::create_directories_durably(parent));
-    const auto opener = [directory, &shared](store::OpenMode mode) {
+    if (!parent.empty()) QD_TRY(storage::create_directories_durably(parent));
+    const auto opener = [directory, &shared](storage::OpenMode mode) {
         return open_meta_database(directory, shared, mode);
     };
     QD_ASSIGN(auto meta, DurableMeta::open(opener, directory + ".mark", wanted));

@@ -6,9 +6,9 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "consensus/durable_meta.hpp"
 #include "consensus/testing/memory_disk.hpp"
@@ -33,7 +33,7 @@ class MetaStoreTest : public ::testing::Test {
     }
 
     TestFolder directory_{"meta_store"};
-    store::SharedResources shared_{store::SharedResources::Options{}};
+    storage::SharedResources shared_{storage::SharedResources::Options{}};
 };
 
 TEST_F(MetaStoreTest, DrawsAnIdentityOnceAndHonoursAWantedOneOnlyThen) {
@@ -88,7 +88,7 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
     const auto seed = test_seed();
     SCOPED_TRACE("QDRANTD_SEED=" + std::to_string(seed));
     Random random(seed);
-    auto memory = std::make_shared<store::MemoryStore>(kFamilies);
+    auto memory = std::make_shared<storage::MemoryStore>(kFamilies);
     auto meta = *DurableMeta::open(MemoryDisk::opener(memory), "", PeerId(3));
     auto state = meta->state();
     raft::HardState hard{1, PeerId(3), 1, false};
@@ -173,7 +173,7 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
 }
 
 TEST(DurableMeta, EveryDamagedRowIsFound) {
-    auto memory = std::make_shared<store::MemoryStore>(kFamilies);
+    auto memory = std::make_shared<storage::MemoryStore>(kFamilies);
     {
         auto meta = *DurableMeta::open(MemoryDisk::opener(memory), "", PeerId(3));
         auto state = meta->state();
@@ -191,7 +191,7 @@ TEST(DurableMeta, EveryDamagedRowIsFound) {
         ASSERT_TRUE(meta->write(begin).ok());
     }
     std::size_t rows = 0;
-    for (store::ColumnFamily family = 0; family < kFamilies; ++family) {
+    for (storage::ColumnFamily family = 0; family < kFamilies; ++family) {
         std::vector<std::pair<std::string, std::string>> found;
         const auto all = memory->iterate(family, "", "");
         for (all->seek(""); all->valid(); all->next())
@@ -201,16 +201,16 @@ TEST(DurableMeta, EveryDamagedRowIsFound) {
             for (std::size_t i = 0; i < value.size(); ++i) {
                 auto bad = value;
                 bad[i] = static_cast<char>(bad[i] ^ 4);
-                store::WriteBatch batch;
+                storage::WriteBatch batch;
                 batch.put(family, key, bad);
-                ASSERT_TRUE(memory->write(batch, store::Sync::kSync).ok());
+                ASSERT_TRUE(memory->write(batch, storage::Sync::kSync).ok());
                 const auto opened = DurableMeta::open(MemoryDisk::opener(memory), "", {});
                 ASSERT_FALSE(opened.ok()) << family << ":" << key << " byte " << i;
                 EXPECT_EQ(opened.error().code, ErrorCode::kChecksum);
             }
-            store::WriteBatch batch;
+            storage::WriteBatch batch;
             batch.put(family, key, value);
-            ASSERT_TRUE(memory->write(batch, store::Sync::kSync).ok());
+            ASSERT_TRUE(memory->write(batch, storage::Sync::kSync).ok());
         }
     }
     EXPECT_GE(rows, 12U);
@@ -259,7 +259,7 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
 TEST_F(MetaStoreTest, ADamagedMarkIsRefusedAndAMissingOneIsWrittenAgain) {
     { ASSERT_NE(reopened(), nullptr); }
     const auto mark = directory_ / "meta.mark";
-    const auto whole = *store::read_file(mark);
+    const auto whole = *storage::read_file(mark);
     fs::remove(mark);
     { ASSERT_NE(reopened(), nullptr); }
     EXPECT_TRUE(fs::exists(mark));
@@ -281,7 +281,7 @@ std::string hex_of(const std::string& name, std::string_view bytes) {
 }
 
 TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
-    const auto sealed = [](store::ColumnFamily family, std::string_view key, const std::string& payload) {
+    const auto sealed = [](storage::ColumnFamily family, std::string_view key, const std::string& payload) {
         return seal(family, key, payload);
     };
     std::string text;
@@ -313,9 +313,9 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
                        row.key + "|" + sealed(kTablesFamily, row.key, *row.value));
     const auto path = std::string(QD_GOLDEN_FOLDER) + "/meta_store.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(store::write_file_durably(path, text).ok());
+        ASSERT_TRUE(storage::write_file_durably(path, text).ok());
     }
-    EXPECT_EQ(store::read_file(path).value(), text);
+    EXPECT_EQ(storage::read_file(path).value(), text);
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consensus/node.hpp"
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/raft/describe.hpp>
 
 namespace qdrantd::consensus {

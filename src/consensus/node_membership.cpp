@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is in the cluster: taking peers in, promoting learners, removing peers, addresses.
 // Source: spec of the cluster, §1.4, §2.3.
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/raft/describe.hpp>
 
 #include "consensus/node.hpp"

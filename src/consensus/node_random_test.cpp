@@ -3,7 +3,7 @@
 // points, failing disks, changes of the membership. What was answered as done must be there.
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "consensus/testing/meta_commands.hpp"
 #include "consensus/testing/node_cluster.hpp"

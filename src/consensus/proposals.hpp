@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/meta/command.hpp>
 
 namespace qdrantd::consensus {

@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 namespace qdrantd::consensus {
 
@@ -13,12 +13,12 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
-std::uint64_t sum_of(store::ColumnFamily family, std::string_view key, std::string_view body) {
+std::uint64_t sum_of(storage::ColumnFamily family, std::string_view key, std::string_view body) {
     return checksum64(body, checksum64(key, family));
 }
 
 /// A key for people: its printable bytes.
-std::string name_of(store::ColumnFamily family, std::string_view key) {
+std::string name_of(storage::ColumnFamily family, std::string_view key) {
     std::string name = fmt::format("{}:", family);
     for (const char byte : key) {
         if (byte >= ' ' && byte <= '~') {
@@ -50,7 +50,7 @@ std::vector<PeerId> read_peers(ByteReader& in) {
 
 }  // namespace
 
-std::string seal(store::ColumnFamily family, std::string_view key, std::string_view payload) {
+std::string seal(storage::ColumnFamily family, std::string_view key, std::string_view payload) {
     std::string bytes;
     bytes.reserve(1 + payload.size() + kChecksumBytes);
     ByteWriter out(bytes);
@@ -60,7 +60,7 @@ std::string seal(store::ColumnFamily family, std::string_view key, std::string_v
     return bytes;
 }
 
-Result<std::string_view> unseal(store::ColumnFamily family, std::string_view key,
+Result<std::string_view> unseal(storage::ColumnFamily family, std::string_view key,
                                 std::string_view bytes) {
     if (bytes.size() >= 1 + kChecksumBytes) {
         const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);

@@ -11,20 +11,20 @@
 
 #include <qdrantd/consensus/meta_store.hpp>
 #include <qdrantd/raft/message.hpp>
-#include <qdrantd/store/kv_store.hpp>
+#include <qdrantd/storage/kv_store.hpp>
 
 namespace qdrantd::consensus {
 
 // Families of the store, in its order. On disk: do not renumber.
-inline constexpr store::ColumnFamily kIdentityFamily = 0;
-inline constexpr store::ColumnFamily kLogFamily = 1;
-inline constexpr store::ColumnFamily kRaftFamily = 2;
-inline constexpr store::ColumnFamily kTablesFamily = 3;
+inline constexpr storage::ColumnFamily kIdentityFamily = 0;
+inline constexpr storage::ColumnFamily kLogFamily = 1;
+inline constexpr storage::ColumnFamily kRaftFamily = 2;
+inline constexpr storage::ColumnFamily kTablesFamily = 3;
 inline constexpr std::size_t kFamilies = 4;
 
-std::string seal(store::ColumnFamily family, std::string_view key, std::string_view payload);
+std::string seal(storage::ColumnFamily family, std::string_view key, std::string_view payload);
 /// A view into `bytes`.
-Result<std::string_view> unseal(store::ColumnFamily family, std::string_view key, std::string_view bytes);
+Result<std::string_view> unseal(storage::ColumnFamily family, std::string_view key, std::string_view bytes);
 
 std::string log_key(raft::Index index);
 Result<raft::Index> index_of_log_key(std::string_view key);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consensus/runner.hpp"
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "consensus/start.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "consensus/durable_meta.hpp"
 #include "consensus/start.hpp"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "consensus/durable_meta.hpp"
 #include "consensus/testing/meta_commands.hpp"
@@ -32,7 +32,7 @@ Result<bool> propose(MetaLog& log, meta::Change change) {
 
 TEST(StandaloneMeta, AppliesPublishesTellsAndKeeps) {
     const TestFolder directory("standalone");
-    store::SharedResources shared{store::SharedResources::Options{}};
+    storage::SharedResources shared{storage::SharedResources::Options{}};
     Observer observer;
     std::uint64_t hash = 0;
     {
@@ -60,10 +60,10 @@ TEST(StandaloneMeta, AppliesPublishesTellsAndKeeps) {
 }
 
 TEST(StandaloneMeta, AfterAStorageErrorNothingIsChangedUntilARestart) {
-    auto memory = std::make_unique<store::MemoryStore>(kFamilies);
+    auto memory = std::make_unique<storage::MemoryStore>(kFamilies);
     auto* const disk = memory.get();
-    auto opener = [&memory](store::OpenMode) -> Result<std::unique_ptr<store::KvStore>> {
-        return std::unique_ptr<store::KvStore>(std::move(memory));
+    auto opener = [&memory](storage::OpenMode) -> Result<std::unique_ptr<storage::KvStore>> {
+        return std::unique_ptr<storage::KvStore>(std::move(memory));
     };
     Observer observer;
     auto log = make_standalone_meta(*DurableMeta::open(opener, "", PeerId(1)), observer);
@@ -102,8 +102,8 @@ class LeavingTest : public ::testing::Test {
 
     static constexpr PeerId kSelf{1};
     std::unique_ptr<DurableMeta> store_ = *DurableMeta::open(
-        [](store::OpenMode) -> Result<std::unique_ptr<store::KvStore>> {
-            return std::unique_ptr<store::KvStore>(std::make_unique<store::MemoryStore>(kFamilies));
+        [](storage::OpenMode) -> Result<std::unique_ptr<storage::KvStore>> {
+            return std::unique_ptr<storage::KvStore>(std::make_unique<storage::MemoryStore>(kFamilies));
         },
         "", kSelf);
     Observer observer_;

@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "consensus/applier.hpp"
 

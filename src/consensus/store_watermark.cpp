@@ -6,19 +6,19 @@ namespace qdrantd::consensus {
 namespace {
 
 // Turn, store number, writes.
-constexpr store::WatermarkFile::Layout kLayout{.version = 1, .count = 3, .counter_index = 0};
+constexpr storage::WatermarkFile::Layout kLayout{.version = 1, .count = 3, .counter_index = 0};
 
 }  // namespace
 
 Result<std::unique_ptr<StoreWatermark>> StoreWatermark::create(const std::string& path,
                                                      std::uint64_t store_number,
                                                      std::uint64_t writes) {
-    QD_ASSIGN(auto file, store::WatermarkFile::create(path, kLayout, {0, store_number, writes}));
+    QD_ASSIGN(auto file, storage::WatermarkFile::create(path, kLayout, {0, store_number, writes}));
     return std::unique_ptr<StoreWatermark>(new StoreWatermark(std::move(file)));
 }
 
 Result<std::unique_ptr<StoreWatermark>> StoreWatermark::open(const std::string& path) {
-    QD_ASSIGN(auto file, store::WatermarkFile::open(path, kLayout));
+    QD_ASSIGN(auto file, storage::WatermarkFile::open(path, kLayout));
     return std::unique_ptr<StoreWatermark>(new StoreWatermark(std::move(file)));
 }
 

@@ -4,15 +4,15 @@
 // back with less than the mark may have forgotten a vote and must not be used.
 // How to use: create() for a new store, advance() after each synced write; persist() where even a
 // power loss must not age the mark. Format: docs/formats/meta-store.md. Thread safety: none.
-// Ownership: owns its file. Errors: those of store::WatermarkFile.
+// Ownership: owns its file. Errors: those of storage::WatermarkFile.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/store/watermark_file.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/storage/watermark_file.hpp>
 
 namespace qdrantd::consensus {
 
@@ -30,9 +30,9 @@ class StoreWatermark {
     Status persist() { return file_->persist(); }
 
   private:
-    explicit StoreWatermark(std::unique_ptr<store::WatermarkFile> file) : file_(std::move(file)) {}
+    explicit StoreWatermark(std::unique_ptr<storage::WatermarkFile> file) : file_(std::move(file)) {}
 
-    std::unique_ptr<store::WatermarkFile> file_;
+    std::unique_ptr<storage::WatermarkFile> file_;
 };
 
 }  // namespace qdrantd::consensus

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/meta/replica_codec.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 

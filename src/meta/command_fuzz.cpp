@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Entries and snapshots of the metadata, as other peers and the disk give them.
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/state.hpp>
 

@@ -3,7 +3,7 @@
 
 #include <cstdlib>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/meta/state.hpp>
 
 namespace qdrantd::meta {

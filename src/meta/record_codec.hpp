@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/meta/state.hpp>
 
 namespace qdrantd::meta {

@@ -2,7 +2,7 @@
 // Replica sets in the metadata: starts of processes, changes of sets, removed peers, old forms.
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/meta/replica_codec.hpp>
 #include <qdrantd/meta/state.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>

@@ -2,8 +2,8 @@
 // The snapshot form of meta::State (docs/formats/meta-snapshot.md).
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/meta/state.hpp>
 
 #include "meta/record_codec.hpp"

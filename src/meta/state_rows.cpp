@@ -2,7 +2,7 @@
 // The durable form of meta::State, row by row (docs/formats/meta-store.md).
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/meta/state.hpp>
 
 #include "meta/record_codec.hpp"

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <system_error>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/metrics/allocator_statistics.hpp>
 
 namespace qdrantd::metrics {

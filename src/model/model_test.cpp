@@ -4,7 +4,7 @@
 #include <functional>
 #include <limits>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 #include <qdrantd/model/point/point_id.hpp>

@@ -19,7 +19,7 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/payload.hpp>
 #include <qdrantd/model/point/point_id.hpp>

@@ -15,9 +15,9 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ssl/context.hpp>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::net {
 
@@ -41,7 +41,7 @@ Error wrong_file(const PemFile& file, std::string_view what, const std::string& 
 
 Result<std::string> read_pem(const PemFile& file) {
     if (file.path.empty()) return std::string();
-    auto text = store::read_file(file.path);
+    auto text = storage::read_file(file.path);
     if (text.ok()) return text;
     return Error{ErrorCode::kBadInput, fmt::format("{}: {}", file.setting, text.error().message)};
 }

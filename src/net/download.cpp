@@ -10,9 +10,9 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/redaction.hpp>
-#include <qdrantd/common/url_scheme.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/redaction.hpp>
+#include <qdrantd/base/url_scheme.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "net/curl_easy.hpp"
 
@@ -40,7 +40,7 @@ std::size_t take(char* bytes, std::size_t size, std::size_t count, void* self) {
         const auto n = ::write(target.file, bytes + done, total - done);
         if (n < 0 && errno == EINTR) continue;
         if (n < 0) {
-            target.error = store::file_error(errno, "write", target.path);
+            target.error = storage::file_error(errno, "write", target.path);
             return 0;
         }
         done += static_cast<std::size_t>(n);
@@ -124,7 +124,7 @@ Result<bool> transfer(const std::string& url, const DownloadOptions& options, Ta
     if (code == CURLE_OK && status == kNotModified) return false;
     if (code != CURLE_OK || status < 200 || status > 299)
         return error_of(code, handle.get(), url, options.trust);
-    QD_TRY(store::sync_file(target.file, target.path));
+    QD_TRY(storage::sync_file(target.file, target.path));
     return true;
 }
 
@@ -142,11 +142,11 @@ Result<bool> download_if_newer(const std::string& url, const std::string& path,
     target.check_cancelled = &options.check_cancelled;
     if (options.response_timeout) target.stall_timeout = options.stall_timeout;
     target.file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (target.file < 0) return store::file_error(errno, "open", path);
+    if (target.file < 0) return storage::file_error(errno, "open", path);
     auto done = transfer(url, options, target);
     ::close(target.file);
     if (!done.ok() || !*done)
-        ignore_result(store::remove_file(path), "what it was to be for says more");
+        ignore_result(storage::remove_file(path), "what it was to be for says more");
     return done;
 }
 

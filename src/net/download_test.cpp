@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "net/testing/one_shot_server.hpp"
 
@@ -24,7 +24,7 @@ TEST_F(DownloadTest, WritesTheBodyAndSendsTheKey) {
     OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello");
     const auto done = download(server.url(), path_, {.api_key = "secret"});
     ASSERT_TRUE(done.ok()) << describe(done.error());
-    EXPECT_EQ(store::read_file(path_).value(), "hello");
+    EXPECT_EQ(storage::read_file(path_).value(), "hello");
     EXPECT_NE(server.request().find("api-key: secret\r\n"), std::string::npos);
 }
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 
 #include "net/curl_easy.hpp"
 

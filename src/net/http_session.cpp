@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 #include "net/handle_pool.hpp"
 #include "net/response_buffer.hpp"

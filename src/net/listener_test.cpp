@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 #include <boost/asio/connect.hpp>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 namespace qdrantd::net {
 namespace {

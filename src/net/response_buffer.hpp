@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/http_options.hpp>
 
 #include "net/curl_easy.hpp"

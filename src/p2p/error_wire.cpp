@@ -9,7 +9,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::p2p {
 

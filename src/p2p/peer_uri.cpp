@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/url_scheme.hpp>
+#include <qdrantd/base/url_scheme.hpp>
 
 namespace qdrantd::p2p {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "p2p/raft_codec.hpp"
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 namespace qdrantd::p2p {
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <optional>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/raft/message.hpp>
 
 #include "internal/peers.pb.h"

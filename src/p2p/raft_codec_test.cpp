@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/raft/describe.hpp>
 
 namespace qdrantd::p2p {

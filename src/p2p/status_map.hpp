@@ -5,7 +5,7 @@
 
 #include <grpcpp/support/status.h>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::p2p {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::query {
 

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/query/average.hpp>
 #include <qdrantd/query/filter_merge.hpp>
 #include <qdrantd/query/formula.hpp>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Elections: a pre-vote asks whether an election could be won, without touching any term; then the
 // election.
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
 #include "raft/mutant.hpp"

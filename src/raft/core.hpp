@@ -15,7 +15,7 @@
 #include <deque>
 #include <map>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/raft/raw_node.hpp>
 
 #include "raft/log/conf_history.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What goes out, and what is known to be durable when it comes back.
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
 #include "raft/mutant.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a follower does, and what every role does with a leader's messages once it follows.
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
 #include "raft/mutant.hpp"

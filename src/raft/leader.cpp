@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a leader does with its followers' answers and with its clock. What it takes in from its own
 // peer and from others (proposals, reads, transfers) is in leader_requests.cpp.
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
 #include "raft/mutant.hpp"

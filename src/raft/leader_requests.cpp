@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a leader is asked to do: append, change the membership, confirm reads, hand over.
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
 #include "raft/mutant.hpp"

@@ -2,7 +2,7 @@
 // Copies that the log does not reach: whole states, read at one position, and then the log.
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "replication/core.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::replication {
 

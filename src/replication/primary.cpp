@@ -3,7 +3,7 @@
 // confirmed.
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/replication/merge.hpp>
 
 #include "replication/core.hpp"

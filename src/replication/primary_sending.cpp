@@ -3,7 +3,7 @@
 // its own disk, within the limits of what may be under way.
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "replication/core.hpp"
 

@@ -9,7 +9,7 @@ qd_module(shard
   TESTS log/durable_watermark_test.cpp snapshot/directory_exchange_test.cpp late_corruption_test.cpp lost_page_test.cpp shard_registry_test.cpp log/operation_log_test.cpp maintenance/optimization_log_test.cpp replica/replicated_shard_test.cpp
         write/resolver_test.cpp shard_test.cpp write/visibility_waiters_test.cpp snapshot/snapshot_test.cpp write/space_guard_test.cpp degraded/degraded_writes_test.cpp replica/tick_clock_test.cpp maintenance/vacuum_test.cpp write/write_failure_test.cpp
         write/write_pause_test.cpp degraded/write_times_test.cpp lifecycle_test.cpp
-  TEST_LINK qd_store_testing
+  TEST_LINK qd_storage_testing
   BENCHES shard_bench.cpp
   FUZZ log_record_fuzz.cpp
   FUZZED log/log_record.cpp shard_meta.cpp snapshot/snapshot_file_list.cpp)
@@ -22,7 +22,7 @@ target_compile_definitions(shard_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_D
 add_executable(shard_crash_test crash/fault_points_test.cpp crash/power_loss_test.cpp crash/random_operations_test.cpp
                crash/shard_model.cpp)
 target_include_directories(shard_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
-target_link_libraries(shard_crash_test PRIVATE qd_shard qd_store_testing qd_warnings GTest::gtest GTest::gtest_main)
+target_link_libraries(shard_crash_test PRIVATE qd_shard qd_storage_testing qd_warnings GTest::gtest GTest::gtest_main)
 qd_precompile(shard_crash_test model TEST)
 add_test(NAME shard_crash_test COMMAND shard_crash_test)
 set_tests_properties(shard_crash_test PROPERTIES LABELS crash TIMEOUT 300)

@@ -14,8 +14,8 @@ class LateDamageTest : public ::testing::Test {
   protected:
     static constexpr std::uint32_t kDimension = 65536;
 
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
-    void TearDown() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
+    void SetUp() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
+    void TearDown() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
 
     std::unique_ptr<Shard> open() {
         auto options = home_.options(directory_);
@@ -63,7 +63,7 @@ TEST_F(LateDamageTest, FailsTheShardSoonAndTheNextOpeningAtOnce) {
         EXPECT_NE(open()->info().failure.find("vec-0-0 is damaged"), std::string::npos);
     flip();
     EXPECT_EQ(open()->info().failure, "");
-    EXPECT_FALSE(store::file_exists(directory_ + "/" + std::string(kNeedsVerificationFile)));
+    EXPECT_FALSE(storage::file_exists(directory_ + "/" + std::string(kNeedsVerificationFile)));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "shard/testing/shard_fixture.hpp"
 #include "shard/write/update_queue.hpp"
@@ -15,10 +15,10 @@ namespace {
 
 class ShardLifeCycleTest : public ::testing::Test {
   protected:
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
+    void SetUp() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
     void TearDown() override {
         install_fault_handler(nullptr);
-        ASSERT_TRUE(store::remove_tree(directory_).ok());
+        ASSERT_TRUE(storage::remove_tree(directory_).ok());
     }
 
     std::unique_ptr<Shard> open() { return Shard::open(home_.options(directory_)).value(); }
@@ -71,7 +71,7 @@ TEST_F(ShardLifeCycleTest, EveryFileThatAnOpeningNeedsIsMissedOnceItIsGone) {
 TEST_F(ShardLifeCycleTest, TheOnlyReplicaServesReadsButRejectsWritesWithoutItsFiles) {
     const auto shard = open();
     ASSERT_TRUE(apply(*shard, upsert({test_point(1, 1)})).ok());
-    ASSERT_TRUE(store::remove_tree(directory_ + "/store").ok());
+    ASSERT_TRUE(storage::remove_tree(directory_ + "/store").ok());
     EXPECT_FALSE(shard->can_close_idle());
     ASSERT_TRUE(wait_until([&] { return shard->fault().has_value(); }));
     EXPECT_NE(shard->info().failure.find("store/CURRENT"), std::string::npos);

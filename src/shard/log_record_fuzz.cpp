@@ -3,7 +3,7 @@
 // purpose would.
 #include "shard/log/log_record.hpp"
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 #include "shard/shard_meta.hpp"
 #include "tests/support/fuzzing.hpp"

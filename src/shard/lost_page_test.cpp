@@ -12,8 +12,8 @@ namespace {
 
 class LostPageTest : public ::testing::Test {
   protected:
-    void SetUp() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
-    void TearDown() override { ASSERT_TRUE(store::remove_tree(directory_).ok()); }
+    void SetUp() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
+    void TearDown() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
 
     std::unique_ptr<Shard> open(const std::string& name) {
         auto options = home_.options(directory_ + "/" + name);

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::shard {
 

@@ -4,8 +4,8 @@
 
 #include <future>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/degraded/divergent_log_reader.hpp"
 #include "shard/log/changed_points.hpp"
@@ -44,7 +44,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardOptions options) {
     return std::unique_ptr<Shard>(new Shard(std::move(impl)));
 }
 
-Status Shard::destroy(const std::string& directory) { return store::remove_tree(directory); }
+Status Shard::destroy(const std::string& directory) { return storage::remove_tree(directory); }
 
 void Shard::update(model::UpdateOperation operation, WriteOptions options,
                    Reply<model::UpdateResult> reply) {

@@ -8,7 +8,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 namespace qdrantd::shard {
@@ -54,7 +54,7 @@ class Window {
 void upload(benchmark::State& state) {
     const std::string directory = std::filesystem::temp_directory_path() / "qdrantd_shard_bench";
     std::filesystem::remove_all(directory);
-    store::SharedResources shared(store::SharedResources::Options{});
+    storage::SharedResources shared(storage::SharedResources::Options{});
     ThreadPool writers({.name = "writer", .threads = 1});
     ThreadPool background({.name = "background", .threads = 1, .nice = 19});
     ShardOptions options;

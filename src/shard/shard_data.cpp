@@ -5,11 +5,11 @@
 #include <charconv>
 #include <filesystem>
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
-#include <qdrantd/store/live_files.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/live_files.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -17,7 +17,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-using engine::kMetaFamily;
+using segment::kMetaFamily;
 
 constexpr std::uint32_t kFirstSegment = 1;
 constexpr std::size_t kReplayBytes = 8UL << 20;
@@ -30,22 +30,22 @@ Error missing_row(std::string_view name) {
 
 }  // namespace
 
-const std::vector<store::ColumnFamilySpec>& store_families() {
-    static const std::vector<store::ColumnFamilySpec> list{
-        {"log", store::ColumnFamilyKind::kLog},      {"points", store::ColumnFamilyKind::kPoints},
-        {"slots", store::ColumnFamilyKind::kPoints}, {"payload", store::ColumnFamilyKind::kPayload},
-        {"meta", store::ColumnFamilyKind::kSmall},
+const std::vector<storage::ColumnFamilySpec>& store_families() {
+    static const std::vector<storage::ColumnFamilySpec> list{
+        {"log", storage::ColumnFamilyKind::kLog},      {"points", storage::ColumnFamilyKind::kPoints},
+        {"slots", storage::ColumnFamilyKind::kPoints}, {"payload", storage::ColumnFamilyKind::kPayload},
+        {"meta", storage::ColumnFamilyKind::kSmall},
     };
     return list;
 }
 
-std::string encode_manifest(const engine::SegmentManifest& manifest) {
+std::string encode_manifest(const segment::SegmentManifest& manifest) {
     return seal_row(manifest.encode());
 }
 
-Result<engine::SegmentManifest> decode_manifest(std::string_view row) {
+Result<segment::SegmentManifest> decode_manifest(std::string_view row) {
     QD_ASSIGN(const auto body, unseal_row(row, kManifestKey));
-    return engine::SegmentManifest::decode(body);
+    return segment::SegmentManifest::decode(body);
 }
 
 Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
@@ -60,8 +60,8 @@ Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
     data->is_new_ = is_new;
     QD_ASSIGN(
         data->store_,
-        store::open_rocksdb(data->path_of(kStoreDirectory), store_families(), *data->options_.shared,
-                            is_new ? store::OpenMode::kOpenOrCreate : store::OpenMode::kMustExist));
+        storage::open_rocksdb(data->path_of(kStoreDirectory), store_families(), *data->options_.shared,
+                            is_new ? storage::OpenMode::kOpenOrCreate : storage::OpenMode::kMustExist));
     QD_TRY(is_new ? data->create() : data->recover());
     QD_ASSIGN(data->times_, WriteTimes::open(*data->store_, *data->log_));
     // Before it takes its first write.
@@ -88,41 +88,41 @@ Status ShardData::check_place() const {
 }
 
 Result<bool> ShardData::prepare_directory(bool was_made) {
-    if (was_made && !store::file_exists(options_.directory)) {
+    if (was_made && !storage::file_exists(options_.directory)) {
         return Error{ErrorCode::kChecksum, "the folder of the shard is missing"};
     }
     std::error_code error;
     if (std::filesystem::is_regular_file(options_.directory, error))
         return Error{ErrorCode::kChecksum, "there is a file in place of the shard's folder"};
-    QD_TRY(store::create_directories_durably(options_.directory));
+    QD_TRY(storage::create_directories_durably(options_.directory));
     auto mark = DurableWatermark::open(path_of(kDurableWatermarkFile));
     if (mark.ok()) {
         mark_ = std::move(mark).value();
     } else if (mark.error().code != ErrorCode::kNotFound) {
         return std::move(mark).error();
     }
-    const bool making = store::file_exists(path_of(kCreatingFile));
+    const bool making = storage::file_exists(path_of(kCreatingFile));
     if (mark_ != nullptr) {
         if (!making) return false;
         // Only the last step was missing.
-        QD_TRY(store::remove_file(path_of(kCreatingFile)));
-        QD_TRY(store::sync_directory(options_.directory));
+        QD_TRY(storage::remove_file(path_of(kCreatingFile)));
+        QD_TRY(storage::sync_directory(options_.directory));
         return false;
     }
     const bool found =
-        store::file_exists(path_of(kStoreDirectory)) || store::file_exists(path_of(kSegmentsDirectory));
+        storage::file_exists(path_of(kStoreDirectory)) || storage::file_exists(path_of(kSegmentsDirectory));
     if (was_made || (!making && found)) {
         return Error{ErrorCode::kChecksum, "the durable mark is missing"};
     }
     // A power loss may leave any part of what is made first, in any order.
-    QD_TRY(store::write_file_durably(path_of(kCreatingFile), ""));
-    QD_TRY(store::remove_tree(path_of(kStoreDirectory)));
-    QD_TRY(store::remove_tree(path_of(kSegmentsDirectory)));
+    QD_TRY(storage::write_file_durably(path_of(kCreatingFile), ""));
+    QD_TRY(storage::remove_tree(path_of(kStoreDirectory)));
+    QD_TRY(storage::remove_tree(path_of(kSegmentsDirectory)));
     return true;
 }
 
-engine::SegmentOptions ShardData::segment_options(std::uint32_t number) const {
-    engine::SegmentOptions options;
+segment::SegmentOptions ShardData::segment_options(std::uint32_t number) const {
+    segment::SegmentOptions options;
     options.directory = segment_directory(number);
     options.number = number;
     options.store = store_.get();
@@ -159,33 +159,33 @@ std::string ShardData::segment_directory(std::uint32_t number) const {
     return fmt::format("{}/{}/{}", options_.directory, kSegmentsDirectory, number);
 }
 
-std::shared_ptr<engine::Segment> ShardData::adopt(std::unique_ptr<engine::Segment> segment) const {
+std::shared_ptr<segment::Segment> ShardData::adopt(std::unique_ptr<segment::Segment> segment) const {
     // The deleter outlives the segment while somebody watches it, so it lets the store go itself.
     auto store = store_;
-    return {segment.release(), [store](engine::Segment* owned) mutable {
-                std::default_delete<engine::Segment>()(owned);
+    return {segment.release(), [store](segment::Segment* owned) mutable {
+                std::default_delete<segment::Segment>()(owned);
                 store.reset();
             }};
 }
 
 Status ShardData::create() {
     identity_ = Random::entropy();
-    QD_TRY(store::create_directories_durably(segment_directory(kFirstSegment)));
-    QD_ASSIGN(auto segment, engine::Segment::create(segment_options(kFirstSegment)));
+    QD_TRY(storage::create_directories_durably(segment_directory(kFirstSegment)));
+    QD_ASSIGN(auto segment, segment::Segment::create(segment_options(kFirstSegment)));
     QD_ASSIGN(const auto manifest, segment->checkpoint());
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     batch.put(kMetaFamily, kFormatKey, encode_format({kShardFormatVersion, identity_}));
     batch.put(kMetaFamily, kPlaceKey, seal_row(place()));
     batch.put(kMetaFamily, kAppliedKey, encode_applied({}, identity_));
     batch.put(kMetaFamily, kManifestKey, encode_manifest(manifest));
     if (fault_point("shard.create.batch")) return Error{ErrorCode::kIo, "fault"};
-    QD_TRY(store_->write(batch, store::Sync::kSync));
+    QD_TRY(store_->write(batch, storage::Sync::kSync));
     if (fault_point("shard.create.mark")) return Error{ErrorCode::kIo, "fault"};
     QD_ASSIGN(mark_, DurableWatermark::create(fmt::format("{}/{}", options_.directory, kDurableWatermarkFile),
                                          identity_));
     // From now on a missing mark is damage.
-    QD_TRY(store::remove_file(path_of(kCreatingFile)));
-    QD_TRY(store::sync_directory(options_.directory));
+    QD_TRY(storage::remove_file(path_of(kCreatingFile)));
+    QD_TRY(storage::sync_directory(options_.directory));
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, OpSeq(0)));
     set_segment(adopt(std::move(segment)), manifest);
     return {};
@@ -204,7 +204,7 @@ Status ShardData::recover() {
         return Error{ErrorCode::kChecksum, "the durable mark is of another shard"};
     }
     QD_TRY(recover_segment(!options_.verifies_log));
-    if (store_->iterate(engine::kSlotsFamily)->valid()) sign_wal();
+    if (store_->iterate(segment::kSlotsFamily)->valid()) sign_wal();
     auto replayed = replay_log();
     const auto saved = current_.segment->points_file_seq();
     if (!replayed.ok() && saved && *saved < current_.manifest.covered) {
@@ -222,17 +222,17 @@ Status ShardData::recover() {
                                  mark_->position().seq.value)};
     }
     if (!options_.replicated) QD_TRY(apply_unapplied());
-    QD_TRY(store::remove_file(path_of(kNeedsVerificationFile)));
+    QD_TRY(storage::remove_file(path_of(kNeedsVerificationFile)));
     return remove_leftovers();
 }
 
 void ShardData::require_verification() const {
-    ignore_result(store::write_file_durably(path_of(kNeedsVerificationFile), ""),
+    ignore_result(storage::write_file_durably(path_of(kNeedsVerificationFile), ""),
                   "without it the damage is found again, a little later");
 }
 
 std::optional<std::string> ShardData::find_missing_file() const {
-    if (const auto name = store::find_missing_file(*store_))
+    if (const auto name = storage::find_missing_file(*store_))
         return fmt::format("{}/{}", kStoreDirectory, *name);
     const auto required = [this] {
         const std::lock_guard lock(mutex_);
@@ -258,9 +258,9 @@ std::optional<std::string> ShardData::find_missing_file() const {
 void ShardData::sign_wal() {
     const auto format = store_->get(kMetaFamily, kFormatKey);
     if (!format.ok() || !*format) return;
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     batch.put(kMetaFamily, kFormatKey, **format);
-    ignore_result(store_->write(batch, store::Sync::kNoSync), "then nothing is erased, either");
+    ignore_result(store_->write(batch, storage::Sync::kNoSync), "then nothing is erased, either");
 }
 
 Status ShardData::recover_segment(bool with_points_file) {
@@ -270,20 +270,20 @@ Status ShardData::recover_segment(bool with_points_file) {
     if (manifest.covered > current_.applied.seq) {
         return Error{ErrorCode::kChecksum, "the checkpoint is ahead of the store"};
     }
-    if (options_.verifies_vectors || store::file_exists(path_of(kNeedsVerificationFile))) {
-        QD_TRY(engine::Segment::verify(segment_directory(manifest.number), manifest,
+    if (options_.verifies_vectors || storage::file_exists(path_of(kNeedsVerificationFile))) {
+        QD_TRY(segment::Segment::verify(segment_directory(manifest.number), manifest,
                                        [] { return Status(); }));
     }
     auto options = segment_options(manifest.number);
     options.log_first = OpSeq(UINT64_MAX);
     if (with_points_file) {
-        const auto log = store_->iterate(engine::kLogFamily);
+        const auto log = store_->iterate(segment::kLogFamily);
         options.log_first = next(manifest.covered);
         if (log->valid()) {
             QD_ASSIGN(options.log_first, seq_of_log_key(log->key()));
         }
     }
-    QD_ASSIGN(auto segment, engine::Segment::open(std::move(options), manifest));
+    QD_ASSIGN(auto segment, segment::Segment::open(std::move(options), manifest));
     set_segment(adopt(std::move(segment)), manifest);
     return {};
 }
@@ -296,7 +296,7 @@ Status ShardData::replay_log() {
     const auto enter = [&](const LogRecordView& record) -> Status {
         const auto seq = record.position.seq;
         if (seq <= covered || seq > applied) return {};
-        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         return current_.segment->replay(seq, mutation);
     };
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, applied, SystemClock::instance(),
@@ -313,14 +313,14 @@ Status ShardData::replay_log() {
 Status ShardData::apply_unapplied() {
     while (current_.applied.seq < log_->last().seq) {
         QD_ASSIGN(const auto records, log_->read_from(next(current_.applied.seq), kReplayBytes));
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         for (const auto& record : records) {
-            QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+            QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
             QD_TRY(current_.segment->stage(record.position.seq, mutation, batch));
             current_.applied = record.position;
         }
         batch.put(kMetaFamily, kAppliedKey, encode_applied(current_.applied, identity_));
-        QD_TRY(store_->write(batch, store::Sync::kSync));
+        QD_TRY(store_->write(batch, storage::Sync::kSync));
         current_.segment->publish(current_.applied.seq);
         log_->set_applied(current_.applied.seq);
     }
@@ -342,16 +342,16 @@ Status ShardData::remove_leftovers() {
     }
     if (!numbers.empty()) sign_wal();
     for (const auto number : numbers) {
-        store::WriteBatch batch;
-        engine::Segment::erase_keys(number, batch);
-        QD_TRY(store_->write(batch, store::Sync::kNoSync));
-        QD_TRY(store::remove_tree(segment_directory(number)));
+        storage::WriteBatch batch;
+        segment::Segment::erase_keys(number, batch);
+        QD_TRY(store_->write(batch, storage::Sync::kNoSync));
+        QD_TRY(storage::remove_tree(segment_directory(number)));
         log_info("shard", "leftover_removed", "folder={} segment={}", options_.directory, number);
     }
     return {};
 }
 
-std::shared_ptr<engine::Segment> ShardData::segment() const {
+std::shared_ptr<segment::Segment> ShardData::segment() const {
     const std::lock_guard lock(mutex_);
     return current_.segment;
 }
@@ -376,14 +376,14 @@ void ShardData::set_applied(LogPosition applied) {
     current_.applied = applied;
 }
 
-bool ShardData::is_durable(const engine::SegmentManifest& manifest) const {
+bool ShardData::is_durable(const segment::SegmentManifest& manifest) const {
     const std::lock_guard lock(mutex_);
     return manifest == current_.manifest && current_.applied.seq == manifest.covered &&
            mark_->position().seq >= manifest.covered;
 }
 
-void ShardData::set_segment(std::shared_ptr<engine::Segment> segment,
-                            const engine::SegmentManifest& manifest) {
+void ShardData::set_segment(std::shared_ptr<segment::Segment> segment,
+                            const segment::SegmentManifest& manifest) {
     const std::lock_guard lock(mutex_);
     current_.segment.swap(segment);  // the old one ends outside the lock
     current_.manifest = manifest;

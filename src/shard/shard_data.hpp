@@ -20,7 +20,7 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 #include "shard/log/durable_watermark.hpp"
@@ -42,7 +42,7 @@ class ShardData {
         ShardId id;
         std::shared_ptr<ShardRegistry> made;  // null: the folder alone says whether it was made
         bool must_exist = false;           // it was made, whatever `made` says
-        store::SharedResources* shared = nullptr;
+        storage::SharedResources* shared = nullptr;
         ShardSchema schema;
         /// Other copies decide what is confirmed: nothing is applied when it is opened.
         bool replicated = false;
@@ -58,13 +58,13 @@ class ShardData {
     [[nodiscard]] const std::string& directory() const { return options_.directory; }
     /// It was made by this opening.
     [[nodiscard]] bool is_new() const { return is_new_; }
-    [[nodiscard]] store::KvStore& store() const { return *store_; }
-    [[nodiscard]] store::SharedResources& shared() const { return *options_.shared; }
-    [[nodiscard]] std::weak_ptr<store::KvStore> weak_store() const { return store_; }
+    [[nodiscard]] storage::KvStore& store() const { return *store_; }
+    [[nodiscard]] storage::SharedResources& shared() const { return *options_.shared; }
+    [[nodiscard]] std::weak_ptr<storage::KvStore> weak_store() const { return store_; }
     [[nodiscard]] OperationLog& log() const { return *log_; }
     [[nodiscard]] DurableWatermark& mark() const { return *mark_; }
     [[nodiscard]] WriteTimes& times() const { return *times_; }
-    [[nodiscard]] std::shared_ptr<engine::Segment> segment() const;
+    [[nodiscard]] std::shared_ptr<segment::Segment> segment() const;
     [[nodiscard]] std::uint32_t segment_number() const;
     [[nodiscard]] OpSeq covered() const;
     [[nodiscard]] LogPosition applied() const;
@@ -74,7 +74,7 @@ class ShardData {
     /// test wants it to fail there.
     [[nodiscard]] Status fault_point_step(std::string_view name) const;
     [[nodiscard]] std::string segment_directory(std::uint32_t number) const;
-    [[nodiscard]] engine::SegmentOptions segment_options(std::uint32_t number) const;
+    [[nodiscard]] segment::SegmentOptions segment_options(std::uint32_t number) const;
     [[nodiscard]] ShardSchema schema() const;
     /// A file turned out to be damaged: the next opening verifies all of them.
     void require_verification() const;
@@ -94,13 +94,13 @@ class ShardData {
     [[nodiscard]] OpSeq log_retained_from() const { return log_retained_from_.load(); }
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
     /// Keeps the store open as long as the segment.
-    [[nodiscard]] std::shared_ptr<engine::Segment> adopt(
-        std::unique_ptr<engine::Segment> segment) const;
+    [[nodiscard]] std::shared_ptr<segment::Segment> adopt(
+        std::unique_ptr<segment::Segment> segment) const;
     /// Whether the store has exactly this manifest, and all that was applied, for good.
-    [[nodiscard]] bool is_durable(const engine::SegmentManifest& manifest) const;
+    [[nodiscard]] bool is_durable(const segment::SegmentManifest& manifest) const;
     /// The manifest that is in the store for good now, and the segment it is of.
-    void set_segment(std::shared_ptr<engine::Segment> segment,
-                     const engine::SegmentManifest& manifest);
+    void set_segment(std::shared_ptr<segment::Segment> segment,
+                     const segment::SegmentManifest& manifest);
 
   private:
     explicit ShardData(Options options) : options_(std::move(options)), schema_(options_.schema) {}
@@ -119,15 +119,15 @@ class ShardData {
     Status remove_leftovers();
 
     struct Current {
-        std::shared_ptr<engine::Segment> segment;
-        engine::SegmentManifest manifest;  // that of the store
+        std::shared_ptr<segment::Segment> segment;
+        segment::SegmentManifest manifest;  // that of the store
         LogPosition applied;
     };
 
     const Options options_;  // its schema is that of the opening
     bool is_new_ = false;
     std::uint64_t identity_ = 0;
-    std::shared_ptr<store::KvStore> store_;
+    std::shared_ptr<storage::KvStore> store_;
     std::unique_ptr<DurableWatermark> mark_;
     std::unique_ptr<OperationLog> log_;
     std::unique_ptr<WriteTimes> times_;  // borrows the log
@@ -148,9 +148,9 @@ inline constexpr std::string_view kCreatingFile = "making";
 /// There once files turned out to be damaged, until an opening finds them whole.
 inline constexpr std::string_view kNeedsVerificationFile = "doubted";
 
-/// Column families in the order of engine::k…Family.
-const std::vector<store::ColumnFamilySpec>& store_families();
-std::string encode_manifest(const engine::SegmentManifest& manifest);
-Result<engine::SegmentManifest> decode_manifest(std::string_view row);
+/// Column families in the order of segment::k…Family.
+const std::vector<storage::ColumnFamilySpec>& store_families();
+std::string encode_manifest(const segment::SegmentManifest& manifest);
+Result<segment::SegmentManifest> decode_manifest(std::string_view row);
 
 }  // namespace qdrantd::shard

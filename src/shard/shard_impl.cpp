@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/shard_impl.hpp"
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/engine/payload_index_load.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/segment/payload_index_load.hpp>
 #include <qdrantd/shard/update_size.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/snapshot/snapshot_maker.hpp"
 #include "shard/write/standalone_writer.hpp"
@@ -138,7 +138,7 @@ std::unique_ptr<ShardWriter> Shard::Impl::make_writer() {
         .mutation = {.bytes = options_.mutation_bytes_max, .points = options_.mutation_points_max},
         .atomic_bytes = options_.atomic_bytes};
     auto space = SpaceGuard::of(options_.directory, options_.config.wal, options_.growth,
-                                store::write_reserve_of(*options_.shared));
+                                storage::write_reserve_of(*options_.shared));
     if (!options_.replication) {
         return std::make_unique<StandaloneWriter>(options_.durability, std::move(space), std::move(hooks),
                                         limits);
@@ -298,7 +298,7 @@ void Shard::Impl::fail(const Error& error) {
     record_rejection(error);
     if (may_pass(error)) {
         log_warn("shard", "closed", "folder={} error={:?}", options_.directory, describe(error));
-        reopen_later(closing ? closing->weak_store() : std::weak_ptr<store::KvStore>());
+        reopen_later(closing ? closing->weak_store() : std::weak_ptr<storage::KvStore>());
     } else {
         log_error("shard", "failed", "folder={} error={:?}", options_.directory, describe(error));
     }
@@ -314,7 +314,7 @@ void Shard::Impl::close_if_corrupt() {
 }
 
 /// The old store must be closed before the files can be opened again: reads may still hold it.
-void Shard::Impl::reopen_later(std::weak_ptr<store::KvStore> closing) {
+void Shard::Impl::reopen_later(std::weak_ptr<storage::KvStore> closing) {
     Duration pause{};
     {
         const std::lock_guard lock(mutex_);
@@ -420,7 +420,7 @@ void Shard::Impl::begin_install(const replication::SnapshotPosition& mark, Reply
     });
 }
 
-void Shard::Impl::notify_when_closed(const std::weak_ptr<store::KvStore>& closing,
+void Shard::Impl::notify_when_closed(const std::weak_ptr<storage::KvStore>& closing,
                               const std::shared_ptr<ReplyGuard<void>>& told) {
     background_->after(kClosingPause, [this, closing, told] {
         if (!closing.expired()) return notify_when_closed(closing, told);
@@ -557,7 +557,7 @@ bool Shard::Impl::can_close_idle() const {
     // Closing a shard whose files were deleted would discard what is left of it.
     if (!idle || data->find_missing_file()) return false;
     // RocksDB writes some files when it opens.
-    if (const auto& reserve = store::write_reserve_of(*options_.shared); reserve && reserve->is_released())
+    if (const auto& reserve = storage::write_reserve_of(*options_.shared); reserve && reserve->is_released())
         return false;
     auto space = SpaceGuard::of(options_.directory, options_.config.wal);
     space.poll();
@@ -611,7 +611,7 @@ void Shard::Impl::submit_now(model::UpdateOperation operation, WriteOptions opti
     if (!submitted.ok()) waiter->answer(std::move(submitted).error());
 }
 
-Result<std::shared_ptr<engine::Segment>> Shard::Impl::segment() const {
+Result<std::shared_ptr<segment::Segment>> Shard::Impl::segment() const {
     const std::lock_guard lock(mutex_);
     if (!state_.data) return state_.failure;
     return state_.data->segment();
@@ -661,7 +661,7 @@ void Shard::Impl::set_config(const model::CollectionConfig& config) {
 }
 
 void Shard::Impl::apply_config(const std::shared_ptr<ShardData>& data) {
-    std::shared_ptr<engine::Segment> segment;
+    std::shared_ptr<segment::Segment> segment;
     while (segment != data->segment()) {
         segment = data->segment();
         if (fault_point("shard.config")) return fail({ErrorCode::kIo, "fault: shard.config"});
@@ -683,7 +683,7 @@ ShardInfo Shard::Impl::info() const {
         info.failure = "the shard is damaged: " + corruption->reason.message;
     if (auto lost = lost_durability()) info.failure = std::move(lost->message);
     info.failed_indexes = field_indexes_.failures();
-    info.disk_bytes = store::directory_bytes(options_.directory);
+    info.disk_bytes = storage::directory_bytes(options_.directory);
     info.optimizations = optimizations_.list();
     if (!data) return info;
     const auto segment = data->segment()->info();
@@ -696,7 +696,7 @@ ShardInfo Shard::Impl::info() const {
     info.indexed_payloads = segment.indexed_payloads;
     info.memory_bytes = segment.memory_bytes;
     info.vector_bytes = segment.vector_bytes;
-    info.payload_bytes = data->store().estimated_bytes(engine::kPayloadFamily);
+    info.payload_bytes = data->store().estimated_bytes(segment::kPayloadFamily);
     info.applied = data->applied().seq;
     if (replicated_ != nullptr) info.catching_up_replicas = replicated_->catching_up_replicas();
     info.optimizing = indexer_.optimizing() || vacuum_.running() || loader_.loading() ||
@@ -715,7 +715,7 @@ Result<model::StoredSizes> Shard::Impl::sizes() const {
     model::StoredSizes sizes;
     sizes.points = info.points + info.deferred_points;
     sizes.vector_bytes = info.vector_bytes;
-    sizes.payload_bytes = data->store().estimated_bytes(engine::kPayloadFamily);
+    sizes.payload_bytes = data->store().estimated_bytes(segment::kPayloadFamily);
     return sizes;
 }
 
@@ -755,7 +755,7 @@ Status Shard::Impl::checkpoint_for_snapshot() {
 Status Shard::Impl::link_snapshot(const std::string& directory, Deadline deadline) {
     QD_ASSIGN(const auto data, open_data());
     auto linked = shard::link_snapshot(*data, directory, deadline);
-    if (!linked.ok()) ignore_result(store::remove_tree(directory), "why it failed says more");
+    if (!linked.ok()) ignore_result(storage::remove_tree(directory), "why it failed says more");
     return linked;
 }
 

@@ -55,7 +55,7 @@ class Shard::Impl {
     void submit_now(model::UpdateOperation operation, WriteOptions options, UpdateQueue::Permit room,
                     Reply<model::UpdateResult> reply);
     /// The segment to read from.
-    [[nodiscard]] Result<std::shared_ptr<engine::Segment>> segment() const;
+    [[nodiscard]] Result<std::shared_ptr<segment::Segment>> segment() const;
     void set_field_indexes(const FieldIndexBuilder::Fields& fields);
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                       Reply<OpSeq> reply);
@@ -95,7 +95,7 @@ class Shard::Impl {
     void digest_at(OpSeq seq, Reply<StateDigest> reply);
     /// `result` of a read from `segment`; notes damage that it tells of, or that it met.
     template <typename T>
-    Result<T> check_read_result(const engine::Segment& segment, Result<T> result) {
+    Result<T> check_read_result(const segment::Segment& segment, Result<T> result) {
         if (auto mapping_status = segment.mapping_status(); !mapping_status.ok()) {
             close_if_corrupt();
             return std::move(mapping_status).error();
@@ -114,7 +114,7 @@ class Shard::Impl {
         bool replacing = false;  // the files, between begin_install() and end_install()
         ShardSchema schema;
         Duration reopen_pause = kReopenPauseMin;
-        std::weak_ptr<store::KvStore> closing;   // the files that were open before it failed
+        std::weak_ptr<storage::KvStore> closing;   // the files that were open before it failed
         std::optional<TimePoint> rejected_since;  // by the disk, for now
         std::optional<Error> missing_file;       // of `data`, at the last check
     };
@@ -144,13 +144,13 @@ class Shard::Impl {
     void fail(const Error& error);
     /// Soon, if the open segment is not intact.
     void close_if_corrupt();
-    void reopen_later(std::weak_ptr<store::KvStore> closing);
+    void reopen_later(std::weak_ptr<storage::KvStore> closing);
     void reopen();
     void record_rejection(const Error& error);
     /// False: it is open, or not to be opened.
     [[nodiscard]] bool may_reopen();
     /// Tells once nobody holds the files.
-    void notify_when_closed(const std::weak_ptr<store::KvStore>& closing,
+    void notify_when_closed(const std::weak_ptr<storage::KvStore>& closing,
                      const std::shared_ptr<ReplyGuard<void>>& told);
 
     const ShardOptions options_;

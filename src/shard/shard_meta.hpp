@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/ready.hpp>
 
 #include "shard/log/operation_log.hpp"

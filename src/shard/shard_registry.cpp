@@ -3,10 +3,10 @@
 
 #include <filesystem>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 
@@ -74,7 +74,7 @@ std::string ShardRegistry::place_of(ShardId id) const { return fmt::format("{}/{
 
 Status ShardRegistry::load() {
     if (ids_) return {};
-    const auto bytes = store::read_file(path_);
+    const auto bytes = storage::read_file(path_);
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
         ids_.emplace();
         return {};
@@ -97,7 +97,7 @@ void ShardRegistry::assume(std::set<ShardId> ids) {
 Status ShardRegistry::save(std::set<ShardId> ids) {
     // What an error leaves behind is read again.
     ids_.reset();
-    QD_TRY(store::write_file_durably(path_, encode(name_, ids)));
+    QD_TRY(storage::write_file_durably(path_, encode(name_, ids)));
     ids_ = std::move(ids);
     return {};
 }
@@ -142,8 +142,8 @@ Status ShardRegistry::remove(ShardId id) {
 Status ShardRegistry::clear() {
     const std::lock_guard lock(mutex_);
     ids_.reset();
-    QD_TRY(store::remove_file(path_));
-    return store::sync_directory(std::filesystem::path(path_).parent_path().string());
+    QD_TRY(storage::remove_file(path_));
+    return storage::sync_directory(std::filesystem::path(path_).parent_path().string());
 }
 
 }  // namespace qdrantd::shard

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 
 #include "shard/shard_data.hpp"
 #include "shard/testing/shard_fixture.hpp"
@@ -592,7 +592,7 @@ TEST_F(ShardTest, CheckpointsCutTheLog) {
     }
     shard_->stop();
     shard_.reset();
-    auto store = store::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
+    auto store = storage::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     std::size_t records = 0;
     for (auto i = store.value()->iterate(0); i->valid(); i->next())
@@ -642,7 +642,7 @@ TEST_F(ShardTest, DamageFailsTheShardAndNamesTheReason) {
     open();
     put(1, 100);
     shard_.reset();
-    ASSERT_TRUE(store::write_file_durably(directory_ + "/durable-mark", "not a mark").ok());
+    ASSERT_TRUE(storage::write_file_durably(directory_ + "/durable-mark", "not a mark").ok());
     open();
     EXPECT_NE(shard_->info().failure, "");
     const auto read = shard_->count({}, Deadline::never());
@@ -665,7 +665,7 @@ TEST_F(ShardTest, ADamagedRecordInFrontOfTheCheckpointCostsOnlyTheFileOfPoints) 
     ASSERT_TRUE(apply(*shard_, model::DeletePoints{std::vector{PointId(1)}}).ok());
     const auto before = all_points(*shard_).value();
     shard_.reset();
-    ASSERT_TRUE(store::file_exists(directory_ + "/segments/1/points-1"));
+    ASSERT_TRUE(storage::file_exists(directory_ + "/segments/1/points-1"));
     corrupt_record(directory_, home_.shared, OpSeq(saved.value + 1));
     open();
     EXPECT_EQ(shard_->info().failure, "");
@@ -698,11 +698,11 @@ TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
     put(1, 10);
     shard_.reset();
     {
-        auto store = store::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
+        auto store = storage::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
         ASSERT_TRUE(store.ok());
-        store::WriteBatch batch;
-        batch.put(engine::kMetaFamily, kFormatKey, encode_format({9, 1}));
-        ASSERT_TRUE(store.value()->write(batch, store::Sync::kSync).ok());
+        storage::WriteBatch batch;
+        batch.put(segment::kMetaFamily, kFormatKey, encode_format({9, 1}));
+        ASSERT_TRUE(store.value()->write(batch, storage::Sync::kSync).ok());
     }
     open();
     EXPECT_NE(
@@ -712,15 +712,15 @@ TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
 }
 
 /// Refuses every new file of a checkpoint for want of descriptors, while asked to.
-class NoDescriptors final : public store::FileObserver {
+class NoDescriptors final : public storage::FileObserver {
   public:
-    int before(store::FileStep step, const std::string& path) override {
-        if (step != store::FileStep::kSyncDirectory || path.find("/segments/") == std::string::npos)
+    int before(storage::FileStep step, const std::string& path) override {
+        if (step != storage::FileStep::kSyncDirectory || path.find("/segments/") == std::string::npos)
             return 0;
         ++seen;
         return reject ? EMFILE : 0;
     }
-    void after(store::FileStep /*step*/, const std::string& /*path*/) override {}
+    void after(storage::FileStep /*step*/, const std::string& /*path*/) override {}
 
     std::atomic<bool> reject{false};
     std::atomic<int> seen{0};
@@ -728,7 +728,7 @@ class NoDescriptors final : public store::FileObserver {
 
 TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
     NoDescriptors disk;
-    store::install_file_observer(&disk);
+    storage::install_file_observer(&disk);
     open([](ShardOptions& options) { options.config.optimizers.flush_interval_sec = 1; });
     put(1, 10);
     disk.reject = true;
@@ -743,15 +743,15 @@ TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
     EXPECT_EQ(count(), 20U);
     EXPECT_EQ(shard_->info().failure, "");
     shard_.reset();
-    store::install_file_observer(nullptr);
+    storage::install_file_observer(nullptr);
 }
 
 TEST_F(ShardTest, AFolderThatCannotBeUsedIsAnError) {
-    ASSERT_TRUE(store::write_file_durably(directory_, "a file").ok());
+    ASSERT_TRUE(storage::write_file_durably(directory_, "a file").ok());
     const auto opened = Shard::open(home_.options(directory_ + "/x"));
     ASSERT_FALSE(opened.ok());
     EXPECT_EQ(opened.error().code, ErrorCode::kIo);
-    ASSERT_TRUE(store::remove_file(directory_).ok());
+    ASSERT_TRUE(storage::remove_file(directory_).ok());
 }
 
 TEST_F(ShardTest, ADigestTellsPointsNotSlots) {

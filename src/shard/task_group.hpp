@@ -8,9 +8,9 @@
 
 #include <memory>
 
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::shard {
 

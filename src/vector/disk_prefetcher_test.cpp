@@ -14,7 +14,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 
 namespace qdrantd::vec {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/vector_storage.hpp>
 

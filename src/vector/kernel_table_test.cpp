@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/vector/distance.hpp>
 
 #include "vector/kernels.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <immintrin.h>
 
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/prefetch.hpp>
 
 #include "vector/quantization_loops.hpp"
 #include "vector/float_loops.hpp"

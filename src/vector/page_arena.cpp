@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 
 namespace qdrantd::vec {
 namespace {

@@ -4,7 +4,7 @@
 #include <bit>
 #include <cstdint>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 
 namespace qdrantd::vec {

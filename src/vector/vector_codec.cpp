@@ -8,7 +8,7 @@
 #include <cmath>
 #include <cstring>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/half.hpp>

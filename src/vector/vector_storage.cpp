@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::vec {
 namespace {

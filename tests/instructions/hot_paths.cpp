@@ -11,10 +11,10 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/model/validate.hpp>
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
@@ -56,7 +56,7 @@ class HotPaths {
         config.params.sparse_vectors["sparse"] = {};
         config.hnsw.full_scan_threshold = 0;
         config.optimizers.indexing_threshold = 1;
-        segment_ = taken(engine::Segment::create(
+        segment_ = taken(segment::Segment::create(
             {directory, 1, &store_, config, {{number_path(), {model::FieldType::kInteger}}}}));
     }
 
@@ -116,16 +116,16 @@ class HotPaths {
         return vector;
     }
     void put(std::uint64_t count) {
-        engine::PutPoints put;
+        segment::PutPoints put;
         for (; count > 0; --count) {
             put.points.push_back({model::PointId(points_),
                                   {{"dense", dense()}, {"sparse", sparse()}},
                                   model::Payload::trusted(fmt::format(R"({{"n":{}}})", points_))});
             ++points_;
         }
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         need(segment_->stage(OpSeq(++seq_), put, batch).ok());
-        need(store_.write(batch, store::Sync::kNoSync).ok());
+        need(store_.write(batch, storage::Sync::kNoSync).ok());
         segment_->publish(OpSeq(seq_));
     }
     void link() {
@@ -171,8 +171,8 @@ class HotPaths {
         });
     }
 
-    store::MemoryStore store_;
-    std::unique_ptr<engine::Segment> segment_;
+    storage::MemoryStore store_;
+    std::unique_ptr<segment::Segment> segment_;
     Random random_{42};
     std::uint64_t points_ = 0;
     std::uint64_t seq_ = 0;

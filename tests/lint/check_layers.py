@@ -11,11 +11,11 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
 # Library -> the modules (or the single files) whose sources may include it.
 CONFINED = {
-    "rocksdb/": ("store",),
+    "rocksdb/": ("storage",),
     "boost/beast": ("net", "api/rest"),
-    "spdlog/": ("common/log.cpp",),
-    "yaml-cpp/": ("daemon",),
-    "CLI/": ("cli", "daemon"),
+    "spdlog/": ("base/log.cpp",),
+    "yaml-cpp/": ("server",),
+    "CLI/": ("cli", "server"),
     "curl/": ("net",),
     "grpcpp/": ("net/grpc", "p2p", "api/grpc"),
     "google/protobuf/": ("p2p", "api/grpc"),

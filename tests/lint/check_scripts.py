@@ -63,10 +63,10 @@ def check_shell(tree: Tree) -> list[Finding]:
 
 def check_page(tree: Tree) -> list[Finding]:
     """Types, eslint and unit tests, where the page is built, for there are the packages that they need."""
-    sources, folder = "src/page/web", "build/page"
+    sources, folder = "src/ui/web", "build/ui"
     if f"{sources}/package.json" not in tree.files:
         return []
-    built = run(tree, ["src/page/build_page.sh", f"{tree.root}/{sources}", f"{tree.root}/{folder}"])
+    built = run(tree, ["src/ui/build_page.sh", f"{tree.root}/{sources}", f"{tree.root}/{folder}"])
     if built.returncode or not (tree.root / folder / "work").is_dir():
         return [Finding(sources, 0, built.stdout + built.stderr)]
     checked = run(tree, ["npm", "run", "check"], f"{folder}/work")

@@ -16,7 +16,7 @@ UNFINISHED = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "XX" + "X"
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(" + "|".join(["wo" + "rk", "fa" + "rm", "ro" + "ot", "ho" + "me"]) + r")/")
 SLEEPS = re.compile(r"\b(sleep_" + r"for|sleep_" + r"until|u" + r"sleep|nano" + r"sleep|time\.sl" + r"eep)\s*\(")
 PREFETCHES = re.compile(r"\b(__builtin_pre" + r"fetch|_mm_pre" + r"fetch)\b")
-PREFETCH_HEADER = "include/qdrantd/common/prefetch.hpp"
+PREFETCH_HEADER = "include/qdrantd/base/prefetch.hpp"
 LICENCE = "SPDX-License-Identifier: Apache-2.0"
 NEEDS_LICENCE = CODE_SUFFIXES
 # Data whose bytes are compared or played: no licence line, no size limit.
@@ -34,8 +34,8 @@ MESSAGE_INSPECTION = re.compile("|".join([
 ]))
 MAY_INSPECT_MESSAGES = {
     "src/api/rest/http/error_response.cpp",  # recognizes Qdrant's text for a snapshot checksum mismatch
-    "src/common/redaction.cpp",  # removes directories from any message
-    "src/common/result.cpp",  # implements cause_of()
+    "src/base/redaction.cpp",  # removes directories from any message
+    "src/base/result.cpp",  # implements cause_of()
     "src/p2p/error_wire.cpp",  # speaks to peers that send no reasons
     "src/p2p/status_map.cpp",  # classifies the texts of gRPC
 }

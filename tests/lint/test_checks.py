@@ -19,7 +19,7 @@ import ledger  # noqa: E402
 from sources import Tree  # noqa: E402
 
 SPDX = "// SPDX-License-Identifier: Apache-2.0\n"
-LAYERS = 'set(QD_LAYERS\n  "0|common|"\n  "1|store|common"\n  "2|vector|common"\n  "8|api/rest|common vector"\n)\n'
+LAYERS = 'set(QD_LAYERS\n  "0|base|"\n  "1|storage|base"\n  "2|vector|base"\n  "8|api/rest|base vector"\n)\n'
 
 
 @pytest.fixture
@@ -41,13 +41,13 @@ def texts(findings) -> str:
 
 
 @pytest.mark.parametrize("name, line, wanted", [
-    ("src/store/a.cpp", "#include <qdrantd/vector/x.hpp>", "store may not include vector"),
-    ("src/vector/a.cpp", "#include <qdrantd/store/x.hpp>", "vector may not include store"),
+    ("src/storage/a.cpp", "#include <qdrantd/vector/x.hpp>", "storage may not include vector"),
+    ("src/vector/a.cpp", "#include <qdrantd/storage/x.hpp>", "vector may not include storage"),
     ("src/api/rest/a.cpp", '#include "vector/inside.hpp"', "private header of vector"),
-    ("src/vector/a.cpp", "#include <rocksdb/db.h>", "belongs behind store"),
-    ("src/store/a.cpp", "#include <boost/asio.hpp>", "Asio is for floor 7"),
+    ("src/vector/a.cpp", "#include <rocksdb/db.h>", "belongs behind storage"),
+    ("src/storage/a.cpp", "#include <boost/asio.hpp>", "Asio is for floor 7"),
     ("src/vector/a.cpp", "#include <boost/beast.hpp>", "belongs behind net"),
-    ("include/qdrantd/common/a.hpp", "#include <nlohmann/json.hpp>", "in a public header"),
+    ("include/qdrantd/base/a.hpp", "#include <nlohmann/json.hpp>", "in a public header"),
     ("src/vector/a.cpp", '#include "tests/support/x.hpp"', "only tests include tests/"),
     ("src/nowhere/a.cpp", "#include <vector>", "belongs to no module"),
 ])
@@ -63,37 +63,37 @@ def test_layers_passes_what_is_allowed(plant):
 
 
 def test_layers_finds_upward_use(plant):
-    tree = plant({"cmake/Layers.cmake": 'set(QD_LAYERS\n  "0|common|store"\n  "1|store|common"\n)\n'})
+    tree = plant({"cmake/Layers.cmake": 'set(QD_LAYERS\n  "0|base|storage"\n  "1|storage|base"\n)\n'})
     assert "only lower floors" in texts(check_layers.check(tree))
 
 
 def test_layers_finds_second_source_of_a_confined_library(plant):
-    tree = plant({"cmake/Layers.cmake": 'set(QD_LAYERS\n  "9|daemon|"\n)\n',
-                  "src/daemon/a.cpp": SPDX + "#include <yaml-cpp/yaml.h>\n",
-                  "src/daemon/b.cpp": SPDX + "#include <yaml-cpp/yaml.h>\n"})
+    tree = plant({"cmake/Layers.cmake": 'set(QD_LAYERS\n  "9|server|"\n)\n',
+                  "src/server/a.cpp": SPDX + "#include <yaml-cpp/yaml.h>\n",
+                  "src/server/b.cpp": SPDX + "#include <yaml-cpp/yaml.h>\n"})
     assert "behind one source" in texts(check_layers.check(tree))
 
 
 @pytest.mark.parametrize("name, text, wanted", [
-    ("src/store/a.cpp", "int a;\n", "no 'SPDX"),
-    ("src/store/a.cpp", SPDX + "int a;\n" * 800, "801 lines"),
-    ("include/qdrantd/store/a.hpp", SPDX + "#pragma once\n" + "int a;\n" * 250, "252 lines"),
-    ("src/store/a.hpp", SPDX + "int a;\n", "no #pragma once"),
-    ("src/store/string_utils.cpp", SPDX + "int a;\n", "says nothing"),
-    ("src/store/a.cpp", SPDX + "int a;  // TO" + "DO later\n", "unfinished"),
-    ("src/store/a.cpp", SPDX + 'auto p = "/ro' + 'ot/x";\n', "path of one machine"),
-    ("src/store/a_test.cpp", SPDX + "std::this_thread::sleep_" + "for(x);\n", "a test sleeps"),
+    ("src/storage/a.cpp", "int a;\n", "no 'SPDX"),
+    ("src/storage/a.cpp", SPDX + "int a;\n" * 800, "801 lines"),
+    ("include/qdrantd/storage/a.hpp", SPDX + "#pragma once\n" + "int a;\n" * 250, "252 lines"),
+    ("src/storage/a.hpp", SPDX + "int a;\n", "no #pragma once"),
+    ("src/storage/string_utils.cpp", SPDX + "int a;\n", "says nothing"),
+    ("src/storage/a.cpp", SPDX + "int a;  // TO" + "DO later\n", "unfinished"),
+    ("src/storage/a.cpp", SPDX + 'auto p = "/ro' + 'ot/x";\n', "path of one machine"),
+    ("src/storage/a_test.cpp", SPDX + "std::this_thread::sleep_" + "for(x);\n", "a test sleeps"),
     ("tests/api/test_a.py", "# " + SPDX[3:] + "time.sl" + "eep(1)\n", "a test sleeps"),
-    ("src/store/a.cpp", SPDX + "__builtin_pre" + "fetch(a);\n", "the compiler may leave out"),
-    ("src/store/a.cpp", SPDX + "int a;", "no line end"),
+    ("src/storage/a.cpp", SPDX + "__builtin_pre" + "fetch(a);\n", "the compiler may leave out"),
+    ("src/storage/a.cpp", SPDX + "int a;", "no line end"),
 ])
 def test_text_finds(plant, name, text, wanted):
     assert wanted in texts(check_text.check(plant({name: text})))
 
 
 def test_text_passes_what_is_right(plant):
-    tree = plant({"src/store/a.cpp": SPDX + "int a;\n" * 799,
-                  "include/qdrantd/store/a.hpp": SPDX + "#pragma once\nint a;\n"})
+    tree = plant({"src/storage/a.cpp": SPDX + "int a;\n" * 799,
+                  "include/qdrantd/storage/a.hpp": SPDX + "#pragma once\nint a;\n"})
     assert check_text.check(tree) == []
 
 
@@ -109,21 +109,21 @@ def test_text_passes_what_is_right(plant):
     "std::from_chars(error.message.data(), end, peer);",
 ])
 def test_text_finds_inspection_of_error_messages(plant, code):
-    names = ["src/store/a.cpp", "src/store/a_test.cpp", *check_text.MAY_INSPECT_MESSAGES]
+    names = ["src/storage/a.cpp", "src/storage/a_test.cpp", *check_text.MAY_INSPECT_MESSAGES]
     findings = check_text.check(plant({name: SPDX + code + "\n" for name in names}))
-    assert [finding.path for finding in findings] == ["src/store/a.cpp"]
+    assert [finding.path for finding in findings] == ["src/storage/a.cpp"]
     assert "inspects the text of an error" in texts(findings)
 
 
 @pytest.mark.parametrize("code", [
     "if (error.reason == ErrorReason::kNotSent) retry();",
-    'log_warn("store", "failed", "error={:?}", error.message);',
+    'log_warn("storage", "failed", "error={:?}", error.message);',
     'error.message += " (service.host)";',
     "if (asked.message.kind != kAppend || from == asked.message.from) return;",
     "// Do not call error.message.find() here.",
 ])
 def test_text_passes_other_uses_of_messages(plant, code):
-    assert check_text.check(plant({"src/store/a.cpp": SPDX + code + "\n"})) == []
+    assert check_text.check(plant({"src/storage/a.cpp": SPDX + code + "\n"})) == []
 
 
 def test_files_that_may_inspect_messages_exist():
@@ -134,13 +134,13 @@ def test_files_that_may_inspect_messages_exist():
 DOCS = {
     "README.md": "[a](docs/ARCHITECTURE.md)\n",
     "docs/ARCHITECTURE.md": "<!-- modules:begin -->\n| floor | module | may use |\n|---:|---|---|\n"
-                            "| 1 | `store` | `common` |\n<!-- modules:end -->\n",
+                            "| 1 | `storage` | `base` |\n<!-- modules:end -->\n",
     "docs/CHANGELOG.md": "x\n",
     "docs/decisions/README.md": "[one](0001-one.md)\n",
     "docs/decisions/0001-one.md": "x\n",
     "tests/README.md": "`tests/api/`\n",
     "tests/api/test_a.py": "\n",
-    "src/store/CMakeLists.txt": "\n",
+    "src/storage/CMakeLists.txt": "\n",
 }
 
 
@@ -161,7 +161,7 @@ def test_docs_finds(plant, change, wanted):
 
 
 def test_format_finds_bad_layout(plant):
-    tree = plant({"src/store/a.cpp": SPDX + "int   a  ;\n", ".clang-format": "BasedOnStyle: Google\n"})
+    tree = plant({"src/storage/a.cpp": SPDX + "int   a  ;\n", ".clang-format": "BasedOnStyle: Google\n"})
     assert "clang-format" in texts(check_compile.check_format(tree, 1))
 
 
@@ -183,42 +183,42 @@ def tidy(tree):
 
 
 def test_headers_finds_one_that_depends_on_its_includer(plant):
-    tree = plant({"include/qdrantd/store/good.hpp": "#pragma once\nstruct Good {};\n",
-                  "include/qdrantd/store/bad.hpp": "#pragma once\nGood make();\n"})
-    assert [finding.path for finding in check_compile.check_headers(tree, 1)] == ["include/qdrantd/store/bad.hpp"]
+    tree = plant({"include/qdrantd/storage/good.hpp": "#pragma once\nstruct Good {};\n",
+                  "include/qdrantd/storage/bad.hpp": "#pragma once\nGood make();\n"})
+    assert [finding.path for finding in check_compile.check_headers(tree, 1)] == ["include/qdrantd/storage/bad.hpp"]
 
 
 def test_tidy_reports_a_bad_name_on_every_run(plant):
-    tree = plant_build(plant, {"src/store/good.cpp": "int good_name() { return 1; }\n",
-                               "src/store/bad.cpp": "int BadName() { return 1; }\n"})
+    tree = plant_build(plant, {"src/storage/good.cpp": "int good_name() { return 1; }\n",
+                               "src/storage/bad.cpp": "int BadName() { return 1; }\n"})
     for _ in range(2):
         findings = tidy(tree)
-        assert {finding.path for finding in findings} == {"src/store/bad.cpp"}
+        assert {finding.path for finding in findings} == {"src/storage/bad.cpp"}
         assert "BadName" in texts(findings)
 
 
 def test_tidy_checks_a_file_again_only_after_it_or_the_rules_changed(plant):
-    files = {"src/store/a.hpp": "#pragma once\nint good_name();\n", "src/store/a.cpp": '#include "a.hpp"\n'}
+    files = {"src/storage/a.hpp": "#pragma once\nint good_name();\n", "src/storage/a.cpp": '#include "a.hpp"\n'}
     assert tidy(plant_build(plant, files)) == []
     assert check_tidy.check(plant_build(plant, files), 1, lambda: pytest.fail("nothing has changed")) == []
     rules = "Checks: '-*,modernize-use-trailing-return-type'\nHeaderFilterRegex: src\n"
     assert "trailing return type" in texts(tidy(plant_build(plant, files | {".clang-tidy": rules})))
     assert tidy(plant_build(plant, files)) == []
-    assert "BadName" in texts(tidy(plant_build(plant, files | {"src/store/a.hpp": "#pragma once\nint BadName();\n"})))
+    assert "BadName" in texts(tidy(plant_build(plant, files | {"src/storage/a.hpp": "#pragma once\nint BadName();\n"})))
 
 
 def test_tidy_checks_sources_that_cannot_share_a_translation_unit(plant):
-    tree = plant_build(plant, {"src/store/a.cpp": "namespace {\nint same() { return 1; }\n}\n#define QD_B 1\n",
-                               "src/store/b.cpp": "namespace {\nint same() { return 2; }\n}\nint BadName();\n",
-                               "src/store/c.cpp": "#ifdef QD_B\n#error a clash that names do not show\n#endif\nint WorseName();\n"})
-    assert [finding.path for finding in tidy(tree)] == ["src/store/b.cpp", "src/store/c.cpp"]
+    tree = plant_build(plant, {"src/storage/a.cpp": "namespace {\nint same() { return 1; }\n}\n#define QD_B 1\n",
+                               "src/storage/b.cpp": "namespace {\nint same() { return 2; }\n}\nint BadName();\n",
+                               "src/storage/c.cpp": "#ifdef QD_B\n#error a clash that names do not show\n#endif\nint WorseName();\n"})
+    assert [finding.path for finding in tidy(tree)] == ["src/storage/b.cpp", "src/storage/c.cpp"]
     assert "WorseName" in texts(tidy(tree))
 
 
 def test_tidy_does_not_pass_what_it_could_not_check(plant):
-    tree = plant_build(plant, {"src/store/unused.hpp": "#pragma once\n", "src/store/used.hpp": "#pragma once\n",
-                               "src/store/broken.cpp": '#include "missing.hpp"\n#include "used.hpp"\n'})
-    assert {finding.path for finding in tidy(tree)} == {"src/store/unused.hpp", "src/store/broken.cpp"}
+    tree = plant_build(plant, {"src/storage/unused.hpp": "#pragma once\n", "src/storage/used.hpp": "#pragma once\n",
+                               "src/storage/broken.cpp": '#include "missing.hpp"\n#include "used.hpp"\n'})
+    assert {finding.path for finding in tidy(tree)} == {"src/storage/unused.hpp", "src/storage/broken.cpp"}
     assert (tree.root / ledger.LEDGER).read_text() == ""
 
 

@@ -4,7 +4,7 @@
 // holds. Thread safety: none.
 #pragma once
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/raft/conf_change.hpp>
 #include <qdrantd/raft/log_reader.hpp>
 #include <qdrantd/raft/ready.hpp>

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::raft {
 

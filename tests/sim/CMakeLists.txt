@@ -9,7 +9,7 @@ function(qd_mutants module)
   target_compile_definitions(qd_${module}_mutants PUBLIC QD_${upper}_MUTANTS)
   target_include_directories(qd_${module}_mutants
     PUBLIC "${CMAKE_SOURCE_DIR}/include" "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
-  target_link_libraries(qd_${module}_mutants PRIVATE qd_warnings PUBLIC qd_common)
+  target_link_libraries(qd_${module}_mutants PRIVATE qd_warnings PUBLIC qd_base)
   qd_precompile(qd_${module}_mutants base)
 endfunction()
 

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/replication/config.hpp>
 
 namespace qdrantd::replication::sim::degraded {

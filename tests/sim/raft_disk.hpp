@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "tests/raft/memory_log.hpp"
 

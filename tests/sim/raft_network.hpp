@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/raft/message.hpp>
 
 #include "tests/sim/raft_plan.hpp"

@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/raft/config.hpp>
 
 namespace qdrantd::raft::sim {

@@ -9,7 +9,7 @@
 #include <functional>
 #include <optional>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
 #include <qdrantd/replication/failover.hpp>
 

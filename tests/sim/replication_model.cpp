@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/replication/describe.hpp>
 #include <qdrantd/replication/lease_release.hpp>
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 
 namespace qdrantd::access {

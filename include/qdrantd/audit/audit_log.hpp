@@ -18,8 +18,8 @@
 #include <vector>
 
 #include <qdrantd/audit/event.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::audit {
 

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::audit {
 

@@ -23,9 +23,9 @@
 #include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/collection/shard_replica.hpp>
 #include <qdrantd/collection/usage_observer.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/model/point/point_key.hpp>
 #include <qdrantd/model/query/query.hpp>

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::collection {
 

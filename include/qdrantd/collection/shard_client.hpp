@@ -10,10 +10,10 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/memory/response_budget.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/report/request_report.hpp>
@@ -78,7 +78,7 @@ class ShardClient {
                          Reply<std::unique_ptr<shard::UpdatePermit>> reply);
     virtual void query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
-    /// As engine::Segment::term_statistics(). kUnsupported by default, and from peers of older
+    /// As segment::Segment::term_statistics(). kUnsupported by default, and from peers of older
     /// versions, which also return it for a query that carries statistics.
     virtual void term_statistics(model::QueryRequest request, ReadOptions options,
                                  Reply<model::TermStatistics> reply);

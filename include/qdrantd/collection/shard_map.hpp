@@ -14,7 +14,7 @@
 
 #include <qdrantd/collection/hash_ring.hpp>
 #include <qdrantd/collection/update_router.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
 
 namespace qdrantd::collection {

@@ -10,9 +10,9 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/replication/message.hpp>
 #include <qdrantd/replication/replica.hpp>
 #include <qdrantd/replication/replica_set.hpp>

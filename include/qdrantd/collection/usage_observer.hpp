@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/model/report/read_report.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 

@@ -12,8 +12,8 @@
 #include <memory>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/delta.hpp>
 #include <qdrantd/meta/state.hpp>

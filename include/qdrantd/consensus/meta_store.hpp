@@ -13,10 +13,10 @@
 #include <memory>
 #include <string>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/meta/state.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::consensus {
 
@@ -33,7 +33,7 @@ class MetaStore {
     /// `wanted` is honoured only when there is no identity yet; 0 draws one. `before_write` is
     /// called by the owner's thread: it may make room on the disk.
     static Result<std::unique_ptr<MetaStore>> open(const std::string& directory,
-                                                   store::SharedResources& shared, PeerId wanted,
+                                                   storage::SharedResources& shared, PeerId wanted,
                                                    std::function<void()> before_write = {});
     virtual ~MetaStore() = default;
 

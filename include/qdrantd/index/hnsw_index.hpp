@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/index/quantization_options.hpp>
 #include <qdrantd/index/quantized_pages.hpp>
 #include <qdrantd/model/config/collection_config.hpp>

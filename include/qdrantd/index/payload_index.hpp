@@ -19,9 +19,9 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/filter/indexed_fields.hpp>

@@ -12,7 +12,7 @@
 #include <span>
 #include <utility>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::index {
 

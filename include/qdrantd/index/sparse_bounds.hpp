@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::index {
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/index/sparse_bounds.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 

@@ -15,8 +15,8 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/meta/resharding.hpp>
 #include <qdrantd/meta/restore.hpp>
 #include <qdrantd/meta/shard_placement.hpp>

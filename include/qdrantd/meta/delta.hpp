@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/json/json_path.hpp>
 
 namespace qdrantd::meta {

@@ -4,8 +4,8 @@
 // past its end turns false. Format: docs/formats/meta-command.md.
 #pragma once
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::meta {

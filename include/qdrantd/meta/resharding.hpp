@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
 

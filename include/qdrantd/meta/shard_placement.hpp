@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 

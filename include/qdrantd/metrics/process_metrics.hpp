@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include <qdrantd/common/metric_text.hpp>
+#include <qdrantd/base/metric_text.hpp>
 
 namespace qdrantd::metrics {
 

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 namespace qdrantd::metrics {
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/point/update.hpp>

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/point/update.hpp>

@@ -14,7 +14,7 @@
 #include <string>
 #include <thread>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 struct ssl_ctx_st;
 

@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/tls_client_config.hpp>
 
 namespace qdrantd::net {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/tls_client_config.hpp>
 
 namespace qdrantd::net {

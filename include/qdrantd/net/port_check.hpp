@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::net {
 

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/http_options.hpp>
 
 namespace qdrantd::net {

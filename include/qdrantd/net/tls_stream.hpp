@@ -14,7 +14,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 struct ssl_ctx_st;
 struct ssl_st;

@@ -16,8 +16,8 @@
 #include <string>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/consensus/meta_store.hpp>
 #include <qdrantd/consensus/transport.hpp>
 #include <qdrantd/net/certificates.hpp>

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 #include <qdrantd/p2p/channels.hpp>
 

@@ -14,10 +14,10 @@
 
 #include <qdrantd/access/authenticator.hpp>
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 #include <qdrantd/net/certificates.hpp>
 #include <qdrantd/raft/message.hpp>

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/point/vector.hpp>
 
 namespace qdrantd::query {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/expression.hpp>
 #include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>

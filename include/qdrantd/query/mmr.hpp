@@ -8,7 +8,7 @@
 #include <functional>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/query/pairwise_scorer.hpp>
 
 namespace qdrantd::query {

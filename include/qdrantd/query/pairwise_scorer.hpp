@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/point/vector.hpp>
 

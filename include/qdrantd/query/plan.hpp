@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/point/point_key.hpp>
 #include <qdrantd/model/query/query_tree.hpp>
 

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::query {

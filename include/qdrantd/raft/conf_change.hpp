@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/raft/message.hpp>
 
 namespace qdrantd::raft {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::raft {
 

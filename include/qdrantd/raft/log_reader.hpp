@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/raft/message.hpp>
 
 namespace qdrantd::raft {

@@ -16,7 +16,7 @@
 #include <memory>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/raft/conf_change.hpp>
 #include <qdrantd/raft/config.hpp>
 #include <qdrantd/raft/event_sink.hpp>

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/config.hpp>
 #include <qdrantd/replication/ready.hpp>
 

@@ -13,8 +13,8 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::replication {
 

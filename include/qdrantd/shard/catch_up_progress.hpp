@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::shard {
 

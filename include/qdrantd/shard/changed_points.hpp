@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 
 namespace qdrantd::shard {

@@ -4,7 +4,7 @@
 // (docs/replication.md, damage). Thread safety: value.
 #pragma once
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::shard {

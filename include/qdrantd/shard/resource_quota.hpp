@@ -4,7 +4,7 @@
 // methods, from the lanes of all shards. Errors: kInsufficientStorage with the text for clients.
 #pragma once
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

@@ -17,13 +17,13 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/memory/response_budget.hpp>
-#include <qdrantd/common/memory/byte_budget.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/referenced_fields.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
@@ -44,7 +44,7 @@
 #include <qdrantd/shard/state_digest.hpp>
 #include <qdrantd/shard/update_permit.hpp>
 #include <qdrantd/shard/write_pause.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::shard {
 
@@ -82,7 +82,7 @@ struct ShardOptions {
     Executor* background = nullptr;                   // indexing, rebuilding; low priority
     Executor* checkpoints = nullptr;  // not behind what takes long; null: `background`
     Executor* scrub_executor = nullptr;  // runs what digest_at() does; null: `background`
-    store::SharedResources* shared = nullptr;
+    storage::SharedResources* shared = nullptr;
     /// This is one of the shard's copies (docs/replication.md). None: the only copy there will be.
     std::optional<ReplicationOptions> replication;
 };
@@ -106,7 +106,7 @@ class Shard {
     /// Room for an update of update_bytes(). The shard outlives it.
     void reserve(std::size_t bytes, Deadline deadline, Reply<std::unique_ptr<UpdatePermit>> reply);
 
-    /// The reads are those of engine::Segment, which documents their parameters.
+    /// The reads are those of segment::Segment, which documents their parameters.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
         const model::QueryRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
         model::ReadReport* report = nullptr) const;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/json/json_path.hpp>
 #include <qdrantd/model/report/optimization.hpp>
 #include <qdrantd/model/point/vector_counts.hpp>

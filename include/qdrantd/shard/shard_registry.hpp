@@ -14,8 +14,8 @@
 #include <set>
 #include <string>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

@@ -19,11 +19,11 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/shard/shard_registry.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::shard {
 
@@ -56,7 +56,7 @@ struct SnapshotTarget {
     std::shared_ptr<ShardRegistry> made;
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
-    store::SharedResources* shared = nullptr;
+    storage::SharedResources* shared = nullptr;
     /// The position it goes on from is of `epoch`, whatever it was where the snapshot was made, and
     /// nothing of the log is kept: for a shard that starts a new life. Otherwise all stays as it
     /// was, for a copy that goes on with the others.
@@ -68,7 +68,7 @@ struct SnapshotTarget {
 
 Result<SnapshotFileList> read_snapshot_list(const std::string& directory);
 /// What Shard::link_snapshot() left in the folder, without checksums: each is 0.
-Result<SnapshotFileList> list_snapshot(const std::string& directory, store::SharedResources& shared);
+Result<SnapshotFileList> list_snapshot(const std::string& directory, storage::SharedResources& shared);
 /// `check_cancelled` is asked between blocks; its error ends the work.
 Status verify_snapshot(const std::string& directory, const SnapshotFileList& list,
                        const std::function<Status()>& check_cancelled = {});

@@ -10,7 +10,7 @@
 #include <functional>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

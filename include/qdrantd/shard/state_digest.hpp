@@ -8,7 +8,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::shard {
 

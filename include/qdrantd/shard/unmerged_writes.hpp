@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/replication/ready.hpp>
 #include <qdrantd/shard/degraded_writes.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::shard {
 
@@ -50,7 +50,7 @@ class DetachedReplica {
   public:
     static Result<std::unique_ptr<DetachedReplica>> open(const std::string& directory,
                                                          const model::CollectionConfig& config,
-                                                         store::SharedResources& shared);
+                                                         storage::SharedResources& shared);
 
     /// Absent if the writes were merged, adopted or superseded before the replica was closed.
     [[nodiscard]] const std::optional<replication::DivergenceMarker>& mark() const { return mark_; }

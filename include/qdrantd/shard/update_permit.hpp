@@ -6,7 +6,7 @@
 // thread at a time. Ownership: borrows the shard. Errors: those of Shard::update().
 #pragma once
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/point/update.hpp>
 #include <qdrantd/shard/write_options.hpp>
 

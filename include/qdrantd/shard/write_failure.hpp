@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

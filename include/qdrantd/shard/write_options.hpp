@@ -2,8 +2,8 @@
 // How a write wants to be carried out, beside what it changes. Thread safety: value.
 #pragma once
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::shard {
 

@@ -16,9 +16,9 @@
 #include <mutex>
 #include <utility>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/memory/mapping_guard.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/memory/mapping_guard.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::vec {
 

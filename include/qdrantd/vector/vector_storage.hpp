@@ -15,8 +15,8 @@
 #include <memory>
 #include <span>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/vector/page_arena.hpp>
 #include <qdrantd/vector/vector_codec.hpp>
 

@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 #include <simdjson.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/query/decode_query.hpp"

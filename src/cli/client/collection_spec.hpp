@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "cli/formats/json.hpp"
 #include "cli/client/rest_client.hpp"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "cli/client/rest_client.hpp"
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 namespace qdrantd::cli {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/http_session.hpp>
 
 #include "cli/formats/json.hpp"

@@ -20,7 +20,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "cli/client/rest_client.hpp"
 

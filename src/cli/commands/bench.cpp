@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "cli/formats/npy_file.hpp"
 #include "cli/client/collection_spec.hpp"

@@ -13,7 +13,7 @@
 
 #include <simdjson.h>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/json/json_writer.hpp>
 
 namespace qdrantd::cli {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cli {
 

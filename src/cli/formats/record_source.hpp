@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "cli/formats/cell_types.hpp"
 

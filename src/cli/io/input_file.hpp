@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/text/encoding.hpp>
 
 namespace qdrantd::cli {

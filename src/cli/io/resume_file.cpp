@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 #include "cli/formats/json.hpp"
 

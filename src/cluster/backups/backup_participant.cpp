@@ -7,9 +7,9 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/shard/snapshot_check.hpp>
 
 #include "cluster/backups/repository/manifest.hpp"
@@ -52,7 +52,7 @@ void BackupParticipant::stop() {
     }
     for (const auto& [run, session] : left) {
         deps_.pause->end(session->pause.exchange(0));
-        ignore_result(store::remove_tree(session->directory), "the next start removes it");
+        ignore_result(storage::remove_tree(session->directory), "the next start removes it");
     }
 }
 
@@ -139,7 +139,7 @@ void BackupParticipant::forget(std::uint64_t run) {
         session->last_request_at = TimePoint{};
         if (session->working) return;
     }
-    const auto removed = store::remove_tree(session->directory);
+    const auto removed = storage::remove_tree(session->directory);
     if (!removed.ok())
         log_warn("cluster", "backup_leftover", "error={:?}", describe(removed.error()));
 }
@@ -147,7 +147,7 @@ void BackupParticipant::forget(std::uint64_t run) {
 Status BackupParticipant::check_cancelled(Session& session) const {
     if (stopping_.load()) return Error{ErrorCode::kUnavailable, "the server is stopping"};
     // Linked files keep the room of what the shards have replaced since.
-    if (store::free_bytes(deps_.directory) < kFreeBytesMin) {
+    if (storage::free_bytes(deps_.directory) < kFreeBytesMin) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("less than {} bytes are free on the disk of {}", kFreeBytesMin,
                                  deps_.directory)};
@@ -279,7 +279,7 @@ Status BackupParticipant::begin(const SessionPtr& session, std::function<Status(
     }
     auto posted = work_.post([this, session, work = std::move(work)] {
         const auto status = work();
-        ignore_result(store::remove_tree(session->directory), "the next start removes it");
+        ignore_result(storage::remove_tree(session->directory), "the next start removes it");
         const std::lock_guard lock(session->mutex);
         session->status = status;
         session->working = false;
@@ -307,7 +307,7 @@ Status BackupParticipant::store(std::uint64_t run, Session& session) {
         // Checking after the upload also finds corruption that arose during it.
         QD_TRY(shard::check_linked_snapshot(linked.directory, moving.check_cancelled));
         // The space of what the shard has given up meanwhile is free again.
-        QD_TRY(store::remove_tree(linked.directory));
+        QD_TRY(storage::remove_tree(linked.directory));
         session.uploaded_bytes.store(objects.new_bytes());
         const std::lock_guard lock(session.mutex);
         session.stored.push_back({linked.shard, list.epoch, list.bytes(), std::move(digest)});
@@ -360,7 +360,7 @@ Status BackupParticipant::restore_one(Session& session, const ShardToRestore& sh
     QD_ASSIGN(const auto bytes, objects.get(shard.digest));
     QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
     const auto wanted = stored.list().bytes();
-    const auto free = store::free_bytes(deps_.directory);
+    const auto free = storage::free_bytes(deps_.directory);
     if (free < wanted + wanted / 16) {
         return Error{
             ErrorCode::kInsufficientStorage,

@@ -17,11 +17,11 @@
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/shard/write_pause.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 #include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/backup_wire.hpp"
@@ -39,7 +39,7 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
         const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         LocalSnapshots* snapshots = nullptr;
-        store::SharedResources* shared = nullptr;
+        storage::SharedResources* shared = nullptr;
         std::shared_ptr<shard::WritePause> pause;
         /// Whether this process leads that run.
         std::function<bool(std::uint64_t run)> leads;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/backups/backup_wire.hpp"
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::cluster {
 

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/consistent_cut.hpp"
@@ -150,7 +150,7 @@ TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
     const auto fetched = fetch_shard(*list, back, objects, moving_);
     ASSERT_TRUE(fetched.ok()) << describe(fetched.error());
     for (const auto& [name, bytes] : changed)
-        EXPECT_EQ(store::read_file(fmt::format("{}/{}", back, name)).value(), bytes) << name;
+        EXPECT_EQ(storage::read_file(fmt::format("{}/{}", back, name)).value(), bytes) << name;
     const auto read = shard::read_snapshot_list(back);
     ASSERT_TRUE(read.ok()) << describe(read.error());
     EXPECT_TRUE(shard::verify_snapshot(back, *read).ok()) << "with the checksums of snapshots";
@@ -168,7 +168,7 @@ TEST_F(BackupTargetTest, TablesAreReadOnce) {
     EXPECT_EQ(store("a", list, uploaded_bytes).value(), first);
     EXPECT_EQ(uploaded_bytes, 0U);
     // Gone from the target, it is stored again.
-    ASSERT_TRUE(target_->remove(ContentStore::key_of(store::sha256_of("table"))).ok());
+    ASSERT_TRUE(target_->remove(ContentStore::key_of(storage::sha256_of("table"))).ok());
     EXPECT_NE(store("a", list, uploaded_bytes).value(), first);
     EXPECT_GT(uploaded_bytes, 0U);
 }
@@ -281,7 +281,7 @@ TEST_F(BackupTargetTest, AnArchivedPartCountsAsAbsent) {
     const auto manifest =
         backup(kMonday, store("a", files("a", {{"store/1", "one"}}), uploaded_bytes).value());
     FaultyStore faulty(*target_);
-    faulty.archived = ContentStore::key_of(store::sha256_of("one"));
+    faulty.archived = ContentStore::key_of(storage::sha256_of("one"));
     for (const auto depth : {VerifyDepth::kListing, VerifyDepth::kContent})
         EXPECT_EQ(count_corrupt_parts(faulty, manifest, moving_, depth).value(), 1U);
     ContentStore objects(faulty);
@@ -345,7 +345,7 @@ TEST_F(BackupTargetTest, ADamagedPartIsFoundAndStoredAnew) {
     const auto list = files("a", {{"store/1", "one"}, {"store/2", "two"}});
     const auto digest = store("a", list, uploaded_bytes);
     const auto manifest = backup("1", digest.value());
-    const auto part = ContentStore::key_of(store::sha256_of("two"));
+    const auto part = ContentStore::key_of(storage::sha256_of("two"));
     ASSERT_TRUE(target_->put(part, "twi").ok());
     EXPECT_EQ(count_corrupt_parts(*target_, manifest, moving_).value(), 1U);
     ASSERT_TRUE(store("a", list, uploaded_bytes).ok());

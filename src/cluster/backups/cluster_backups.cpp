@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 #include "cluster/backups/jobs/job_supervisor.hpp"
 #include "cluster/backups/jobs/listing.hpp"

@@ -4,8 +4,8 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "cluster/backups/repository/task_window.hpp"
 
@@ -47,7 +47,7 @@ LinkedReplicas::Links& LinkedReplicas::links_of(const ShardAddress& shard) {
 
 Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<ShardAddress>& shards) {
     const std::lock_guard lock(mutex_);
-    QD_TRY(store::create_directories_durably(directory_));
+    QD_TRY(storage::create_directories_durably(directory_));
     Guarded<std::vector<ShardAddress>> unusable;
     TaskWindow window(*deps_.pool, kThreads);
     for (const auto& shard : shards) {
@@ -88,7 +88,7 @@ Status LinkedReplicas::cut(const std::vector<ShardAddress>& shards, Deadline dea
                            bool has_quorum) {
     const std::lock_guard lock(mutex_);
     cut_.clear();
-    QD_TRY(store::create_directories_durably(directory_));
+    QD_TRY(storage::create_directories_durably(directory_));
     std::vector<LinkedReplica> linked;
     TaskWindow window(*deps_.pool, kThreads);
     for (const auto& shard : shards) {
@@ -138,7 +138,7 @@ Status LinkedReplicas::link_if_changed(const ShardAddress& shard, Links& links,
     const Version version{info.applied, facts->set.epoch, facts->config_version};
     if (links.version == version) return {};
     links.version.reset();
-    QD_TRY(store::remove_tree(links.directory));
+    QD_TRY(storage::remove_tree(links.directory));
     QD_TRY(collection->link_snapshot(shard.shard, links.directory, read.deadline));
     links.version = version;
     return {};

@@ -17,7 +17,7 @@
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {

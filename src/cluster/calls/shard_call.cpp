@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/cluster/calls/shard_call.hpp>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/wire.hpp>
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <vector>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
 
 namespace qdrantd::cluster {
 

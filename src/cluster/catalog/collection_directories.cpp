@@ -12,11 +12,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/shard/shard_registry.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/foreign_data.hpp"
 
@@ -74,10 +74,10 @@ Status move(const std::string& from, const std::string& to) {
         return shard::ShardRegistry::path_of(directory);
     };
     for (const auto& [old, now] : {std::pair(from, to), std::pair(record(from), record(to))}) {
-        if (!store::file_exists(old)) continue;
-        if (store::file_exists(now))
+        if (!storage::file_exists(old)) continue;
+        if (storage::file_exists(now))
             return Error{ErrorCode::kIo, fmt::format("cannot move {}: {} exists", old, now)};
-        QD_TRY(store::rename_durably(old, now));
+        QD_TRY(storage::rename_durably(old, now));
     }
     return {};
 }
@@ -101,8 +101,8 @@ std::string CollectionDirectories::of(const meta::CollectionRecord& record) cons
 }
 
 bool CollectionDirectories::has(const meta::CollectionRecord& record) const {
-    return store::file_exists(of(record)) ||
-           store::file_exists(shard::ShardRegistry::path_of(of(record)));
+    return storage::file_exists(of(record)) ||
+           storage::file_exists(shard::ShardRegistry::path_of(of(record)));
 }
 
 void CollectionDirectories::remove(const meta::CollectionRecord& record) const { remove(of(record)); }
@@ -124,7 +124,7 @@ Status CollectionDirectories::begin(const meta::State& state, bool joining) cons
                                      root_, name_of(*found.begin()), storage_path_, root_)};
         }
     }
-    QD_TRY(store::create_directories_durably(root_));
+    QD_TRY(storage::create_directories_durably(root_));
     QD_ASSIGN(const auto found, names_in(root_, life_of));
     for (const auto& life : found)
         QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, name_of(life))));
@@ -138,7 +138,7 @@ Status CollectionDirectories::quarantine_unknown(const meta::State& state) const
         if (life.uid < state.next_uid()) continue;
         const auto directory = fmt::format("{}/{}", root_, name_of(life));
         const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of(life));
-        QD_TRY(store::create_directories_durably(quarantine_dir_));
+        QD_TRY(storage::create_directories_durably(quarantine_dir_));
         QD_TRY(move(directory, aside));
         log_warn("cluster", "folder_set_aside", "from={} to={}", directory, aside);
     }
@@ -161,9 +161,9 @@ Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
 }
 
 Status CollectionDirectories::restore_quarantined(const meta::CollectionRecord& record) const {
-    if (!store::file_exists(quarantine_dir_)) return {};
+    if (!storage::file_exists(quarantine_dir_)) return {};
     const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of({record.uid, record.incarnation}));
-    if (!store::file_exists(aside) && !store::file_exists(shard::ShardRegistry::path_of(aside)))
+    if (!storage::file_exists(aside) && !storage::file_exists(shard::ShardRegistry::path_of(aside)))
         return {};
     QD_TRY(move(aside, of(record)));
     log_warn("cluster", "folder_brought_back", "from={} to={}", aside, of(record));

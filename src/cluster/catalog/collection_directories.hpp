@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <string>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/meta/state.hpp>
 
 namespace qdrantd::cluster {

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
 
 namespace qdrantd::cluster {

@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <functional>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/unique_function.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/consensus/transport.hpp>
 

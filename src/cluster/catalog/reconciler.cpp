@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/log.hpp>
 
 namespace qdrantd::cluster {
 

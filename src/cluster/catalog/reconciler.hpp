@@ -21,8 +21,8 @@
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/collection/collection.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/catalog/collection_directories.hpp"

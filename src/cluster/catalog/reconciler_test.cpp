@@ -6,7 +6,7 @@
 #include <thread>
 
 #include <qdrantd/shard/shard_registry.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 
@@ -278,7 +278,7 @@ TEST_F(ReconcilerTest, FoldersThatNobodyAllottedStay) {
     // Records of made shards go with their folders, and without them.
     const auto record_left = shard::ShardRegistry::path_of(left);
     const auto record_of_c = shard::ShardRegistry::path_of(folder_of_c);
-    ASSERT_TRUE(store::write_file_durably(record_left, "").ok());
+    ASSERT_TRUE(storage::write_file_durably(record_left, "").ok());
     EXPECT_TRUE(fs::exists(record_of_c));
     // Allotted and not there any more: what a crash left.
     const auto record = log_.published()->state.collection("c");

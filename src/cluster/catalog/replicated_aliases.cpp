@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/timed_reply.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/validate.hpp>
 

@@ -10,9 +10,9 @@
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 #include <qdrantd/model/validate.hpp>

@@ -15,7 +15,7 @@
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/sharding/collection_cluster.hpp"

@@ -2,7 +2,7 @@
 // How far the indexing of shards is, and what they take: part of ReplicatedCollections.
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "cluster/catalog/replicated_collections.hpp"
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 
 namespace qdrantd::cluster {
 

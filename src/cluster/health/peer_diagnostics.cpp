@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::cluster {
 

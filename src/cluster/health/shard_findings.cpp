@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 #include "cluster/health/availability.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a real copy took alone, handed to a primary that the test plays.
-#include <qdrantd/cluster/copies/degraded/divergent_log_merger.hpp>
+#include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
 
 #include <atomic>
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 
@@ -17,33 +17,33 @@ namespace fs = std::filesystem;
 constexpr PeerId kSelf(7);
 
 /// Refuses to rename an upload into the folder of snapshots, as between two disks.
-class TwoDisks final : public store::FileObserver {
+class TwoDisks final : public storage::FileObserver {
   public:
-    TwoDisks() { store::install_file_observer(this); }
-    ~TwoDisks() override { store::install_file_observer(nullptr); }
-    int before(store::FileStep step, const std::string& path) override {
-        if (step != store::FileStep::kRename || !path.ends_with("/kept.snapshot")) return 0;
+    TwoDisks() { storage::install_file_observer(this); }
+    ~TwoDisks() override { storage::install_file_observer(nullptr); }
+    int before(storage::FileStep step, const std::string& path) override {
+        if (step != storage::FileStep::kRename || !path.ends_with("/kept.snapshot")) return 0;
         return refused++ == 0 ? EXDEV : 0;
     }
-    void after(store::FileStep, const std::string&) override {}
+    void after(storage::FileStep, const std::string&) override {}
     int refused = 0;
 };
 
 /// Does something once, as soon as an archive is written.
-class Meanwhile final : public store::FileObserver {
+class Meanwhile final : public storage::FileObserver {
   public:
     explicit Meanwhile(std::function<void()> act) : act_(std::move(act)) {
-        store::install_file_observer(this);
+        storage::install_file_observer(this);
     }
-    ~Meanwhile() override { store::install_file_observer(nullptr); }
-    int before(store::FileStep /*step*/, const std::string& path) override {
+    ~Meanwhile() override { storage::install_file_observer(nullptr); }
+    int before(storage::FileStep /*step*/, const std::string& path) override {
         if (path.find("work:tmp/") == std::string::npos) return 0;
         // The first one is the whole archive, the second one the first collection in it.
         if (first_.empty()) first_ = path;
         if (path != first_ && !done_.exchange(true)) act_();
         return 0;
     }
-    void after(store::FileStep, const std::string&) override {}
+    void after(storage::FileStep, const std::string&) override {}
 
   private:
     const std::function<void()> act_;
@@ -114,7 +114,7 @@ TEST_F(LocalSnapshotsTest, NothingIsMadeForASnapshotThatIsDamaged) {
     ASSERT_TRUE(made.ok()) << describe(made.error());
     const auto path = path_of("c", made->name);
     // In the last shard's files: the head and the list read well.
-    const auto bytes = *store::read_file(path);
+    const auto bytes = *storage::read_file(path);
     const auto at = bytes.rfind("CURRENT");
     ASSERT_NE(at, std::string::npos);
     {
@@ -168,7 +168,7 @@ TEST_F(LocalSnapshotsTest, OneOfEverythingLacksWhatIsRemovedMeanwhile) {
         made = make("");
     }
     ASSERT_TRUE(made.ok()) << describe(made.error());
-    const auto archive = *store::read_file(storage_ + "/snapshots/" + made->name);
+    const auto archive = *storage::read_file(storage_ + "/snapshots/" + made->name);
     const auto contents = archive.substr(archive.rfind("config.json"));
     for (const auto* name : {"a", "d"})
         EXPECT_NE(contents.find(fmt::format("\"{}\":", name)), std::string::npos) << name;
@@ -216,8 +216,8 @@ TEST_F(LocalSnapshotsTest, AnUploadOnAnotherDiskIsKept) {
     });
     ASSERT_TRUE(recovered.ok()) << describe(recovered.error());
     EXPECT_EQ(disks.refused, 2);
-    EXPECT_EQ(*store::read_file(path_of("c", "kept.snapshot")),
-              *store::read_file(path_of("c", made->name)));
+    EXPECT_EQ(*storage::read_file(path_of("c", "kept.snapshot")),
+              *storage::read_file(path_of("c", made->name)));
     snapshots_->stop();
     EXPECT_FALSE(fs::exists(*uploaded));
     EXPECT_EQ(leftovers(), 0U);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/cluster/copies/failover/replica_control_loop.hpp>
+#include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
 
 #include "cluster/testing/replica_fixture.hpp"
 

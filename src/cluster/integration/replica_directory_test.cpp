@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/cluster/copies/protocol/replica_directory.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 
 #include <qdrantd/replication/describe.hpp>
 

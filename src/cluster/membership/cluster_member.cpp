@@ -4,8 +4,8 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::cluster {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include <qdrantd/cluster/copies/degraded/unmerged_tracker.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 
 #include "cluster/catalog/peer_catch_up.hpp"

@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/consensus/transport.hpp>
 

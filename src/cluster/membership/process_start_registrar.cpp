@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/membership/process_start_registrar.hpp"
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include <qdrantd/cluster/calls/timed_reply.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::cluster {

@@ -13,8 +13,8 @@
 #include <mutex>
 #include <vector>
 
-#include <qdrantd/cluster/copies/failover/startup_recovery_monitor.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/cluster/replicas/failover/startup_recovery_monitor.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {

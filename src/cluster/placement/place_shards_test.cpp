@@ -7,7 +7,7 @@
 #include <set>
 
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::cluster {
 namespace {

@@ -6,10 +6,10 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/meta/feature_version.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -189,14 +189,14 @@ DiskInventory PlacementController::collect_local_inventory() {
             local_shard_bytes_[shard] =
                 measured != known.end()
                     ? measured->second
-                    : store::directory_bytes(
+                    : storage::directory_bytes(
                           fmt::format("{}/{}", deps_.directory_of(*record), placement.shard.value));
         }
     }
     DiskInventory stock;
     stock.accepts_replicas = deps_.accepts_replicas;
     stock.zone = deps_.settings.zone;
-    const auto free = store::free_bytes(deps_.storage_path);
+    const auto free = storage::free_bytes(deps_.storage_path);
     if (free != UINT64_MAX) stock.free_bytes = free;
     for (const auto& [shard, bytes] : local_shard_bytes_)
         stock.replicas.push_back({shard.first, shard.second, bytes});

@@ -8,7 +8,7 @@
 
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::cluster {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <type_traits>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::cluster {
 

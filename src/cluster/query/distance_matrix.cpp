@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "cluster/requests/bounded_calls.hpp"
 

@@ -6,7 +6,7 @@
 #include <unordered_set>
 
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/query/groups.hpp>
 
 namespace qdrantd::cluster {

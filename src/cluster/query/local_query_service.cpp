@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/large_reply.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/concurrency/large_reply.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
 

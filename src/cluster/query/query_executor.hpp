@@ -12,7 +12,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/query/plan.hpp>
 
 namespace qdrantd::cluster {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

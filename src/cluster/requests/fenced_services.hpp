@@ -9,8 +9,8 @@
 #include <memory>
 
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/copies/protocol/lease_client.hpp>
-#include <qdrantd/cluster/copies/failover/replica_control_loop.hpp>
+#include <qdrantd/cluster/replicas/protocol/lease_client.hpp>
+#include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>

@@ -16,8 +16,8 @@
 
 #include <qdrantd/cluster/node.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/model/query/inference_json.hpp>
 #include <qdrantd/net/http_session.hpp>
 

@@ -2,9 +2,9 @@
 #include "cluster/requests/local_point_service.hpp"
 
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/concurrency/large_reply.hpp>
-#include <qdrantd/common/memory/process_memory.hpp>
-#include <qdrantd/common/concurrency/trampoline.hpp>
+#include <qdrantd/base/concurrency/large_reply.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/base/concurrency/trampoline.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/shard/update_size.hpp>
 

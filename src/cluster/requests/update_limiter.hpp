@@ -13,10 +13,10 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

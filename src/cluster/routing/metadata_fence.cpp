@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <qdrantd/cluster/routing/in_flight_requests.hpp>
-#include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/metrics.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

@@ -6,9 +6,9 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/shard_call.hpp>
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "cluster/routing/routed_read.hpp"
 #include "cluster/routing/routed_write.hpp"

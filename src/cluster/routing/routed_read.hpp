@@ -18,8 +18,8 @@
 #include <vector>
 
 #include <qdrantd/cluster/routing/replica_router.hpp>
-#include <qdrantd/common/metrics.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/metrics.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

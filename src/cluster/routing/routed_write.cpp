@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/shard/write_failure.hpp>
 
 namespace qdrantd::cluster {

@@ -9,7 +9,7 @@
 #include <mutex>
 
 #include <qdrantd/cluster/routing/replica_router.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

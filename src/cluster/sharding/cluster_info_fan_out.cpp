@@ -2,7 +2,7 @@
 // The copies of a collection on all peers, each asked for its own: telemetry of the cluster.
 #include <set>
 
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "cluster/sharding/collection_cluster.hpp"
 

@@ -8,9 +8,9 @@
 
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/model/wire.hpp>
 
 #include "cluster/sharding/resharding_steps.hpp"

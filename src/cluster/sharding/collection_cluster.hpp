@@ -10,12 +10,12 @@
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/cluster/copies/protocol/replica_report_collector.hpp>
-#include <qdrantd/cluster/copies/resync/file_transfer.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_report_collector.hpp>
+#include <qdrantd/cluster/replicas/resync/file_transfer.hpp>
 #include <qdrantd/cluster/services/collection_cluster.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/consensus/transport.hpp>
 

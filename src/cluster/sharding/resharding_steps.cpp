@@ -7,7 +7,7 @@
 
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
 namespace qdrantd::cluster {

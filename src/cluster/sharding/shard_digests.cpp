@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Digests of the copies here, for whoever compares copies (docs/replication.md).
 #include <qdrantd/cluster/calls/timed_reply.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "cluster/sharding/collection_cluster.hpp"
 

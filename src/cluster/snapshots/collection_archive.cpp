@@ -11,7 +11,7 @@
 #include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/json/json_depth.hpp>
 #include <qdrantd/model/json/json_path.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -45,7 +45,7 @@ Result<std::string> read_head_file(const std::string& path, const char* name) {
     const auto size = std::filesystem::file_size(path, error);
     if (error) return no_snapshot(fmt::format("{} is missing", name));
     if (size > kHeadBytesMax) return no_snapshot(fmt::format("{} is too large", name));
-    return store::read_file(path);
+    return storage::read_file(path);
 }
 
 std::string encode_schema(const std::map<model::JsonPath, model::FieldSchema>& schema) {
@@ -176,7 +176,7 @@ Result<ArchiveHeader> decode_archive_header(const std::string& json) {
     return head;
 }
 
-Status add_archive_header(store::ArchiveWriter& archive, const ArchiveHeader& head,
+Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& head,
                 const std::set<ShardId>& shards) {
     auto ids = nlohmann::json::array();
     for (const auto id : shards)
@@ -191,7 +191,7 @@ Status add_archive_header(store::ArchiveWriter& archive, const ArchiveHeader& he
     return archive.add_bytes(kSchemaFile, encode_schema(head.schema));
 }
 
-Status add_shard(store::ArchiveWriter& archive, const std::string& prefix,
+Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
                  const std::string& directory, const shard::SnapshotFileList& list,
                  const SnapshotManifest* have) {
     QD_TRY(archive.add_bytes(prefix + std::string(shard::kSnapshotListFile), list.encode()));
@@ -240,7 +240,7 @@ Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std:
             return no_snapshot(fmt::format("the key of shard {} is not clear", id.value));
     }
     for (const auto* name : {kVersionFile, kConfigFile, kSchemaFile, kKeysFile, kShardsFile})
-        QD_TRY(store::remove_file(in(name)));
+        QD_TRY(storage::remove_file(in(name)));
     if (shard) {
         found.shards.emplace(*shard, directory);
         return found;

@@ -7,10 +7,10 @@
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -63,7 +63,7 @@ Status LocalSnapshots::check_cancelled(const Deadline& until) const {
 
 Status LocalSnapshots::check_free_space() const {
     for (const auto& directory : {deps_.storage_path, files_.root(), deps_.options.temp_path}) {
-        if (directory.empty() || store::free_bytes(directory) >= deps_.options.free_bytes_min) continue;
+        if (directory.empty() || storage::free_bytes(directory) >= deps_.options.free_bytes_min) continue;
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("less than {} bytes are free on the disk of {}",
                                  deps_.options.free_bytes_min, directory)};
@@ -82,12 +82,12 @@ std::string LocalSnapshots::download_temp_dir() const {
 
 Status LocalSnapshots::remove_leftovers() const {
     for (const auto& directory : {storage_temp_dir(), snapshots_temp_dir(), download_temp_dir()})
-        QD_TRY(store::remove_tree(directory));
+        QD_TRY(storage::remove_tree(directory));
     return {};
 }
 
 Result<std::string> LocalSnapshots::new_temp_path(const std::string& directory) const {
-    QD_TRY(store::create_directories_durably(directory));
+    QD_TRY(storage::create_directories_durably(directory));
     return fmt::format("{}/{:016x}", directory, Random::entropy());
 }
 
@@ -214,7 +214,7 @@ Result<StoredSnapshot> LocalSnapshots::pack_temporary(const SnapshotScope& subje
     QD_ASSIGN(made.path, new_temp_path(snapshots_temp_dir()));
     made.temp_file_guard = std::make_shared<const TempPathGuard>(made.path);
     QD_ASSIGN(const auto archive,
-              store::ArchiveWriter::create(made.path, [this] { return check_cancelled(); }));
+              storage::ArchiveWriter::create(made.path, [this] { return check_cancelled(); }));
     QD_TRY(pack(subject, collection, *archive, have));
     QD_ASSIGN(const auto summary, archive->finish());
     made.size = summary.bytes;
@@ -225,11 +225,11 @@ Result<SnapshotDescription> LocalSnapshots::make(const SnapshotScope& subject) {
     const ActivityGuard running(*this, subject, &SnapshotCounts::creating);
     const auto time = now_sec();
     QD_ASSIGN(const auto directory, files_.directory_of(subject));
-    QD_TRY(store::create_directories_durably(directory));
+    QD_TRY(storage::create_directories_durably(directory));
     QD_ASSIGN(const auto name, files_.new_name(subject, deps_.self, time));
     QD_ASSIGN(const auto temporary, new_temp_path(snapshots_temp_dir()));
     QD_ASSIGN(const auto archive,
-              store::ArchiveWriter::create(temporary, [this] { return check_cancelled(); }));
+              storage::ArchiveWriter::create(temporary, [this] { return check_cancelled(); }));
     if (subject.collection.empty()) {
         QD_TRY(pack_storage(*archive, time));
     } else {
@@ -238,7 +238,7 @@ Result<SnapshotDescription> LocalSnapshots::make(const SnapshotScope& subject) {
     }
     QD_ASSIGN(const auto summary, archive->finish());
     auto added = files_.add(subject, name, temporary, summary);
-    if (!added.ok()) ignore_result(store::remove_file(temporary), "the error says more");
+    if (!added.ok()) ignore_result(storage::remove_file(temporary), "the error says more");
     if (!added.ok()) return added;
     log_info("cluster", "snapshot_created", "name={:?} bytes={}", name, summary.bytes);
     added->warnings = warn_of_remote_shards(subject);
@@ -328,7 +328,7 @@ Result<ArchiveHeader> LocalSnapshots::archive_header_of(const std::string& name,
 }
 
 Status LocalSnapshots::pack(const SnapshotScope& subject, collection::Collection& collection,
-                            store::ArchiveWriter& archive, const SnapshotManifest* have) const {
+                            storage::ArchiveWriter& archive, const SnapshotManifest* have) const {
     const auto pack_shards = [&]() -> Status {
         QD_ASSIGN(const auto resharded, last_resharding(subject.collection));
         QD_ASSIGN(const auto head, archive_header_of(subject.collection, collection));
@@ -363,7 +363,7 @@ Result<std::uint64_t> LocalSnapshots::last_resharding(const std::string& name) c
     return record->resharding->version;
 }
 
-Status LocalSnapshots::pack_storage(store::ArchiveWriter& archive, std::int64_t now) const {
+Status LocalSnapshots::pack_storage(storage::ArchiveWriter& archive, std::int64_t now) const {
     const auto table = deps_.registry->table();
     StorageSnapshotContents contents;
     contents.aliases = {table->aliases.begin(), table->aliases.end()};
@@ -388,12 +388,12 @@ Status LocalSnapshots::pack_storage(store::ArchiveWriter& archive, std::int64_t 
     return archive.add_bytes("config.json", encode_storage_contents(contents));
 }
 
-Result<store::ArchiveSummary> LocalSnapshots::pack_to_file(const SnapshotScope& subject,
+Result<storage::ArchiveSummary> LocalSnapshots::pack_to_file(const SnapshotScope& subject,
                                                          collection::Collection& collection,
                                                          const std::string& path) const {
     QD_TRY(check_open(subject, collection));
     QD_ASSIGN(const auto archive,
-              store::ArchiveWriter::create(path, [this] { return check_cancelled(); }));
+              storage::ArchiveWriter::create(path, [this] { return check_cancelled(); }));
     QD_TRY(pack(subject, collection, *archive));
     return archive->finish();
 }

@@ -203,7 +203,7 @@ Status LocalSnapshots::complete(const std::string& directory, const LinkedShard&
         here.emplace(content_key_of(file), own.path + "/" + file.name);
     for (const auto& file : list.files) {
         const auto target = directory + "/" + file.name;
-        if (store::file_exists(target)) continue;
+        if (storage::file_exists(target)) continue;
         const auto found = here.find(content_key_of(file));
         if (found == here.end()) {
             return Error{
@@ -212,12 +212,12 @@ Status LocalSnapshots::complete(const std::string& directory, const LinkedShard&
                             "the difference from a new manifest",
                             file.name)};
         }
-        QD_TRY(store::create_directories_durably(std::filesystem::path(target).parent_path().string()));
+        QD_TRY(storage::create_directories_durably(std::filesystem::path(target).parent_path().string()));
         // Never a link: the file may grow in the shard that serves.
-        QD_TRY(store::copy_file_durably(found->second, target, [this] { return check_cancelled(); }));
+        QD_TRY(storage::copy_file_durably(found->second, target, [this] { return check_cancelled(); }));
         std::error_code error;
         std::filesystem::resize_file(target, file.bytes, error);
-        if (error) return store::file_error(error.value(), "cut", target);
+        if (error) return storage::file_error(error.value(), "cut", target);
     }
     return {};
 }

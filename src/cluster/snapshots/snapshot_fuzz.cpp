@@ -2,8 +2,8 @@
 // What snapshots say of themselves, which anybody may have made.
 #include <qdrantd/cluster/snapshots/collection_archive.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_manifest.hpp>
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 #include "tests/support/fuzzing.hpp"
 

@@ -7,8 +7,8 @@
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/common/url_scheme.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/base/url_scheme.hpp>
 
 namespace qdrantd::cluster {
 
@@ -119,7 +119,7 @@ Status LocalSnapshots::recover_path(const SnapshotScope& subject, const std::str
     }
     if (how.checksum) {
         QD_ASSIGN(const auto computed,
-                  store::sha256_of_file(path, [this] { return check_cancelled(); }));
+                  storage::sha256_of_file(path, [this] { return check_cancelled(); }));
         if (computed != lower(*how.checksum)) {
             return Error{ErrorCode::kBadInput,
                          fmt::format("Snapshot checksum mismatch: expected {}, got {}",
@@ -153,7 +153,7 @@ void LocalSnapshots::recover_upload(SnapshotScope subject, UploadedSnapshot file
 
 Status LocalSnapshots::check_upload(const std::string& path, const SnapshotRecoveryOptions& how) const {
     if (!how.checksum) return {};
-    QD_ASSIGN(const auto computed, store::sha256_of_file(path, [this] { return check_cancelled(); }));
+    QD_ASSIGN(const auto computed, storage::sha256_of_file(path, [this] { return check_cancelled(); }));
     if (computed == lower(*how.checksum)) return {};
     return Error{ErrorCode::kFormat,
                  fmt::format("Format error: Checksum mismatch: expected {}, actual {}", computed,
@@ -168,14 +168,14 @@ void LocalSnapshots::store_upload(const SnapshotScope& subject, const UploadedSn
         QD_ASSIGN(const auto directory, files_.directory_of(resolved));
         const auto target = fmt::format(
             "{}/{}", directory, name.value_or(fmt::format("{:016x}.snapshot", Random::entropy())));
-        if (store::file_exists(target)) return {};
-        QD_TRY(store::create_directories_durably(directory));
-        if (store::rename_durably(file.path, target).ok()) return {};
+        if (storage::file_exists(target)) return {};
+        QD_TRY(storage::create_directories_durably(directory));
+        if (storage::rename_durably(file.path, target).ok()) return {};
         // The folder of uploads may be on another disk.
         QD_ASSIGN(const auto copy, new_temp_path(snapshots_temp_dir()));
         const TempPathGuard left(copy);
-        QD_TRY(store::copy_file_durably(file.path, copy, [this] { return check_cancelled(); }));
-        return store::rename_durably(copy, target);
+        QD_TRY(storage::copy_file_durably(file.path, copy, [this] { return check_cancelled(); }));
+        return storage::rename_durably(copy, target);
     }();
     if (!kept.ok()) log_warn("cluster", "upload_not_kept", "error={:?}", describe(kept.error()));
 }
@@ -185,7 +185,7 @@ Result<LocalSnapshots::Unpacked> LocalSnapshots::unpack(const std::string& path,
     Unpacked unpacked;
     QD_ASSIGN(const auto directory, new_temp_path(storage_temp_dir()));
     unpacked.directory = std::make_unique<TempPathGuard>(directory);
-    QD_TRY(store::extract_archive(path, directory, {}, [this] { return check_cancelled(); }));
+    QD_TRY(storage::extract_archive(path, directory, {}, [this] { return check_cancelled(); }));
     QD_ASSIGN(unpacked.archive, read_unpacked_archive(directory, shard));
     return unpacked;
 }

@@ -10,8 +10,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -60,7 +60,7 @@ std::optional<std::string> checksum_beside(const std::string& path) {
     std::error_code error;
     const auto size = fs::file_size(path + kChecksumExtension, error);
     if (error || size > kChecksumBytesMax) return std::nullopt;
-    auto text = store::read_file(path + kChecksumExtension);
+    auto text = storage::read_file(path + kChecksumExtension);
     if (!text.ok()) return std::nullopt;
     while (!text->empty() && (text->back() == '\n' || text->back() == ' '))
         text->pop_back();
@@ -138,7 +138,7 @@ Result<std::string> SnapshotStore::new_name(const SnapshotScope& subject, PeerId
             fmt::format("-{}-{}{}", scope, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
         const bool fits = stem.size() + suffix.size() + kLongestEnd.size() <= kFileNameMax;
         auto name = (fits ? stem : shortened_name(stem)) + suffix;
-        if (!store::file_exists(fmt::format("{}/{}", directory, name))) return name;
+        if (!storage::file_exists(fmt::format("{}/{}", directory, name))) return name;
     }
     return Error{ErrorCode::kUnavailable, "too many snapshots were made in the last hour"};
 }
@@ -190,20 +190,20 @@ Status SnapshotStore::remove(const SnapshotScope& subject, const std::string& na
     QD_ASSIGN(const auto directory, directory_of(subject));
     QD_TRY(find(subject, name));
     const auto path = directory + "/" + name;
-    QD_TRY(store::remove_file(path));
-    QD_TRY(store::remove_file(path + kChecksumExtension));
-    return store::sync_directory(directory);
+    QD_TRY(storage::remove_file(path));
+    QD_TRY(storage::remove_file(path + kChecksumExtension));
+    return storage::sync_directory(directory);
 }
 
 Result<SnapshotDescription> SnapshotStore::add(const SnapshotScope& subject,
                                                const std::string& name,
                                                const std::string& temporary,
-                                               const store::ArchiveSummary& summary) const {
+                                               const storage::ArchiveSummary& summary) const {
     QD_ASSIGN(const auto directory, directory_of(subject));
     const auto path = directory + "/" + name;
     if (!summary.sha256.empty())
-        QD_TRY(store::write_file_durably(path + kChecksumExtension, summary.sha256));
-    QD_TRY(store::rename_durably(temporary, path));
+        QD_TRY(storage::write_file_durably(path + kChecksumExtension, summary.sha256));
+    QD_TRY(storage::rename_durably(temporary, path));
     QD_ASSIGN(const auto stored, find(subject, name));
     SnapshotDescription description{name, format_utc_time(stored.modified_sec), stored.size, {}};
     if (!summary.sha256.empty()) description.checksum = summary.sha256;

@@ -20,7 +20,7 @@ Status LocalSnapshots::restore_at_startup(const StartupSnapshots& wanted) {
     std::vector<PendingRestore> all;
     std::set<std::string> names;
     for (const auto& one : wanted.collections) {
-        if (!store::file_exists(one.path)) {
+        if (!storage::file_exists(one.path)) {
             return Error{ErrorCode::kBadInput,
                          fmt::format("Snapshot file \"{}\" does not exist", one.path)};
         }
@@ -126,8 +126,8 @@ Status LocalSnapshots::check_contents(const StorageSnapshotContents& contents, b
 Status LocalSnapshots::restore_storage(const std::string& path, bool force) {
     QD_ASSIGN(const auto directory, new_temp_path(storage_temp_dir()));
     const TempPathGuard unpacked(directory);
-    QD_TRY(store::extract_archive(path, directory, {}, [this] { return check_cancelled(); }));
-    QD_ASSIGN(const auto config, store::read_file(directory + "/config.json"));
+    QD_TRY(storage::extract_archive(path, directory, {}, [this] { return check_cancelled(); }));
+    QD_ASSIGN(const auto config, storage::read_file(directory + "/config.json"));
     QD_ASSIGN(const auto contents, decode_storage_contents(config));
     QD_TRY(check_contents(contents, force));
     std::vector<PendingRestore> all;

@@ -14,7 +14,7 @@
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/routing/remote_shard_client.hpp>
 #include <qdrantd/cluster/routing/shard_rpc_handler.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/consensus/transport.hpp>
 
 #include "cluster/requests/local_point_service.hpp"
@@ -296,7 +296,7 @@ class TestPeer {
     }
 
     FakeLog& log_;
-    store::SharedResources shared_;
+    storage::SharedResources shared_;
     ThreadPool control_;
     ThreadPool lane_;
     ThreadPool searchers_;

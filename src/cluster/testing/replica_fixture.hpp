@@ -3,7 +3,7 @@
 // its shards are real, what they say to others is caught. For tests only.
 #pragma once
 
-#include <qdrantd/cluster/copies/protocol/replica_directory.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 
@@ -78,7 +78,7 @@ class ReplicaPeer {
     }
 
     FakeLog& log_;
-    store::SharedResources shared_;
+    storage::SharedResources shared_;
     ThreadPool lane_;
     ThreadPool searchers_;
     ThreadPool writers_;

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 
 namespace qdrantd::cluster {

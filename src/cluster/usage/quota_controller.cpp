@@ -2,10 +2,10 @@
 #include "cluster/usage/quota_controller.hpp"
 
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
 
 #include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/usage/quota_guard.hpp"

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <system_error>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 
 namespace qdrantd::cluster {
 

@@ -12,7 +12,7 @@
 #include <string>
 
 #include <qdrantd/cluster/services/quota_service.hpp>
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/shard/resource_quota.hpp>
 

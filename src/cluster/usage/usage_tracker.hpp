@@ -11,7 +11,7 @@
 
 #include <qdrantd/cluster/services/usage_service.hpp>
 #include <qdrantd/collection/usage_observer.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 
 namespace qdrantd::cluster {
 

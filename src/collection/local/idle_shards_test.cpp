@@ -9,8 +9,8 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/concurrency/event_thread.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/concurrency/event_thread.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::collection {
 namespace {
@@ -162,7 +162,7 @@ class IdleShardsTest : public ::testing::Test {
     }
 
     const std::filesystem::path directory_;
-    store::SharedResources shared_;
+    storage::SharedResources shared_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::collection {
 namespace {
@@ -93,7 +93,7 @@ class IndexLoadingTest : public ::testing::Test {
     }
 
     const std::filesystem::path directory_;
-    store::SharedResources shared_;
+    storage::SharedResources shared_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;

@@ -4,8 +4,8 @@
 #include <future>
 #include <thread>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
 #include "collection/local/usage_meter.hpp"

@@ -19,10 +19,10 @@
 #include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/collection/shard_replica.hpp>
 #include <qdrantd/collection/usage_observer.hpp>
-#include <qdrantd/common/concurrency/event_thread.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/event_thread.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 #include "collection/local/rate_limits.hpp"

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::collection {
 

@@ -10,8 +10,8 @@
 #include <mutex>
 #include <optional>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/point/update.hpp>
 

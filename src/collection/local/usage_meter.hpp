@@ -14,9 +14,9 @@
 #include <vector>
 
 #include <qdrantd/collection/usage_observer.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/report/request_json.hpp>
 #include <qdrantd/model/report/request_report.hpp>
 #include <qdrantd/model/point/update.hpp>

@@ -12,7 +12,7 @@
 #include <mutex>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::collection {
 

@@ -8,7 +8,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 namespace qdrantd::collection {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "collection/read/shard_key_tagging.hpp"
 #include "collection/read/statistics_request.hpp"

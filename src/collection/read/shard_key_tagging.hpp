@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/query/query.hpp>
 
 namespace qdrantd::collection {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::collection {
 

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::collection {
 namespace {

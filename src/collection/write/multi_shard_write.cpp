@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 namespace qdrantd::collection {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/common/concurrency/trampoline.hpp>
+#include <qdrantd/base/concurrency/trampoline.hpp>
 
 namespace qdrantd::collection {
 

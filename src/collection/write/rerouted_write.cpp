@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "collection/write/rerouted_write.hpp"
 
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 #include "collection/local/write_fence.hpp"
 

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
 
 namespace qdrantd::collection {

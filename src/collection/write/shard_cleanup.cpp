@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/replication/merge.hpp>
 
 namespace qdrantd::collection {

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/testing/fault_injection_disk.hpp>
+#include <qdrantd/storage/testing/fault_injection_disk.hpp>
 
 #include "consensus/testing/meta_commands.hpp"
 #include "consensus/testing/node_cluster.hpp"
@@ -14,7 +14,7 @@
 namespace qdrantd::consensus {
 namespace {
 
-using store::FaultInjectionDisk;
+using storage::FaultInjectionDisk;
 
 struct Totals {
     std::size_t cuts = 0;
@@ -51,14 +51,14 @@ class PowerLoss {
   private:
     std::pair<DurableMeta::Opener, std::string> disk_of(PeerId peer) {
         const auto path = directory_ / "disk/peer" + std::to_string(peer.value);
-        return {[this, path](store::OpenMode mode) { return open_meta_database(path, *shared_, mode); },
+        return {[this, path](storage::OpenMode mode) { return open_meta_database(path, *shared_, mode); },
                 path + ".mark"};
     }
 
     void plug_in(FaultInjectionDisk::Content content) {
         disk_ = std::make_unique<FaultInjectionDisk>(directory_ / "disk", content);
-        shared_ = std::make_unique<store::SharedResources>(
-            store::SharedResources::Options{.env = disk_->env()});
+        shared_ = std::make_unique<storage::SharedResources>(
+            storage::SharedResources::Options{.env = disk_->env()});
     }
 
     /// Works until the power goes.
@@ -116,7 +116,7 @@ class PowerLoss {
     TestFolder directory_{"consensus_power_loss"};
     Random random_;
     std::unique_ptr<FaultInjectionDisk> disk_;
-    std::unique_ptr<store::SharedResources> shared_;
+    std::unique_ptr<storage::SharedResources> shared_;
     NodeCluster cluster_;
     std::vector<std::pair<std::string, std::size_t>> keys_;
     std::size_t acknowledged_ = 0;

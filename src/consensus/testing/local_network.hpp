@@ -134,7 +134,7 @@ class LocalNetwork {
 
     const std::string directory_;
     ConsensusOptions options_;
-    store::SharedResources shared_{store::SharedResources::Options{}};
+    storage::SharedResources shared_{storage::SharedResources::Options{}};
     std::mutex endpoints_mutex_;
     std::map<PeerId, std::unique_ptr<Endpoint>> endpoints_;
 };

@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/meta/command.hpp>
 
 namespace qdrantd::consensus {

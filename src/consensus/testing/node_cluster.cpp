@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consensus/testing/node_cluster.hpp"
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "consensus/testing/memory_disk.hpp"
 #include "consensus/start.hpp"
@@ -11,7 +11,7 @@ namespace qdrantd::consensus {
 struct NodeCluster::Peer final : Transport, MetaObserver {
     PeerId id;
     NodeCluster* cluster = nullptr;
-    std::shared_ptr<store::MemoryStore> memory = std::make_shared<store::MemoryStore>(kFamilies);
+    std::shared_ptr<storage::MemoryStore> memory = std::make_shared<storage::MemoryStore>(kFamilies);
     std::unique_ptr<DurableMeta> store;
     std::unique_ptr<MetaSnapshotCell> published;
     std::unique_ptr<Node> node;
@@ -139,7 +139,7 @@ bool NodeCluster::restart(PeerId peer, const Start& start) {
 
 void NodeCluster::wipe(PeerId peer) {
     QD_ASSERT(!at(peer).node);
-    at(peer).memory = std::make_shared<store::MemoryStore>(kFamilies);
+    at(peer).memory = std::make_shared<storage::MemoryStore>(kFamilies);
 }
 
 void NodeCluster::tick() {
@@ -288,7 +288,7 @@ std::set<PeerId> NodeCluster::up() const {
 
 Node& NodeCluster::node(PeerId peer) { return *at(peer).node; }
 DurableMeta& NodeCluster::store(PeerId peer) { return *at(peer).store; }
-store::MemoryStore& NodeCluster::disk(PeerId peer) { return *at(peer).memory; }
+storage::MemoryStore& NodeCluster::disk(PeerId peer) { return *at(peer).memory; }
 std::shared_ptr<const MetaSnapshot> NodeCluster::published(PeerId peer) const {
     return at(peer).published->get();
 }

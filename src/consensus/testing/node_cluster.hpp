@@ -13,8 +13,8 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "consensus/node.hpp"
 
@@ -62,7 +62,7 @@ class NodeCluster {
     [[nodiscard]] bool is_up(PeerId peer) const;
     Node& node(PeerId peer);
     DurableMeta& store(PeerId peer);
-    store::MemoryStore& disk(PeerId peer);
+    storage::MemoryStore& disk(PeerId peer);
     [[nodiscard]] std::set<PeerId> up() const;
     [[nodiscard]] std::shared_ptr<const MetaSnapshot> published(PeerId peer) const;
     [[nodiscard]] std::size_t replacements(PeerId peer) const;

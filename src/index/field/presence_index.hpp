@@ -10,7 +10,7 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/payload_reader.hpp>
 

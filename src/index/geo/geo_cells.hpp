@@ -12,7 +12,7 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 
 #include "index/geo/geo_area.hpp"

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/filter/geo.hpp>
 
 namespace qdrantd::index {

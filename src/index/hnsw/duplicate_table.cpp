@@ -6,7 +6,7 @@
 #include <cmath>
 #include <span>
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 #include "index/quantization/quantizer_kernels.hpp"
 

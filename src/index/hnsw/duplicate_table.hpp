@@ -9,7 +9,7 @@
 #include <mutex>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/vector/vector_storage.hpp>
 
 namespace qdrantd::index::hnsw {

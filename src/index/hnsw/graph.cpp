@@ -3,7 +3,7 @@
 
 #include <new>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::index::hnsw {
 namespace {

@@ -16,7 +16,7 @@
 #include <cstdint>
 #include <mutex>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/vector/page_arena.hpp>
 
 #include "index/hnsw/byte_lock.hpp"

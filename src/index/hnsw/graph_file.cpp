@@ -12,9 +12,9 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::index::hnsw {
 namespace {
@@ -44,7 +44,7 @@ class File {
 };
 
 Error io_error(std::string_view what, const std::string& path) {
-    return store::file_error(errno, fmt::format("cannot {}", what), path);
+    return storage::file_error(errno, fmt::format("cannot {}", what), path);
 }
 Error corrupt(const std::string& path, std::string_view what) {
     return {ErrorCode::kChecksum, fmt::format("{}: {}", path, what)};

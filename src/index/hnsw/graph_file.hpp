@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/vector/vector_storage.hpp>
 

@@ -25,7 +25,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/index/hnsw_index.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/index/hnsw_index.hpp>
 
 #include "index/testing/hnsw_test_data.hpp"

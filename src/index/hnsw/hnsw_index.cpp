@@ -11,10 +11,10 @@
 #include <shared_mutex>
 #include <utility>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/memory/process_memory.hpp>
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/base/prefetch.hpp>
 
 #include "index/quantization/page_reader.hpp"
 #include "index/quantization/quantized_vectors.hpp"

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <span>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 #include "index/hnsw/candidates.hpp"
 #include "index/hnsw/graph.hpp"

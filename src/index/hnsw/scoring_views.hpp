@@ -13,7 +13,7 @@
 #include <functional>
 #include <span>
 
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/prefetch.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/vector_codec.hpp>
 #include <qdrantd/vector/disk_prefetcher.hpp>

@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/prefetch.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/page_arena.hpp>
 #include <qdrantd/vector/vector_storage.hpp>

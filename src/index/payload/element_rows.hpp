@@ -13,7 +13,7 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 #include "index/payload/match_bounds.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/memory/file_backed_heap.hpp>
-#include <qdrantd/common/memory/low_memory.hpp>
+#include <qdrantd/base/memory/file_backed_heap.hpp>
+#include <qdrantd/base/memory/low_memory.hpp>
 
 namespace qdrantd::index {
 

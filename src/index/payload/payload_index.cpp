@@ -6,7 +6,7 @@
 #include <set>
 #include <shared_mutex>
 
-#include <qdrantd/common/memory/file_backed_heap.hpp>
+#include <qdrantd/base/memory/file_backed_heap.hpp>
 
 #include "index/field/text_index.hpp"
 #include "index/payload/filter_planner.hpp"

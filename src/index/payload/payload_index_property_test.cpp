@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/index/payload_index.hpp>
 #include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/point/payload.hpp>

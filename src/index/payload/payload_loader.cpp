@@ -3,8 +3,8 @@
 // loads or from who changes it: whoever is first indexes it, and the other one finds it done.
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/memory/file_backed_heap.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/memory/file_backed_heap.hpp>
 
 #include "index/payload/payload_index_impl.hpp"
 

@@ -12,7 +12,7 @@
 
 #include <roaring/roaring.hh>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::index {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/prefetch.hpp>
 
 namespace qdrantd::index::hnsw {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstring>
 #include <string>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 #include "index/quantization/page_reader.hpp"
 

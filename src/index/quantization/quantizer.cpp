@@ -8,7 +8,7 @@
 #include <cmath>
 #include <numeric>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 

@@ -23,8 +23,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/index/quantization_options.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/kernel_table.hpp>

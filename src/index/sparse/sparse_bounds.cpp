@@ -7,7 +7,7 @@
 #include <bit>
 #include <cmath>
 
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/prefetch.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 
 namespace qdrantd::index {

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/prefetch.hpp>
 #include <qdrantd/index/sparse_index.hpp>
 #include <qdrantd/vector/half.hpp>
 

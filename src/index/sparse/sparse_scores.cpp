@@ -7,7 +7,7 @@
 #include <array>
 #include <cstring>
 
-#include <qdrantd/common/prefetch.hpp>
+#include <qdrantd/base/prefetch.hpp>
 #include <qdrantd/index/sparse_index.hpp>
 #include <qdrantd/vector/half.hpp>
 

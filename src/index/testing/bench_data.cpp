@@ -10,8 +10,8 @@
 #include <functional>
 #include <iterator>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/rotation.hpp>
 

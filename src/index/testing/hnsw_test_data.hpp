@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/index/hnsw_index.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/vector_storage.hpp>

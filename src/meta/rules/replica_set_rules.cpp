@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/meta/command.hpp>
 
 namespace qdrantd::meta {

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "meta/rules/resharding_rules.hpp"
 #include "meta/rules/point_migration_rules.hpp"

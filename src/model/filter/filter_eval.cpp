@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "model/filter/field_clause.hpp"
 #include "model/json/json_document.hpp"

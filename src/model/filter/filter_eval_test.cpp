@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
 #include "model/point/parse_budget.hpp"

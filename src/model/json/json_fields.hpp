@@ -14,8 +14,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/json/json_depth.hpp>
 

@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 #include "model/json/utf8.hpp"
 

@@ -8,8 +8,8 @@
 #include <cstddef>
 #include <optional>
 
-#include <qdrantd/common/memory/byte_budget.hpp>
-#include <qdrantd/common/deadline.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
+#include <qdrantd/base/deadline.hpp>
 
 namespace qdrantd::model {
 

@@ -3,7 +3,7 @@
 // that writes the result; no tree is built.
 #include <map>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
 #include "model/json/json_document.hpp"

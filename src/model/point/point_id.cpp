@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::model {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 namespace qdrantd::model {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include <qdrantd/common/bytes.hpp>
+#include <qdrantd/base/bytes.hpp>
 
 namespace qdrantd::model {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 #include "p2p/call_limits.hpp"
 #include "p2p/error_wire.hpp"

@@ -25,7 +25,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 #include "p2p/client/call_stream.hpp"
 #include "p2p/client/raft_link.hpp"

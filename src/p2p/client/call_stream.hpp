@@ -8,7 +8,7 @@
 
 #include <memory>
 
-#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
 
 #include "internal/calls.pb.h"
 #include "p2p/client/peer_client.hpp"

@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "p2p/client/call_link.hpp"
 #include "p2p/client/raft_link.hpp"

@@ -11,8 +11,8 @@
 #include <mutex>
 #include <thread>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::p2p {
 

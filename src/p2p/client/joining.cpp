@@ -9,7 +9,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "p2p/client/peer_client.hpp"
 

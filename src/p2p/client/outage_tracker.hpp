@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 namespace qdrantd::p2p {
 

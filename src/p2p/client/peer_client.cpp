@@ -8,7 +8,7 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/support/client_callback.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
 #include "internal/peers.grpc.pb.h"

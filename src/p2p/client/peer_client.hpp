@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 #include <qdrantd/p2p/channels.hpp>
 #include <qdrantd/p2p/joining.hpp>

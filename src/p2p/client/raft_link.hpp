@@ -18,8 +18,8 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/consensus/transport.hpp>
 
 #include "p2p/client/outage_tracker.hpp"

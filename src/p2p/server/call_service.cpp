@@ -9,7 +9,7 @@
 
 #include <grpcpp/support/server_callback.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "internal/calls.grpc.pb.h"
 #include "p2p/call_limits.hpp"

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::p2p {

@@ -10,7 +10,7 @@
 #include <grpcpp/server_context.h>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/p2p/server.hpp>
 
 #include "internal/peers.pb.h"

@@ -8,8 +8,8 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/server_callback.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 #include <qdrantd/net/grpc/port.hpp>
 
 #include "internal/peers.grpc.pb.h"

@@ -4,7 +4,7 @@
 // first_index() - 1 <= applied <= committed <= last_index().
 #pragma once
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/raft/log_reader.hpp>
 
 #include "raft/log/unstable_log.hpp"

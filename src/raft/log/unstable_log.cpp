@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "raft/log/unstable_log.hpp"
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::raft {
 

@@ -5,7 +5,7 @@
 
 #include <cstdlib>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::raft {
 namespace {

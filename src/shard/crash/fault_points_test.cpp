@@ -8,15 +8,15 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/store/testing/fault_injection_disk.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/storage/testing/fault_injection_disk.hpp>
 
 #include "shard/crash/shard_model.hpp"
 
 namespace qdrantd::shard {
 namespace {
 
-using store::FaultInjectionDisk;
+using storage::FaultInjectionDisk;
 
 ShardOptions busy(ShardTestEnv& home, const std::string& directory) {
     auto options = home.options(directory);

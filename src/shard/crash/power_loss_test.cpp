@@ -6,14 +6,14 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/testing/fault_injection_disk.hpp>
+#include <qdrantd/storage/testing/fault_injection_disk.hpp>
 
 #include "shard/crash/shard_model.hpp"
 
 namespace qdrantd::shard {
 namespace {
 
-using store::FaultInjectionDisk;
+using storage::FaultInjectionDisk;
 
 struct Totals {
     std::uint64_t runs = 0;

@@ -6,7 +6,7 @@
 #include <qdrantd/replication/merge.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/degraded/divergent_log_merge.hpp"
 #include "shard/degraded/divergent_log_reader.hpp"
@@ -352,8 +352,8 @@ TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
     const auto last_write_wins = [](const State& incoming, const State& stored) {
         OnePoint here;
         here.state = stored;
-        engine::Mutation mutation = engine::RemovePoints{{PointId(1)}};
-        if (incoming) mutation = engine::PutPoints{{*incoming}};
+        segment::Mutation mutation = segment::RemovePoints{{PointId(1)}};
+        if (incoming) mutation = segment::PutPoints{{*incoming}};
         const replication::Entry entry{{}, {}, encode_shared(mutation), WriteTime(5)};
         return !decide_merge({entry}, {}, here).value().entries.empty();
     };
@@ -384,7 +384,7 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
     replicas.stop(2, false);
     const auto root = fast_test_directory("quarantine");
     const auto collection = root + "/7-70";
-    ASSERT_TRUE(store::create_directories_durably(collection + "/staged").ok());
+    ASSERT_TRUE(storage::create_directories_durably(collection + "/staged").ok());
     std::filesystem::copy(replicas.peer(2).directory, collection + "/0",
                           std::filesystem::copy_options::recursive);
     auto& shared = replicas.peer(2).home->shared;
@@ -396,15 +396,15 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
         options.schema = {test_config(), {}};
         options.replicated = options.relocated = true;
         const auto data = ShardData::open(std::move(options)).value();
-        const engine::PatchPayload logged{engine::PatchPayload::Kind::kMerge,
+        const segment::PatchPayload logged{segment::PatchPayload::Kind::kMerge,
                                           {PointId(1)},
                                           model::Payload::trusted(R"({"logged":2})"),
                                           {}};
         const auto last = data->log().last();
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         data->log().append({last.epoch, replication::next(last.seq)}, {}, *encode_shared(logged),
                            batch, WriteTime(data->log().latest().value + 1));
-        ASSERT_TRUE(data->store().write(batch, store::Sync::kSync).ok());
+        ASSERT_TRUE(data->store().write(batch, storage::Sync::kSync).ok());
     }
     ASSERT_TRUE(exchange_directories(collection, {{"0", collection + "/staged"}}, {}).status.ok());
     EXPECT_FALSE(has_unmerged_marker(collection + "/0"));
@@ -415,8 +415,8 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
         const auto replica = DetachedReplica::open(kept.string(), test_config(), shared).value();
         const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
         EXPECT_EQ(page.next.after, replica->last());
-        const auto mutation = engine::decode_mutation(*page.entries.back().mutation).value();
-        const auto& point = std::get<engine::PutPoints>(mutation).points.at(0);
+        const auto mutation = segment::decode_mutation(*page.entries.back().mutation).value();
+        const auto& point = std::get<segment::PutPoints>(mutation).points.at(0);
         EXPECT_EQ(point.payload.json(), R"({"a":1,"applied":2,"logged":2})");
         EXPECT_EQ(point.vectors, test_point(1, 1).vectors);
     }
@@ -487,9 +487,9 @@ TEST(DegradedStatus, WithoutACommonTimeAShardKeepsItsFormat) {
     ReplicaGroup replicas(1, 1);
     const auto format = [&] {
         const auto store =
-            store::open_rocksdb(replicas.peer(1).directory + "/store", store_families(),
-                                replicas.peer(1).home->shared, store::OpenMode::kReadOnly);
-        return decode_format((*store)->get(engine::kMetaFamily, kFormatKey).value().value())
+            storage::open_rocksdb(replicas.peer(1).directory + "/store", store_families(),
+                                replicas.peer(1).home->shared, storage::OpenMode::kReadOnly);
+        return decode_format((*store)->get(segment::kMetaFamily, kFormatKey).value().value())
             .value()
             .version;
     };

@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <unordered_map>
 
-#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/replication/merge.hpp>
 
 namespace qdrantd::shard {
@@ -22,10 +22,10 @@ model::PointId id_of(const Point& point) {
 std::string canonical_bytes(model::Point point) {
     std::sort(point.vectors.begin(), point.vectors.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
-    engine::PutPoints put;
+    segment::PutPoints put;
     put.points.push_back(std::move(point));
     std::string bytes;
-    engine::encode_mutation(std::move(put), bytes);
+    segment::encode_mutation(std::move(put), bytes);
     return bytes;
 }
 
@@ -35,15 +35,15 @@ class Merging {
     explicit Merging(LastWrites& here) : here_(here) {}
 
     /// Removes the points that lose from the effect. Returns whether any are left.
-    Result<bool> prune(engine::Mutation& mutation, WriteTime time) {
-        if (auto* put = std::get_if<engine::PutPoints>(&mutation))
+    Result<bool> prune(segment::Mutation& mutation, WriteTime time) {
+        if (auto* put = std::get_if<segment::PutPoints>(&mutation))
             return keep(put->points, time, After::kThere);
-        if (auto* remove = std::get_if<engine::RemovePoints>(&mutation))
+        if (auto* remove = std::get_if<segment::RemovePoints>(&mutation))
             return keep(remove->ids, time, After::kRemoved);
         // Only peers of older versions send partial updates instead of whole points.
-        if (auto* vectors = std::get_if<engine::PutVectors>(&mutation))
+        if (auto* vectors = std::get_if<segment::PutVectors>(&mutation))
             return keep(vectors->points, time, After::kChanged);
-        if (auto* patch = std::get_if<engine::PatchPayload>(&mutation))
+        if (auto* patch = std::get_if<segment::PatchPayload>(&mutation))
             return keep(patch->ids, time, After::kChanged);
         return false;
     }
@@ -139,12 +139,12 @@ Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& diverg
     for (const auto& entry : divergence) {
         if (!entry.mutation || entry.mutation->empty() || replication::log_contains(history, entry.position))
             continue;
-        auto mutation = engine::decode_mutation(*entry.mutation);
+        auto mutation = segment::decode_mutation(*entry.mutation);
         if (!mutation.ok()) return Error{ErrorCode::kBadInput, mutation.error().message};
         QD_ASSIGN(const bool remains, merging.prune(*mutation, entry.time));
         if (!remains) continue;
         std::string bytes;
-        engine::encode_mutation(*mutation, bytes);
+        segment::encode_mutation(*mutation, bytes);
         decision.entries.push_back(
             {std::make_shared<const std::string>(std::move(bytes)), entry.id, entry.time});
     }

@@ -16,22 +16,22 @@ using PointState = std::optional<model::Point>;
 constexpr std::size_t kTailReadBytes = 4UL << 20;
 
 /// In the order in which the effect lists them.
-std::vector<model::PointId> ids_written_by(const engine::Mutation& mutation) {
-    if (const auto* removal = std::get_if<engine::RemovePoints>(&mutation)) return removal->ids;
-    if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation)) return patch->ids;
+std::vector<model::PointId> ids_written_by(const segment::Mutation& mutation) {
+    if (const auto* removal = std::get_if<segment::RemovePoints>(&mutation)) return removal->ids;
+    if (const auto* patch = std::get_if<segment::PatchPayload>(&mutation)) return patch->ids;
     std::vector<model::PointId> ids;
-    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
+    if (const auto* put = std::get_if<segment::PutPoints>(&mutation)) {
         for (const auto& point : put->points)
             ids.push_back(point.id);
-    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation)) {
+    } else if (const auto* vectors = std::get_if<segment::PutVectors>(&mutation)) {
         for (const auto& point : vectors->points)
             ids.push_back(point.id);
     }
     return ids;
 }
 
-model::Payload patched_payload(const model::Payload& old, const engine::PatchPayload& patch) {
-    using PatchKind = engine::PatchPayload::Kind;
+model::Payload patched_payload(const model::Payload& old, const segment::PatchPayload& patch) {
+    using PatchKind = segment::PatchPayload::Kind;
     switch (patch.kind) {
         case PatchKind::kMerge:
             return model::merge_payload(old, patch.payload);
@@ -48,21 +48,21 @@ model::Payload patched_payload(const model::Payload& old, const engine::PatchPay
 }
 
 /// Applies the effect to the point that it lists at `index`.
-void apply_to_point(const engine::Mutation& mutation, std::size_t index, PointState& point) {
-    if (const auto* put = std::get_if<engine::PutPoints>(&mutation)) {
+void apply_to_point(const segment::Mutation& mutation, std::size_t index, PointState& point) {
+    if (const auto* put = std::get_if<segment::PutPoints>(&mutation)) {
         point = put->points[index];
-    } else if (std::holds_alternative<engine::RemovePoints>(mutation)) {
+    } else if (std::holds_alternative<segment::RemovePoints>(mutation)) {
         point.reset();
-    } else if (const auto* vectors = std::get_if<engine::PutVectors>(&mutation); vectors && point) {
+    } else if (const auto* vectors = std::get_if<segment::PutVectors>(&mutation); vectors && point) {
         point->vectors = vectors->points[index].vectors;
-    } else if (const auto* patch = std::get_if<engine::PatchPayload>(&mutation); patch && point) {
+    } else if (const auto* patch = std::get_if<segment::PatchPayload>(&mutation); patch && point) {
         point->payload = patched_payload(point->payload, *patch);
     }
 }
 
-bool is_partial_update(const engine::Mutation& mutation) {
-    return std::holds_alternative<engine::PutVectors>(mutation) ||
-           std::holds_alternative<engine::PatchPayload>(mutation);
+bool is_partial_update(const segment::Mutation& mutation) {
+    return std::holds_alternative<segment::PutVectors>(mutation) ||
+           std::holds_alternative<segment::PatchPayload>(mutation);
 }
 
 /// The states of points on this replica. A crash can leave acknowledged entries logged but not
@@ -97,7 +97,7 @@ class PointHistory {
 
   private:
     struct TailStep {
-        const engine::Mutation* mutation = nullptr;
+        const segment::Mutation* mutation = nullptr;
         std::size_t index = 0;
     };
 
@@ -108,7 +108,7 @@ class PointHistory {
             if (records.empty()) return Error{ErrorCode::kInternal, "the log ends unexpectedly"};
             for (const auto& record : records) {
                 if (record.position.seq > through) break;
-                QD_ASSIGN(auto mutation, engine::decode_mutation(record.mutation));
+                QD_ASSIGN(auto mutation, segment::decode_mutation(record.mutation));
                 const auto& kept = tail_.emplace_back(std::move(mutation));
                 std::size_t index = 0;
                 for (const auto& id : ids_written_by(kept))
@@ -120,10 +120,10 @@ class PointHistory {
     }
 
     const ShardData& data_;
-    const std::shared_ptr<engine::Segment> segment_;
+    const std::shared_ptr<segment::Segment> segment_;
     const OpSeq applied_;
     OpSeq loaded_;
-    std::deque<engine::Mutation> tail_;  // the unapplied entries up to `loaded_`
+    std::deque<segment::Mutation> tail_;  // the unapplied entries up to `loaded_`
     std::unordered_map<model::PointId, std::vector<TailStep>> steps_;
 };
 
@@ -135,12 +135,12 @@ class BranchPageBuilder {
 
     /// Returns false if the page is full before the end of the record.
     Result<bool> add(const LogRecord& record) {
-        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         const auto seq = record.position.seq;
         const auto ids = ids_written_by(mutation);
-        const bool removes = std::holds_alternative<engine::RemovePoints>(mutation);
-        engine::PutPoints put;
-        engine::RemovePoints removal;
+        const bool removes = std::holds_alternative<segment::RemovePoints>(mutation);
+        segment::PutPoints put;
+        segment::RemovePoints removal;
         auto& index = page_.next.points;
         for (; index < ids.size(); ++index) {
             if (history_.is_superseded(ids[index], seq, removes)) continue;
@@ -177,7 +177,7 @@ class BranchPageBuilder {
         return true;
     }
 
-    void append(const LogRecord& record, const engine::Mutation& mutation) {
+    void append(const LogRecord& record, const segment::Mutation& mutation) {
         page_.entries.push_back({record.position, record.id, encode_shared(mutation), record.time});
     }
 
@@ -189,9 +189,9 @@ class BranchPageBuilder {
 
 }  // namespace
 
-replication::Mutation encode_shared(const engine::Mutation& mutation) {
+replication::Mutation encode_shared(const segment::Mutation& mutation) {
     std::string bytes;
-    engine::encode_mutation(mutation, bytes);
+    segment::encode_mutation(mutation, bytes);
     return std::make_shared<const std::string>(std::move(bytes));
 }
 

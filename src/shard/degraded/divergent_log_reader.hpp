@@ -7,7 +7,7 @@
 
 #include <cstddef>
 
-#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/shard/degraded_writes.hpp>
 
 #include "shard/shard_data.hpp"
@@ -19,6 +19,6 @@ Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, Divergen
                                     std::size_t bytes_max);
 
 /// The effect as a log entry holds it.
-replication::Mutation encode_shared(const engine::Mutation& mutation);
+replication::Mutation encode_shared(const segment::Mutation& mutation);
 
 }  // namespace qdrantd::shard

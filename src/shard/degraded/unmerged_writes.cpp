@@ -5,11 +5,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/engine/mutation.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/segment/mutation.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/degraded/divergent_log_reader.hpp"
 #include "shard/shard_data.hpp"
@@ -28,12 +28,12 @@ std::string unmerged_marker_path(const std::string& shard_directory) {
 }  // namespace
 
 bool has_unmerged_marker(const std::string& shard_directory) {
-    return store::file_exists(unmerged_marker_path(shard_directory));
+    return storage::file_exists(unmerged_marker_path(shard_directory));
 }
 
 Result<UnmergedMarker> read_unmerged_marker(const std::string& shard_directory) {
     const auto path = unmerged_marker_path(shard_directory);
-    QD_ASSIGN(const auto bytes, store::read_file(path));
+    QD_ASSIGN(const auto bytes, storage::read_file(path));
     QD_ASSIGN(const auto body, unseal_row(bytes, kUnmergedMarkerFile));
     ByteReader reader(body);
     UnmergedMarker marker;
@@ -53,12 +53,12 @@ Status write_unmerged_marker(const std::string& shard_directory, const UnmergedM
     writer.varint(marker.ring.size());
     for (const auto shard : marker.ring)
         writer.u32(shard.value);
-    return store::write_file_durably(unmerged_marker_path(shard_directory), seal_row(body));
+    return storage::write_file_durably(unmerged_marker_path(shard_directory), seal_row(body));
 }
 
 Status remove_unmerged_marker(const std::string& shard_directory) {
-    QD_TRY(store::remove_file(unmerged_marker_path(shard_directory)));
-    return store::sync_directory(shard_directory);
+    QD_TRY(storage::remove_file(unmerged_marker_path(shard_directory)));
+    return storage::sync_directory(shard_directory);
 }
 
 std::string quarantine_directory(const std::string& collections_directory) {
@@ -72,8 +72,8 @@ Status quarantine_shard(const std::string& collection_directory,
     const auto target =
         fmt::format("{}/{}-{}-{}", quarantine, collection.filename().string(),
                     std::filesystem::path(shard_directory).filename().string(), Random::entropy());
-    QD_TRY(store::create_directories_durably(quarantine));
-    QD_TRY(store::rename_durably(shard_directory, target));
+    QD_TRY(storage::create_directories_durably(quarantine));
+    QD_TRY(storage::rename_durably(shard_directory, target));
     log_warn("shard", "replica_quarantined",
              "from={} to={} reason=\"it holds writes that were acknowledged without quorum\"",
              shard_directory, target);
@@ -82,7 +82,7 @@ Status quarantine_shard(const std::string& collection_directory,
 
 Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     const std::string& directory, const model::CollectionConfig& config,
-    store::SharedResources& shared) {
+    storage::SharedResources& shared) {
     ShardData::Options options;
     options.directory = directory;
     options.must_exist = true;
@@ -92,7 +92,7 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     options.relocated = true;
     std::unique_ptr<DetachedReplica> replica(new DetachedReplica());
     QD_ASSIGN(replica->data_, ShardData::open(std::move(options)));
-    QD_ASSIGN(const auto bytes, replica->data_->store().get(engine::kMetaFamily, kReplicaKey));
+    QD_ASSIGN(const auto bytes, replica->data_->store().get(segment::kMetaFamily, kReplicaKey));
     if (!bytes) return Error{ErrorCode::kChecksum, "shard metadata: row 'replica' is missing"};
     QD_ASSIGN(const auto row, decode_replica_row(*bytes));
     replica->mark_ = row.hard.divergence;
@@ -109,19 +109,19 @@ Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
     const std::vector<replication::Entry>& entries, ShardId source, const PointRouter& router) {
     std::map<ShardId, std::vector<replication::Entry>> routed;
     for (const auto& entry : entries) {
-        QD_ASSIGN(auto mutation, engine::decode_mutation(*entry.mutation));
-        const auto add = [&](ShardId target, const engine::Mutation& part) {
+        QD_ASSIGN(auto mutation, segment::decode_mutation(*entry.mutation));
+        const auto add = [&](ShardId target, const segment::Mutation& part) {
             const auto position = target == source ? entry.position : LogPosition();
             routed[target].push_back({position, entry.id, encode_shared(part), entry.time});
         };
-        std::map<ShardId, engine::PutPoints> puts;
-        std::map<ShardId, engine::RemovePoints> removals;
-        if (auto* put = std::get_if<engine::PutPoints>(&mutation)) {
+        std::map<ShardId, segment::PutPoints> puts;
+        std::map<ShardId, segment::RemovePoints> removals;
+        if (auto* put = std::get_if<segment::PutPoints>(&mutation)) {
             for (auto& point : put->points) {
                 if (const auto target = router(point.id))
                     puts[*target].points.push_back(std::move(point));
             }
-        } else if (const auto* removal = std::get_if<engine::RemovePoints>(&mutation)) {
+        } else if (const auto* removal = std::get_if<segment::RemovePoints>(&mutation)) {
             for (const auto& id : removal->ids) {
                 if (const auto target = router(id)) removals[*target].ids.push_back(id);
             }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/degraded/write_times.hpp"
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/segment/segment.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -10,7 +10,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-using engine::kMetaFamily;
+using segment::kMetaFamily;
 
 /// Of operations further back, a whole block has the time of its first one: some seconds are less
 /// than clocks differ by after so long, and what a copy that stays away costs has a limit.
@@ -95,7 +95,7 @@ Result<WriteTimes::Block> WriteTimes::decode_block(std::string_view bytes) {
     return block;
 }
 
-Result<std::unique_ptr<WriteTimes>> WriteTimes::open(store::KvStore& store,
+Result<std::unique_ptr<WriteTimes>> WriteTimes::open(storage::KvStore& store,
                                                      const OperationLog& log) {
     std::unique_ptr<WriteTimes> times(new WriteTimes(store, log));
     QD_ASSIGN(const auto bytes, store.get(kMetaFamily, kTimesKey));
@@ -146,7 +146,7 @@ Result<std::optional<WriteTime>> WriteTimes::of_removal(const model::PointId& id
 }
 
 void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime time,
-                              store::WriteBatch& batch) const {
+                              storage::WriteBatch& batch) const {
     // It counts as older than all others, and so does a point that never was.
     if (time == WriteTime()) return;
     const auto set = row().removed;
@@ -159,7 +159,7 @@ void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime 
 Status WriteTimes::preserve_before(OpSeq seq) {
     auto first = std::max(behind(row().known), log_.first());
     if (log_.latest() == WriteTime()) return {};
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     while (first < seq) {
         Block block;
         block.first = first;
@@ -170,11 +170,11 @@ Status WriteTimes::preserve_before(OpSeq seq) {
     }
     if (batch.count() == 0) return {};
     // The cutting is synced, and comes later.
-    return store_.write(batch, store::Sync::kNoSync);
+    return store_.write(batch, storage::Sync::kNoSync);
 }
 
 /// The block that `seq` is in, if there is one.
-Status WriteTimes::downsample(OpSeq seq, store::WriteBatch& batch) const {
+Status WriteTimes::downsample(OpSeq seq, storage::WriteBatch& batch) const {
     const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
     if (!rows->valid()) return rows->status();
     QD_ASSIGN(const auto block, decode_block(rows->value()));
@@ -184,13 +184,13 @@ Status WriteTimes::downsample(OpSeq seq, store::WriteBatch& batch) const {
 
 bool WriteTimes::settled(OpSeq applied) const { return row().known >= applied; }
 
-Status WriteTimes::change(const Row& row, store::WriteBatch& batch) {
+Status WriteTimes::change(const Row& row, storage::WriteBatch& batch) {
     const auto rows =
         store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
     if (rows->valid())
         batch.erase_range(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
     batch.put(kMetaFamily, kTimesKey, encode(row));
-    QD_TRY(store_.write(batch, store::Sync::kNoSync));
+    QD_TRY(store_.write(batch, storage::Sync::kNoSync));
     const std::lock_guard lock(mutex_);
     row_ = row;
     return {};
@@ -199,7 +199,7 @@ Status WriteTimes::change(const Row& row, store::WriteBatch& batch) {
 Status WriteTimes::rotate(OpSeq applied) {
     const auto before = row();
     const Row now{before.rotated_at, applied, other(before.removed)};
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     const auto first = removed_prefix(now.removed);
     const auto last = removed_prefix(static_cast<std::uint8_t>(now.removed + 1));
     if (store_.iterate(kMetaFamily, first, last)->valid())
@@ -208,7 +208,7 @@ Status WriteTimes::rotate(OpSeq applied) {
 }
 
 Status WriteTimes::forget(OpSeq applied) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     batch.erase_range(kMetaFamily, removed_prefix(0), removed_prefix(2));
     return change({applied, applied, 0}, batch);
 }

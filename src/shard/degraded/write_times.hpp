@@ -16,7 +16,7 @@
 #include <vector>
 
 #include <qdrantd/model/point/point_id.hpp>
-#include <qdrantd/store/kv_store.hpp>
+#include <qdrantd/storage/kv_store.hpp>
 
 #include "shard/log/operation_log.hpp"
 
@@ -24,14 +24,14 @@ namespace qdrantd::shard {
 
 class WriteTimes {
   public:
-    static Result<std::unique_ptr<WriteTimes>> open(store::KvStore& store, const OperationLog& log);
+    static Result<std::unique_ptr<WriteTimes>> open(storage::KvStore& store, const OperationLog& log);
 
     /// Of an applied operation; 0 for one that every copy has, or that was logged without a time.
     [[nodiscard]] Result<WriteTime> of(OpSeq seq);
     /// When the point was removed last; nothing where that is forgotten or never was.
     [[nodiscard]] Result<std::optional<WriteTime>> of_removal(const model::PointId& id) const;
     void note_removed(const std::vector<model::PointId>& ids, WriteTime time,
-                      store::WriteBatch& batch) const;
+                      storage::WriteBatch& batch) const;
     /// Takes over the times of records that are about to be cut in front of `seq`.
     Status preserve_before(OpSeq seq);
     /// Everything that was applied at the last call is known to be in every copy, and forgotten;
@@ -57,15 +57,15 @@ class WriteTimes {
         }
     };
 
-    WriteTimes(store::KvStore& store, const OperationLog& log) : store_(store), log_(log) {}
+    WriteTimes(storage::KvStore& store, const OperationLog& log) : store_(store), log_(log) {}
     [[nodiscard]] Row row() const;
-    Status change(const Row& row, store::WriteBatch& batch);
-    Status downsample(OpSeq seq, store::WriteBatch& batch) const;
+    Status change(const Row& row, storage::WriteBatch& batch);
+    Status downsample(OpSeq seq, storage::WriteBatch& batch) const;
     [[nodiscard]] static std::string encode(const Row& row);
     [[nodiscard]] static std::string encode(const Block& block, bool coarse);
     [[nodiscard]] static Result<Block> decode_block(std::string_view bytes);
 
-    store::KvStore& store_;
+    storage::KvStore& store_;
     const OperationLog& log_;
     mutable std::mutex mutex_;
     Row row_;

@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/engine/segment.hpp>
-#include <qdrantd/store/file.hpp>
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/segment/segment.hpp>
+#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -25,17 +25,17 @@ struct WriteTimesTest : testing::Test {
         times = WriteTimes::open(store, *log).value();
     }
     void append(std::uint64_t time) {
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         const OpSeq seq(log->last().seq.value + 1);
         log->append({Epoch(1), seq}, {9, seq.value}, "effect", batch, WriteTime(time));
-        ASSERT_TRUE(store.write(batch, store::Sync::kNoSync).ok());
+        ASSERT_TRUE(store.write(batch, storage::Sync::kNoSync).ok());
         log->publish();
         log->set_applied(seq);
     }
     void remove(std::uint64_t id, std::uint64_t time) {
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         times->note_removed({PointId(id)}, WriteTime(time), batch);
-        ASSERT_TRUE(store.write(batch, store::Sync::kNoSync).ok());
+        ASSERT_TRUE(store.write(batch, storage::Sync::kNoSync).ok());
     }
     void cut_before(std::uint64_t seq) {
         ASSERT_TRUE(times->preserve_before(OpSeq(seq)).ok());
@@ -46,7 +46,7 @@ struct WriteTimesTest : testing::Test {
         return times->of_removal(PointId(id)).value().value_or(WriteTime()).value;
     }
 
-    store::MemoryStore store{5};
+    storage::MemoryStore store{5};
     std::unique_ptr<OperationLog> log;
     std::unique_ptr<WriteTimes> times;
 };
@@ -106,8 +106,8 @@ TEST_F(WriteTimesTest, OperationsWithoutTimesLeaveNothing) {
     remove(7, 0);
     cut_before(9);
     EXPECT_EQ(of(3), 0U);
-    EXPECT_FALSE(store.iterate(engine::kMetaFamily, "gone/", "gone0")->valid());
-    EXPECT_FALSE(store.iterate(engine::kMetaFamily, "time", "timf")->valid());
+    EXPECT_FALSE(store.iterate(segment::kMetaFamily, "gone/", "gone0")->valid());
+    EXPECT_FALSE(store.iterate(segment::kMetaFamily, "time", "timf")->valid());
 }
 
 /// Bytes of format 4. QDRANTD_REWRITE=1 writes the file anew.
@@ -136,7 +136,7 @@ TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
     ASSERT_TRUE(times->forget(OpSeq(0)).ok());
     remove(7, kStart + 2);
     ASSERT_TRUE(times->preserve_before(OpSeq(4)).ok());
-    const auto rows = store.iterate(engine::kMetaFamily, "gone/", "timf");
+    const auto rows = store.iterate(segment::kMetaFamily, "gone/", "timf");
     for (; rows->valid(); rows->next()) {
         const auto name = rows->key().substr(0, 5);
         line(fmt::format("{}.key", name), rows->key());
@@ -144,9 +144,9 @@ TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
     }
     const std::string golden = std::string(QD_GOLDEN_FOLDER) + "/shard_times.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(store::write_file_durably(golden, text).ok());
+        ASSERT_TRUE(storage::write_file_durably(golden, text).ok());
     }
-    EXPECT_EQ(store::read_file(golden).value(), text);
+    EXPECT_EQ(storage::read_file(golden).value(), text);
 }
 
 }  // namespace

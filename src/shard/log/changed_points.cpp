@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/segment/mutation.hpp>
 
 namespace qdrantd::shard {
 
@@ -16,17 +16,17 @@ constexpr std::size_t kLogBytesMax = std::size_t{4} << 20;
 struct NoteIds {
     std::vector<model::PointId>& ids;
 
-    void operator()(const engine::NoOp&) const {}
-    void operator()(const engine::PutPoints& mutation) const {
+    void operator()(const segment::NoOp&) const {}
+    void operator()(const segment::PutPoints& mutation) const {
         for (const auto& point : mutation.points)
             ids.push_back(point.id);
     }
-    void operator()(const engine::PutVectors& mutation) const {
+    void operator()(const segment::PutVectors& mutation) const {
         for (const auto& point : mutation.points)
             ids.push_back(point.id);
     }
-    void operator()(const engine::RemovePoints& mutation) const { add(mutation.ids); }
-    void operator()(const engine::PatchPayload& mutation) const { add(mutation.ids); }
+    void operator()(const segment::RemovePoints& mutation) const { add(mutation.ids); }
+    void operator()(const segment::PatchPayload& mutation) const { add(mutation.ids); }
 
   private:
     void add(const std::vector<model::PointId>& more) const {
@@ -49,7 +49,7 @@ Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq) {
     QD_ASSIGN(const auto records, data.log().read_from(OpSeq(seq.value + 1), kLogBytesMax));
     for (const auto& record : records) {
         if (record.position.seq > applied) break;
-        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         std::visit(NoteIds{changed.ids}, mutation);
         changed.until = record.position.seq;
     }

@@ -6,18 +6,18 @@ namespace qdrantd::shard {
 namespace {
 
 // Identity, writes, epoch, sequence number.
-constexpr store::WatermarkFile::Layout kLayout{.version = 1, .count = 4, .counter_index = 1};
+constexpr storage::WatermarkFile::Layout kLayout{.version = 1, .count = 4, .counter_index = 1};
 
 }  // namespace
 
 Result<std::unique_ptr<DurableWatermark>> DurableWatermark::create(const std::string& path,
                                                          std::uint64_t identity) {
-    QD_ASSIGN(auto file, store::WatermarkFile::create(path, kLayout, {identity}));
+    QD_ASSIGN(auto file, storage::WatermarkFile::create(path, kLayout, {identity}));
     return std::unique_ptr<DurableWatermark>(new DurableWatermark(std::move(file)));
 }
 
 Result<std::unique_ptr<DurableWatermark>> DurableWatermark::open(const std::string& path) {
-    QD_ASSIGN(auto file, store::WatermarkFile::open(path, kLayout));
+    QD_ASSIGN(auto file, storage::WatermarkFile::open(path, kLayout));
     return std::unique_ptr<DurableWatermark>(new DurableWatermark(std::move(file)));
 }
 

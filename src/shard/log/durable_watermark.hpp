@@ -5,15 +5,15 @@
 // is made, advance() after each sync and before its answer, persist() at checkpoints. The mark
 // itself reaches the disk when the kernel writes it, so after a power loss it may be old, never too
 // new. Format: docs/formats/shard-store.md. Thread safety: advance() and persist() from any thread.
-// Ownership: owns its file. Errors: those of store::WatermarkFile.
+// Ownership: owns its file. Errors: those of storage::WatermarkFile.
 #pragma once
 
 #include <memory>
 #include <mutex>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/store/watermark_file.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/storage/watermark_file.hpp>
 
 #include "shard/log/log_record.hpp"
 
@@ -35,12 +35,12 @@ class DurableWatermark {
     Status lower(LogPosition position);
 
   private:
-    explicit DurableWatermark(std::unique_ptr<store::WatermarkFile> file)
+    explicit DurableWatermark(std::unique_ptr<storage::WatermarkFile> file)
         : file_(std::move(file)), identity_(file_->numbers()[0]) {}
     /// REQUIRES: mutex_ is held.
     [[nodiscard]] LogPosition stored_position() const;
 
-    const std::unique_ptr<store::WatermarkFile> file_;
+    const std::unique_ptr<storage::WatermarkFile> file_;
     const std::uint64_t identity_;
     mutable std::mutex mutex_;
 };

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 namespace {
@@ -17,11 +17,11 @@ class DurableMarkTest : public ::testing::Test {
         path_ = ::testing::TempDir() + "/durable_mark_test_" +
                 ::testing::UnitTest::GetInstance()->current_test_info()->name();
     }
-    void TearDown() override { ASSERT_TRUE(store::remove_file(path_).ok()); }
+    void TearDown() override { ASSERT_TRUE(storage::remove_file(path_).ok()); }
     void rewrite(const std::function<void(std::string&)>& change) {
-        auto bytes = store::read_file(path_).value();
+        auto bytes = storage::read_file(path_).value();
         change(bytes);
-        ASSERT_TRUE(store::write_file_durably(path_, bytes).ok());
+        ASSERT_TRUE(storage::write_file_durably(path_, bytes).ok());
     }
     static LogPosition at(std::uint64_t seq) { return {Epoch(3), OpSeq(seq)}; }
 
@@ -64,7 +64,7 @@ TEST_F(DurableMarkTest, BytesMatchTheGoldenFile) {
     ASSERT_TRUE(mark.ok());
     for (std::uint64_t seq = 258; seq < 260; ++seq)
         ASSERT_TRUE(mark.value()->advance(at(seq)).ok());
-    const auto bytes = store::read_file(path_).value();
+    const auto bytes = storage::read_file(path_).value();
     ASSERT_EQ(bytes.size(), 8192U);
     std::string text;
     for (const std::size_t half : {std::size_t{0}, std::size_t{4096}}) {
@@ -76,13 +76,13 @@ TEST_F(DurableMarkTest, BytesMatchTheGoldenFile) {
     }
     const std::string golden = std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(store::write_file_durably(golden, text).ok());
+        ASSERT_TRUE(storage::write_file_durably(golden, text).ok());
     }
-    EXPECT_EQ(store::read_file(golden).value(), text);
+    EXPECT_EQ(storage::read_file(golden).value(), text);
 }
 
 TEST_F(DurableMarkTest, OpensTheGoldenFile) {
-    const auto text = store::read_file(std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt").value();
+    const auto text = storage::read_file(std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt").value();
     std::string bytes;
     std::string half;
     for (std::size_t i = 0; i < text.size(); ++i) {
@@ -94,7 +94,7 @@ TEST_F(DurableMarkTest, OpensTheGoldenFile) {
             half.clear();
         }
     }
-    ASSERT_TRUE(store::write_file_durably(path_, bytes).ok());
+    ASSERT_TRUE(storage::write_file_durably(path_, bytes).ok());
     const auto mark = DurableWatermark::open(path_);
     ASSERT_TRUE(mark.ok()) << describe(mark.error());
     EXPECT_EQ(mark.value()->identity(), 0x1122334455667788U);

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::shard {
@@ -21,7 +21,7 @@ using WriteTime = replication::WriteTime;
 struct LogRecord {
     LogPosition position;
     OperationId id;
-    std::string mutation;  // encoded by engine::encode_mutation
+    std::string mutation;  // encoded by segment::encode_mutation
     WriteTime time = {};
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/log/operation_log.hpp"
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/segment/segment.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -39,10 +39,10 @@ void OperationLog::State::count(const Staged& logged) {
     }
 }
 
-OperationLog::OperationLog(store::KvStore& store, std::uint64_t identity, const Clock& clock)
+OperationLog::OperationLog(storage::KvStore& store, std::uint64_t identity, const Clock& clock)
     : store_(store), identity_(identity), state_(clock) {}
 
-Result<std::unique_ptr<OperationLog>> OperationLog::open(store::KvStore& store,
+Result<std::unique_ptr<OperationLog>> OperationLog::open(storage::KvStore& store,
                                                          std::uint64_t identity, OpSeq applied,
                                                          const Clock& clock, const Replay& replay) {
     std::unique_ptr<OperationLog> log(new OperationLog(store, identity, clock));
@@ -60,7 +60,7 @@ Result<std::unique_ptr<OperationLog>> OperationLog::open(store::KvStore& store,
 /// Ids of operations whose records were cut.
 Status OperationLog::load_ids() {
     auto rows =
-        store_.iterate(engine::kMetaFamily, std::string(kIdKeyPrefix), id_key(OpSeq(UINT64_MAX)));
+        store_.iterate(segment::kMetaFamily, std::string(kIdKeyPrefix), id_key(OpSeq(UINT64_MAX)));
     for (; rows->valid(); rows->next()) {
         QD_ASSIGN(const auto seq, seq_of_log_key(rows->key().substr(kIdKeyPrefix.size())));
         QD_ASSIGN(const auto id, decode_id(rows->value()));
@@ -73,7 +73,7 @@ Status OperationLog::load_ids() {
 /// record of it.
 Status OperationLog::load_summary(OpSeq first, OpSeq covered) {
     state_.first = first;
-    QD_ASSIGN(const auto row, store_.get(engine::kMetaFamily, kSummaryKey));
+    QD_ASSIGN(const auto row, store_.get(segment::kMetaFamily, kSummaryKey));
     if (!row) return {};
     QD_ASSIGN(const auto summary, decode_summary(*row));
     if (summary.identity != identity_)
@@ -96,11 +96,11 @@ Status OperationLog::load_summary(OpSeq first, OpSeq covered) {
 }
 
 Status OperationLog::load(const Replay& replay) {
-    QD_ASSIGN(const auto epochs, store_.get(engine::kMetaFamily, kEpochsKey));
+    QD_ASSIGN(const auto epochs, store_.get(segment::kMetaFamily, kEpochsKey));
     if (epochs) {
         QD_ASSIGN(state_.epochs, decode_epochs(*epochs));
     }
-    auto rows = store_.iterate(engine::kLogFamily);
+    auto rows = store_.iterate(segment::kLogFamily);
     if (!rows->valid()) return rows->status();
     QD_ASSIGN(const auto first, seq_of_log_key(rows->key()));
     state_.last.seq = OpSeq(first.value - 1);
@@ -130,14 +130,14 @@ Status OperationLog::load(const Replay& replay) {
 }
 
 void OperationLog::append(LogPosition position, OperationId id, std::string_view mutation,
-                          store::WriteBatch& batch, WriteTime time) {
+                          storage::WriteBatch& batch, WriteTime time) {
     const auto before = !staged_.empty() ? staged_.back().position
                         : staged_cut_    ? staged_cut_->kept
                                          : state_.last;
     QD_ASSERT(position.seq == next(before.seq));
     QD_ASSERT(position.epoch >= before.epoch);
     encode_log_record(identity_, position, id, mutation, scratch_, time);
-    batch.put(engine::kLogFamily, log_key(position.seq), scratch_);
+    batch.put(segment::kLogFamily, log_key(position.seq), scratch_);
     staged_.push_back({position, id, scratch_.size(), time});
     if (position.epoch != before.epoch) {
         auto epochs = staged_cut_ ? staged_cut_->epochs : epoch_history();
@@ -146,7 +146,7 @@ void OperationLog::append(LogPosition position, OperationId id, std::string_view
                 epochs.push_back({staged.position.epoch, staged.position.seq});
             }
         }
-        batch.put(engine::kMetaFamily, kEpochsKey, encode_epochs(epochs));
+        batch.put(segment::kMetaFamily, kEpochsKey, encode_epochs(epochs));
     }
 }
 
@@ -170,9 +170,9 @@ void OperationLog::set_applied(OpSeq applied) {
 }
 
 Status OperationLog::truncate_after(OpSeq seq) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     truncate_after(seq, batch);
-    auto written = store_.write(batch, store::Sync::kSync);
+    auto written = store_.write(batch, storage::Sync::kSync);
     if (written.ok()) {
         publish();
     } else {
@@ -181,7 +181,7 @@ Status OperationLog::truncate_after(OpSeq seq) {
     return written;
 }
 
-void OperationLog::truncate_after(OpSeq seq, store::WriteBatch& batch) {
+void OperationLog::truncate_after(OpSeq seq, storage::WriteBatch& batch) {
     QD_ASSERT(staged_.empty() && !staged_cut_);
     Cut cut;
     {
@@ -193,8 +193,8 @@ void OperationLog::truncate_after(OpSeq seq, store::WriteBatch& batch) {
     while (!cut.epochs.empty() && cut.epochs.back().first > seq)
         cut.epochs.pop_back();
     if (!cut.epochs.empty()) cut.kept = {cut.epochs.back().epoch, seq};
-    batch.erase_range(engine::kLogFamily, log_key(next(seq)), end_of_log());
-    batch.put(engine::kMetaFamily, kEpochsKey, encode_epochs(cut.epochs));
+    batch.erase_range(segment::kLogFamily, log_key(next(seq)), end_of_log());
+    batch.put(segment::kMetaFamily, kEpochsKey, encode_epochs(cut.epochs));
     staged_cut_ = std::move(cut);
 }
 
@@ -209,23 +209,23 @@ void OperationLog::State::cut(Cut cut) {
 }
 
 /// REQUIRES: the lock is held.
-void OperationLog::persist_ids(OpSeq through, store::WriteBatch& batch) const {
+void OperationLog::persist_ids(OpSeq through, storage::WriteBatch& batch) const {
     const auto& entries = state_.recent.entries();
     auto entry = std::upper_bound(
         entries.begin(), entries.end(), state_.ids_persisted_until,
         [](OpSeq at, const RecentOperations::Entry& other) { return at < other.seq; });
     for (; entry != entries.end() && entry->seq <= through; ++entry) {
-        batch.put(engine::kMetaFamily, id_key(entry->seq), encode_id(entry->id));
+        batch.put(segment::kMetaFamily, id_key(entry->seq), encode_id(entry->id));
     }
 }
 
-void OperationLog::summarize(OpSeq covered, store::WriteBatch& batch) const {
+void OperationLog::summarize(OpSeq covered, storage::WriteBatch& batch) const {
     const std::lock_guard lock(mutex_);
     QD_ASSERT(covered <= state_.applied);
     persist_ids(covered, batch);
     const auto oldest = state_.recent.oldest();
     if (oldest.value > 1) {
-        batch.erase_range(engine::kMetaFamily, id_key(OpSeq(0)), id_key(oldest));
+        batch.erase_range(segment::kMetaFamily, id_key(OpSeq(0)), id_key(oldest));
     }
     LogSummary summary{
         .identity = identity_, .through = covered, .sizes = {}, .latest = state_.latest};
@@ -233,7 +233,7 @@ void OperationLog::summarize(OpSeq covered, store::WriteBatch& batch) const {
         if (mark.seq > covered) break;
         summary.sizes.push_back({mark.seq, mark.bytes_until - state_.bytes_cut});
     }
-    batch.put(engine::kMetaFamily, kSummaryKey, encode_summary(summary));
+    batch.put(segment::kMetaFamily, kSummaryKey, encode_summary(summary));
 }
 
 void OperationLog::summarized(OpSeq covered) {
@@ -242,7 +242,7 @@ void OperationLog::summarized(OpSeq covered) {
 }
 
 Status OperationLog::cut_before(OpSeq seq) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     OpSeq first;
     {
         const std::lock_guard lock(mutex_);
@@ -251,9 +251,9 @@ Status OperationLog::cut_before(OpSeq seq) {
         first = state_.first;
         persist_ids(OpSeq(seq.value - 1), batch);
     }
-    batch.erase_range(engine::kLogFamily, log_key(first), log_key(seq));
+    batch.erase_range(segment::kLogFamily, log_key(first), log_key(seq));
     if (fault_point("shard.log.cut")) return Error{ErrorCode::kIo, "fault: shard.log.cut"};
-    QD_TRY(store_.write(batch, store::Sync::kSync));
+    QD_TRY(store_.write(batch, storage::Sync::kSync));
     {
         const std::lock_guard lock(mutex_);
         state_.first = seq;
@@ -262,7 +262,7 @@ Status OperationLog::cut_before(OpSeq seq) {
             state_.sizes.pop_front();
         }
     }
-    return store_.reclaim(engine::kLogFamily, log_key(first), log_key(seq));
+    return store_.reclaim(segment::kLogFamily, log_key(first), log_key(seq));
 }
 
 Result<std::vector<LogRecord>> OperationLog::read_from(OpSeq first, std::size_t bytes_max) const {
@@ -279,7 +279,7 @@ Result<std::vector<LogRecord>> OperationLog::read_from(OpSeq first, std::size_t 
     }
     std::vector<LogRecord> out;
     std::size_t bytes = 0;
-    auto rows = store_.iterate(engine::kLogFamily, log_key(first), log_key(next(last)));
+    auto rows = store_.iterate(segment::kLogFamily, log_key(first), log_key(next(last)));
     for (OpSeq wanted = first; rows->valid() && bytes < bytes_max;
          rows->next(), wanted = next(wanted)) {
         QD_ASSIGN(auto record, decode_log_record(identity_, rows->key(), rows->value()));
@@ -295,7 +295,7 @@ Result<std::vector<LogRecord>> OperationLog::read_from(OpSeq first, std::size_t 
 
 Result<std::vector<WriteTime>> OperationLog::times(OpSeq first, OpSeq last) const {
     std::vector<WriteTime> out;
-    auto rows = store_.iterate(engine::kLogFamily, log_key(first), log_key(next(last)));
+    auto rows = store_.iterate(segment::kLogFamily, log_key(first), log_key(next(last)));
     for (OpSeq wanted = first; rows->valid() && out.size() < kTimesAtOnce;
          rows->next(), wanted = next(wanted)) {
         QD_ASSIGN(const auto record, view_log_record(identity_, rows->key(), rows->value()));

@@ -18,8 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/store/kv_store.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/storage/kv_store.hpp>
 
 #include "shard/log/log_record.hpp"
 #include "shard/log/recent_operations.hpp"
@@ -53,7 +53,7 @@ class OperationLog {
     };
     /// `identity` is the shard's; `applied` what its state has reached. Reads and verifies the
     /// records behind `replay.covered`, and those in front that no summary is kept of.
-    static Result<std::unique_ptr<OperationLog>> open(store::KvStore& store, std::uint64_t identity,
+    static Result<std::unique_ptr<OperationLog>> open(storage::KvStore& store, std::uint64_t identity,
                                                       OpSeq applied,
                                                       const Clock& clock = SystemClock::instance(),
                                                       const Replay& replay = {});
@@ -62,7 +62,7 @@ class OperationLog {
     /// Puts the next record into `batch`. REQUIRES: position.seq follows the last one (staged ones
     /// included), its epoch is not lower.
     void append(LogPosition position, OperationId id, std::string_view mutation,
-                store::WriteBatch& batch, WriteTime time = {});
+                storage::WriteBatch& batch, WriteTime time = {});
     /// The batch was written.
     void publish();
     void discard();
@@ -72,10 +72,10 @@ class OperationLog {
     /// below applied, nothing is staged.
     Status truncate_after(OpSeq seq);
     /// The same as a part of a batch, in front of what is appended to it.
-    void truncate_after(OpSeq seq, store::WriteBatch& batch);
+    void truncate_after(OpSeq seq, storage::WriteBatch& batch);
     /// Puts into `batch` what an opening has to know of records up to `covered`, so that it need
     /// not read them; once it is written, summarized() says so. REQUIRES: covered is applied.
-    void summarize(OpSeq covered, store::WriteBatch& batch) const;
+    void summarize(OpSeq covered, storage::WriteBatch& batch) const;
     void summarized(OpSeq covered);
     /// Cuts records in front of `seq` (the last applied one stays), durably; their ids and epochs
     /// are kept.
@@ -130,13 +130,13 @@ class OperationLog {
         void cut(Cut cut);
     };
 
-    OperationLog(store::KvStore& store, std::uint64_t identity, const Clock& clock);
+    OperationLog(storage::KvStore& store, std::uint64_t identity, const Clock& clock);
     Status load(const Replay& replay);
     Status load_ids();
     Status load_summary(OpSeq first, OpSeq covered);
-    void persist_ids(OpSeq through, store::WriteBatch& batch) const;
+    void persist_ids(OpSeq through, storage::WriteBatch& batch) const;
 
-    store::KvStore& store_;
+    storage::KvStore& store_;
     const std::uint64_t identity_;
     mutable std::mutex mutex_;
     State state_;

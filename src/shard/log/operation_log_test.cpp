@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/engine/segment.hpp>
-#include <qdrantd/store/file.hpp>
-#include <qdrantd/store/memory_store.hpp>
+#include <qdrantd/segment/segment.hpp>
+#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/memory_store.hpp>
 
 #include "shard/shard_meta.hpp"
 
@@ -26,9 +26,9 @@ class OperationLogTest : public ::testing::Test {
         log_ = std::move(opened).value();
     }
     Status append(std::uint64_t epoch, std::uint64_t seq, std::string_view mutation = "effect") {
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         log_->append({Epoch(epoch), OpSeq(seq)}, {9, seq}, mutation, batch);
-        auto status = store_.write(batch, store::Sync::kNoSync);
+        auto status = store_.write(batch, storage::Sync::kNoSync);
         if (status.ok()) {
             log_->publish();
         } else {
@@ -51,7 +51,7 @@ class OperationLogTest : public ::testing::Test {
     }
 
     ManualClock clock_;
-    store::MemoryStore store_{5};
+    storage::MemoryStore store_{5};
     std::unique_ptr<OperationLog> log_;
 };
 
@@ -90,11 +90,11 @@ TEST_F(OperationLogTest, FailedBatchLeavesNoTrace) {
 }
 
 TEST_F(OperationLogTest, SeveralRecordsShareABatch) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     for (std::uint64_t seq = 1; seq <= 3; ++seq) {
         log_->append({Epoch(seq), OpSeq(seq)}, {9, seq}, "e", batch);
     }
-    ASSERT_TRUE(store_.write(batch, store::Sync::kSync).ok());
+    ASSERT_TRUE(store_.write(batch, storage::Sync::kSync).ok());
     EXPECT_EQ(log_->last(), LogPosition{});
     log_->publish();
     const std::vector<EpochStart> wanted{
@@ -127,17 +127,17 @@ TEST_F(OperationLogTest, CutsWhatConflictsAboveApplied) {
 TEST_F(OperationLogTest, CutsAndAppendsInOneBatch) {
     fill(3);
     log_->set_applied(OpSeq(1));
-    const auto stage = [&](store::WriteBatch& batch) {
+    const auto stage = [&](storage::WriteBatch& batch) {
         log_->truncate_after(OpSeq(1), batch);
         log_->append({Epoch(5), OpSeq(2)}, {8, 1}, "new", batch);
     };
-    store::WriteBatch failed;
+    storage::WriteBatch failed;
     stage(failed);
     log_->discard();
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(1), OpSeq(3)}));
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     stage(batch);
-    ASSERT_TRUE(store_.write(batch, store::Sync::kSync).ok());
+    ASSERT_TRUE(store_.write(batch, storage::Sync::kSync).ok());
     log_->publish();
     const auto check = [&] {
         EXPECT_EQ(log_->last(), (LogPosition{Epoch(5), OpSeq(2)}));
@@ -219,15 +219,15 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
     for (std::uint64_t seq = 1; seq <= 30; ++seq)
         ASSERT_TRUE(append(seq < 20 ? 1 : 2, seq, large).ok());
     log_->set_applied(OpSeq(30));
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     log_->summarize(OpSeq(25), batch);
-    ASSERT_TRUE(store_.write(batch, store::Sync::kNoSync).ok());
+    ASSERT_TRUE(store_.write(batch, storage::Sync::kNoSync).ok());
     log_->summarized(OpSeq(25));
     ASSERT_TRUE(log_->cut_before(OpSeq(10)).ok());
     const auto behind = log_->bytes_after(OpSeq(0));
-    store::WriteBatch corruption;
-    corruption.put(engine::kLogFamily, log_key(OpSeq(15)), "not a record");
-    ASSERT_TRUE(store_.write(corruption, store::Sync::kNoSync).ok());
+    storage::WriteBatch corruption;
+    corruption.put(segment::kLogFamily, log_key(OpSeq(15)), "not a record");
+    ASSERT_TRUE(store_.write(corruption, storage::Sync::kNoSync).ok());
     EXPECT_FALSE(OperationLog::open(store_, kIdentity, OpSeq(30), clock_).ok());
 
     for (const std::uint64_t covered : {25U, 20U}) {
@@ -254,11 +254,11 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
 
 TEST_F(OperationLogTest, DamageIsFound) {
     fill(3);
-    const auto value = store_.get(engine::kLogFamily, log_key(OpSeq(2))).value().value();
+    const auto value = store_.get(segment::kLogFamily, log_key(OpSeq(2))).value().value();
     const auto put = [&](const std::string& changed) {
-        store::WriteBatch batch;
-        batch.put(engine::kLogFamily, log_key(OpSeq(2)), changed);
-        ASSERT_TRUE(store_.write(batch, store::Sync::kNoSync).ok());
+        storage::WriteBatch batch;
+        batch.put(segment::kLogFamily, log_key(OpSeq(2)), changed);
+        ASSERT_TRUE(store_.write(batch, storage::Sync::kNoSync).ok());
     };
     for (std::size_t i = 0; i < value.size(); ++i) {
         auto changed = value;
@@ -276,9 +276,9 @@ TEST_F(OperationLogTest, DamageIsFound) {
     EXPECT_FALSE(OperationLog::open(store_, kIdentity + 1, OpSeq(3), clock_).ok());
     EXPECT_FALSE(OperationLog::open(store_, kIdentity, OpSeq(4), clock_).ok());
 
-    store::WriteBatch gap;
-    gap.erase(engine::kLogFamily, log_key(OpSeq(2)));
-    ASSERT_TRUE(store_.write(gap, store::Sync::kNoSync).ok());
+    storage::WriteBatch gap;
+    gap.erase(segment::kLogFamily, log_key(OpSeq(2)));
+    ASSERT_TRUE(store_.write(gap, storage::Sync::kNoSync).ok());
     EXPECT_FALSE(OperationLog::open(store_, kIdentity, OpSeq(3), clock_).ok());
 }
 
@@ -293,9 +293,9 @@ std::string hex_line(std::string_view name, std::string_view bytes) {
 void expect_golden(const std::string& name, const std::string& hex) {
     const std::string path = std::string(QD_GOLDEN_FOLDER) + "/" + name;
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(store::write_file_durably(path, hex).ok());
+        ASSERT_TRUE(storage::write_file_durably(path, hex).ok());
     }
-    EXPECT_EQ(store::read_file(path).value(), hex);
+    EXPECT_EQ(storage::read_file(path).value(), hex);
 }
 
 TEST(LogRecordTest, BytesMatchTheGoldenFile) {

@@ -8,8 +8,8 @@
 #include <optional>
 #include <unordered_map>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::shard {
 

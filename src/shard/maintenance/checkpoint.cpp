@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/maintenance/checkpoint.hpp"
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 
 #include "shard/maintenance/with_write_reserve.hpp"
 #include "shard/shard_meta.hpp"
@@ -27,15 +27,15 @@ bool passes(const Error& error) {
 TimePoint now() { return SystemClock::instance().now(); }
 
 /// The manifest into the store, and the mark behind it.
-Status keep(ShardData& data, const std::shared_ptr<engine::Segment>& segment,
-            const engine::SegmentManifest& manifest) {
+Status keep(ShardData& data, const std::shared_ptr<segment::Segment>& segment,
+            const segment::SegmentManifest& manifest) {
     // A shard that was only read since the last one is left as it is.
     if (data.is_durable(manifest)) return {};
     const auto applied = data.applied();
-    store::WriteBatch batch;
-    batch.put(engine::kMetaFamily, kManifestKey, encode_manifest(manifest));
+    storage::WriteBatch batch;
+    batch.put(segment::kMetaFamily, kManifestKey, encode_manifest(manifest));
     data.log().summarize(manifest.covered, batch);
-    QD_TRY(data.store().write(batch, store::Sync::kSync));
+    QD_TRY(data.store().write(batch, storage::Sync::kSync));
     data.log().summarized(manifest.covered);
     QD_TRY(data.fault_point_step("shard.checkpoint.manifest"));
     data.set_segment(segment, manifest);

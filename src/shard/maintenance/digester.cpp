@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <optional>
 
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 
 #include "shard/maintenance/file_check.hpp"
 
@@ -32,9 +32,9 @@ void add(StateDigest& digest, model::Point point, std::string& scratch) {
     std::sort(point.vectors.begin(), point.vectors.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
     scratch.clear();
-    engine::PutPoints put;
+    segment::PutPoints put;
     put.points.push_back(std::move(point));
-    engine::encode_mutation(put, scratch);
+    segment::encode_mutation(put, scratch);
     ++digest.points;
     for (std::size_t i = 0; i < digest.sum.size(); ++i)
         digest.sum.at(i) += checksum64(scratch, i + 1);
@@ -65,8 +65,8 @@ class Digester::Job {
 
     StateDigest digest;
     std::shared_ptr<ShardData> data;
-    std::shared_ptr<engine::Segment> segment;
-    std::optional<engine::LivePoints> points;  // borrows the segment
+    std::shared_ptr<segment::Segment> segment;
+    std::optional<segment::LivePoints> points;  // borrows the segment
 
   private:
     Reply<StateDigest> reply_;

@@ -11,7 +11,7 @@
 #include <functional>
 #include <memory>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/shard/state_digest.hpp>
 
 #include "shard/task_group.hpp"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/maintenance/field_index_builder.hpp"
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 
 namespace qdrantd::shard {
 
@@ -141,7 +141,7 @@ Status FieldIndexBuilder::build(ShardData& data, const Step& step) {
         return !wanted(step.path, *step.schema);
     };
     // A segment rebuilt meanwhile may have taken over without the change.
-    std::shared_ptr<engine::Segment> segment;
+    std::shared_ptr<segment::Segment> segment;
     while (segment != data.segment()) {
         segment = data.segment();
         if (!step.schema) {

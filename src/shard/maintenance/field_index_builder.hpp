@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 #include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"

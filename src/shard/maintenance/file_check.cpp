@@ -14,15 +14,15 @@ namespace {
 constexpr std::size_t kRowsPerTurn = 1024;
 constexpr std::size_t kCheckCacheBytes = std::size_t{1} << 20;
 
-Result<engine::SegmentManifest> manifest_of(const store::KvStore& store) {
-    QD_ASSIGN(const auto row, store.get(engine::kMetaFamily, kManifestKey));
+Result<segment::SegmentManifest> manifest_of(const storage::KvStore& store) {
+    QD_ASSIGN(const auto row, store.get(segment::kMetaFamily, kManifestKey));
     if (!row) return Error{ErrorCode::kChecksum, "the manifest is missing"};
     return decode_manifest(*row);
 }
 
-Status read_rows(const store::KvStore& store, const std::function<Status()>& check_cancelled) {
-    for (const auto family : {engine::kLogFamily, engine::kPointsFamily, engine::kSlotsFamily,
-                              engine::kPayloadFamily, engine::kMetaFamily}) {
+Status read_rows(const storage::KvStore& store, const std::function<Status()>& check_cancelled) {
+    for (const auto family : {segment::kLogFamily, segment::kPointsFamily, segment::kSlotsFamily,
+                              segment::kPayloadFamily, segment::kMetaFamily}) {
         const auto rows = store.iterate(family);
         for (std::size_t n = 1; rows->valid(); rows->next(), ++n) {
             if (n % kRowsPerTurn == 0) QD_TRY(check_cancelled());
@@ -37,7 +37,7 @@ Status read_rows(const store::KvStore& store, const std::function<Status()>& che
 Status verify_files(const ShardData& data, const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto manifest, manifest_of(data.store()));
     auto checked =
-        engine::Segment::verify(data.segment_directory(manifest.number), manifest, check_cancelled);
+        segment::Segment::verify(data.segment_directory(manifest.number), manifest, check_cancelled);
     if (!checked.ok()) {
         // A rebuilding removes the files of the segment that it replaces.
         QD_ASSIGN(const auto now, manifest_of(data.store()));
@@ -48,14 +48,14 @@ Status verify_files(const ShardData& data, const std::function<Status()>& check_
 
 Status check_linked_snapshot(const std::string& directory, const std::function<Status()>& check_cancelled) {
     // The block cache of the process may hold intact blocks of a table that is corrupt on disk.
-    store::SharedResources::Options options;
+    storage::SharedResources::Options options;
     options.block_cache_bytes = kCheckCacheBytes;
-    store::SharedResources uncached(options);
+    storage::SharedResources uncached(options);
     QD_ASSIGN(const auto linked,
-              store::open_rocksdb(fmt::format("{}/{}", directory, kStoreDirectory), store_families(),
-                                  uncached, store::OpenMode::kReadOnly));
+              storage::open_rocksdb(fmt::format("{}/{}", directory, kStoreDirectory), store_families(),
+                                  uncached, storage::OpenMode::kReadOnly));
     QD_ASSIGN(const auto manifest, manifest_of(*linked));
-    QD_TRY(engine::Segment::verify(
+    QD_TRY(segment::Segment::verify(
         fmt::format("{}/{}/{}", directory, kSegmentsDirectory, manifest.number), manifest, check_cancelled));
     return read_rows(*linked, check_cancelled);
 }

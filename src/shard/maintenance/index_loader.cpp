@@ -6,8 +6,8 @@
 #include <mutex>
 #include <thread>
 
-#include <qdrantd/common/concurrency/timer.hpp>
-#include <qdrantd/engine/payload_index_load.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/segment/payload_index_load.hpp>
 
 namespace qdrantd::shard {
 

@@ -9,8 +9,8 @@
 #include <functional>
 #include <memory>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 #include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 namespace qdrantd::shard {
 
@@ -54,7 +54,7 @@ void Indexer::work() {
     bool linked = false;
     std::size_t workers_max = 1;
     std::optional<std::int64_t> ended_since;
-    engine::IndexingProgress state;
+    segment::IndexingProgress state;
     {
         const std::lock_guard lock(mutex_);
         woken_ = false;

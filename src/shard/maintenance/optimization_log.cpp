@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::shard {
 
@@ -24,7 +24,7 @@ model::PointId random_uuid() {
 }  // namespace
 
 void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, const Status& end,
-                          const engine::IndexingProgress& state) {
+                          const segment::IndexingProgress& state) {
     using Kind = model::Optimization::Kind;
     using End = model::Optimization::End;
     model::Optimization one;

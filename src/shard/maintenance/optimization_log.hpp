@@ -8,10 +8,10 @@
 #include <deque>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/model/report/optimization.hpp>
 
 namespace qdrantd::shard {
@@ -27,7 +27,7 @@ class OptimizationLog {
     [[nodiscard]] std::int64_t now() const { return clock_.wall_micros(); }
     /// What began at `started` and ends now; `state`: the segment after it.
     void add(model::Optimization::Kind kind, std::int64_t started, const Status& end,
-             const engine::IndexingProgress& state);
+             const segment::IndexingProgress& state);
     /// The newest first.
     [[nodiscard]] std::vector<model::Optimization> list() const;
 

@@ -5,10 +5,10 @@
 #include <charconv>
 #include <filesystem>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/store/write_reserve.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/storage/write_reserve.hpp>
 
 #include "shard/maintenance/checkpoint.hpp"
 #include "shard/shard_meta.hpp"
@@ -40,7 +40,7 @@ bool has_old_segment(const ShardData& data) {
 }
 
 bool has_space_to_rewrite(const ShardData& data) {
-    const auto& reserve = store::write_reserve_of(data.shared());
+    const auto& reserve = storage::write_reserve_of(data.shared());
     if (reserve && reserve->is_released()) return false;
     std::error_code error;
     const auto space = std::filesystem::space(data.directory(), error);
@@ -55,10 +55,10 @@ Purger::Purger(Options options, const replication::ReplicaSet& replicas)
     set_replicas(replicas);
 }
 
-void Purger::request(OpSeq copied, store::WriteBatch& batch) {
+void Purger::request(OpSeq copied, storage::WriteBatch& batch) {
     std::string body;
     ByteWriter(body).u64(copied.value);
-    batch.put(engine::kMetaFamily, kPurgeKey, seal_row(body));
+    batch.put(segment::kMetaFamily, kPurgeKey, seal_row(body));
 }
 
 void Purger::set_replicas(const replication::ReplicaSet& replicas) {
@@ -79,7 +79,7 @@ void Purger::wake() {
     const auto data = options_.data();
     if (!data) return;
     // An error is found again, and reported, by the purge.
-    if (const auto row = data->store().get(engine::kMetaFamily, kPurgeKey); row.ok() && !*row)
+    if (const auto row = data->store().get(segment::kMetaFamily, kPurgeKey); row.ok() && !*row)
         return;
     {
         const std::lock_guard lock(mutex_);
@@ -133,7 +133,7 @@ bool Purger::must_wait(const ShardData& data, OpSeq copied) const {
 }
 
 Result<bool> Purger::purge(ShardData& data) {
-    QD_ASSIGN(const auto row, data.store().get(engine::kMetaFamily, kPurgeKey));
+    QD_ASSIGN(const auto row, data.store().get(segment::kMetaFamily, kPurgeKey));
     if (!row) return true;
     QD_ASSIGN(const auto body, unseal_row(*row, kPurgeKey));
     const OpSeq copied(ByteReader(body).u64());
@@ -148,11 +148,11 @@ Result<bool> Purger::purge(ShardData& data) {
     }
     // A vacuum holds this lock while it commits the next request.
     const std::lock_guard lock(data.checkpointing());
-    QD_ASSIGN(const auto latest, data.store().get(engine::kMetaFamily, kPurgeKey));
+    QD_ASSIGN(const auto latest, data.store().get(segment::kMetaFamily, kPurgeKey));
     if (latest != row) return false;
-    store::WriteBatch batch;
-    batch.erase(engine::kMetaFamily, kPurgeKey);
-    QD_TRY(data.store().write(batch, store::Sync::kSync));
+    storage::WriteBatch batch;
+    batch.erase(segment::kMetaFamily, kPurgeKey);
+    QD_TRY(data.store().write(batch, storage::Sync::kSync));
     log_info("shard", "purged", "folder={} through={}", data.directory(), copied.value);
     return true;
 }

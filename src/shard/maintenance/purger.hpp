@@ -30,7 +30,7 @@ class Purger {
     Purger(Options options, const replication::ReplicaSet& replicas);
 
     /// `copied`: the last operation before the vacuum began to copy the live points.
-    static void request(OpSeq copied, store::WriteBatch& batch);
+    static void request(OpSeq copied, storage::WriteBatch& batch);
     void wake();
     /// A replica that is out of sync catches up from the log, which delays a purge for a while.
     void set_replicas(const replication::ReplicaSet& replicas);

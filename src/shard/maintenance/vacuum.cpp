@@ -3,11 +3,11 @@
 
 #include <condition_variable>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/engine/payload_index_load.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/segment/payload_index_load.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/maintenance/purger.hpp"
 #include "shard/maintenance/with_write_reserve.hpp"
@@ -31,10 +31,10 @@ Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
 /// Whether what lives fits beside the old segment into a part of the reserve, should that be all
 /// that is left. Deletions need the rest.
 bool fits_reserve(const ShardData& data) {
-    const auto& reserve = store::write_reserve_of(data.shared());
+    const auto& reserve = storage::write_reserve_of(data.shared());
     if (!reserve) return true;
     const auto segment = data.segment();
-    const auto payloads = static_cast<double>(data.store().estimated_bytes(engine::kPayloadFamily));
+    const auto payloads = static_cast<double>(data.store().estimated_bytes(segment::kPayloadFamily));
     // Payloads are in RocksDB's log, too, until it is written out.
     const auto needed = static_cast<double>(segment->info().vector_bytes) +
                         2 * (1 - segment->deleted_ratio()) * payloads;
@@ -42,7 +42,7 @@ bool fits_reserve(const ShardData& data) {
 }
 
 bool is_released(const ShardData& data) {
-    const auto& reserve = store::write_reserve_of(data.shared());
+    const auto& reserve = storage::write_reserve_of(data.shared());
     return reserve && reserve->is_released();
 }
 
@@ -96,9 +96,9 @@ SegmentRebuild::SegmentRebuild(std::shared_ptr<ShardData> data)
 
 Status SegmentRebuild::create() {
     const auto options = data_->segment_options(number_);
-    QD_TRY(store::remove_tree(options.directory));
-    QD_TRY(store::create_directories_durably(options.directory));
-    QD_ASSIGN(auto segment, engine::Segment::create(options));
+    QD_TRY(storage::remove_tree(options.directory));
+    QD_TRY(storage::create_directories_durably(options.directory));
+    QD_ASSIGN(auto segment, segment::Segment::create(options));
     segment_ = data_->adopt(std::move(segment));
     return {};
 }
@@ -107,16 +107,16 @@ SegmentRebuild::~SegmentRebuild() {
     data_->pin_log(OpSeq(UINT64_MAX));
     if (switching_ || !segment_) return;
     segment_.reset();
-    store::WriteBatch batch;
-    engine::Segment::erase_keys(number_, batch);
-    auto removed = data_->store().write(batch, store::Sync::kSync);
-    if (removed.ok()) removed = store::remove_tree(data_->segment_directory(number_));
+    storage::WriteBatch batch;
+    segment::Segment::erase_keys(number_, batch);
+    auto removed = data_->store().write(batch, storage::Sync::kSync);
+    if (removed.ok()) removed = storage::remove_tree(data_->segment_directory(number_));
     // Opening the shard removes it, too.
     if (!removed.ok()) log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
 }
 
-Status SegmentRebuild::write(store::WriteBatch& batch) {
-    auto written = data_->store().write(batch, store::Sync::kNoSync);
+Status SegmentRebuild::write(storage::WriteBatch& batch) {
+    auto written = data_->store().write(batch, storage::Sync::kNoSync);
     batch.clear();
     if (!written.ok()) {
         segment_->discard();
@@ -127,9 +127,9 @@ Status SegmentRebuild::write(store::WriteBatch& batch) {
 }
 
 Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     OpSeq version;
-    engine::PutPoints put;
+    segment::PutPoints put;
     const auto stage = [&]() -> Status {
         if (put.points.empty()) return {};
         QD_TRY(segment_->stage(version, put, batch));
@@ -158,12 +158,12 @@ Result<bool> SegmentRebuild::catch_up(std::size_t bytes_max) {
     const auto applied = data_->applied().seq;
     if (reached_ >= applied) return true;
     QD_ASSIGN(const auto records, data_->log().read_from(next(reached_), bytes_max));
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     const auto before = reached_;
     for (const auto& record : records) {
         const auto seq = record.position.seq;
         if (seq > applied) break;
-        QD_ASSIGN(const auto mutation, engine::decode_mutation(record.mutation));
+        QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         const auto staged = segment_->stage(seq, mutation, batch);
         if (!staged.ok()) {
             segment_->discard();
@@ -188,13 +188,13 @@ Status SegmentRebuild::checkpoint() {
 Status SegmentRebuild::activate() {
     QD_ASSERT(reached_ == data_->applied().seq);
     QD_TRY(data_->fault_point_step("shard.vacuum.switch"));
-    store::WriteBatch batch;
-    batch.put(engine::kMetaFamily, kManifestKey, encode_manifest(manifest_));
+    storage::WriteBatch batch;
+    batch.put(segment::kMetaFamily, kManifestKey, encode_manifest(manifest_));
     Purger::request(copied_, batch);
     // Whether a write that failed comes back after a crash is not known: from here on neither
     // generation may be touched, and an error closes the store.
     switching_ = true;
-    const auto written = data_->store().write(batch, store::Sync::kSync);
+    const auto written = data_->store().write(batch, storage::Sync::kSync);
     if (!written.ok()) return Error{ErrorCode::kIo, written.error().message};
     // It may have linked less than the one whose place it takes.
     segment_->make_all_visible();
@@ -234,7 +234,7 @@ void Vacuum::start_if_needed() {
             });
             const auto after = options_.data();
             options_.log->add(model::Optimization::Kind::kVacuum, started, status,
-                              after ? after->segment()->indexing_progress() : engine::IndexingProgress());
+                              after ? after->segment()->indexing_progress() : segment::IndexingProgress());
         }
         {
             const std::lock_guard lock(mutex_);
@@ -327,7 +327,7 @@ Status Vacuum::switch_over(ShardData& data, SegmentRebuild& next_one,
 
 /// Once no search uses the old segment any more.
 void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t number,
-                        const std::weak_ptr<engine::Segment>& old) {
+                        const std::weak_ptr<segment::Segment>& old) {
     options_.background->after(kOldPause, [this, weak, number, old] {
         const auto data = weak.lock();
         if (!data) return;
@@ -335,12 +335,12 @@ void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t numb
             remove_old(weak, number, old);
             return;
         }
-        store::WriteBatch batch;
-        engine::Segment::erase_keys(number, batch);
+        storage::WriteBatch batch;
+        segment::Segment::erase_keys(number, batch);
         // Durable before the folder goes, by which the next start would find the rows.
-        auto removed = data->store().write(batch, store::Sync::kSync);
-        if (removed.ok()) removed = store::remove_tree(data->segment_directory(number));
-        if (removed.ok()) removed = engine::Segment::reclaim_keys(number, data->store());
+        auto removed = data->store().write(batch, storage::Sync::kSync);
+        if (removed.ok()) removed = storage::remove_tree(data->segment_directory(number));
+        if (removed.ok()) removed = segment::Segment::reclaim_keys(number, data->store());
         if (!removed.ok()) {
             log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
             return;

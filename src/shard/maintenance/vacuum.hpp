@@ -39,23 +39,23 @@ class SegmentRebuild {
     /// REQUIRES: checkpoint(), caught up, the writer and other checkpoints wait.
     Status activate();
     [[nodiscard]] std::uint32_t old_number() const { return old_number_; }
-    [[nodiscard]] std::weak_ptr<engine::Segment> weak_old_segment() const { return old_; }
+    [[nodiscard]] std::weak_ptr<segment::Segment> weak_old_segment() const { return old_; }
 
   private:
     /// A view of the old segment keeps it open. Order matters: the view goes first.
     struct Source {
-        std::shared_ptr<engine::Segment> segment;
-        engine::LivePoints points;
+        std::shared_ptr<segment::Segment> segment;
+        segment::LivePoints points;
     };
-    Status write(store::WriteBatch& batch);
+    Status write(storage::WriteBatch& batch);
 
     const std::shared_ptr<ShardData> data_;
     std::uint32_t old_number_ = 0;
     std::uint32_t number_ = 0;
     std::uint64_t schema_version_ = 0;
-    std::weak_ptr<engine::Segment> old_;
-    std::shared_ptr<engine::Segment> segment_;
-    engine::SegmentManifest manifest_;
+    std::weak_ptr<segment::Segment> old_;
+    std::shared_ptr<segment::Segment> segment_;
+    segment::SegmentManifest manifest_;
     std::optional<Source> source_;  // until it is copied
     OpSeq copied_;                  // the last operation that the source has
     OpSeq reached_;                 // operations up to here, and no later one, are in it
@@ -85,7 +85,7 @@ class Vacuum {
     /// `catch_up`: so that little is left to the writers' lane.
     Status switch_over(ShardData& data, SegmentRebuild& next, const std::function<Status()>& catch_up);
     void remove_old(const std::weak_ptr<ShardData>& data, std::uint32_t number,
-                    const std::weak_ptr<engine::Segment>& old);
+                    const std::weak_ptr<segment::Segment>& old);
 
     const Options options_;
     mutable std::mutex mutex_;

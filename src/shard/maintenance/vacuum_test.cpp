@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "shard/testing/shard_fixture.hpp"
 

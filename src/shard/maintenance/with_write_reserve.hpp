@@ -3,7 +3,7 @@
 // peer's reserve where there was none. Thread safety: that of the work. Errors: those of the work.
 #pragma once
 
-#include <qdrantd/store/write_reserve.hpp>
+#include <qdrantd/storage/write_reserve.hpp>
 
 #include "shard/shard_data.hpp"
 
@@ -11,7 +11,7 @@ namespace qdrantd::shard {
 
 template <typename Work>
 Status with_write_reserve(const ShardData& data, const Work& work) {
-    const auto reserve = store::write_reserve_of(data.shared());
+    const auto reserve = storage::write_reserve_of(data.shared());
     const auto made = reserve ? reserve->release_count() : 0;
     auto done = work();
     const bool is_full = !done.ok() && done.error().code == ErrorCode::kInsufficientStorage;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/replica/corruption_tracker.hpp"
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 
@@ -22,7 +22,7 @@ void CorruptionTracker::note(const Error& reason) {
 
 void CorruptionTracker::load() {
     if (self_ == PeerId()) return;
-    const auto text = store::read_file(path());
+    const auto text = storage::read_file(path());
     if (!text.ok()) return;
     const std::lock_guard lock(mutex_);
     note({ErrorCode::kChecksum, *text});
@@ -43,7 +43,7 @@ bool CorruptionTracker::record_bad_content(const Error& reason) {
         note(reason);
     }
     log_error("shard", "damaged", "folder={} error={:?}", directory_, describe(reason));
-    const auto kept = store::write_file_durably(path(), reason.message);
+    const auto kept = storage::write_file_durably(path(), reason.message);
     if (!kept.ok())
         log_warn("shard", "damage_not_kept", "folder={} error={:?}", directory_,
                  describe(kept.error()));

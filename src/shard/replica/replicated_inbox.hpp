@@ -13,9 +13,9 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/replication/replica.hpp>
 
 #include "shard/replica/read_barrier.hpp"

@@ -2,9 +2,9 @@
 // A shard's copies over real stores: what clients were told lasts, and copies stay equal.
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/shard/snapshot.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 #include "shard/log/log_record.hpp"
 #include "shard/testing/replicated_fixture.hpp"
@@ -166,7 +166,7 @@ TEST(ReplicatedShard, ADamagedRecordIsToldWhenACopyNeedsIt) {
     for (std::uint64_t i = 0; i < 10; ++i)
         ASSERT_TRUE(replicas.write(put(10 + i, 10 + i)).ok());
     replicas.stop(1, false);
-    store::SharedResources shared({});
+    storage::SharedResources shared({});
     corrupt_record(replicas.peer(1).directory, shared, OpSeq(last.value + 3));
     // The checkpoint covers it, so the copy serves.
     replicas.start(1);
@@ -253,7 +253,7 @@ TEST(ReplicatedShard, WithoutAMajorityAWriteFailsInTime) {
 }
 
 TEST(ReplicatedShard, ACopyWithAFullDiskLeavesTheSet) {
-    store::FaultInjectionDisk disk(fast_test_directory("replicated_3"));
+    storage::FaultInjectionDisk disk(fast_test_directory("replicated_3"));
     {
         ReplicaGroup replicas(3, 3);
         replicas.peer(3).home = std::make_unique<ShardTestEnv>(disk.env());
@@ -275,7 +275,7 @@ void lose_power_once(std::size_t victim, std::uint64_t step) {
     SCOPED_TRACE(fmt::format("copy {} loses its power at step {}", victim, step));
     constexpr std::uint64_t kWrites = 25;
     const auto directory = fast_test_directory(fmt::format("replicated_{}", victim));
-    auto disk = std::make_unique<store::FaultInjectionDisk>(directory);
+    auto disk = std::make_unique<storage::FaultInjectionDisk>(directory);
     ReplicaGroup replicas(3, 3);
     Random random(step);
     replicas.peer(victim).home = std::make_unique<ShardTestEnv>(disk->env());

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "shard/write/durable_write.hpp"
 
@@ -13,7 +13,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-using engine::kMetaFamily;
+using segment::kMetaFamily;
 
 /// Applied in one batch, and read from the log at once.
 constexpr std::size_t kApplyBytes = 8UL << 20;
@@ -23,7 +23,7 @@ OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
 const std::string& no_effect() {
     static const std::string bytes = [] {
         std::string out;
-        engine::encode_mutation(engine::NoOp{}, out);
+        segment::encode_mutation(segment::NoOp{}, out);
         return out;
     }();
     return bytes;
@@ -63,10 +63,10 @@ ReplicatedStore::ReplicatedStore(Durability durability, SpaceGuard space, std::s
       fence_if_new_(fence_if_new) {}
 
 Status ReplicatedStore::write_row(ShardData& data, const ReplicaRow& row) {
-    store::WriteBatch batch;
+    storage::WriteBatch batch;
     batch.put(kMetaFamily, kFormatKey, encode_format({format_, data.identity()}));
     batch.put(kMetaFamily, kReplicaKey, encode_replica_row(row));
-    QD_TRY(data.store().write(batch, store::Sync::kSync));
+    QD_TRY(data.store().write(batch, storage::Sync::kSync));
     row_ = row;
     return {};
 }
@@ -117,11 +117,11 @@ Status ReplicatedStore::note_clean_stop(ShardData& data) {
     return write_row(data, row);
 }
 
-Status ReplicatedStore::stage_mutation(engine::Segment& segment, OpSeq seq, std::string_view mutation,
+Status ReplicatedStore::stage_mutation(segment::Segment& segment, OpSeq seq, std::string_view mutation,
                                      WriteTime time) {
-    QD_ASSIGN(const auto decoded, engine::decode_mutation(mutation));
+    QD_ASSIGN(const auto decoded, segment::decode_mutation(mutation));
     QD_TRY(segment.stage(seq, decoded, batch_));
-    if (const auto* remove = std::get_if<engine::RemovePoints>(&decoded))
+    if (const auto* remove = std::get_if<segment::RemovePoints>(&decoded))
         data_->times().note_removed(remove->ids, time, batch_);
     return {};
 }
@@ -156,7 +156,7 @@ Status ReplicatedStore::write(const replication::Write& write) {
     if (status.ok()) {
         const bool sync = durability_ == Durability::kDisk || write.hard_state.has_value();
         status =
-            write_durably(*data_, batch_, sync ? store::Sync::kSync : store::Sync::kNoSync, last);
+            write_durably(*data_, batch_, sync ? storage::Sync::kSync : storage::Sync::kNoSync, last);
     }
     batch_.clear();
     if (!status.ok()) {
@@ -171,7 +171,7 @@ Status ReplicatedStore::write(const replication::Write& write) {
     return {};
 }
 
-void ReplicatedStore::publish_applied(engine::Segment& segment, LogPosition applied) {
+void ReplicatedStore::publish_applied(segment::Segment& segment, LogPosition applied) {
     if (fault_point("shard.batch.memory")) throw std::bad_alloc();
     data_->log().set_applied(applied.seq);
     segment.publish(applied.seq);
@@ -193,10 +193,10 @@ void ReplicatedStore::expire_trigger() {
     if (applied == moment->seq) moment->task();
 }
 
-Status ReplicatedStore::flush_applied(engine::Segment& segment, LogPosition position) {
+Status ReplicatedStore::flush_applied(segment::Segment& segment, LogPosition position) {
     batch_.put(kMetaFamily, kAppliedKey, encode_applied(position, data_->identity()));
     // The log has it already.
-    auto written = data_->store().write(batch_, store::Sync::kNoSync);
+    auto written = data_->store().write(batch_, storage::Sync::kNoSync);
     batch_.clear();
     if (!written.ok()) {
         segment.discard();
@@ -207,7 +207,7 @@ Status ReplicatedStore::flush_applied(engine::Segment& segment, LogPosition posi
 }
 
 /// Entries that are in the log only.
-Status ReplicatedStore::apply_records(engine::Segment& segment, OpSeq through) {
+Status ReplicatedStore::apply_records(segment::Segment& segment, OpSeq through) {
     while (data_->applied().seq < through) {
         QD_ASSIGN(const auto records,
                   data_->log().read_from(next(data_->applied().seq), kApplyBytes));

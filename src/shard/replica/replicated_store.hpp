@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/replication/replica.hpp>
 
 #include "shard/shard_data.hpp"
@@ -59,11 +59,11 @@ class ReplicatedStore {
   private:
     Status write_row(ShardData& data, const ReplicaRow& row);
     Status stage_write(const replication::Write& write, LogPosition& last);
-    Status stage_mutation(engine::Segment& segment, OpSeq seq, std::string_view mutation,
+    Status stage_mutation(segment::Segment& segment, OpSeq seq, std::string_view mutation,
                         WriteTime time);
-    Status flush_applied(engine::Segment& segment, LogPosition position);
-    Status apply_records(engine::Segment& segment, OpSeq through);
-    void publish_applied(engine::Segment& segment, LogPosition applied);
+    Status flush_applied(segment::Segment& segment, LogPosition position);
+    Status apply_records(segment::Segment& segment, OpSeq through);
+    void publish_applied(segment::Segment& segment, LogPosition applied);
     [[nodiscard]] bool is_trigger_seq(OpSeq seq) const { return trigger_ && trigger_->seq == seq; }
 
     struct SeqTrigger {
@@ -79,7 +79,7 @@ class ReplicatedStore {
     std::shared_ptr<ShardData> data_;
     ReplicaRow row_;  // as the disk has it
     std::uint32_t format_ = kReplicatedFormatVersion;
-    store::WriteBatch batch_;
+    storage::WriteBatch batch_;
     std::optional<SeqTrigger> trigger_;  // somebody waits for
 };
 

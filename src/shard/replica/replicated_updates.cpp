@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "shard/degraded/divergent_log_merge.hpp"
 
@@ -49,9 +49,9 @@ bool resolvable_now(const model::UpdateOperation& operation) {
 /// What a record of the log may have for the messages of copies to carry it.
 constexpr std::size_t kRecordBytesMax = 60U << 20;
 
-Result<replication::Mutation> encoded(const engine::Mutation& mutation) {
+Result<replication::Mutation> encoded(const segment::Mutation& mutation) {
     std::string bytes;
-    engine::encode_mutation(mutation, bytes);
+    segment::encode_mutation(mutation, bytes);
     if (bytes.size() > kRecordBytesMax) {
         return Error{ErrorCode::kBadRequest,
                      fmt::format("one point takes {} bytes, more than the {} that the replicas of "
@@ -63,7 +63,7 @@ Result<replication::Mutation> encoded(const engine::Mutation& mutation) {
 
 replication::Mutation no_effect() {
     std::string bytes;
-    engine::encode_mutation(engine::NoOp{}, bytes);
+    segment::encode_mutation(segment::NoOp{}, bytes);
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
@@ -98,7 +98,7 @@ class StoredWrites final : public LastWrites {
     }
 
     const ShardData& data_;
-    const std::shared_ptr<engine::Segment> segment_;
+    const std::shared_ptr<segment::Segment> segment_;
     std::map<OpSeq, WriteTime> times_;
 };
 

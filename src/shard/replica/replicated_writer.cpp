@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/replica/replicated_writer.hpp"
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
 

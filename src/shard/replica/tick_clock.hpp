@@ -10,7 +10,7 @@
 
 #include <cstdint>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 namespace qdrantd::shard {
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::shard {
 namespace {

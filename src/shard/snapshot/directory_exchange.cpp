@@ -8,13 +8,13 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 
@@ -72,10 +72,10 @@ class Exchange {
           directory_(in(parent_, fmt::format("{}{}", kPrefix, token_))) {}
 
     Status stage(const StagedDirectories& staged) {
-        QD_TRY(store::create_directories_durably(directory_));
+        QD_TRY(storage::create_directories_durably(directory_));
         for (const auto& [name, from] : staged) {
-            QD_TRY(store::write_file_durably(in(from, kMarkFile), token_));
-            QD_TRY(store::rename_durably(from, in(directory_, name)));
+            QD_TRY(storage::write_file_durably(in(from, kMarkFile), token_));
+            QD_TRY(storage::rename_durably(from, in(directory_, name)));
             names_.insert(name);
         }
         return write_record();
@@ -92,19 +92,19 @@ class Exchange {
 
     /// From here on the new ones count.
     Status commit() const {
-        QD_TRY(store::remove_file(record()));
-        return store::sync_directory(directory_);
+        QD_TRY(storage::remove_file(record()));
+        return storage::sync_directory(directory_);
     }
 
-    Status write_record() const { return store::write_file_durably(record(), encode(names_)); }
+    Status write_record() const { return storage::write_file_durably(record(), encode(names_)); }
 
     /// Puts back what has changed places.
     Status undo() const {
         for (const auto& name : arrived_) {
-            if (store::file_exists(in(directory_, name))) {
-                QD_TRY(store::exchange_paths(in(parent_, name), in(directory_, name)));
+            if (storage::file_exists(in(directory_, name))) {
+                QD_TRY(storage::exchange_paths(in(parent_, name), in(directory_, name)));
             } else {
-                QD_TRY(store::rename_no_replace(in(parent_, name), in(directory_, name)));
+                QD_TRY(storage::rename_no_replace(in(parent_, name), in(directory_, name)));
             }
         }
         return {};
@@ -115,13 +115,13 @@ class Exchange {
         QD_TRY(sync());
         QD_TRY(commit());
         QD_TRY(quarantine_replaced());
-        QD_TRY(store::remove_tree(directory_));
-        return store::sync_directory(parent_);
+        QD_TRY(storage::remove_tree(directory_));
+        return storage::sync_directory(parent_);
     }
 
     /// What a start finds to undo: nothing, where it was committed or never begun.
     Status find() {
-        const auto bytes = store::read_file(record());
+        const auto bytes = storage::read_file(record());
         if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) return {};
         if (!bytes.ok()) return bytes.error();
         QD_ASSIGN(names_, decode(*bytes, record()));
@@ -148,7 +148,7 @@ class Exchange {
             const auto path = entries->path().string();
             if (has_unmerged_marker(path)) marked.push_back(path);
         }
-        if (error) return store::file_error(error.value(), "cannot list", directory_);
+        if (error) return storage::file_error(error.value(), "cannot list", directory_);
         for (const auto& path : marked)
             QD_TRY(quarantine_shard(parent_, path));
         return {};
@@ -156,20 +156,20 @@ class Exchange {
 
     [[nodiscard]] Status change_places(const std::string& name) const {
         const auto place = in(parent_, name);
-        if (store::file_exists(place)) return store::exchange_paths(in(directory_, name), place);
-        return store::rename_no_replace(in(directory_, name), place);
+        if (storage::file_exists(place)) return storage::exchange_paths(in(directory_, name), place);
+        return storage::rename_no_replace(in(directory_, name), place);
     }
 
     [[nodiscard]] Result<bool> is_marked(const std::string& place) const {
-        const auto token = store::read_file(in(place, kMarkFile));
+        const auto token = storage::read_file(in(place, kMarkFile));
         if (token.ok()) return *token == token_;
         if (token.error().code == ErrorCode::kNotFound) return false;
         return token.error();
     }
 
     [[nodiscard]] Status sync() const {
-        QD_TRY(store::sync_directory(parent_));
-        return store::sync_directory(directory_);
+        QD_TRY(storage::sync_directory(parent_));
+        return storage::sync_directory(directory_);
     }
 
     const std::string parent_;

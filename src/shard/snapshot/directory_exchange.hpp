@@ -14,7 +14,7 @@
 #include <map>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::shard {
 

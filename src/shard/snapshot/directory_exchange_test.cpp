@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 namespace {
@@ -20,17 +20,17 @@ namespace fs = std::filesystem;
 
 /// Steps from the `first`-th on fail, `count` of them. With all of them nothing more reaches the
 /// disk, as after a crash there.
-class FailingSteps final : public store::FileObserver {
+class FailingSteps final : public storage::FileObserver {
   public:
     FailingSteps(std::uint64_t first, std::uint64_t count) : first_(first), count_(count) {
-        store::install_file_observer(this);
+        storage::install_file_observer(this);
     }
-    ~FailingSteps() override { store::install_file_observer(nullptr); }
-    int before(store::FileStep, const std::string&) override {
+    ~FailingSteps() override { storage::install_file_observer(nullptr); }
+    int before(storage::FileStep, const std::string&) override {
         const auto step = steps_++;
         return step >= first_ && step - first_ < count_ ? EIO : 0;
     }
-    void after(store::FileStep, const std::string&) override {}
+    void after(storage::FileStep, const std::string&) override {}
     [[nodiscard]] bool reached() const { return steps_ > first_; }
 
   private:
@@ -62,7 +62,7 @@ class ExchangeTest : public ::testing::Test {
         return staged;
     }
     std::string content(const std::string& name) const {
-        const auto found = store::read_file(fmt::format("{}/{}/content", parent_, name));
+        const auto found = storage::read_file(fmt::format("{}/{}/content", parent_, name));
         return found.ok() ? *found : "";
     }
     std::string state() const {

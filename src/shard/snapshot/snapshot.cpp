@@ -13,10 +13,10 @@
 #include <thread>
 #include <utility>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/maintenance/checkpoint.hpp"
 #include "shard/snapshot/directory_exchange.hpp"
@@ -28,7 +28,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-using engine::kMetaFamily;
+using segment::kMetaFamily;
 
 constexpr std::size_t kBlockBytes = std::size_t{1} << 20;
 /// Of the list of files, which is read whole.
@@ -54,7 +54,7 @@ class InputFile {
         const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
         if (file >= 0) return InputFile(file, path);
         if (errno == ENOENT) return Error{ErrorCode::kNotFound, "no file " + path};
-        return store::file_error(errno, "open", path);
+        return storage::file_error(errno, "open", path);
     }
     InputFile(InputFile&& other) noexcept
         : file_(std::exchange(other.file_, -1)), path_(std::move(other.path_)) {}
@@ -68,7 +68,7 @@ class InputFile {
         while (done < target.size()) {
             const auto n = ::read(file_, target.data() + done, target.size() - done);
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return store::file_error(errno, "read", path_);
+            if (n < 0) return storage::file_error(errno, "read", path_);
             if (n == 0) break;
             done += static_cast<std::size_t>(n);
         }
@@ -122,16 +122,16 @@ Result<std::map<std::string, std::uint64_t>> files_below(const std::string& dire
 struct StoredState {
     ShardFormat format;
     LogPosition applied;
-    engine::SegmentManifest manifest;
+    segment::SegmentManifest manifest;
 };
 
-Result<std::string> row_of(const store::KvStore& store, std::string_view key) {
+Result<std::string> row_of(const storage::KvStore& store, std::string_view key) {
     QD_ASSIGN(auto row, store.get(kMetaFamily, key));
     if (!row) return Error{ErrorCode::kChecksum, fmt::format("row '{}' is missing", key)};
     return *std::move(row);
 }
 
-Result<StoredState> state_of(const store::KvStore& store) {
+Result<StoredState> state_of(const storage::KvStore& store) {
     StoredState state;
     QD_ASSIGN(const auto format, row_of(store, kFormatKey));
     QD_ASSIGN(state.format, decode_format(format));
@@ -146,21 +146,21 @@ std::string in(const std::string& directory, std::string_view name) {
     return fmt::format("{}/{}", directory, name);
 }
 
-std::string name_in_snapshot(const engine::SegmentManifest& manifest, const std::string& file) {
+std::string name_in_snapshot(const segment::SegmentManifest& manifest, const std::string& file) {
     return fmt::format("{}/{}/{}", kSegmentsDirectory, manifest.number, file);
 }
 
 /// Another name for each file that the manifest covers.
-Status link_segment(const ShardData& data, const engine::SegmentManifest& manifest,
+Status link_segment(const ShardData& data, const segment::SegmentManifest& manifest,
                     const std::string& directory) {
     const auto inside = in(directory, fmt::format("{}/{}", kSegmentsDirectory, manifest.number));
-    QD_TRY(store::create_directories_durably(inside));
+    QD_TRY(storage::create_directories_durably(inside));
     for (const auto& file : manifest.files) {
         QD_TRY(
-            store::link_file(fmt::format("{}/{}", data.segment_directory(manifest.number), file.name),
+            storage::link_file(fmt::format("{}/{}", data.segment_directory(manifest.number), file.name),
                              in(directory, name_in_snapshot(manifest, file.name))));
     }
-    return store::sync_directory(inside);
+    return storage::sync_directory(inside);
 }
 
 /// Its mutex, if that is to be had until the deadline.
@@ -179,11 +179,11 @@ Result<std::unique_lock<std::mutex>> keep_files(const ShardData& data, Deadline 
 /// What the log and the replicas knew of each other goes: all that is left is the last operation,
 /// as one of the home's epoch; and vectors get their names there. REQUIRES: it is applied, the last
 /// in the log, and in the segment's files.
-Status start_new_life(store::KvStore& store, const SnapshotTarget& home, store::WriteBatch& batch) {
+Status start_new_life(storage::KvStore& store, const SnapshotTarget& home, storage::WriteBatch& batch) {
     QD_ASSIGN(auto state, state_of(store));
     const auto names = target_vector_names(state.manifest, home.config.params);
     if (!names.empty()) {
-        QD_TRY(engine::Segment::rename_vectors(store, state.manifest, names));
+        QD_TRY(segment::Segment::rename_vectors(store, state.manifest, names));
         batch.put(kMetaFamily, kManifestKey, encode_manifest(state.manifest));
     }
     const std::set<std::string_view> kept{kFormatKey, kPlaceKey, kAppliedKey, kManifestKey};
@@ -196,15 +196,15 @@ Status start_new_life(store::KvStore& store, const SnapshotTarget& home, store::
     const auto seq = state.applied.seq;
     if (seq == OpSeq(0)) return {};
     const LogPosition position{home.epoch, seq};
-    QD_ASSIGN(const auto row, store.get(engine::kLogFamily, log_key(seq)));
+    QD_ASSIGN(const auto row, store.get(segment::kLogFamily, log_key(seq)));
     if (!row) return Error{ErrorCode::kChecksum, "the last operation is missing in the log"};
     QD_ASSIGN(const auto record, decode_log_record(state.format.identity, log_key(seq), *row));
     std::string encoded;
     QD_ASSIGN(const auto mutation, rename_mutation_vectors(record.mutation, names));
     encode_log_record(state.format.identity, position, {}, mutation, encoded);
     // Cutting leaves what is in one piece with the tail: records of other epochs.
-    batch.erase_range(engine::kLogFamily, log_key(OpSeq(0)), log_key(seq));
-    batch.put(engine::kLogFamily, log_key(seq), encoded);
+    batch.erase_range(segment::kLogFamily, log_key(OpSeq(0)), log_key(seq));
+    batch.put(segment::kLogFamily, log_key(seq), encoded);
     batch.put(kMetaFamily, kEpochsKey, encode_epochs({{home.epoch, OpSeq(1)}}));
     batch.put(kMetaFamily, kAppliedKey, encode_applied(position, state.format.identity));
     return {};
@@ -213,19 +213,19 @@ Status start_new_life(store::KvStore& store, const SnapshotTarget& home, store::
 /// Says whose shard it is.
 Status write_place(const std::string& staged, const SnapshotTarget& home, const std::string& place,
                    bool new_incarnation) {
-    QD_ASSIGN(const auto store, store::open_rocksdb(in(staged, kStoreDirectory), store_families(),
-                                                    *home.shared, store::OpenMode::kMustExist));
-    store::WriteBatch batch;
+    QD_ASSIGN(const auto store, storage::open_rocksdb(in(staged, kStoreDirectory), store_families(),
+                                                    *home.shared, storage::OpenMode::kMustExist));
+    storage::WriteBatch batch;
     if (new_incarnation) QD_TRY(start_new_life(*store, home, batch));
     batch.put(kMetaFamily, kPlaceKey, seal_row(place));
-    QD_TRY(store->write(batch, store::Sync::kSync));
+    QD_TRY(store->write(batch, storage::Sync::kSync));
     return store->flush();
 }
 
 }  // namespace
 
 Status link_snapshot(ShardData& data, const std::string& directory, Deadline deadline) {
-    QD_TRY(store::create_directories_durably(directory));
+    QD_TRY(storage::create_directories_durably(directory));
     // Neither the manifest nor its files change meanwhile; writers go on.
     QD_ASSIGN(const auto lock, keep_files(data, deadline));
     QD_TRY(data.fault_point_step("shard.snapshot.copy"));
@@ -235,11 +235,11 @@ Status link_snapshot(ShardData& data, const std::string& directory, Deadline dea
     return link_segment(data, decoded, directory);
 }
 
-Result<SnapshotFileList> list_snapshot(const std::string& directory, store::SharedResources& shared) {
+Result<SnapshotFileList> list_snapshot(const std::string& directory, storage::SharedResources& shared) {
     SnapshotFileList list;
     {
-        QD_ASSIGN(const auto copy, store::open_rocksdb(in(directory, kStoreDirectory), store_families(),
-                                                       shared, store::OpenMode::kReadOnly));
+        QD_ASSIGN(const auto copy, storage::open_rocksdb(in(directory, kStoreDirectory), store_families(),
+                                                       shared, storage::OpenMode::kReadOnly));
         QD_ASSIGN(const auto state, state_of(*copy));
         list.epoch = state.applied.epoch;
         list.applied = state.applied.seq;
@@ -262,7 +262,7 @@ Result<SnapshotFileList> fill_snapshot(ShardData& data, const std::string& direc
     for (auto& file : list.files) {
         QD_ASSIGN(file.checksum, checksum_of(in(directory, file.name), file.bytes, check_cancelled));
     }
-    QD_TRY(store::write_file_durably(in(directory, kSnapshotListFile), list.encode()));
+    QD_TRY(storage::write_file_durably(in(directory, kSnapshotListFile), list.encode()));
     return list;
 }
 
@@ -274,7 +274,7 @@ Result<SnapshotFileList> make_snapshot(ShardData& data, const std::string& direc
     // What is in files need not be replayed from the log.
     QD_TRY(make_checkpoint(data, log_tail_bytes, false));
     auto list = fill_snapshot(data, directory, check_cancelled);
-    if (!list.ok()) ignore_result(store::remove_tree(directory), "why it failed says more");
+    if (!list.ok()) ignore_result(storage::remove_tree(directory), "why it failed says more");
     return list;
 }
 
@@ -283,7 +283,7 @@ Result<SnapshotFileList> read_snapshot_list(const std::string& directory) {
     std::error_code error;
     const auto size = std::filesystem::file_size(path, error);
     if (!error && size > kListBytesMax) return corrupt("its list of files is too large");
-    const auto bytes = store::read_file(path);
+    const auto bytes = storage::read_file(path);
     if (!bytes.ok()) return from_outside(bytes.error());
     return SnapshotFileList::decode(*bytes);
 }
@@ -313,8 +313,8 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
     QD_TRY(verify_snapshot(staged, list, check_cancelled));
     StoredState state;
     {
-        const auto store = store::open_rocksdb(in(staged, kStoreDirectory), store_families(),
-                                               *home.shared, store::OpenMode::kReadOnly);
+        const auto store = storage::open_rocksdb(in(staged, kStoreDirectory), store_families(),
+                                               *home.shared, storage::OpenMode::kReadOnly);
         if (!store.ok()) return from_outside(store.error());
         auto read = state_of(**store);
         if (!read.ok()) return from_outside(read.error());
@@ -325,7 +325,7 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
     // First without a place, for a trial that writes nothing outside of the folder.
     QD_TRY(write_place(staged, home, {}, false));
     QD_TRY(DurableWatermark::create(in(staged, kDurableWatermarkFile), state.format.identity));
-    QD_TRY(store::remove_file(in(staged, kSnapshotListFile)));
+    QD_TRY(storage::remove_file(in(staged, kSnapshotListFile)));
     {
         ShardData::Options options;
         options.directory = staged;
@@ -345,7 +345,7 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
     }
     QD_TRY(write_place(staged, home, home.made ? home.made->place_of(home.id) : std::string(),
                        home.new_incarnation));
-    return store::sync_directory(staged);
+    return storage::sync_directory(staged);
 }
 
 Status install_snapshots(const std::vector<PreparedSnapshot>& all,
@@ -360,7 +360,7 @@ Status install_snapshots(const std::vector<PreparedSnapshot>& all,
         QD_ASSERT(folder_of(one).parent_path() == parent);
         staged.emplace(folder_of(one).filename().string(), one.staged);
     }
-    QD_TRY(store::create_directories_durably(parent.string()));
+    QD_TRY(storage::create_directories_durably(parent.string()));
     const auto outcome = exchange_directories(parent.string(), staged, agree);
     for (const auto& [from, home] : all) {
         if (home.made == nullptr) continue;

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 
 #include "shard/shard_data.hpp"

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include <qdrantd/common/deadline.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 
 #include "shard/shard_data.hpp"

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <thread>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "shard/testing/shard_fixture.hpp"
 

@@ -3,16 +3,16 @@
 
 #include <algorithm>
 
-#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/model/config/vector_generations.hpp>
 
 namespace qdrantd::shard {
 
 namespace {
 
-using VectorKind = engine::SegmentManifest::Kind;
+using VectorKind = segment::SegmentManifest::Kind;
 
-bool fits(const engine::SegmentManifest::Vector& vector, const model::CollectionParams& home) {
+bool fits(const segment::SegmentManifest::Vector& vector, const model::CollectionParams& home) {
     const std::string name(model::configured_name(vector.name));
     const bool is_sparse = home.sparse_vectors.contains(name);
     const auto found = home.vectors.by_name.find(name);
@@ -35,7 +35,7 @@ void rename(model::NamedVectors& vectors, const std::map<std::string, std::strin
 
 }  // namespace
 
-Status check_vectors(const engine::SegmentManifest& manifest, const model::CollectionParams& home,
+Status check_vectors(const segment::SegmentManifest& manifest, const model::CollectionParams& home,
                      bool new_incarnation) {
     if (manifest.slots == 0) return {};
     const auto& vectors = manifest.vectors;
@@ -52,7 +52,7 @@ Status check_vectors(const engine::SegmentManifest& manifest, const model::Colle
                  "Snapshot is not compatible with existing collection: other vectors"};
 }
 
-model::CollectionConfig stored_config(const engine::SegmentManifest& manifest,
+model::CollectionConfig stored_config(const segment::SegmentManifest& manifest,
                                       model::CollectionConfig home) {
     std::vector<std::string> stored;
     for (const auto& vector : manifest.vectors)
@@ -61,7 +61,7 @@ model::CollectionConfig stored_config(const engine::SegmentManifest& manifest,
     return home;
 }
 
-std::map<std::string, std::string> target_vector_names(const engine::SegmentManifest& manifest,
+std::map<std::string, std::string> target_vector_names(const segment::SegmentManifest& manifest,
                                                  const model::CollectionParams& home) {
     std::map<std::string, std::string> names;
     for (const auto& vector : manifest.vectors) {
@@ -73,16 +73,16 @@ std::map<std::string, std::string> target_vector_names(const engine::SegmentMani
 
 Result<std::string> rename_mutation_vectors(std::string_view mutation,
                                    const std::map<std::string, std::string>& names) {
-    QD_ASSIGN(auto decoded, engine::decode_mutation(mutation));
-    if (auto* put = std::get_if<engine::PutPoints>(&decoded)) {
+    QD_ASSIGN(auto decoded, segment::decode_mutation(mutation));
+    if (auto* put = std::get_if<segment::PutPoints>(&decoded)) {
         for (auto& point : put->points)
             rename(point.vectors, names);
-    } else if (auto* vectors = std::get_if<engine::PutVectors>(&decoded)) {
+    } else if (auto* vectors = std::get_if<segment::PutVectors>(&decoded)) {
         for (auto& point : vectors->points)
             rename(point.vectors, names);
     }
     std::string out;
-    engine::encode_mutation(decoded, out);
+    segment::encode_mutation(decoded, out);
     return out;
 }
 

@@ -13,18 +13,18 @@ namespace {
 using namespace qdrantd;
 
 Result<int> alter(const std::string& directory) {
-    store::SharedResources shared(
+    storage::SharedResources shared(
         {.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 8UL << 20});
     QD_ASSIGN(const auto store,
-              store::open_rocksdb(fmt::format("{}/{}", directory, shard::kStoreDirectory),
-                                  shard::store_families(), shared, store::OpenMode::kMustExist));
-    store::WriteBatch batch;
+              storage::open_rocksdb(fmt::format("{}/{}", directory, shard::kStoreDirectory),
+                                  shard::store_families(), shared, storage::OpenMode::kMustExist));
+    storage::WriteBatch batch;
     int altered = 0;
-    const auto rows = store->iterate(engine::kPayloadFamily);
+    const auto rows = store->iterate(segment::kPayloadFamily);
     for (; rows->valid() && altered < 3; rows->next(), ++altered)
-        batch.put(engine::kPayloadFamily, rows->key(), R"({"altered":true})");
+        batch.put(segment::kPayloadFamily, rows->key(), R"({"altered":true})");
     QD_TRY(rows->status());
-    QD_TRY(store->write(batch, store::Sync::kSync));
+    QD_TRY(store->write(batch, storage::Sync::kSync));
     QD_TRY(store->flush());
     return altered;
 }

@@ -11,7 +11,7 @@
 
 #include <qdrantd/replication/failover.hpp>
 #include <qdrantd/shard/write_failure.hpp>
-#include <qdrantd/store/testing/fault_injection_disk.hpp>
+#include <qdrantd/storage/testing/fault_injection_disk.hpp>
 
 #include "shard/testing/shard_fixture.hpp"
 

@@ -8,9 +8,9 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/shard/shard.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/log/log_record.hpp"
 #include "shard/shard_data.hpp"
@@ -77,7 +77,7 @@ class ShardTestEnv {
         return options;
     }
 
-    store::SharedResources shared;
+    storage::SharedResources shared;
     std::shared_ptr<WritePause> pause;  // none unless a test sets it
     ThreadPool writers;
     ThreadPool background;
@@ -115,15 +115,15 @@ inline Result<std::map<model::PointId, model::Record>> all_points(const Shard& s
 }
 
 /// Flips a bit of an operation in the log of a shard that is closed.
-inline void corrupt_record(const std::string& directory, store::SharedResources& shared, OpSeq seq) {
-    const auto store = store::open_rocksdb(directory + "/store", store_families(), shared,
-                                           store::OpenMode::kMustExist);
+inline void corrupt_record(const std::string& directory, storage::SharedResources& shared, OpSeq seq) {
+    const auto store = storage::open_rocksdb(directory + "/store", store_families(), shared,
+                                           storage::OpenMode::kMustExist);
     ASSERT_TRUE(store.ok()) << describe(store.error());
-    auto record = (*store)->get(engine::kLogFamily, log_key(seq)).value().value();
+    auto record = (*store)->get(segment::kLogFamily, log_key(seq)).value().value();
     record.back() = static_cast<char>(record.back() ^ 1);
-    store::WriteBatch batch;
-    batch.put(engine::kLogFamily, log_key(seq), record);
-    ASSERT_TRUE((*store)->write(batch, store::Sync::kSync).ok());
+    storage::WriteBatch batch;
+    batch.put(segment::kLogFamily, log_key(seq), record);
+    ASSERT_TRUE((*store)->write(batch, storage::Sync::kSync).ok());
 }
 
 /// Waits for a condition; no fixed sleep decides anything.

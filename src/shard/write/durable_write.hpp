@@ -4,14 +4,14 @@
 // nothing was written.
 #pragma once
 
-#include <qdrantd/store/kv_store.hpp>
+#include <qdrantd/storage/kv_store.hpp>
 
 #include "shard/shard_data.hpp"
 
 namespace qdrantd::shard {
 
 /// `logged`: the end of the log once the batch is written.
-Status write_durably(ShardData& data, store::WriteBatch& batch, store::Sync sync,
+Status write_durably(ShardData& data, storage::WriteBatch& batch, storage::Sync sync,
                      LogPosition logged);
 
 }  // namespace qdrantd::shard

@@ -6,7 +6,7 @@
 
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/point/vector.hpp>
 

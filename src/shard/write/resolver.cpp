@@ -102,7 +102,7 @@ class Resolution::Steps {
           const MutationLimits& limits)
         : params_(params), state_(state), limits_(limits) {}
     virtual ~Steps() = default;
-    virtual Result<std::optional<engine::Mutation>> next() = 0;
+    virtual Result<std::optional<segment::Mutation>> next() = 0;
     [[nodiscard]] virtual bool finished() const = 0;
     virtual std::optional<Error>& client_error() { return mistake_; }
 
@@ -115,7 +115,7 @@ class Resolution::Steps {
 
 namespace {
 
-using MaybeEffect = std::optional<engine::Mutation>;
+using MaybeEffect = std::optional<segment::Mutation>;
 
 class UpsertSteps final : public Resolution::Steps {
   public:
@@ -134,7 +134,7 @@ class UpsertSteps final : public Resolution::Steps {
     }
 
     Result<MaybeEffect> next() override {
-        engine::PutPoints put;
+        segment::PutPoints put;
         std::unordered_map<model::PointId, std::size_t> place;
         std::size_t bytes = 0;
         for (; !finished(); ++at_) {
@@ -181,7 +181,7 @@ class RemoveSteps final : public Resolution::Steps {
         : Steps(params, state, limits), selection_(std::move(selection)) {}
 
     Result<MaybeEffect> next() override {
-        engine::RemovePoints mutation;
+        segment::RemovePoints mutation;
         std::unordered_set<model::PointId> seen;
         while (mutation.ids.size() < limits_.removals) {
             const auto id = selection_.peek(state_);
@@ -202,7 +202,7 @@ class RemoveSteps final : public Resolution::Steps {
 class PatchSteps final : public Resolution::Steps {
   public:
     PatchSteps(const model::CollectionParams& params, const PointsState& state,
-               const MutationLimits& limits, Selection selection, engine::PatchPayload patch)
+               const MutationLimits& limits, Selection selection, segment::PatchPayload patch)
         : Steps(params, state, limits),
           selection_(std::move(selection)),
           patch_(std::move(patch)) {}
@@ -233,7 +233,7 @@ class PatchSteps final : public Resolution::Steps {
 
   private:
     Selection selection_;
-    const engine::PatchPayload patch_;  // without ids
+    const segment::PatchPayload patch_;  // without ids
 };
 
 class PutVectorsSteps : public Resolution::Steps {
@@ -246,7 +246,7 @@ class PutVectorsSteps : public Resolution::Steps {
         QD_ASSIGN(const auto payload, state_.payload_bytes(point.id));
         return sizeof(point) + vectors_bytes(point.vectors) + payload;
     }
-    static MaybeEffect effect_of(engine::PutVectors put) {
+    static MaybeEffect effect_of(segment::PutVectors put) {
         if (put.points.empty()) return {};
         return MaybeEffect(std::move(put));
     }
@@ -269,7 +269,7 @@ class UpdateVectorsSteps final : public PutVectorsSteps {
     }
 
     Result<MaybeEffect> next() override {
-        engine::PutVectors put;
+        segment::PutVectors put;
         std::unordered_map<model::PointId, std::size_t> place;
         std::size_t bytes = 0;
         for (; !finished() && put.points.size() < limits_.points && bytes < limits_.bytes; ++at_) {
@@ -332,7 +332,7 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
     }
 
     Result<MaybeEffect> next() override {
-        engine::PutVectors put;
+        segment::PutVectors put;
         std::unordered_set<model::PointId> seen;
         std::size_t bytes = 0;
         // Each selection in turn; what was named before has none of the vectors left.
@@ -380,7 +380,7 @@ bool by_filter(const model::PointSelector& selector) {
 
 /// Makes the steps of an operation.
 struct Starter {
-    using Kind = engine::PatchPayload::Kind;
+    using Kind = segment::PatchPayload::Kind;
     using Started = Result<std::unique_ptr<Resolution::Steps>>;
     const model::CollectionParams& params;
     const PointsState& state;
@@ -392,7 +392,7 @@ struct Starter {
         QD_TRY(steps->start(std::move(operation)));
         return std::unique_ptr<Resolution::Steps>(std::move(steps));
     }
-    [[nodiscard]] Started patch(model::PointSelector selector, engine::PatchPayload patch) const {
+    [[nodiscard]] Started patch(model::PointSelector selector, segment::PatchPayload patch) const {
         QD_ASSIGN(auto selection,
                   Selection::of(std::move(selector), state, Selection::Missing::kMistake));
         return std::unique_ptr<Resolution::Steps>(std::make_unique<PatchSteps>(
@@ -415,7 +415,7 @@ struct Starter {
             std::make_unique<RemoveSteps>(params, state, limits, std::move(selection)));
     }
     Started operator()(model::SetPayload& op) const {
-        engine::PatchPayload mutation{op.key ? Kind::kMergeAt : Kind::kMerge, {}, {}, {}};
+        segment::PatchPayload mutation{op.key ? Kind::kMergeAt : Kind::kMerge, {}, {}, {}};
         mutation.payload = std::move(op.payload);
         if (op.key) mutation.keys.push_back(std::move(*op.key));
         return patch(std::move(op.selector), std::move(mutation));
@@ -444,7 +444,7 @@ Result<Resolution> Resolution::start(model::UpdateOperation operation,
     return Resolution(std::move(steps));
 }
 
-Result<std::optional<engine::Mutation>> Resolution::next() { return steps_->next(); }
+Result<std::optional<segment::Mutation>> Resolution::next() { return steps_->next(); }
 bool Resolution::finished() const { return steps_->finished(); }
 std::optional<Error>& Resolution::client_error() { return steps_->client_error(); }
 

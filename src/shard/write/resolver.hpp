@@ -17,8 +17,8 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/engine/mutation.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/point/update.hpp>
 
@@ -69,7 +69,7 @@ class Resolution {
 
     /// Nothing at the end; an operation that changes nothing has no effect at all. Ids in one
     /// effect are unique.
-    Result<std::optional<engine::Mutation>> next();
+    Result<std::optional<segment::Mutation>> next();
     /// True: next() gives nothing any more. May be false where it does not either.
     [[nodiscard]] bool finished() const;
     /// Told to the client after the effects were applied. REQUIRES: next() gave nothing.

@@ -71,7 +71,7 @@ class ResolverTest : public ::testing::Test {
         }
     }
     struct Resolved {
-        std::vector<engine::Mutation> mutations;  // at least one
+        std::vector<segment::Mutation> mutations;  // at least one
         std::optional<Error> client_error;
     };
     Resolved run(model::UpdateOperation operation) {
@@ -83,14 +83,14 @@ class ResolverTest : public ::testing::Test {
             EXPECT_TRUE(mutation.ok());
             if (!mutation.ok() || !*mutation) break;
             resolved.mutations.push_back(**mutation);
-            const auto* removed = std::get_if<engine::RemovePoints>(&resolved.mutations.back());
+            const auto* removed = std::get_if<segment::RemovePoints>(&resolved.mutations.back());
             if (!removed || !applies_) continue;
             for (const auto& id : removed->ids)
                 state_.points.erase(id);
         }
         EXPECT_TRUE(resolution->finished());
         resolved.client_error = resolution->client_error();
-        if (resolved.mutations.empty()) resolved.mutations.emplace_back(engine::NoOp{});
+        if (resolved.mutations.empty()) resolved.mutations.emplace_back(segment::NoOp{});
         return resolved;
     }
     template <typename Mutation>
@@ -100,7 +100,7 @@ class ResolverTest : public ::testing::Test {
         EXPECT_NE(mutation, nullptr);
         return mutation ? *mutation : Mutation{};
     }
-    static std::vector<std::uint64_t> numbers(const engine::PutPoints& put) {
+    static std::vector<std::uint64_t> numbers(const segment::PutPoints& put) {
         std::vector<std::uint64_t> out;
         for (const auto& point : put.points)
             out.push_back(point.id.number());
@@ -121,7 +121,7 @@ TEST_F(ResolverTest, UpsertNormalisesCosineOnlyAndKeepsTheLastOfEqualIds) {
     upsert.points.push_back({PointId(7), plain({3, 4}, "cos"), {}});
     upsert.points.push_back({PointId(8), plain({3, 4}, "a"), {}});
     upsert.points.push_back({PointId(7), plain({0, 5}, "cos"), {}});
-    const auto put = only<engine::PutPoints>(run(upsert));
+    const auto put = only<segment::PutPoints>(run(upsert));
     EXPECT_EQ(numbers(put), (std::vector<std::uint64_t>{7, 8}));
     EXPECT_EQ(put.points[0].vectors, plain({0, 1}, "cos"));
     EXPECT_EQ(put.points[1].vectors, plain({3, 4}, "a"));
@@ -133,7 +133,7 @@ TEST_F(ResolverTest, UpsertKeepsPointsInFrontOfAMistake) {
     upsert.points.push_back({PointId(8), plain({3, 4}, "x"), {}});
     upsert.points.push_back({PointId(9), plain({3, 4}), {}});
     const auto resolved = run(upsert);
-    EXPECT_EQ(numbers(only<engine::PutPoints>(resolved)), (std::vector<std::uint64_t>{7}));
+    EXPECT_EQ(numbers(only<segment::PutPoints>(resolved)), (std::vector<std::uint64_t>{7}));
     EXPECT_EQ(message(resolved), "Not existing vector name error: x");
     EXPECT_EQ(resolved.client_error->code, ErrorCode::kBadInput);
 }
@@ -149,7 +149,7 @@ TEST_F(ResolverTest, WrongKindAndDimensionAreMistakes) {
     longer.points.push_back({PointId(7), plain({1, 2, 3}), {}});
     const auto resolved = run(longer);
     EXPECT_EQ(message(resolved), "Vector dimension error: expected dim: 2, got 3");
-    EXPECT_TRUE(std::holds_alternative<engine::NoOp>(resolved.mutations.at(0)));
+    EXPECT_TRUE(std::holds_alternative<segment::NoOp>(resolved.mutations.at(0)));
 }
 
 TEST_F(ResolverTest, ConditionalUpserts) {
@@ -164,7 +164,7 @@ TEST_F(ResolverTest, ConditionalUpserts) {
         EXPECT_EQ(needs_published_state(upsert), filter);
         const auto resolved = run(upsert);
         EXPECT_FALSE(resolved.client_error);
-        return numbers(only<engine::PutPoints>(resolved));
+        return numbers(only<segment::PutPoints>(resolved));
     };
     using Numbers = std::vector<std::uint64_t>;
     EXPECT_EQ(run_mode(model::UpdateMode::kUpsert, false), (Numbers{1, 2, 9}));
@@ -176,17 +176,17 @@ TEST_F(ResolverTest, ConditionalUpserts) {
 }
 
 TEST_F(ResolverTest, DeleteIgnoresUnknownIds) {
-    const auto removed = only<engine::RemovePoints>(run(model::DeletePoints{ids({2, 9, 2, 1})}));
+    const auto removed = only<segment::RemovePoints>(run(model::DeletePoints{ids({2, 9, 2, 1})}));
     EXPECT_EQ(removed.ids, ids({2, 1}));
-    only<engine::NoOp>(run(model::DeletePoints{ids({9})}));
+    only<segment::NoOp>(run(model::DeletePoints{ids({9})}));
 }
 
 TEST_F(ResolverTest, FiltersAreAnsweredOnce) {
     const model::DeletePoints remove{model::Filter{}};
     EXPECT_TRUE(needs_published_state(remove));
-    only<engine::NoOp>(run(remove));
+    only<segment::NoOp>(run(remove));
     state_.selected = {PointId(1), PointId(3)};
-    EXPECT_EQ(only<engine::RemovePoints>(run(remove)).ids, ids({1, 3}));
+    EXPECT_EQ(only<segment::RemovePoints>(run(remove)).ids, ids({1, 3}));
     state_.broken = true;
     EXPECT_EQ(Resolution::start(remove, params_, state_).error().code, ErrorCode::kChecksum);
 }
@@ -196,7 +196,7 @@ TEST_F(ResolverTest, UpdateVectorsKeepsTheOthers) {
     update.points.push_back({PointId(1), plain({0, 2}, "cos")});
     update.points.push_back({PointId(2), plain({5, 5})});
     update.points.push_back({PointId(1), plain({6, 6})});
-    const auto put = only<engine::PutVectors>(run(update));
+    const auto put = only<segment::PutVectors>(run(update));
     ASSERT_EQ(put.points.size(), 2U);
     auto wanted = plain({6, 6});
     wanted.push_back({"cos", model::DenseVector{0, 1}});
@@ -209,7 +209,7 @@ TEST_F(ResolverTest, UpdateVectorsOfAMissingPointKeepsTheChunk) {
     update.points.push_back({PointId(7), plain({0, 2})});
     update.points.push_back({PointId(2), plain({5, 5})});
     const auto resolved = run(update);
-    EXPECT_EQ(only<engine::PutVectors>(resolved).points.size(), 1U);
+    EXPECT_EQ(only<segment::PutVectors>(resolved).points.size(), 1U);
     EXPECT_EQ(message(resolved), "No point with id 7 found");
     EXPECT_EQ(resolved.client_error->code, ErrorCode::kNotFound);
 }
@@ -222,7 +222,7 @@ TEST_F(ResolverTest, UpdateVectorsUnderAConditionSkipsSilently) {
     update.points.push_back({PointId(2), plain({5, 5})});
     const auto resolved = run(update);
     EXPECT_FALSE(resolved.client_error);
-    EXPECT_EQ(only<engine::PutVectors>(resolved).points.at(0).id, PointId(2));
+    EXPECT_EQ(only<segment::PutVectors>(resolved).points.at(0).id, PointId(2));
 }
 
 TEST_F(ResolverTest, DeleteVectorsByIdsAndByFilter) {
@@ -230,7 +230,7 @@ TEST_F(ResolverTest, DeleteVectorsByIdsAndByFilter) {
     state_.selected = {PointId(2), PointId(3)};
     model::DeleteVectors remove{{"a"}, ids({1, 2, 7}), model::Filter{}};
     const auto resolved = run(remove);
-    const auto put = only<engine::PutVectors>(resolved);
+    const auto put = only<segment::PutVectors>(resolved);
     ASSERT_EQ(put.points.size(), 3U);
     EXPECT_EQ(put.points[0].id, PointId(2));
     EXPECT_EQ(put.points[0].vectors, plain({0, 1}, "cos"));
@@ -238,7 +238,7 @@ TEST_F(ResolverTest, DeleteVectorsByIdsAndByFilter) {
     EXPECT_TRUE(put.points[2].vectors.empty());
     EXPECT_EQ(message(resolved), "No point with id 7 found");
 
-    only<engine::NoOp>(run(model::DeleteVectors{{"cos"}, ids({1}), {}}));
+    only<segment::NoOp>(run(model::DeleteVectors{{"cos"}, ids({1}), {}}));
     EXPECT_EQ(message(run(model::DeleteVectors{{"x"}, ids({1}), {}})),
               "Not existing vector name error: x");
 }
@@ -254,7 +254,7 @@ TEST_F(ResolverTest, ManyPointsAreSplitOverSeveralRecords) {
     ASSERT_EQ(resolved.mutations.size(), 3U);
     std::size_t points = 0;
     for (const auto& mutation : resolved.mutations) {
-        points += std::get<engine::PutVectors>(mutation).points.size();
+        points += std::get<segment::PutVectors>(mutation).points.size();
     }
     EXPECT_EQ(points, 3000U);
 }
@@ -275,7 +275,7 @@ TEST_F(ResolverTest, EffectsAreBoundedByBytes) {
         ASSERT_EQ(resolved.mutations.size(), 4U);  // 3 + 3 + 3 + 1
         Ids ids;
         for (const auto& mutation : resolved.mutations) {
-            const auto& patch = std::get<engine::PatchPayload>(mutation);
+            const auto& patch = std::get<segment::PatchPayload>(mutation);
             EXPECT_LE(patch.ids.size(), 3U);
             ids.insert(ids.end(), patch.ids.begin(), patch.ids.end());
         }
@@ -289,7 +289,7 @@ TEST_F(ResolverTest, EffectsAreBoundedByBytes) {
     }
     const auto resolved = run(upsert);
     EXPECT_EQ(resolved.mutations.size(), 10U);
-    EXPECT_EQ(numbers(std::get<engine::PutPoints>(resolved.mutations[9])),
+    EXPECT_EQ(numbers(std::get<segment::PutPoints>(resolved.mutations[9])),
               std::vector<std::uint64_t>{10});
 }
 
@@ -298,30 +298,30 @@ TEST_F(ResolverTest, RemovalsAreSplitAndRepeatedIdsCountOnce) {
     applies_ = true;
     const auto resolved = run(model::DeletePoints{ids({1, 2, 1, 3, 2, 1})});
     ASSERT_EQ(resolved.mutations.size(), 2U);
-    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.mutations[0]).ids, ids({1, 2}));
-    EXPECT_EQ(std::get<engine::RemovePoints>(resolved.mutations[1]).ids, ids({3}));
+    EXPECT_EQ(std::get<segment::RemovePoints>(resolved.mutations[0]).ids, ids({1, 2}));
+    EXPECT_EQ(std::get<segment::RemovePoints>(resolved.mutations[1]).ids, ids({3}));
 }
 
 TEST_F(ResolverTest, PayloadOperations) {
-    using Kind = engine::PatchPayload::Kind;
+    using Kind = segment::PatchPayload::Kind;
     const auto payload = model::Payload::trusted(R"({"k":1})");
     auto patch =
-        only<engine::PatchPayload>(run(model::SetPayload{payload, ids({1, 1}), std::nullopt}));
+        only<segment::PatchPayload>(run(model::SetPayload{payload, ids({1, 1}), std::nullopt}));
     EXPECT_EQ(patch.kind, Kind::kMerge);
     EXPECT_EQ(patch.ids, ids({1}));
     EXPECT_EQ(patch.payload, payload);
-    patch = only<engine::PatchPayload>(run(model::OverwritePayload{payload, ids({2})}));
+    patch = only<segment::PatchPayload>(run(model::OverwritePayload{payload, ids({2})}));
     EXPECT_EQ(patch.kind, Kind::kOverwrite);
-    patch = only<engine::PatchPayload>(run(model::ClearPayload{ids({2})}));
+    patch = only<segment::PatchPayload>(run(model::ClearPayload{ids({2})}));
     EXPECT_EQ(patch.kind, Kind::kClear);
-    patch = only<engine::PatchPayload>(run(model::DeletePayload{{model::JsonPath{}}, ids({2})}));
+    patch = only<segment::PatchPayload>(run(model::DeletePayload{{model::JsonPath{}}, ids({2})}));
     EXPECT_EQ(patch.kind, Kind::kRemoveKeys);
     EXPECT_EQ(patch.keys.size(), 1U);
     patch =
-        only<engine::PatchPayload>(run(model::SetPayload{payload, ids({1}), model::JsonPath{}}));
+        only<segment::PatchPayload>(run(model::SetPayload{payload, ids({1}), model::JsonPath{}}));
     EXPECT_EQ(patch.kind, Kind::kMergeAt);
     EXPECT_EQ(patch.keys.size(), 1U);
-    only<engine::NoOp>(run(model::ClearPayload{model::Filter{}}));
+    only<segment::NoOp>(run(model::ClearPayload{model::Filter{}}));
 }
 
 /// Chunks of 32: what comes after the failing chunk is not touched.
@@ -332,7 +332,7 @@ TEST_F(ResolverTest, AMissingIdEndsTheWorkAfterItsChunk) {
         if (n != 140 && n != 141) state_.points[PointId(n)] = plain({1, 1});
     }
     const auto resolved = run(model::ClearPayload{list});
-    const auto patch = only<engine::PatchPayload>(resolved);
+    const auto patch = only<segment::PatchPayload>(resolved);
     EXPECT_EQ(patch.ids.size(), 62U);  // two chunks without the two missing
     EXPECT_EQ(patch.ids.back(), PointId(163));
     EXPECT_EQ(message(resolved), "No point with id 140 found");

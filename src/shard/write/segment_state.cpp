@@ -7,13 +7,13 @@ namespace {
 
 class Matching final : public SelectedPoints {
   public:
-    Matching(std::shared_ptr<engine::Segment> segment, engine::MatchingPoints points)
+    Matching(std::shared_ptr<segment::Segment> segment, segment::MatchingPoints points)
         : segment_(std::move(segment)), points_(std::move(points)) {}
     std::optional<model::PointId> next() override { return points_.next(); }
 
   private:
-    std::shared_ptr<engine::Segment> segment_;  // outlives the points
-    engine::MatchingPoints points_;
+    std::shared_ptr<segment::Segment> segment_;  // outlives the points
+    segment::MatchingPoints points_;
 };
 
 }  // namespace

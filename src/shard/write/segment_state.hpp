@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include <qdrantd/engine/segment.hpp>
+#include <qdrantd/segment/segment.hpp>
 
 #include "shard/write/resolver.hpp"
 
@@ -15,9 +15,9 @@ namespace qdrantd::shard {
 
 class SegmentState final : public PointsState {
   public:
-    explicit SegmentState(std::shared_ptr<engine::Segment> segment)
+    explicit SegmentState(std::shared_ptr<segment::Segment> segment)
         : segment_(std::move(segment)) {}
-    void rebind(std::shared_ptr<engine::Segment> segment) { segment_ = std::move(segment); }
+    void rebind(std::shared_ptr<segment::Segment> segment) { segment_ = std::move(segment); }
 
     [[nodiscard]] bool exists(const model::PointId& id) const override;
     [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const override;
@@ -28,7 +28,7 @@ class SegmentState final : public PointsState {
                                        const model::Filter& filter) const override;
 
   private:
-    std::shared_ptr<engine::Segment> segment_;
+    std::shared_ptr<segment::Segment> segment_;
 };
 
 }  // namespace qdrantd::shard

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/engine/mutation.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/segment/mutation.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 
@@ -28,10 +28,10 @@ bool takes_quota(const model::UpdateOperation& operation) {
 
 bool takes_quota(const replication::Entry& entry) {
     if (!entry.mutation) return false;
-    const auto mutation = engine::decode_mutation(*entry.mutation);
+    const auto mutation = segment::decode_mutation(*entry.mutation);
     // One that does not read is for whoever applies it to find.
-    return mutation.ok() && !std::holds_alternative<engine::NoOp>(*mutation) &&
-           !std::holds_alternative<engine::RemovePoints>(*mutation);
+    return mutation.ok() && !std::holds_alternative<segment::NoOp>(*mutation) &&
+           !std::holds_alternative<segment::RemovePoints>(*mutation);
 }
 
 }  // namespace
@@ -43,9 +43,9 @@ Error disk_full() {
 
 SpaceGuard SpaceGuard::of(const std::string& directory, const model::WalConfig& wal,
                           std::shared_ptr<ResourceQuota> quota,
-                          std::shared_ptr<store::WriteReserve> kept) {
+                          std::shared_ptr<storage::WriteReserve> kept) {
     const auto mebibytes = std::min(wal.wal_capacity_mb, kReserveBytesMax >> 21U);
-    return {(2 * mebibytes) << 20U, [directory] { return store::free_bytes(directory); },
+    return {(2 * mebibytes) << 20U, [directory] { return storage::free_bytes(directory); },
             std::move(quota), std::move(kept)};
 }
 

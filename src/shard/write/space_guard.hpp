@@ -19,7 +19,7 @@
 #include <qdrantd/model/point/update.hpp>
 #include <qdrantd/replication/entry.hpp>
 #include <qdrantd/shard/resource_quota.hpp>
-#include <qdrantd/store/write_reserve.hpp>
+#include <qdrantd/storage/write_reserve.hpp>
 
 namespace qdrantd::shard {
 
@@ -32,7 +32,7 @@ class SpaceGuard {
 
     SpaceGuard(std::uint64_t reserve_bytes, FreeBytes free_bytes,
                std::shared_ptr<ResourceQuota> quota = nullptr,
-               std::shared_ptr<store::WriteReserve> kept = nullptr)
+               std::shared_ptr<storage::WriteReserve> kept = nullptr)
         : reserve_(reserve_bytes),
           free_bytes_(std::move(free_bytes)),
           quota_(std::move(quota)),
@@ -40,7 +40,7 @@ class SpaceGuard {
     /// For the disk below `directory`. `quota`, `kept`: null where there is none.
     static SpaceGuard of(const std::string& directory, const model::WalConfig& wal,
                          std::shared_ptr<ResourceQuota> quota = nullptr,
-                         std::shared_ptr<store::WriteReserve> kept = nullptr);
+                         std::shared_ptr<storage::WriteReserve> kept = nullptr);
 
     void poll();
     /// Looks only where the last look saw little. REQUIRES: poll() is called now and then.
@@ -69,7 +69,7 @@ class SpaceGuard {
     std::uint64_t reserve_;
     FreeBytes free_bytes_;
     std::shared_ptr<ResourceQuota> quota_;
-    std::shared_ptr<store::WriteReserve> write_reserve_;
+    std::shared_ptr<storage::WriteReserve> write_reserve_;
     std::uint64_t free_ = 0;  // as of the last look, less what was let in since
     bool low_ = false;
 };

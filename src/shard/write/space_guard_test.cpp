@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "shard/write/space_guard.hpp"
 
@@ -75,12 +75,12 @@ TEST(SpaceGuard, LooksBetweenTimesWhereLittleIsLeft) {
 
 TEST(SpaceGuard, AddsNothingWhileTheReserveIsGiven) {
     const auto directory = ::testing::TempDir() + "/space_guard_test";
-    ASSERT_TRUE(store::remove_tree(directory).ok());
-    ASSERT_TRUE(store::create_directories_durably(directory).ok());
-    const auto kept = std::make_shared<store::WriteReserve>(
-        directory, store::WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
+    ASSERT_TRUE(storage::remove_tree(directory).ok());
+    ASSERT_TRUE(storage::create_directories_durably(directory).ok());
+    const auto kept = std::make_shared<storage::WriteReserve>(
+        directory, storage::WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
     kept->start();
-    if (store::directory_bytes(directory) == 0) GTEST_SKIP() << "the folder is in memory";
+    if (storage::directory_bytes(directory) == 0) GTEST_SKIP() << "the folder is in memory";
     SpaceGuard guard(
         600, [] { return 1ULL << 40; }, nullptr, kept);
     guard.poll();
@@ -91,13 +91,13 @@ TEST(SpaceGuard, AddsNothingWhileTheReserveIsGiven) {
     EXPECT_TRUE(guard.admit(model::DeletePoints{}, 100000).ok());
     EXPECT_TRUE(guard.admit(1024).ok());
     EXPECT_FALSE(guard.admit(1).ok());
-    ASSERT_TRUE(store::remove_tree(directory).ok());
+    ASSERT_TRUE(storage::remove_tree(directory).ok());
 }
 
 TEST(SpaceGuard, AsksTheDisk) {
     const auto directory = ::testing::TempDir();
-    EXPECT_GT(store::free_bytes(directory), 0U);
-    EXPECT_EQ(store::free_bytes(directory + "/not/there"), UINT64_MAX);
+    EXPECT_GT(storage::free_bytes(directory), 0U);
+    EXPECT_EQ(storage::free_bytes(directory + "/not/there"), UINT64_MAX);
     model::WalConfig wal;
     wal.wal_capacity_mb = UINT64_MAX;  // more than any disk has
     auto guard = SpaceGuard::of(directory, wal);

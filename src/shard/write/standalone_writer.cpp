@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/write/standalone_writer.hpp"
 
-#include <qdrantd/common/fault_point.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "shard/write/durable_write.hpp"
 #include "shard/write/resolver.hpp"
@@ -119,7 +119,7 @@ Status StandaloneWriter::apply(OpenBatch& open, PendingUpdate update) {
             }
             return {};
         }
-        status = stage(open, engine::NoOp{});
+        status = stage(open, segment::NoOp{});
     }
     if (!status.ok()) {
         update.waiter->answer(status.error());
@@ -152,14 +152,14 @@ Status StandaloneWriter::stage_all(OpenBatch& open, Resolution& resolution, std:
     }
 }
 
-Status StandaloneWriter::stage(OpenBatch& open, const engine::Mutation& mutation) {
+Status StandaloneWriter::stage(OpenBatch& open, const segment::Mutation& mutation) {
     const LogPosition position{std::max(open.last.epoch, kFirstEpoch),
                                OpSeq(open.last.seq.value + 1)};
     if (fault_point("shard.effect.memory")) throw std::bad_alloc();
     if (fault_point("shard.effect")) return Error{ErrorCode::kIo, "fault: effect"};
     QD_TRY(open.segment->stage(position.seq, mutation, open.batch));
     mutation_bytes_.clear();
-    engine::encode_mutation(mutation, mutation_bytes_);
+    segment::encode_mutation(mutation, mutation_bytes_);
     open.data->log().append(position, {origin_, ++operations_}, mutation_bytes_, open.batch);
     open.last = position;
     if (mutation_bytes_.capacity() > kBatchBytes) mutation_bytes_ = std::string();
@@ -174,9 +174,9 @@ void StandaloneWriter::discard(OpenBatch& open) {
 }
 
 Status StandaloneWriter::write(OpenBatch& open) {
-    open.batch.put(engine::kMetaFamily, kAppliedKey,
+    open.batch.put(segment::kMetaFamily, kAppliedKey,
                    encode_applied(open.last, open.data->identity()));
-    const auto sync = durability_ == Durability::kDisk ? store::Sync::kSync : store::Sync::kNoSync;
+    const auto sync = durability_ == Durability::kDisk ? storage::Sync::kSync : storage::Sync::kNoSync;
     return write_durably(*open.data, open.batch, sync, open.last);
 }
 

@@ -35,9 +35,9 @@ class StandaloneWriter final : public ShardWriter {
     /// A batch in the making, and who waits for it.
     struct OpenBatch {
         std::shared_ptr<ShardData> data;
-        std::shared_ptr<engine::Segment> segment;
+        std::shared_ptr<segment::Segment> segment;
         model::CollectionParams params;
-        store::WriteBatch batch;
+        storage::WriteBatch batch;
         LogPosition last;
         std::vector<PendingResponse> answers;
         bool failed = false;
@@ -46,7 +46,7 @@ class StandaloneWriter final : public ShardWriter {
     void take(OpenBatch& open, PendingUpdate update);
     Status apply(OpenBatch& open, PendingUpdate update);
     Status stage_all(OpenBatch& open, Resolution& resolution, std::size_t& mutations);
-    Status stage(OpenBatch& open, const engine::Mutation& mutation);
+    Status stage(OpenBatch& open, const segment::Mutation& mutation);
     /// Takes back what is staged; who waits for it is still to be told.
     static void discard(OpenBatch& open);
     /// Writes, shows and answers what is staged; on an error it was discarded and the waiters told.

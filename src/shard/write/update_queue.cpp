@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/write/update_queue.hpp"
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::shard {
 

@@ -13,9 +13,9 @@
 #include <deque>
 #include <mutex>
 
-#include <qdrantd/common/memory/byte_budget.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 #include "shard/write/update_waiter.hpp"
 

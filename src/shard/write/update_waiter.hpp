@@ -8,10 +8,10 @@
 #include <mutex>
 #include <optional>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::shard {

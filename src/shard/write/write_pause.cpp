@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::shard {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::rest {
 

@@ -26,8 +26,8 @@
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/common/memory/response_budget.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/net/certificates.hpp>
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include <qdrantd/cluster/backups/s3_target.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 

@@ -19,7 +19,7 @@
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/shard/write_pause.hpp>
-#include <qdrantd/store/rocksdb_store.hpp>
+#include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::cluster {
 
@@ -34,7 +34,7 @@ class ClusterBackups : public BackupService {
         consensus::MetaLog* log = nullptr;
         CollectionService* collections = nullptr;
         LocalSnapshots* snapshots = nullptr;
-        store::SharedResources* shared = nullptr;
+        storage::SharedResources* shared = nullptr;
         std::shared_ptr<shard::WritePause> pause;  // of the shards here
         /// The consensus leader, or 0 if none is known. A single node is its own leader.
         std::function<PeerId()> leader;

@@ -11,11 +11,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -57,7 +57,7 @@ class TempPathGuard {
     TempPathGuard(const TempPathGuard&) = delete;
     TempPathGuard& operator=(const TempPathGuard&) = delete;
     ~TempPathGuard() {
-        const auto removed = store::remove_tree(path_);
+        const auto removed = storage::remove_tree(path_);
         if (!removed.ok())
             log_warn("cluster", "snapshot_leftover", "error={:?}", describe(removed.error()));
     }

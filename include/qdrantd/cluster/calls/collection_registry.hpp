@@ -8,7 +8,7 @@
 #include <string>
 
 #include <qdrantd/collection/collection.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 
 namespace qdrantd::cluster {
 

@@ -7,9 +7,9 @@
 #include <mutex>
 #include <utility>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

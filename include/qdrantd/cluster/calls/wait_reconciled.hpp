@@ -10,9 +10,9 @@
 #include <string_view>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/unique_function.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {

@@ -13,10 +13,10 @@
 #include <tuple>
 #include <vector>
 
-#include <qdrantd/cluster/copies/degraded/degraded_write_policy.hpp>
+#include <qdrantd/cluster/replicas/degraded/degraded_write_policy.hpp>
 #include <qdrantd/cluster/health/peer_diagnostics.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/consensus/transport.hpp>
 

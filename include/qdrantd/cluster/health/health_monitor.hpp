@@ -16,8 +16,8 @@
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/health/findings.hpp>
 #include <qdrantd/cluster/health/local_health_probe.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {

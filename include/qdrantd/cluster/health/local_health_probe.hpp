@@ -13,9 +13,9 @@
 #include <utility>
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/cluster/copies/degraded/unmerged_tracker.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
 #include <qdrantd/cluster/health/peer_diagnostics.hpp>
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {

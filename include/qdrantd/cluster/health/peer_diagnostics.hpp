@@ -11,7 +11,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/calls/shard_call.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::cluster {

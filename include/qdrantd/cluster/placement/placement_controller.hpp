@@ -23,8 +23,8 @@
 #include <qdrantd/cluster/placement/placement_wire.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/meta/state.hpp>

@@ -20,7 +20,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/meta/state.hpp>
 
 namespace qdrantd::cluster {

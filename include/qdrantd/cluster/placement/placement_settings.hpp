@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 namespace qdrantd::cluster {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 

@@ -11,8 +11,8 @@
 #include <mutex>
 #include <utility>
 
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

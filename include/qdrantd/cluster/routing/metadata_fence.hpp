@@ -18,10 +18,10 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

@@ -17,9 +17,9 @@
 
 #include <qdrantd/cluster/routing/in_flight_requests.hpp>
 #include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::cluster {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <qdrantd/audit/search.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

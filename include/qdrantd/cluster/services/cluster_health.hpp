@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 

@@ -13,9 +13,9 @@
 
 #include <qdrantd/cluster/services/placement_service.hpp>
 #include <qdrantd/cluster/services/quota_service.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/model/point/point_id.hpp>

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include <qdrantd/access/caller.hpp>
-#include <qdrantd/common/memory/response_budget.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/report/request_report.hpp>
 #include <qdrantd/model/point/shard_key.hpp>

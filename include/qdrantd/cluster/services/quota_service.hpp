@@ -8,9 +8,9 @@
 #include <map>
 #include <optional>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/config/quota.hpp>
 
 namespace qdrantd::cluster {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/report/read_report.hpp>
 

@@ -12,7 +12,7 @@
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/shard/snapshot.hpp>
-#include <qdrantd/store/archive.hpp>
+#include <qdrantd/storage/archive.hpp>
 
 namespace qdrantd::cluster {
 
@@ -31,10 +31,10 @@ std::string encode_archive_header(const ArchiveHeader& head);
 Result<ArchiveHeader> decode_archive_header(const std::string& json);
 
 /// `shards`: what add_shard() adds; an archive that lacks one of them was cut.
-Status add_archive_header(store::ArchiveWriter& archive, const ArchiveHeader& head,
+Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& head,
                 const std::set<ShardId>& shards);
 /// `prefix` is empty, or ends with a slash. `have`: files that are left out; null: none.
-Status add_shard(store::ArchiveWriter& archive, const std::string& prefix,
+Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
                  const std::string& directory, const shard::SnapshotFileList& list,
                  const SnapshotManifest* have = nullptr);
 

@@ -19,7 +19,7 @@
 #include <qdrantd/cluster/snapshots/snapshot_store.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_manifest.hpp>
 #include <qdrantd/cluster/snapshots/snapshot_options.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {
@@ -132,10 +132,10 @@ class LocalSnapshots final : public SnapshotService {
     [[nodiscard]] Status check_open(const SnapshotScope& subject,
                                     const collection::Collection& collection) const;
     Status pack(const SnapshotScope& subject, collection::Collection& collection,
-                store::ArchiveWriter& archive, const SnapshotManifest* have = nullptr) const;
-    Status pack_storage(store::ArchiveWriter& archive, std::int64_t now_sec) const;
+                storage::ArchiveWriter& archive, const SnapshotManifest* have = nullptr) const;
+    Status pack_storage(storage::ArchiveWriter& archive, std::int64_t now_sec) const;
     /// A collection into an archive of its own.
-    [[nodiscard]] Result<store::ArchiveSummary> pack_to_file(const SnapshotScope& subject,
+    [[nodiscard]] Result<storage::ArchiveSummary> pack_to_file(const SnapshotScope& subject,
                                                            collection::Collection& collection,
                                                            const std::string& path) const;
     /// Whether `collection` was deleted, even if another collection has its name by now.

@@ -7,8 +7,8 @@
 #include <functional>
 #include <string>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 

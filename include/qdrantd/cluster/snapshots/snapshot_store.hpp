@@ -10,7 +10,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/store/archive.hpp>
+#include <qdrantd/storage/archive.hpp>
 
 namespace qdrantd::cluster {
 
@@ -34,7 +34,7 @@ class SnapshotStore {
     [[nodiscard]] Result<SnapshotDescription> add(const SnapshotScope& subject,
                                                   const std::string& name,
                                                   const std::string& temporary,
-                                                  const store::ArchiveSummary& summary) const;
+                                                  const storage::ArchiveSummary& summary) const;
     /// The file of a `file://` URL. kForbidden outside of the root, kBadInput where there is none.
     [[nodiscard]] Result<std::string> path_of_file_url(const std::string& url) const;
 

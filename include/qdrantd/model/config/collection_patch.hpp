@@ -7,7 +7,7 @@
 #include <string>
 #include <variant>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 
 namespace qdrantd::model {

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/vector_config.hpp>
 
 namespace qdrantd::model {

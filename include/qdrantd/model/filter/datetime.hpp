@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::model {
 

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string_view>
 
-#include <qdrantd/common/deadline.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/filter/indexed_fields.hpp>
 

@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::model {
 

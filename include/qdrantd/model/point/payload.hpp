@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/json/json_path.hpp>
 
 namespace qdrantd::model {

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::model {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <variant>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/expression.hpp>
 
 namespace qdrantd::model {

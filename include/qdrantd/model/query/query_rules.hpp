@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/query/query_tree.hpp>
 
 namespace qdrantd::model {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the parts of a collection take in memory and on the disk (spec operations.md §4). How to
-// use: engine::Segment::memory() makes one, add() sums those of several shards. Thread safety:
+// use: segment::Segment::memory() makes one, add() sums those of several shards. Thread safety:
 // values. Units: bytes.
 #pragma once
 

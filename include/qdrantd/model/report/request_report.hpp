@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/report/read_report.hpp>
 
 namespace qdrantd::model {

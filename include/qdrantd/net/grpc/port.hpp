@@ -17,7 +17,7 @@
 #include <grpcpp/server_builder.h>
 #include <boost/asio/io_context.hpp>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/net/certificates.hpp>
 #include <qdrantd/net/listener.hpp>
 

@@ -14,7 +14,7 @@
 #include <google/protobuf/repeated_ptr_field.h>
 #include <google/protobuf/timestamp.pb.h>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/payload.hpp>
 #include <qdrantd/model/point/point_id.hpp>

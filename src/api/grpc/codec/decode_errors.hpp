@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::grpc_api {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::grpc_api {
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include <qdrantd/common/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 
 #include "api/grpc/handlers/contexts.hpp"
 

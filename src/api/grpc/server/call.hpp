@@ -19,10 +19,10 @@
 
 #include <qdrantd/access/caller.hpp>
 #include <qdrantd/api/grpc/server.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/memory/out_of_memory.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/base/unique_function.hpp>
 #include <qdrantd/model/report/explain_json.hpp>
 
 #include "api/grpc/codec/vector_format.hpp"

@@ -8,7 +8,7 @@
 
 #include <grpcpp/support/byte_buffer.h>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::grpc_api {
 

@@ -12,7 +12,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <grpcpp/support/proto_buffer_reader.h>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/model/config/config_checks.hpp>
 
 #include "api/grpc/server/call.hpp"

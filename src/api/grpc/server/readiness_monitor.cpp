@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::grpc_api {
 

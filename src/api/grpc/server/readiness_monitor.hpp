@@ -11,7 +11,7 @@
 #include <mutex>
 
 #include <qdrantd/cluster/services/cluster_service.hpp>
-#include <qdrantd/common/concurrency/gate.hpp>
+#include <qdrantd/base/concurrency/gate.hpp>
 
 namespace qdrantd::grpc_api {
 

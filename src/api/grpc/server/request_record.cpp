@@ -2,7 +2,7 @@
 #include "api/grpc/server/request_record.hpp"
 
 #include <qdrantd/audit/completed_request.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::grpc_api {
 

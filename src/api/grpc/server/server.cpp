@@ -10,7 +10,7 @@
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
-#include <qdrantd/common/resource_gauges.hpp>
+#include <qdrantd/base/resource_gauges.hpp>
 #include <qdrantd/net/grpc/port.hpp>
 
 #include "api/grpc/server/authentication.hpp"

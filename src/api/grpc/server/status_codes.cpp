@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/server/status_codes.hpp"
 
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 #include "api/grpc/codec/decode_errors.hpp"
 

@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/services/required_point.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "api/grpc/server/gzip.hpp"
 #include "api/grpc/server/request_record.hpp"

@@ -8,8 +8,8 @@
 
 #include <grpcpp/generic/async_generic_service.h>
 
-#include <qdrantd/common/memory/byte_budget.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 #include "api/grpc/server/call.hpp"
 #include "api/grpc/server/method_registry.hpp"

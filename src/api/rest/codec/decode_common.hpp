@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/json/json_path.hpp>
 #include <qdrantd/model/point/payload.hpp>

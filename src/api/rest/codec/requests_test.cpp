@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "api/rest/codec/collection/decode_collection.hpp"
 #include "api/rest/codec/query/decode_filter.hpp"

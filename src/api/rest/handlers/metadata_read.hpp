@@ -4,7 +4,7 @@
 // what it has applied. Thread safety: free functions.
 #pragma once
 
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/unique_function.hpp>
 
 #include "api/rest/http/message.hpp"
 #include "api/rest/handlers/routes.hpp"

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "api/rest/http/message.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/page/web_assets.hpp>
+#include <qdrantd/ui/web_assets.hpp>
 
 #include "api/rest/http/error_response.hpp"
 #include "api/rest/handlers/routes.hpp"
@@ -79,7 +79,7 @@ std::optional<Response> operators_file(const std::string& directory, const std::
     return response;
 }
 
-Response built_in_file(const page::WebAsset& file) {
+Response built_in_file(const ui::WebAsset& file) {
     Response response;
     response.body = std::string(file.content);
     response.headers = fmt::format("etag: \"{}\"\r\n{}", file.tag, kPolicy);
@@ -103,7 +103,7 @@ Response page_answer(const std::string& directory, const Request& request) {
     std::optional<Response> found;
     if (!directory.empty() && fs::is_regular_file(fs::path(directory) / kIndex, error)) {
         found = operators_file(directory, *name);
-    } else if (const auto* file = page::find_web_asset(*name)) {
+    } else if (const auto* file = ui::find_web_asset(*name)) {
         found = built_in_file(*file);
     }
     if (!found) return empty_not_found();

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 
 #include "api/rest/json/json_text.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/http/message.hpp"
 
-#include <qdrantd/common/memory/out_of_memory.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/model/report/explain_json.hpp>
 
 #include "api/rest/codec/monitoring/encode_usage.hpp"

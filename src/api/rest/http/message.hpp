@@ -16,10 +16,10 @@
 
 #include <qdrantd/access/caller.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
-#include <qdrantd/common/memory/response_budget.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/result.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/unique_function.hpp>
 
 #include "api/rest/json/json_value.hpp"
 #include "api/rest/http/uploaded_file.hpp"

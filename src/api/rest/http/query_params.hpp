@@ -11,8 +11,8 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/point_service.hpp>
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::rest {
 

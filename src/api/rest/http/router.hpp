@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "api/rest/http/message.hpp"
 #include "api/rest/route_table.hpp"

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
 namespace qdrantd::rest {

@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 
 #include <qdrantd/api/rest/server.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 #include "api/rest/http/content_coding.hpp"
 #include "api/rest/testing/fake_services.hpp"

@@ -7,9 +7,9 @@
 #pragma once
 
 #include <qdrantd/api/rest/server.hpp>
-#include <qdrantd/common/memory/byte_budget.hpp>
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/resource_gauges.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/resource_gauges.hpp>
 
 #include "api/rest/json/json_value.hpp"
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include <qdrantd/audit/completed_request.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::rest {
 

@@ -6,9 +6,9 @@
 
 #include <boost/asio/post.hpp>
 
-#include <qdrantd/common/assert.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/process_limits.hpp>
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/net/listener.hpp>
 
 #include "api/rest/http/router.hpp"

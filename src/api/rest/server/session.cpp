@@ -8,8 +8,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/beast/http/error.hpp>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
 
 #include "api/rest/http/error_response.hpp"
 #include "api/rest/server/request_record.hpp"

@@ -7,8 +7,8 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 
-#include <qdrantd/common/concurrency/event_thread.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/concurrency/event_thread.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "api/rest/server/session.hpp"
 

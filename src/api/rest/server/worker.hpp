@@ -17,8 +17,8 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/unique_function.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/unique_function.hpp>
 
 #include "api/rest/server/decode_pool.hpp"
 #include "api/rest/http/message.hpp"

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "cluster/backups/consistent_cut.hpp"
 #include "cluster/backups/repository/retention.hpp"

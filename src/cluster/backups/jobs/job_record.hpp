@@ -11,7 +11,7 @@
 #include <vector>
 
 #include <qdrantd/cluster/services/backup_service.hpp>
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::cluster {
 

@@ -4,8 +4,8 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/jobs/restore_job.hpp"

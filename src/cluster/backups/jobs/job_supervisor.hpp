@@ -13,7 +13,7 @@
 #include <set>
 
 #include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
 
 #include "cluster/backups/jobs/job_journal.hpp"
 

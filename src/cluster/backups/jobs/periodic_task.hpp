@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include <qdrantd/common/concurrency/executor.hpp>
-#include <qdrantd/common/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
 

@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/validate.hpp>
 

@@ -6,7 +6,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/checksum.hpp>
+#include <qdrantd/base/checksum.hpp>
 
 namespace qdrantd::cluster {
 

@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/store/archive.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/storage/archive.hpp>
 
 #include "cluster/backups/repository/json_reader.hpp"
 
@@ -69,7 +69,7 @@ std::string encode(const BackupManifest& manifest) {
                                      {"collections", std::move(collections)},
                                      {"aliases", manifest.aliases}}
                           .dump(1);
-    return fmt::format("{}\n{}\n", store::sha256_of(body), body);
+    return fmt::format("{}\n{}\n", storage::sha256_of(body), body);
 }
 
 Result<BackupManifest> decode_manifest(std::string_view bytes) {
@@ -77,7 +77,7 @@ Result<BackupManifest> decode_manifest(std::string_view bytes) {
     if (bytes.size() < kSumDigits + 2 || bytes[kSumDigits] != '\n' || bytes.back() != '\n')
         return corrupt;
     const auto body = bytes.substr(kSumDigits + 1, bytes.size() - kSumDigits - 2);
-    if (store::sha256_of(body) != bytes.substr(0, kSumDigits)) return corrupt;
+    if (storage::sha256_of(body) != bytes.substr(0, kSumDigits)) return corrupt;
     const auto json = parse_json_or_discard(body);
     JsonReader in;
     const auto version = in.number(json, "version");

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -22,7 +22,7 @@ class OpenFile {
   public:
     static Result<OpenFile> open(const std::string& path, int flags) {
         const int number = ::open(path.c_str(), flags | O_CLOEXEC | O_NOFOLLOW, 0644);
-        if (number < 0) return store::file_error(errno, "open", path);
+        if (number < 0) return storage::file_error(errno, "open", path);
         return OpenFile(number, path);
     }
     OpenFile(OpenFile&& other) noexcept
@@ -38,7 +38,7 @@ class OpenFile {
         for (std::size_t done = 0; done < out.size();) {
             const auto n = ::read(fd_, out.data() + done, out.size() - done);
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return store::file_error(errno, "read", path_);
+            if (n < 0) return storage::file_error(errno, "read", path_);
             if (n == 0) return Error{ErrorCode::kChecksum, path_ + " is shorter than it was"};
             done += static_cast<std::size_t>(n);
         }
@@ -49,17 +49,17 @@ class OpenFile {
             const auto n = ::pwrite(fd_, bytes.data() + done, bytes.size() - done,
                                     static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return store::file_error(errno, "write", path_);
+            if (n < 0) return storage::file_error(errno, "write", path_);
             done += static_cast<std::size_t>(n);
         }
         return {};
     }
     [[nodiscard]] Result<struct ::stat> stat() const {
         struct ::stat found {};
-        if (::fstat(fd_, &found) != 0) return store::file_error(errno, "stat", path_);
+        if (::fstat(fd_, &found) != 0) return storage::file_error(errno, "stat", path_);
         return found;
     }
-    [[nodiscard]] Status sync() const { return store::sync_file(fd_, path_); }
+    [[nodiscard]] Status sync() const { return storage::sync_file(fd_, path_); }
 
   private:
     OpenFile(int number, std::string path) : fd_(number), path_(std::move(path)) {}

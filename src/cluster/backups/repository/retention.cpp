@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "cluster/backups/repository/stored_shard.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 namespace qdrantd::cluster {
 

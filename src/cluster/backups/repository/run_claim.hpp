@@ -11,7 +11,7 @@
 #include <memory>
 #include <set>
 
-#include <qdrantd/common/deadline.hpp>
+#include <qdrantd/base/deadline.hpp>
 
 #include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/manifest.hpp"

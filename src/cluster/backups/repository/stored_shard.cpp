@@ -10,10 +10,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/bytes.hpp>
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/store/archive.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/storage/archive.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/repository/open_file.hpp"
 #include "cluster/backups/repository/task_window.hpp"
@@ -130,7 +130,7 @@ std::optional<std::uint64_t> ContentStore::listed_size(const std::string& digest
 }
 
 Result<std::string> ContentStore::put(std::string_view bytes) {
-    auto digest = store::sha256_of(bytes);
+    auto digest = storage::sha256_of(bytes);
     if (has(digest, bytes.size())) return digest;
     QD_TRY(store_.put(key_of(digest), bytes));
     bool was_damaged = false;
@@ -148,7 +148,7 @@ Result<std::string> ContentStore::get(const std::string& digest) {
     auto bytes = store_.get(key_of(digest));
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound)
         return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is missing", digest)};
-    if (bytes.ok() && store::sha256_of(*bytes) != digest)
+    if (bytes.ok() && storage::sha256_of(*bytes) != digest)
         return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is damaged", digest)};
     return bytes;
 }
@@ -223,13 +223,13 @@ Result<std::string> store_shard(const std::string& directory, const shard::Snaps
 
 Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
                    const TransferContext& moving) {
-    QD_TRY(store::create_directories_durably(directory));
+    QD_TRY(storage::create_directories_durably(directory));
     std::set<std::string> directories{directory};
     TaskWindow window(*moving.pool);
     for (const auto& [file, parts] : shard.files) {
         const auto path = directory + "/" + file.name;
         auto parent = std::filesystem::path(path).parent_path().string();
-        if (directories.insert(parent).second) QD_TRY(store::create_directories_durably(parent));
+        if (directories.insert(parent).second) QD_TRY(storage::create_directories_durably(parent));
         QD_ASSIGN(auto made, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
         const auto output = std::make_shared<const OpenFile>(std::move(made));
         const auto left = std::make_shared<std::atomic<std::size_t>>(parts.size());
@@ -247,10 +247,10 @@ Status fetch_shard(const StoredShard& shard, const std::string& directory, Conte
         }
     }
     QD_TRY(window.finish());
-    QD_TRY(store::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
+    QD_TRY(storage::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
                                      shard.list().encode()));
     for (const auto& one : directories)
-        QD_TRY(store::sync_directory(one));
+        QD_TRY(storage::sync_directory(one));
     return {};
 }
 

@@ -20,7 +20,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 
 #include "cluster/backups/store/backup_store.hpp"

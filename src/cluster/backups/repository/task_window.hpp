@@ -9,7 +9,7 @@
 #include <functional>
 #include <mutex>
 
-#include <qdrantd/common/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::cluster {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <unordered_set>
 
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/log.hpp>
 
 #include "cluster/backups/repository/task_window.hpp"
 

@@ -5,8 +5,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/random.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/open_file.hpp"
@@ -30,20 +30,20 @@ class FolderStore final : public BackupStore {
 
     Status put(const std::string& key, std::string_view bytes) override {
         const auto path = path_of(key);
-        QD_TRY(store::create_directories_durably(std::filesystem::path(path).parent_path().string()));
+        QD_TRY(storage::create_directories_durably(std::filesystem::path(path).parent_path().string()));
         // Other peers may write the same value at the same time.
         const auto beside = fmt::format("{}{}{:016x}", path, kUnfinished, Random::entropy());
         auto written = write_new(beside, bytes);
-        if (written.ok()) written = store::rename_durably(beside, path);
-        if (!written.ok()) ignore_result(store::remove_file(beside), "why it failed says more");
+        if (written.ok()) written = storage::rename_durably(beside, path);
+        if (!written.ok()) ignore_result(storage::remove_file(beside), "why it failed says more");
         return written;
     }
 
     Result<std::string> get(const std::string& key) override {
-        return store::read_file(path_of(key));
+        return storage::read_file(path_of(key));
     }
 
-    Status remove(const std::string& key) override { return store::remove_file(path_of(key)); }
+    Status remove(const std::string& key) override { return storage::remove_file(path_of(key)); }
 
     Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
         std::map<std::string, std::uint64_t> found;

@@ -5,11 +5,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/log.hpp>
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/redaction.hpp>
 #include <qdrantd/model/filter/datetime.hpp>
 #include <qdrantd/net/http_session.hpp>
-#include <qdrantd/store/file.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/store/s3_retry.hpp"
@@ -33,7 +33,7 @@ std::string_view strip_whitespace(std::string_view text) {
 
 /// Failures count as transient, because another process may be replacing the file.
 Result<std::string> read_secret_file(std::string_view what, const std::string& path) {
-    auto text = store::read_file(path);
+    auto text = storage::read_file(path);
     if (text.ok()) return text;
     return Error{ErrorCode::kUnavailable,
                  fmt::format("cannot read the {}: {}", what, text.error().message)};

@@ -13,9 +13,9 @@
 #include <utility>
 
 #include <qdrantd/cluster/backups/s3_target.hpp>
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/concurrency/guarded.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 

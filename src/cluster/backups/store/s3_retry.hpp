@@ -7,8 +7,8 @@
 #include <optional>
 #include <string_view>
 
-#include <qdrantd/common/clock.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::cluster {
 

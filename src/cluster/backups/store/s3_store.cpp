@@ -7,10 +7,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/deadline.hpp>
-#include <qdrantd/common/log.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/net/signed_request.hpp>
-#include <qdrantd/store/archive.hpp>
+#include <qdrantd/storage/archive.hpp>
 
 #include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/store/s3_address.hpp"
@@ -123,7 +123,7 @@ class S3Store final : public BackupStore {
         request.query = query;
         request.headers = std::move(headers);
         request.body = body;
-        request.body_sha256 = store::sha256_of(body);
+        request.body_sha256 = storage::sha256_of(body);
         request.region = target_.region;
         const auto& clock = SystemClock::instance();
         S3Backoff backoff(target_.retry_timeout, clock.now() < healthy_until_.load(),

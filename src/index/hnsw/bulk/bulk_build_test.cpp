@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "index/testing/hnsw_test_data.hpp"
 

@@ -6,7 +6,7 @@
 #include <bit>
 #include <new>
 
-#include <qdrantd/common/fault_point.hpp>
+#include <qdrantd/base/fault_point.hpp>
 
 #include "index/hnsw/node_inserter.hpp"
 

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include <qdrantd/common/ids.hpp>
+#include <qdrantd/base/ids.hpp>
 
 #include "index/hnsw/bulk/large_array.hpp"
 #include "index/hnsw/bulk/select_nearest.hpp"

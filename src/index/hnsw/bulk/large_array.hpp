@@ -8,7 +8,7 @@
 #include <new>
 #include <type_traits>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 #include <qdrantd/vector/page_arena.hpp>
 
 namespace qdrantd::index::hnsw {

@@ -5,7 +5,7 @@
 #include <numeric>
 #include <utility>
 
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "index/hnsw/bulk/select_nearest.hpp"
 

@@ -7,7 +7,7 @@
 #include <bit>
 #include <cfloat>
 
-#include <qdrantd/common/assert.hpp>
+#include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::index::hnsw {
 namespace {

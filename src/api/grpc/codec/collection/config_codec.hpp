@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 

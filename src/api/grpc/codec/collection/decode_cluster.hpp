@@ -4,7 +4,7 @@
 #pragma once
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>
-#include <qdrantd/common/result.hpp>
+#include <qdrantd/base/result.hpp>
 
 #include "qdrant/collections.pb.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 #include <qdrantd/model/config/config_checks.hpp>
 
 #include "api/grpc/codec/codec.hpp"

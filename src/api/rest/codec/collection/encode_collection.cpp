@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/redaction.hpp>
+#include <qdrantd/base/redaction.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/config/config_checks.hpp>
 #include <qdrantd/model/config/effective_config.hpp>

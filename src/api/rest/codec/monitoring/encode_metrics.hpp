@@ -11,7 +11,7 @@
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/quota_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/common/metric_text.hpp>
+#include <qdrantd/base/metric_text.hpp>
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/model/report/read_report.hpp>
 

@@ -9,7 +9,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/memory/process_memory.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 
 #include "api/rest/json/json_text.hpp"
 

@@ -9,10 +9,10 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/checksum.hpp>
-#include <qdrantd/common/memory/low_memory.hpp>
-#include <qdrantd/common/redaction.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/checksum.hpp>
+#include <qdrantd/base/memory/low_memory.hpp>
+#include <qdrantd/base/redaction.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 
 #include "api/rest/codec/collection/encode_collection.hpp"

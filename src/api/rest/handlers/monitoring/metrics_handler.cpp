@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /metrics (spec operations.md §4.2).
-#include <qdrantd/common/metrics.hpp>
+#include <qdrantd/base/metrics.hpp>
 #include <qdrantd/metrics/process_metrics.hpp>
 
 #include "api/rest/handlers/monitoring/replica_info_cache.hpp"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/common/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 
 #include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/json/json_text.hpp"

@@ -7,7 +7,7 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/common/clock.hpp>
+#include <qdrantd/base/clock.hpp>
 
 #include "api/rest/handlers/monitoring/replica_info.hpp"
 

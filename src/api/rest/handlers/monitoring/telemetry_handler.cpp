@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/common/concurrency/gather.hpp>
-#include <qdrantd/common/random.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/random.hpp>
 
 #include "api/rest/codec/monitoring/encode_telemetry.hpp"
 #include "api/rest/handlers/routes.hpp"

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tracks where writes that were acknowledged without quorum wait for their merge: on this peer by
+// the marker files of its shards, on other peers by polling them. Operations that would strand such
+// writes ask here first. How to use: register_handlers() while the node is assembled, tick() several times a
+// second on one thread, stop(). Thread safety: all methods; only scan() and remove() block.
+// Ownership: borrows the dependencies until stop(). Format: docs/formats/replica-wire.md. Source:
+// docs/consistency.md.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/cluster/calls/collection_registry.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/consensus/meta_log.hpp>
+
+namespace qdrantd::cluster {
+
+/// A shard directory on this peer that has a marker file.
+struct UnmergedShard {
+    GlobalShardId shard;
+    std::string directory;
+    bool quarantined = false;
+    /// A forced promotion or a snapshot recovery replaced the writes, so they will not be merged.
+    bool superseded = false;
+    std::string failure;  // why the files cannot be merged; empty if nothing is known against it
+};
+
+class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
+  public:
+    struct Dependencies {
+        PeerId self;
+        std::string storage_path;
+        PeerCalls* calls = nullptr;
+        const CollectionRegistry* registry = nullptr;
+        const consensus::MetaLog* log = nullptr;
+        bool writes_without_quorum = true;  // `cluster.replication.without_majority: become_degraded_primary`
+    };
+    static std::shared_ptr<UnmergedTracker> make(Dependencies dependencies) {
+        return std::shared_ptr<UnmergedTracker>(new UnmergedTracker(std::move(dependencies)));
+    }
+
+    void register_handlers(CallTable& table);
+    void tick();
+    void stop() { pool_.stop(); }
+
+    /// Reads the disk.
+    [[nodiscard]] Result<std::vector<UnmergedShard>> scan() const;
+    /// The quarantined replicas as of the last periodic scan.
+    [[nodiscard]] std::vector<UnmergedShard> quarantined() const;
+    /// Where the shard is while it is placed on this peer.
+    [[nodiscard]] std::string directory_of(const GlobalShardId& shard) const;
+    /// Deletes a quarantined replica, if it still exists. Blocks on the disk.
+    Status remove(const std::string& directory);
+    /// Sets UnmergedShard::failure, or clears it. Returns whether that changed it.
+    bool set_failure(const std::string& directory, const std::string& failure);
+
+    /// Succeeds if no peer holds unmerged writes of the collection, and every peer that could
+    /// accept some routes by `record`. Otherwise kUnavailable names the peer to wait for.
+    void check_merged(const meta::CollectionPtr& record, Deadline deadline, Reply<bool> reply);
+    /// kBadRequest if removing `peer` from the cluster could discard acknowledged writes; with
+    /// `force` that is logged instead. A peer that still has replicas passes, because consensus
+    /// rejects its removal without `force` anyway.
+    [[nodiscard]] Status check_removal(PeerId peer, bool force) const;
+    /// See shard::ReplicationPort::may_forget_times().
+    [[nodiscard]] bool may_forget_times(std::uint64_t uid) const;
+    /// Warnings for a collection whose resharding or point migration waits for a peer.
+    [[nodiscard]] std::vector<std::string> warnings_of(std::uint64_t uid) const;
+
+  private:
+    struct PeerReport {
+        std::set<std::uint64_t> unmerged;  // uids of collections
+        bool has_replicas = true;
+        bool supported = true;  // false: the peer runs a version that does not answer this
+        TimePoint requested{};
+    };
+
+    explicit UnmergedTracker(Dependencies dependencies);
+
+    /// Unless `record` is null, the peer answers only once it routes by that record.
+    void request(PeerId peer, const meta::CollectionRecord* record, Deadline deadline,
+                 Reply<PeerReport> reply);
+    void answer(const std::string& body, Reply<std::string> reply);
+    [[nodiscard]] Result<std::string> report(std::string_view body) const;
+    void poll(const meta::State& state);
+    void refresh_quarantined();
+    /// These two REQUIRE that the mutex is held. The first is null if the report is outdated.
+    [[nodiscard]] const PeerReport* recent_report(PeerId peer) const;
+    [[nodiscard]] bool is_suspect(const meta::State& state, const meta::CollectionRecord& record,
+                                  PeerId peer) const;
+
+    const Dependencies deps_;
+    TimePoint polled_{};        // by tick()
+    mutable std::mutex mutex_;  // guards what follows, except the pool
+    std::map<PeerId, PeerReport> reports_;
+    std::vector<UnmergedShard> quarantined_;
+    std::map<std::string, std::string> failures_;  // by directory
+    std::set<std::uint64_t> times_needed_;         // uids of collections
+    TimePoint times_checked_at_{};
+    ThreadPool pool_;
+};
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: Apache-2.0
+qd_module(cluster/replicas
+  SOURCES
+    degraded/divergent_log_merger.cpp
+    repair/scrub_schedule.cpp
+    failover/failover_controller.cpp
+    repair/replica_scrubber.cpp
+    repair/replica_repairer.cpp
+    protocol/replica_report_collector.cpp
+    repair/scrub_verdict.cpp
+    failover/graceful_shutdown.cpp
+    resync/file_transfer.cpp
+    protocol/lease_client.cpp
+    degraded/cluster_clock.cpp
+    migration/point_migration.cpp
+    migration/point_migration_scheduler.cpp
+    migration/migration_base.cpp
+    failover/primary_balancer.cpp
+    protocol/replica_directory.cpp
+    failover/replica_control_loop.cpp
+    protocol/replica_wire.cpp
+    migration/resharding_scheduler.cpp
+    migration/resharding_job.cpp
+    failover/startup_recovery_monitor.cpp
+    degraded/degraded_write_policy.cpp
+    degraded/degraded_primary_manager.cpp
+    resync/resync_manager.cpp
+    degraded/cluster_clock_file.cpp
+    migration/migration_limits.cpp
+    degraded/unmerged_rules.cpp
+    degraded/unmerged_tracker.cpp
+  TESTS
+    resync/byte_rate_limiter_test.cpp
+    repair/scrub_schedule_test.cpp
+    failover/failover_controller_degraded_test.cpp
+    failover/failover_controller_test.cpp
+    repair/replica_repairer_test.cpp
+    repair/scrub_verdict_test.cpp
+    failover/quorum_loss_detector_test.cpp
+    failover/graceful_shutdown_test.cpp
+    resync/file_transfer_test.cpp
+    protocol/lease_client_test.cpp
+    degraded/cluster_clock_test.cpp
+    failover/primary_balancer_test.cpp
+    protocol/replica_wire_test.cpp
+    failover/startup_recovery_monitor_test.cpp
+    degraded/degraded_write_policy_test.cpp
+    resync/resync_manager_test.cpp
+    degraded/cluster_clock_file_test.cpp
+    migration/migration_limits_test.cpp
+    degraded/unmerged_rules_test.cpp
+  FUZZ replica_wire_fuzz.cpp
+  FUZZED protocol/replica_wire.cpp)

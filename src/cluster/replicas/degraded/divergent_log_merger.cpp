@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
+
+#include <fmt/core.h>
+
+#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/metrics.hpp>
+#include <qdrantd/storage/file.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr std::size_t kCallBytes = 4UL << 20;
+/// A large call waits for the primary's disk.
+constexpr Duration kMergeWithin = std::chrono::seconds(60);
+constexpr Duration kMergeAgain = std::chrono::milliseconds(500);
+/// Opening corrupt files is expensive, and they rarely get better.
+constexpr Duration kMergeAfterFailure = std::chrono::seconds(30);
+/// Where nothing is to be merged.
+constexpr Duration kLookForMerges = std::chrono::seconds(1);
+constexpr std::uint8_t kMergeVersion = 1;
+/// For so long a merge is told to those who look at the collection.
+constexpr Duration kMergeTold = std::chrono::hours(24);
+
+Error damaged_call() { return {ErrorCode::kChecksum, "a merge is cut short or too long"}; }
+
+}  // namespace
+
+std::string encode(const MergeRequest& call) {
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(kMergeVersion);
+    out.u64(call.id.origin);
+    out.varint(call.id.counter);
+    ShardMessage carried{call.shard, {}};
+    carried.message.entries = call.entries;
+    return bytes + encode(carried, true);
+}
+
+Result<MergeRequest> decode_merge_request(std::string_view bytes) {
+    ByteReader in(bytes);
+    MergeRequest call;
+    if (const auto version = in.u8(); version != kMergeVersion)
+        return Error{ErrorCode::kFormat, fmt::format("a merge of version {}", version)};
+    call.id.origin = in.u64();
+    call.id.counter = in.varint();
+    if (!in.ok()) return damaged_call();
+    QD_ASSIGN(auto carried, decode_shard_message(bytes.substr(bytes.size() - in.left())));
+    call.shard = carried.shard;
+    call.entries = std::move(carried.message.entries);
+    return call;
+}
+
+std::string encode(const shard::MergeOutcome& outcome) {
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(kMergeVersion);
+    out.varint(outcome.operations);
+    out.varint(outcome.merged);
+    out.varint(outcome.overruled);
+    return bytes;
+}
+
+Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes) {
+    ByteReader in(bytes);
+    if (const auto version = in.u8(); version != kMergeVersion)
+        return Error{ErrorCode::kFormat, fmt::format("a merge of version {}", version)};
+    shard::MergeOutcome outcome;
+    outcome.operations = in.varint();
+    outcome.merged = in.varint();
+    outcome.overruled = in.varint();
+    if (!in.ok() || !in.at_end()) return damaged_call();
+    return outcome;
+}
+
+void DivergentLogMerger::register_handlers(CallTable& table) {
+    table.serve(CallKind::kMerge, [this](PeerId from, const std::string& body, Deadline deadline,
+                                         Reply<std::string> reply) {
+        auto call = decode_merge_request(body);
+        if (!call.ok()) return reply(std::move(call).error());
+        receive(from, std::move(*call), deadline, std::move(reply));
+    });
+}
+
+void DivergentLogMerger::receive(PeerId from, MergeRequest call, Deadline deadline,
+                           Reply<std::string> reply) {
+    const auto copy = deps_.directory->local_replica(call.shard);
+    if (!copy) return reply(Error{ErrorCode::kUnavailable, "the shard is not open on this peer"});
+    copy->merge(std::move(call.entries), call.id, deadline,
+                [held = weak_from_this(), from, name = call.shard,
+                 reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
+                    if (!outcome.ok()) return reply(outcome.error());
+                    if (const auto self = held.lock()) self->record_outcome(name, from, *outcome);
+                    reply(encode(*outcome));
+                });
+}
+
+void DivergentLogMerger::stop() {
+    gate_.close();
+    // Quarantined replicas must close before the resources of their stores are destroyed.
+    const std::lock_guard lock(mutex_);
+    runs_.clear();
+}
+
+/// At the primary, which decided.
+void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from, const shard::MergeOutcome& outcome) {
+    counter("qdrantd_cluster_merged_operations_total",
+            "Operations taken without a majority that were merged into another line of a shard.")
+        .add(outcome.operations);
+    counter("qdrantd_cluster_overruled_points_total",
+            "Points of merged operations that kept a later write.")
+        .add(outcome.overruled);
+    for (const auto& id : outcome.named) {
+        log_warn("cluster", "write_overruled", "collection={:?} shard={} peer={} point={}",
+                 deps_.directory->collection_of(shard), shard.shard.value, from.value,
+                 id.to_string());
+    }
+    const std::lock_guard lock(mutex_);
+    auto& sum = merged_[shard];
+    sum.peer = from;
+    sum.operations += outcome.operations;
+    sum.overruled += outcome.overruled;
+    sum.at = SystemClock::instance().now();
+}
+
+/// A mark that goes without a merge was given up: another copy was promoted by force, or a snapshot
+/// restored.
+void DivergentLogMerger::track_divergence(const GlobalShardId& shard, collection::ShardReplica* copy) {
+    const auto report = copy != nullptr ? copy->report() : std::nullopt;
+    if (copy != nullptr && !report) return;  // its files are being opened
+    const std::lock_guard lock(mutex_);
+    if (report && report->divergence) {
+        diverged_.insert(shard);
+        return;
+    }
+    const bool marked = diverged_.erase(shard) > 0;
+    const bool merged = finished_.erase(shard) > 0;
+    if (copy == nullptr || !marked || merged) return;
+    counter("qdrantd_cluster_branches_given_up_total",
+            "Copies whose writes without a majority were given up for another state of the shard.")
+        .add();
+    log_warn("cluster", "writes_given_up", "collection={:?} shard={}",
+             deps_.directory->collection_of(shard), shard.shard.value);
+}
+
+void DivergentLogMerger::tick() {
+    const auto now = SystemClock::instance().now();
+    {
+        const std::lock_guard lock(mutex_);
+        if (runs_.empty() && now - last_poll_ < kLookForMerges) return;
+    }
+    last_poll_ = now;
+    std::set<Source> sources;
+    for (const auto& [shard, set] : deps_.directory->local_shards()) {
+        const auto copy = set->in_sync(deps_.self) ? nullptr : deps_.directory->local_replica(shard);
+        track_divergence(shard, copy.get());
+        if (copy && copy->divergence())
+            sources.insert({shard, deps_.tracker->directory_of(shard), false});
+    }
+    for (const auto& one : deps_.tracker->quarantined()) {
+        if (!one.superseded) sources.insert({one.shard, one.directory, true});
+    }
+    std::vector<Source> due;
+    {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(runs_, [&](const auto& one) {
+            return !one.second.in_progress && !sources.contains(one.first);
+        });
+        for (const auto& source : sources) {
+            auto& run = runs_[source];
+            if (run.in_progress || now < run.retry_at) continue;
+            run.in_progress = true;
+            due.push_back(source);
+        }
+    }
+    for (const auto& source : due)
+        post(source);
+}
+
+void DivergentLogMerger::post(const Source& source) {
+    const auto posted = deps_.readers->post([held = weak_from_this(), source] {
+        if (const auto self = held.lock()) self->step(source);
+    });
+    if (!posted.ok()) pause(source, kMergeAgain);
+}
+
+void DivergentLogMerger::pause(const Source& source, Duration time) {
+    const std::lock_guard lock(mutex_);
+    auto& run = runs_[source];
+    run.in_progress = false;
+    run.retry_at = SystemClock::instance().now() + time;
+}
+
+/// The reference stays valid while the run is under way and the gate is entered.
+DivergentLogMerger::Run& DivergentLogMerger::run_of(const Source& source) {
+    const std::lock_guard lock(mutex_);
+    return runs_[source];
+}
+
+void DivergentLogMerger::step(const Source& source) {
+    const auto pass = gate_.enter();
+    if (!pass) return;
+    auto& run = run_of(source);
+    if (!deps_.metadata_is_current()) return pause(source, kMergeAgain);
+    const auto record = find_collection(deps_.log->published()->state, source.shard);
+    if (!record) return end(source, run, Progress::kObsolete);
+    if (run.keys_version != record->keys_version) run.calls.clear();
+    if (run.calls.empty()) {
+        const auto progress = prepare(source, run, *record);
+        if (!progress.ok()) return fail(source, progress.error());
+        deps_.tracker->set_failure(source.directory, {});
+        if (*progress != Progress::kMore) return end(source, run, *progress);
+        if (run.calls.empty()) return post(source);
+    }
+    const auto& call = run.calls.back();
+    const auto* target = find_placement(*record, call.shard.shard);
+    if (target == nullptr || target->set.primary == replication::kNoPeer)
+        return pause(source, kMergeAgain);
+    send(source, call, target->set.primary);
+}
+
+Result<std::optional<replication::DivergentRange>> DivergentLogMerger::open_source(
+    const Source& source, Run& run, const meta::CollectionRecord& record) {
+    using Found = std::optional<replication::DivergentRange>;
+    if (!source.quarantined) {
+        const auto copy = deps_.directory->local_replica(source.shard);
+        const auto divergence = copy ? copy->divergence() : std::nullopt;
+        if (!divergence) return Error{ErrorCode::kUnavailable, "the replica is not ready to merge"};
+        return divergence;
+    }
+    if (!run.detached) {
+        QD_ASSIGN(run.detached,
+                  shard::DetachedReplica::open(source.directory, record.config, *deps_.shared));
+    }
+    auto mark = run.detached->mark();
+    const bool unmerged = mark.has_value();
+    if (!unmerged) {
+        // Either the merge ended just before the replica was closed, or its writes were superseded.
+        QD_ASSIGN(const auto marker, shard::read_unmerged_marker(source.directory));
+        mark = marker.mark;
+    }
+    if (is_superseded(record, source.shard.shard, *mark) ||
+        (!unmerged && find_placement(record, source.shard.shard) == nullptr)) {
+        return Error{ErrorCode::kPreconditionFailed,
+                     "a forced promotion or a snapshot recovery superseded the writes"};
+    }
+    if (!unmerged) return Found();
+    return Found(replication::DivergentRange{mark->applied, run.detached->last(), replication::kNoPeer});
+}
+
+/// Reads the next page and turns it into one call for each shard that owns some of its points.
+Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(const Source& source, Run& run,
+                                                     const meta::CollectionRecord& record) {
+    // The tracker's list is a little older than the disk.
+    if (source.quarantined && !storage::file_exists(source.directory)) return Progress::kObsolete;
+    // A corrupt marker costs only the ring, which matters only if resharding did not wait.
+    const auto marker = shard::read_unmerged_marker(source.directory);
+    const auto router = route_unmerged(record, source.shard.shard,
+                                       marker.ok() ? marker->ring : std::vector<ShardId>());
+    if (!router.ok() && router.error().code == ErrorCode::kNotFound) return Progress::kObsolete;
+    if (!router.ok()) return router.error();
+    QD_ASSIGN(const auto divergence, open_source(source, run, record));
+    if (!divergence) return Progress::kMerged;
+    if (run.merged.after < divergence->after) run.merged = {divergence->after, 0};
+    if (run.merged.after >= divergence->last) return Progress::kMerged;
+    const auto copy = run.detached ? nullptr : deps_.directory->local_replica(source.shard);
+    if (!run.detached && !copy) return Error{ErrorCode::kUnavailable, "the replica was closed"};
+    QD_ASSIGN(const auto page, copy ? copy->read_divergent_log(run.merged, kCallBytes)
+                                    : run.detached->read(run.merged, kCallBytes));
+    if (page.next == run.merged) return Error{ErrorCode::kChecksum, "the log ends too early"};
+    QD_ASSIGN(auto routed, shard::route_entries(page.entries, source.shard.shard, *router));
+    for (auto& [target, entries] : routed) {
+        run.calls.push_back(
+            {{record.uid, record.incarnation, target}, deps_.next_id(), std::move(entries)});
+    }
+    run.keys_version = record.keys_version;
+    run.read = page.next;
+    if (run.calls.empty()) run.merged = run.read;
+    return Progress::kMore;
+}
+
+void DivergentLogMerger::send(const Source& source, const MergeRequest& call, PeerId primary) {
+    Reply<std::string> reply = [held = weak_from_this(),
+                                source](const Result<std::string>& answer) {
+        const auto self = held.lock();
+        if (!self) return;
+        self->on_response(source, answer.ok() ? decode_merge_outcome(*answer)
+                                           : Result<shard::MergeOutcome>(answer.error()));
+    };
+    const auto deadline = Deadline::after(kMergeWithin);
+    if (primary == deps_.self) return receive(deps_.self, call, deadline, std::move(reply));
+    deps_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
+}
+
+void DivergentLogMerger::on_response(const Source& source, const Result<shard::MergeOutcome>& outcome) {
+    const auto pass = gate_.enter();
+    if (!pass) return;
+    if (!outcome.ok()) {
+        log_info("cluster", "merge_is_repeated", "collection={:?} shard={} error={:?}",
+                 deps_.directory->collection_of(source.shard), source.shard.shard.value,
+                 outcome.error().message);
+        return pause(source, kMergeAgain);
+    }
+    auto& run = run_of(source);
+    run.calls.pop_back();
+    if (run.calls.empty()) run.merged = run.read;
+    run.sum.operations += outcome->operations;
+    run.sum.overruled += outcome->overruled;
+    post(source);
+}
+
+void DivergentLogMerger::fail(const Source& source, const Error& error) {
+    if (error.code == ErrorCode::kUnavailable) return pause(source, kMergeAgain);
+    if (deps_.tracker->set_failure(source.directory, error.message)) {
+        log_warn("cluster", "branch_not_read", "collection={:?} shard={} directory={} error={:?}",
+                 deps_.directory->collection_of(source.shard), source.shard.shard.value,
+                 source.directory, error.message);
+    }
+    // The operator may repair or delete the files meanwhile.
+    run_of(source).detached.reset();
+    pause(source, source.quarantined ? kMergeAfterFailure : kMergeAgain);
+}
+
+void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) {
+    const auto& shard = source.shard;
+    if (source.quarantined) {
+        run.detached.reset();
+        if (const auto removed = deps_.tracker->remove(source.directory); !removed.ok())
+            return fail(source, removed.error());
+    }
+    if (progress == Progress::kMerged) {
+        auto sum = run.sum;
+        sum.peer = deps_.self;
+        sum.at = SystemClock::instance().now();
+        {
+            const std::lock_guard lock(mutex_);
+            merged_[shard] = sum;
+            if (!source.quarantined) finished_.insert(shard);
+        }
+        const auto copy = source.quarantined ? nullptr : deps_.directory->local_replica(shard);
+        if (copy) copy->divergence_merged();
+        log_info("cluster", "branch_merged", "collection={:?} shard={} operations={} overruled={}",
+                 deps_.directory->collection_of(shard), shard.shard.value, sum.operations,
+                 sum.overruled);
+    }
+    // The run is forgotten once its source is no longer listed.
+    pause(source, kMergeAgain);
+}
+
+std::vector<std::string> DivergentLogMerger::status_messages(std::uint64_t uid) const {
+    auto texts = deps_.tracker->warnings_of(uid);
+    const auto now = SystemClock::instance().now();
+    const std::lock_guard lock(mutex_);
+    for (const auto& [shard, divergence] : merged_) {
+        if (shard.uid != uid || now - divergence.at >= kMergeTold) continue;
+        texts.push_back(
+            fmt::format("Shard {}: {} operations that peer {} took while no majority of "
+                        "peers was there were merged, {} points kept a later write.",
+                        shard.shard.value, divergence.operations, divergence.peer.value, divergence.overruled));
+    }
+    return texts;
+}
+
+}  // namespace qdrantd::cluster

@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <filesystem>
+
+#include <fmt/core.h>
+
+#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
+#include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/storage/file.hpp>
+
+namespace qdrantd::cluster {
+
+namespace {
+
+constexpr std::uint8_t kUnmergedWireVersion = 1;
+constexpr Duration kUnmergedPollInterval = std::chrono::seconds(2);
+/// A peer accepts writes without quorum after 3 s of isolation at the earliest, so a report of this
+/// age still covers all writes that happened before it was requested.
+constexpr Duration kUnmergedReportLifetime = std::chrono::seconds(3);
+
+/// Records that the writes were superseded, which the metadata forgets if the shard is removed.
+std::string superseded_file(const std::string& directory) { return directory + "/superseded"; }
+
+TimePoint tracker_now() { return SystemClock::instance().now(); }
+
+Error malformed_unmerged_message() {
+    return {ErrorCode::kFormat, "malformed message about unmerged writes"};
+}
+
+/// Parses `<uid>-<incarnation>-<shard>-<random number>`.
+std::optional<GlobalShardId> parse_quarantined_name(const std::string& name) {
+    std::array<std::uint64_t, 3> numbers{};
+    const char* at = name.data();
+    const char* const end = at + name.size();
+    for (auto& number : numbers) {
+        const auto [next, error] = std::from_chars(at, end, number);
+        if (error != std::errc() || next == end || *next != '-') return std::nullopt;
+        at = next + 1;
+    }
+    if (numbers[2] > UINT32_MAX) return std::nullopt;
+    return GlobalShardId{numbers[0], numbers[1], ShardId(static_cast<std::uint32_t>(numbers[2]))};
+}
+
+bool has_any_replica(const meta::State& state, PeerId peer) {
+    for (const auto& [name, record] : state.collections()) {
+        for (const auto& placement : record->shards) {
+            if (placement.has(peer)) return true;
+        }
+    }
+    return false;
+}
+
+/// All that the metadata shows of a peer that cannot report: its replica returns after its merge.
+bool has_dead_replica(const meta::CollectionRecord& record, PeerId peer) {
+    return std::any_of(record.shards.begin(), record.shards.end(), [peer](const auto& placement) {
+        const auto* replica = placement.set.find(peer);
+        return replica != nullptr && !replica->in_sync &&
+               (replica->state == replication::ReplicaState::kDead ||
+                replica->state == replication::ReplicaState::kCatchingUp);
+    });
+}
+
+bool moves_points(const meta::CollectionRecord& record) {
+    return (record.resharding && record.resharding->may_abort()) ||
+           std::any_of(record.transfers.begin(), record.transfers.end(),
+                       [](const auto& transfer) { return transfer.key.to_shard.has_value(); });
+}
+
+Error peer_holds_writes(PeerId peer) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("peer {} holds writes that were acknowledged without quorum and are not "
+                        "merged yet",
+                        peer.value)};
+}
+
+Error peer_may_hold_writes(PeerId peer) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("peer {} does not respond and may hold writes that were acknowledged "
+                        "without quorum",
+                        peer.value)};
+}
+
+}  // namespace
+
+UnmergedTracker::UnmergedTracker(Dependencies dependencies)
+    : deps_(std::move(dependencies)),
+      pool_({.name = "unmerged", .threads = 1, .queue_capacity = 256}) {}
+
+std::string UnmergedTracker::directory_of(const GlobalShardId& shard) const {
+    return fmt::format("{}/collections/{}-{}/{}", deps_.storage_path, shard.uid, shard.incarnation,
+                       shard.shard.value);
+}
+
+Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
+    const auto published = deps_.log->published();
+    const auto& state = published->state;
+    std::vector<UnmergedShard> found;
+    const auto add = [&](const GlobalShardId& name, std::string directory, bool quarantined) {
+        const auto record = find_collection(state, name);
+        // An unreadable marker counts as unmerged; whoever merges reports the error.
+        const auto marker = shard::read_unmerged_marker(directory);
+        const bool superseded =
+            record && (storage::file_exists(superseded_file(directory)) ||
+                       (marker.ok() && is_superseded(*record, name.shard, marker->mark)));
+        found.push_back({name, std::move(directory), quarantined, superseded, {}});
+    };
+    // Placed shards come first, so that one that moves to the quarantine meanwhile is not missed.
+    for (const auto& [collection, record] : state.collections()) {
+        for (const auto& placement : record->shards) {
+            const auto& set = placement.set;
+            if (set.replicas.size() < 2 || set.find(deps_.self) == nullptr) continue;
+            const GlobalShardId name{record->uid, record->incarnation, placement.shard};
+            if (auto directory = directory_of(name); shard::has_unmerged_marker(directory))
+                add(name, std::move(directory), false);
+        }
+    }
+    const auto quarantine = shard::quarantine_directory(deps_.storage_path + "/collections");
+    std::error_code error;
+    std::filesystem::directory_iterator entries(quarantine, error);
+    for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
+        const auto name = parse_quarantined_name(entries->path().filename().string());
+        // A collection that this metadata never had belongs to another cluster, or is yet to come.
+        if (name && name->uid < state.next_uid()) add(*name, entries->path().string(), true);
+    }
+    if (error && error != std::errc::no_such_file_or_directory)
+        return storage::file_error(error.value(), "cannot list", quarantine);
+    const std::lock_guard lock(mutex_);
+    for (auto& one : found) {
+        if (const auto failure = failures_.find(one.directory); failure != failures_.end())
+            one.failure = failure->second;
+    }
+    return found;
+}
+
+std::vector<UnmergedShard> UnmergedTracker::quarantined() const {
+    const std::lock_guard lock(mutex_);
+    return quarantined_;
+}
+
+Status UnmergedTracker::remove(const std::string& directory) {
+    if (!storage::file_exists(directory)) return {};
+    // Half of a directory would look like a corrupt replica. No collection has uid 0, so under this
+    // name it is obsolete, and a removal that a crash interrupted is resumed.
+    const std::filesystem::path path(directory);
+    const auto name = path.filename().string();
+    const auto doomed =
+        name.starts_with("0-") ? directory : (path.parent_path() / ("0-0-0-" + name)).string();
+    if (doomed != directory) QD_TRY(storage::rename_durably(directory, doomed));
+    return storage::remove_tree(doomed);
+}
+
+bool UnmergedTracker::set_failure(const std::string& directory, const std::string& failure) {
+    const std::lock_guard lock(mutex_);
+    if (failure.empty()) return failures_.erase(directory) > 0;
+    return std::exchange(failures_[directory], failure) != failure;
+}
+
+void UnmergedTracker::refresh_quarantined() {
+    auto found = scan();
+    if (!found.ok()) {
+        log_warn("cluster", "quarantine_not_read", "error={:?}", describe(found.error()));
+        return;
+    }
+    for (const auto& one : *found) {
+        const auto file = superseded_file(one.directory);
+        if (!one.quarantined || !one.superseded || storage::file_exists(file)) continue;
+        const auto recorded = storage::write_file_durably(file, "");
+        log_warn("cluster", "unmerged_writes_superseded",
+                 "directory={} recorded={} reason=\"a forced promotion or a snapshot recovery "
+                 "replaced the shard; the files are kept until you delete them\"",
+                 one.directory, recorded.ok());
+    }
+    const std::lock_guard lock(mutex_);
+    std::erase_if(failures_, [&](const auto& failure) {
+        return std::none_of(found->begin(), found->end(),
+                            [&](const auto& one) { return one.directory == failure.first; });
+    });
+    std::erase_if(*found, [](const auto& one) { return !one.quarantined; });
+    quarantined_ = std::move(*found);
+}
+
+void UnmergedTracker::register_handlers(CallTable& table) {
+    table.serve(CallKind::kUnmergedWrites,
+                [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
+                    answer(body, std::move(reply));
+                });
+}
+
+void UnmergedTracker::answer(const std::string& body, Reply<std::string> reply) {
+    // Shared, because the pool destroys a task that it rejects.
+    auto held = std::make_shared<Reply<std::string>>(std::move(reply));
+    const auto posted = pool_.post([this, body, held] { (*held)(report(body)); });
+    if (!posted.ok()) (*held)(posted.error());
+}
+
+Result<std::string> UnmergedTracker::report(std::string_view body) const {
+    ByteReader in(body);
+    const auto version = in.u8();
+    const auto uid = in.varint();
+    const auto incarnation = in.u64();
+    const auto keys_version = in.varint();
+    if (!in.ok() || version != kUnmergedWireVersion) return malformed_unmerged_message();
+    if (keys_version > 0) {
+        // Checked before the scan: from then on this peer rejects writes that older routes sent.
+        const auto collection = deps_.registry->find(uid, incarnation);
+        if (!collection || collection->routing_versions().newest < keys_version)
+            return Error{ErrorCode::kUnavailable, "this peer has not applied the change yet"};
+    }
+    const bool has_replicas = has_any_replica(deps_.log->published()->state, deps_.self);
+    QD_ASSIGN(const auto found, scan());
+    std::set<std::uint64_t> uids;
+    for (const auto& one : found) {
+        if (!one.superseded) uids.insert(one.shard.uid);
+    }
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(kUnmergedWireVersion);
+    out.u8(has_replicas ? 1 : 0);
+    out.varint(uids.size());
+    for (const auto one : uids)
+        out.varint(one);
+    return bytes;
+}
+
+void UnmergedTracker::request(PeerId peer, const meta::CollectionRecord* record, Deadline deadline,
+                              Reply<PeerReport> reply) {
+    std::string body;
+    ByteWriter out(body);
+    out.u8(kUnmergedWireVersion);
+    out.varint(record != nullptr ? record->uid : 0);
+    out.u64(record != nullptr ? record->incarnation : 0);
+    out.varint(record != nullptr ? record->keys_version : 0);
+    Reply<std::string> decode = [requested = tracker_now(), reply = std::move(reply)](
+                                    const Result<std::string>& response) mutable {
+        PeerReport decoded;
+        decoded.requested = requested;
+        if (!response.ok()) {
+            if (response.error().code != ErrorCode::kUnsupported) return reply(response.error());
+            decoded.supported = false;
+            return reply(std::move(decoded));
+        }
+        ByteReader in(*response);
+        const auto version = in.u8();
+        decoded.has_replicas = in.u8() != 0;
+        for (auto left = in.varint(); left > 0 && in.ok(); --left)
+            decoded.unmerged.insert(in.varint());
+        if (!in.ok() || version != kUnmergedWireVersion) return reply(malformed_unmerged_message());
+        reply(std::move(decoded));
+    };
+    if (peer == deps_.self) return answer(body, std::move(decode));
+    deps_.calls->call(peer, CallKind::kUnmergedWrites, std::move(body), deadline,
+                      std::move(decode));
+}
+
+void UnmergedTracker::tick() {
+    const auto now = tracker_now();
+    if (now - polled_ < kUnmergedPollInterval) return;
+    polled_ = now;
+    ignore_result(pool_.post([this] {
+        refresh_quarantined();
+        poll(deps_.log->published()->state);
+    }),
+                  "the next turn tries again");
+}
+
+void UnmergedTracker::poll(const meta::State& state) {
+    std::set<PeerId> relevant;
+    {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(reports_,
+                      [&](const auto& one) { return !state.peers().contains(one.first); });
+        times_needed_.clear();
+        for (const auto& [peer, uri] : state.peers()) {
+            const auto* last = recent_report(peer);
+            if (last != nullptr) times_needed_.insert(last->unmerged.begin(), last->unmerged.end());
+            for (const auto& [name, record] : state.collections()) {
+                if (!has_had_replica(*record, peer)) continue;
+                relevant.insert(peer);
+                if (last == nullptr) times_needed_.insert(record->uid);
+            }
+        }
+        times_checked_at_ = tracker_now();
+    }
+    for (const auto peer : relevant) {
+        request(peer, nullptr, Deadline::after(kUnmergedPollInterval),
+                [held = weak_from_this(), peer](Result<PeerReport> response) {
+                    // A peer that does not respond is recognized by the age of its last report.
+                    const auto self = held.lock();
+                    if (!self) return;
+                    const std::lock_guard lock(self->mutex_);
+                    if (response.ok()) {
+                        self->reports_[peer] = std::move(*response);
+                    } else {
+                        self->reports_.try_emplace(peer);
+                    }
+                });
+    }
+}
+
+const UnmergedTracker::PeerReport* UnmergedTracker::recent_report(PeerId peer) const {
+    const auto found = reports_.find(peer);
+    const bool recent = found != reports_.end() &&
+                        tracker_now() - found->second.requested < kUnmergedReportLifetime;
+    return recent ? &found->second : nullptr;
+}
+
+/// Whether the peer has to be heard before anyone may assume that it holds no unmerged writes.
+bool UnmergedTracker::is_suspect(const meta::State& state, const meta::CollectionRecord& record,
+                                 PeerId peer) const {
+    if (const auto last = reports_.find(peer); last != reports_.end()) {
+        if (last->second.unmerged.contains(record.uid)) return true;
+        // A drained peer that reported nothing cannot have accepted a write since.
+        if (!last->second.has_replicas && !has_any_replica(state, peer)) return false;
+    }
+    return deps_.writes_without_quorum && has_had_replica(record, peer) &&
+           allows_writes_without_quorum(record, state.peers().size());
+}
+
+bool UnmergedTracker::may_forget_times(std::uint64_t uid) const {
+    const std::lock_guard lock(mutex_);
+    return tracker_now() - times_checked_at_ < kUnmergedReportLifetime && !times_needed_.contains(uid);
+}
+
+void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline deadline,
+                                   Reply<bool> reply) {
+    const auto published = deps_.log->published();
+    std::vector<std::pair<PeerId, bool>> peers;
+    {
+        const std::lock_guard lock(mutex_);
+        for (const auto& [peer, uri] : published->state.peers())
+            peers.emplace_back(peer, is_suspect(published->state, *record, peer));
+    }
+    auto gather = Gather<bool>::make(
+        peers.size(), [reply = std::move(reply)](const Result<std::vector<bool>>& all) mutable {
+            reply(all.ok() ? Result<bool>(true) : Result<bool>(all.error()));
+        });
+    for (std::size_t i = 0; i < peers.size(); ++i) {
+        const auto peer = peers[i].first;
+        const bool suspect = peers[i].second;
+        auto judge = [record, peer, suspect,
+                      part = gather->part(i)](const Result<PeerReport>& response) mutable {
+            if (!response.ok()) {
+                if (suspect) return part(peer_may_hold_writes(peer));
+            } else if (response->unmerged.contains(record->uid) ||
+                       (suspect && !response->supported && has_dead_replica(*record, peer))) {
+                return part(peer_holds_writes(peer));
+            }
+            part(true);
+        };
+        if (peer != deps_.self && (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer))) {
+            judge(peer_may_hold_writes(peer));
+        } else {
+            request(peer, suspect ? record.get() : nullptr, deadline, std::move(judge));
+        }
+    }
+}
+
+Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
+    const auto published = deps_.log->published();
+    const auto& state = published->state;
+    if (!state.peers().contains(peer) || (!force && has_any_replica(state, peer))) return {};
+    const bool down = peer != deps_.self && deps_.calls->connection_refused(peer);
+    const bool unresponsive = peer != deps_.self && deps_.calls->unresponsive(peer);
+    const std::lock_guard lock(mutex_);
+    const auto last = reports_.find(peer);
+    // Just after a partition has healed, the peer is reachable but its last report predates it.
+    const bool outdated = last != reports_.end() && recent_report(peer) == nullptr;
+    const bool unheard = down || unresponsive || (outdated && peer != deps_.self);
+    for (const auto& [name, record] : state.collections()) {
+        const bool holds = last != reports_.end() && last->second.unmerged.contains(record->uid);
+        if (!holds && !(unheard && is_suspect(state, *record, peer))) continue;
+        const auto reason = (holds ? peer_holds_writes(peer) : peer_may_hold_writes(peer)).message;
+        // Replacing a peer whose process is known to be gone must stay possible without `force`.
+        if (force || (down && !holds)) {
+            log_warn("cluster", "unmerged_writes_abandoned", "collection={:?} peer={} reason={:?}",
+                     name, peer.value, reason);
+            continue;
+        }
+        return Error{ErrorCode::kBadRequest,
+                     fmt::format("Cannot remove peer {} without risking data of collection `{}`: "
+                                 "{}. Wait until the peer is reachable and has merged them, or use "
+                                 "`force=true` to discard them",
+                                 peer.value, name, reason)};
+    }
+    return {};
+}
+
+std::vector<std::string> UnmergedTracker::warnings_of(std::uint64_t uid) const {
+    const auto published = deps_.log->published();
+    const auto& state = published->state;
+    std::vector<std::string> warnings;
+    for (const auto& [name, record] : state.collections()) {
+        if (record->uid != uid || !moves_points(*record)) continue;
+        for (const auto& [peer, uri] : state.peers()) {
+            if (peer == deps_.self || !(deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer)))
+                continue;
+            const std::lock_guard lock(mutex_);
+            if (!is_suspect(state, *record, peer)) continue;
+            warnings.push_back(fmt::format(
+                "Moving points between shards cannot finish, because {}. Bring the peer back, or "
+                "remove it with `force=true`, which discards those writes.",
+                peer_may_hold_writes(peer).message));
+        }
+    }
+    return warnings;
+}
+
+}  // namespace qdrantd::cluster

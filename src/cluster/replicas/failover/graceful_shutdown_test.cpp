@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/replicas/failover/graceful_shutdown.hpp>
+
+#include <set>
+
+#include <gtest/gtest.h>
+
+namespace qdrantd::cluster {
+namespace {
+
+constexpr PeerId kSelf{1};
+
+std::pair<GlobalShardId, ReplicaDirectory::SetPtr> shard_on(const std::vector<PeerId>& in_sync,
+                                                        const std::vector<PeerId>& others = {}) {
+    replication::ReplicaSet set;
+    for (const auto peer : in_sync) {
+        set.replicas.push_back({.peer = peer});
+        set.replicas.back().in_sync = true;
+    }
+    for (const auto peer : others)
+        set.replicas.push_back({.peer = peer});
+    return {GlobalShardId{}, std::make_shared<const replication::ReplicaSet>(std::move(set))};
+}
+
+TEST(Departure, CountsTheShardsThatAnotherPeerCouldServe) {
+    std::set<PeerId> away;
+    const auto ties = [&](const auto&... shards) {
+        return count_in_sync_shards(kSelf, {shards...}, [&](PeerId peer) { return away.contains(peer); });
+    };
+    const auto copied = shard_on({kSelf, PeerId(2)});
+    const auto left = shard_on({PeerId(2), PeerId(3)}, {kSelf});
+    const auto single = shard_on({kSelf});
+    const auto behind = shard_on({kSelf}, {PeerId(2)});
+    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{1, 2}));
+    away = {PeerId(2)};
+    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{0, 3}));
+    EXPECT_EQ(ties(left), InSyncShardCounts());
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

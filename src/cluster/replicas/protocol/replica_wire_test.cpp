@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
+
+#include <gtest/gtest.h>
+
+#include <qdrantd/replication/describe.hpp>
+
+namespace qdrantd::cluster {
+namespace {
+
+using replication::ReplicaState;
+using replication::EpochStart;
+using replication::LogPosition;
+
+ShardMessage full_message() {
+    ShardMessage made;
+    made.shard = {7, 0xFEDCBA9876543210ULL, ShardId(3)};
+    auto& message = made.message;
+    message.kind = replication::MessageKind::kAppend;
+    message.from = PeerId(11);
+    message.to = PeerId(UINT64_MAX);
+    message.epoch = Epoch(5);
+    message.previous = {Epoch(4), OpSeq(300)};
+    message.entries.push_back({{Epoch(4), OpSeq(301)},
+                               {0xABCDEF0123456789ULL, 42},
+                               std::make_shared<const std::string>("effect\0of bytes", 15)});
+    message.entries.push_back({{Epoch(5), OpSeq(302)}, {}, nullptr});
+    message.fill_through = OpSeq(9);
+    message.committed = OpSeq(299);
+    message.incarnation = replication::Incarnation(6);
+    message.start = replication::ProcessStart(0x1122334455667788ULL);
+    message.match = OpSeq(1);
+    message.last = OpSeq(2);
+    message.applied = OpSeq(3);
+    message.history = {{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(250)}};
+    return made;
+}
+
+PeerHeartbeat full_report() {
+    PeerHeartbeat report;
+    report.lease = {PeerId(8), 900, 1234};
+    report.start = replication::ProcessStart(77);
+    report.is_full_report = true;
+    for (std::uint32_t i = 0; i < 3; ++i) {
+        ShardReport shard{{2, 5, ShardId(i)}, {}};
+        // One was opened again since the process began.
+        shard.report.start = i == 1 ? replication::ProcessStart(78) : report.start;
+        shard.report.epoch = Epoch(i + 1);
+        shard.report.appended = {Epoch(i), OpSeq(100 + i)};
+        shard.report.applied = OpSeq(90 + i);
+        shard.report.fenced = i == 1;
+        shard.report.resigning = i == 2;
+        shard.report.filling = i == 0;
+        report.shards.push_back(shard);
+    }
+    return report;
+}
+
+std::vector<ShardChange> full_changes() {
+    ShardChange one{{1, 2, ShardId(3)}, {}};
+    one.change.kind = replication::ChangeKind::kSetState;
+    one.change.epoch = Epoch(4);
+    one.change.version = replication::SetVersion(500);
+    one.change.peer = PeerId(6);
+    one.change.incarnation = replication::Incarnation(7);
+    one.change.start = replication::ProcessStart(8);
+    one.change.removed = PeerId(9);
+    one.change.lease_ms = 1999;
+    one.change.state = ReplicaState::kDropped;
+    return {one, one};
+}
+
+/// Every shorter and one longer form is refused, and nothing bad happens on the way.
+template <typename Decode>
+void expect_bounded(const std::string& bytes, Decode decode) {
+    for (std::size_t size = 0; size < bytes.size(); ++size)
+        EXPECT_FALSE(decode(std::string_view(bytes).substr(0, size)).ok()) << size;
+    EXPECT_FALSE(decode(bytes + "x").ok());
+    auto other = bytes;
+    other[0] = 9;
+    EXPECT_EQ(decode(other).error().code, ErrorCode::kFormat);
+}
+
+TEST(ReplicaWire, MessageComesBackWhole) {
+    const auto sent = full_message();
+    const auto bytes = encode(sent);
+    const auto got = decode_shard_message(bytes);
+    ASSERT_TRUE(got.ok()) << describe(got.error());
+    EXPECT_EQ(got->shard, sent.shard);
+    EXPECT_EQ(encode(*got), bytes);
+    EXPECT_EQ(replication::describe(got->message), replication::describe(sent.message));
+    ASSERT_EQ(got->message.entries.size(), 2U);
+    EXPECT_EQ(*got->message.entries[0].mutation, *sent.message.entries[0].mutation);
+    EXPECT_EQ(got->message.entries[0].id, sent.message.entries[0].id);
+    EXPECT_EQ(got->message.entries[1].mutation, nullptr);
+    EXPECT_EQ(got->message.history, sent.message.history);
+    EXPECT_EQ(got->message.start, sent.message.start);
+    expect_bounded(bytes, decode_shard_message);
+}
+
+TEST(ReplicaWire, ReportComesBackWhole) {
+    const auto sent = full_report();
+    const auto got = decode_peer_heartbeat(encode(sent));
+    ASSERT_TRUE(got.ok());
+    EXPECT_EQ(got->lease.peer, sent.lease.peer);
+    EXPECT_EQ(got->lease.number, sent.lease.number);
+    EXPECT_EQ(got->lease.applied, sent.lease.applied);
+    EXPECT_EQ(got->start, sent.start);
+    EXPECT_TRUE(got->is_full_report);
+    EXPECT_EQ(got->shards, sent.shards);
+    expect_bounded(encode(sent), decode_peer_heartbeat);
+}
+
+TEST(ReplicaWire, TimesGoOnlyToThoseWhoReadThem) {
+    auto sent = full_message();
+    sent.message.entries[0].time = replication::WriteTime(1'792'000'000'000'001);
+    const auto has_timestamps = decode_shard_message(encode(sent, true));
+    ASSERT_TRUE(has_timestamps.ok()) << describe(has_timestamps.error());
+    EXPECT_EQ(has_timestamps->message.entries[0].time, sent.message.entries[0].time);
+    EXPECT_EQ(encode(*has_timestamps, true), encode(sent, true));
+    expect_bounded(encode(sent, true), decode_shard_message);
+    EXPECT_EQ(decode_shard_message(encode(sent))->message.entries[0].time.value, 0U);
+    EXPECT_EQ(encode(sent)[0], 1) << "as builds from before there were times read it";
+
+    auto standing = full_report();
+    standing.time = replication::WriteTime(7);
+    standing.shards[2].report.divergence = true;
+    const auto report = decode_peer_heartbeat(encode(standing, true));
+    ASSERT_TRUE(report.ok());
+    EXPECT_TRUE(report->has_timestamps);
+    EXPECT_EQ(report->time.value, 7U);
+    EXPECT_EQ(report->shards, standing.shards);
+    EXPECT_FALSE(decode_peer_heartbeat(encode(standing))->has_timestamps);
+    EXPECT_EQ(decode_peer_heartbeat(encode(standing))->time.value, 0U);
+}
+
+TEST(ReplicaWire, AReportTellsWhetherItsPeerLeaves) {
+    auto sent = full_report();
+    EXPECT_FALSE(decode_peer_heartbeat(encode(sent))->shutting_down);
+    const auto usual = encode(sent);
+    sent.shutting_down = true;
+    const auto got = decode_peer_heartbeat(encode(sent));
+    ASSERT_TRUE(got.ok());
+    EXPECT_TRUE(got->shutting_down && got->is_full_report);
+    EXPECT_EQ(encode(sent).size(), usual.size()) << "older peers read the rest as ever";
+}
+
+TEST(ReplicaWire, GrantAndChangesComeBackWhole) {
+    for (const bool has_timestamps : {false, true}) {
+        const LeaseResponse answer{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
+        const auto got = decode_lease_response(encode(answer, has_timestamps));
+        ASSERT_TRUE(got.ok());
+        ASSERT_TRUE(got->grant.has_value());
+        EXPECT_EQ(got->grant->number, 12U);
+        EXPECT_EQ(got->grant->commit, 345U);
+        EXPECT_EQ(got->time.value, has_timestamps ? 99U : 0U);
+        EXPECT_FALSE(decode_lease_response(encode(LeaseResponse(), has_timestamps))->grant);
+        expect_bounded(encode(answer, has_timestamps), decode_lease_response);
+    }
+
+    const auto changes = full_changes();
+    EXPECT_EQ(decode_shard_changes(encode(changes)).value(), changes);
+    expect_bounded(encode(changes), decode_shard_changes);
+}
+
+TEST(ReplicaWire, UnknownKindsAreRefused) {
+    auto bytes = encode(full_changes());
+    // Version, count, then uid, incarnation and shard of the first one.
+    bytes[1 + 1 + 1 + 8 + 1] = 9;
+    EXPECT_EQ(decode_shard_changes(bytes).error().code, ErrorCode::kFormat);
+    auto message = encode(full_message());
+    message[1 + 1 + 8 + 1] = 9;
+    EXPECT_EQ(decode_shard_message(message).error().code, ErrorCode::kFormat);
+}
+
+TEST(ReplicaWire, ALieAboutACountCostsNothing) {
+    PeerHeartbeat none;
+    auto bytes = encode(none);
+    bytes.pop_back();
+    bytes += std::string("\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x7F", 9);
+    EXPECT_EQ(decode_peer_heartbeat(bytes).error().code, ErrorCode::kChecksum);
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/cluster/replicas/resync/file_transfer.hpp>
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <future>
+#include <mutex>
+#include <set>
+#include <thread>
+
+#include <gtest/gtest.h>
+
+#include <qdrantd/storage/file.hpp>
+
+namespace qdrantd::cluster {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr PeerId kReader{7};
+constexpr GlobalShardId kShard{3, 99, ShardId(2)};
+
+/// Hands calls to the source; those for parts may be lost.
+class Line final : public PeerCalls {
+  public:
+    explicit Line(FileTransferSource& source) : source_(source) {}
+    void call(PeerId /*to*/, CallKind kind, std::string body, Deadline /*deadline*/,
+              Reply<std::string> reply) override {
+        const auto number = ++calls_;
+        if (loses && kind == CallKind::kFileTransferRead && loses(body)) {
+            reply(Error{ErrorCode::kUnavailable, "the stream broke"});
+            return;
+        }
+        if (on_call) on_call(number);
+        source_.handle(reader, kind, std::move(body), std::move(reply));
+    }
+    void send_message(PeerId, std::string) override {}
+    [[nodiscard]] bool connection_refused(PeerId) const override { return false; }
+
+    std::function<bool(const std::string& body)> loses;
+    PeerId reader = kReader;
+    std::function<void(std::uint64_t)> on_call;
+
+  private:
+    FileTransferSource& source_;
+    std::atomic<std::uint64_t> calls_{0};
+};
+
+class FileCopyTest : public ::testing::Test {
+  protected:
+    FileCopyTest() {
+        fs::remove_all(root_);
+        fs::create_directories(root_);
+        for (const auto& [name, size] : {std::pair("store/CURRENT", 16UL),
+                                         {"store/empty", 0UL},
+                                         {"segments/1/vec-0-0", 300'000UL}}) {
+            std::string content(size, '\0');
+            for (std::size_t i = 0; i < size; ++i)
+                content[i] = static_cast<char>(i * 7 >> 2);
+            list_.files.push_back({name, size, 1});
+            contents_.push_back(content);
+        }
+        list_.applied = OpSeq(5);
+    }
+    ~FileCopyTest() override { fs::remove_all(root_); }
+
+    FileTransferSource::Options options() {
+        FileTransferSource::Options options;
+        options.directory = root_ + "/work";
+        options.part_bytes_max = 10'000;
+        options.clock = &clock_;
+        options.snapshot = [this](const GlobalShardId& address, PeerId,
+                                  const std::string& directory) -> Result<TransferredSnapshot> {
+            if (!(address == kShard)) return Error{ErrorCode::kNotFound, "no such shard"};
+            for (std::size_t i = 0; i < list_.files.size(); ++i) {
+                const auto path = directory + "/" + list_.files[i].name;
+                QD_TRY(storage::create_directories_durably(fs::path(path).parent_path().string()));
+                // Linked files may go on growing.
+                QD_TRY(storage::write_file_durably(path, contents_[i] + "more"));
+            }
+            return TransferredSnapshot{mark_, list_};
+        };
+        options.release = [this](const GlobalShardId&, PeerId) { ++released_; };
+        return options;
+    }
+    void expect_copy(const std::string& directory) {
+        for (std::size_t i = 0; i < list_.files.size(); ++i)
+            EXPECT_EQ(storage::read_file(directory + "/" + list_.files[i].name).value(), contents_[i]);
+        EXPECT_EQ(shard::read_snapshot_list(directory).value(), list_);
+    }
+
+    const std::string root_ =
+        ::testing::TempDir() + "/file_copy_test." + std::to_string(::getpid());
+    const std::string target_ = root_ + "/target";
+    ManualClock clock_;
+    shard::SnapshotFileList list_;
+    const replication::SnapshotPosition mark_{
+        Epoch(4), {Epoch(4), OpSeq(5)}, {{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(3)}}};
+    std::atomic<int> released_{0};
+    std::vector<std::string> contents_;
+};
+
+TEST_F(FileCopyTest, IsNoFasterThanTheRate) {
+    auto slow = options();
+    slow.bytes_per_sec = 1'000'000;
+    FileTransferSource source(std::move(slow));
+    Line line(source);
+    const auto begin = SystemClock::instance().now();
+    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
+    // 300 KB, of which the last part does not wait for its own time.
+    EXPECT_GE(SystemClock::instance().now() - begin, std::chrono::milliseconds(280));
+    expect_copy(target_);
+}
+
+TEST_F(FileCopyTest, BringsEveryFileAndForgetsTheCopy) {
+    FileTransferSource source(options());
+    Line line(source);
+    TransferProgress progress;
+    FetchOptions fetch;
+    fetch.progress = &progress;
+    const auto state = fetch_snapshot(line, PeerId(1), kShard, target_, fetch);
+    ASSERT_TRUE(state.ok()) << describe(state.error());
+    EXPECT_EQ(state->list, list_);
+    EXPECT_EQ(state->mark.primary_term, mark_.primary_term);
+    EXPECT_EQ(state->mark.at, mark_.at);
+    EXPECT_EQ(state->mark.history, mark_.history);
+    expect_copy(target_);
+    EXPECT_EQ(progress.all.load(), list_.bytes());
+    EXPECT_EQ(progress.done.load(), list_.bytes());
+    source.stop();  // after what it was told
+    EXPECT_FALSE(fs::exists(root_ + "/work"));
+    EXPECT_EQ(released_.load(), 0);
+}
+
+TEST_F(FileCopyTest, TheLogIsKeptWhileTheReaderInstalls) {
+    FileTransferSource source(options());
+    Line line(source);
+    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
+    const auto stage = [&] { return source.stage_of(kShard, kReader); };
+    // The last call is not waited for.
+    while (!stage() || stage()->kind != TransferStage::Kind::kSent)
+        std::this_thread::yield();
+    EXPECT_EQ(stage()->done, list_.bytes());
+    EXPECT_EQ(source.open_sessions(), 0U);
+    clock_.advance(std::chrono::hours(10));
+    source.sweep();
+    EXPECT_EQ(released_.load(), 0);
+    clock_.advance(std::chrono::hours(3));
+    source.sweep();
+    EXPECT_EQ(released_.load(), 1);
+    EXPECT_FALSE(stage().has_value());
+}
+
+TEST_F(FileCopyTest, AReaderThatAsksAgainGaveUpWhatItHad) {
+    FileTransferSource source(options());
+    Line line(source);
+    FetchOptions fetch;
+    fetch.parallel = 1;
+    line.on_call = [&](std::uint64_t number) {
+        if (number == 3) {
+            EXPECT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_ + "2", {}).ok());
+        }
+    };
+    EXPECT_EQ(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).error().code,
+              ErrorCode::kNotFound);
+    expect_copy(target_ + "2");
+    EXPECT_EQ(released_.load(), 0);
+}
+
+TEST_F(FileCopyTest, AsksAgainForPartsThatWereLost) {
+    FileTransferSource source(options());
+    Line line(source);
+    // Each at its first try.
+    std::mutex mutex;
+    std::set<std::string> lost;
+    line.loses = [&](const std::string& body) {
+        const std::lock_guard lock(mutex);
+        return lost.insert(body).second;
+    };
+    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {.part_bytes = 5000}).ok());
+    expect_copy(target_);
+    EXPECT_GE(lost.size(), 300'000U / 5000);
+}
+
+TEST_F(FileCopyTest, LeavesNothingAfterAnError) {
+    FileTransferSource source(options());
+    Line line(source);
+    line.loses = [](const std::string&) { return true; };
+    EXPECT_EQ(fetch_snapshot(line, PeerId(1), kShard, target_, {}).error().code,
+              ErrorCode::kUnavailable);
+    EXPECT_FALSE(fs::exists(target_));
+    line.loses = nullptr;
+    EXPECT_EQ(fetch_snapshot(line, PeerId(1), {3, 98, ShardId(2)}, target_, {}).error().code,
+              ErrorCode::kNotFound);
+    FetchOptions fetch;
+    fetch.check_cancelled = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
+    EXPECT_FALSE(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).ok());
+    EXPECT_FALSE(fs::exists(target_));
+}
+
+TEST_F(FileCopyTest, OpenCopiesAreBoundedAndForgottenInTime) {
+    auto bounded = options();
+    bounded.sessions_max = 1;
+    FileTransferSource source(std::move(bounded));
+    Line line(source);
+    std::atomic<bool> second{false};
+    line.on_call = [&](std::uint64_t number) {
+        if (number != 3) return;
+        // The reader of the first copy dies here, and another one comes.
+        line.reader = PeerId(8);
+        const auto refused = fetch_snapshot(line, PeerId(1), kShard, target_ + "2", {});
+        second.store(!refused.ok() && refused.error().code == ErrorCode::kUnavailable);
+        line.reader = kReader;
+        clock_.advance(std::chrono::hours(1));
+        source.sweep();
+    };
+    const auto list = fetch_snapshot(line, PeerId(1), kShard, target_, {.parallel = 1});
+    ASSERT_FALSE(list.ok());
+    EXPECT_EQ(list.error().code, ErrorCode::kNotFound);
+    EXPECT_TRUE(second.load());
+    EXPECT_EQ(source.open_sessions(), 0U);
+    EXPECT_EQ(released_.load(), 1);
+}
+
+TEST_F(FileCopyTest, MalformedCallsAreRefused) {
+    FileTransferSource source(options());
+    for (const auto kind :
+         {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose, CallKind::kQuery}) {
+        for (const std::string body : {"", "\x01", "\x02xxxxxxxxxxxxxxxxxxxxxxxxxxxx"}) {
+            std::promise<ErrorCode> told;
+            source.handle(kReader, kind, body, [&](const Result<std::string>& answer) {
+                told.set_value(answer.ok() ? ErrorCode::kInternal : answer.error().code);
+            });
+            EXPECT_EQ(told.get_future().get(), ErrorCode::kFormat);
+        }
+    }
+}
+
+TEST_F(FileCopyTest, KeepsToItsRate) {
+    FileTransferSource source(options());
+    Line line(source);
+    const auto begin = SystemClock::instance().now();
+    FetchOptions fetch;
+    fetch.part_bytes = 10'000;
+    fetch.bytes_per_sec = 3'000'000;
+    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).ok());
+    // The last part is asked for once those before it were earned.
+    EXPECT_GE(SystemClock::instance().now() - begin, std::chrono::milliseconds(90));
+    expect_copy(target_);
+}
+
+}  // namespace
+}  // namespace qdrantd::cluster

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "segment/columns/graph_manager.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <qdrantd/base/fault_point.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/low_memory.hpp>
+#include <qdrantd/storage/file.hpp>
+
+#include "segment/persist/block_file.hpp"
+
+namespace qdrantd::segment {
+
+bool stays_on_disk(const model::VectorParams& params) {
+    if (is_low_memory_mode(LowMemoryMode::kNoPopulate)) return true;
+    if (params.memory) return *params.memory == model::Memory::kCold;
+    return params.on_disk.value_or(false);
+}
+
+GraphManager::Tuning GraphManager::Tuning::of(const model::CollectionConfig& config,
+                                              const std::string& vector) {
+    auto hnsw = config.hnsw;
+    auto quantization = config.quantization;
+    const auto at = config.params.vectors.by_name.find(vector);
+    if (at != config.params.vectors.by_name.end()) {
+        if (at->second.hnsw_config) hnsw = at->second.hnsw_config->applied_to(hnsw);
+        if (at->second.quantization) quantization = at->second.quantization;
+    }
+    const auto& optimizers = config.optimizers;
+    return {hnsw.m,
+            hnsw.ef_construct,
+            hnsw.full_scan_threshold,
+            optimizers.is_disabled() ? 0 : optimizers.indexing_threshold,
+            quantization,
+            optimizers.indexing_threshold};
+}
+
+Slot GraphManager::Tuning::indexed_until(Slot indexed_end, std::uint64_t point_bytes) const {
+    const auto few = (deferral_kib * 1024 + point_bytes - 1) / point_bytes;
+    return few >= kNoSlot - indexed_end ? kNoSlot : indexed_end + static_cast<Slot>(few);
+}
+
+bool GraphManager::Tuning::wants_index(std::uint64_t bytes) const {
+    if (indexing_kib == 0 || (m == 0 && !quantization)) return false;
+    return bytes > indexing_kib * 1024;
+}
+
+GraphManager::GraphManager(Options options, const vec::VectorStorage& rows, const Tuning& tuning)
+    : options_(std::move(options)), rows_(rows), quantized_files_(options_.directory, options_.number) {
+    set_tuning(tuning);
+}
+
+index::HnswOptions GraphManager::hnsw_options(const Tuning& tuning) const {
+    constexpr std::uint64_t kMost = 1U << 20;
+    index::HnswOptions options;
+    options.m = static_cast<std::uint32_t>(std::min(tuning.m, kMost));
+    options.ef_construct = static_cast<std::uint32_t>(std::min(tuning.ef_construct, kMost));
+    options.distance = rows_.codec().distance();
+    options.linked = tuning.m != 0;
+    options.codes = quantization_options(tuning);
+    return options;
+}
+
+index::QuantizationOptions GraphManager::quantization_options(const Tuning& tuning) const {
+    if (!tuning.quantization) return {};
+    const auto& quantization = *tuning.quantization;
+    auto codes = index::QuantizationOptions::of(quantization);
+    // Unless told otherwise codes are where their vectors are.
+    bool in_files = options_.on_disk && !quantization.always_ram.value_or(false);
+    if (quantization.memory) in_files = *quantization.memory != model::Memory::kPinned;
+    if (in_files || is_low_memory_mode(LowMemoryMode::kNoResident)) codes.directory = options_.directory;
+    return codes;
+}
+
+void GraphManager::set_tuning(const Tuning& tuning) {
+    *tuning_.lock() = tuning;
+    auto graphs = graphs_.lock();
+    const auto options = hnsw_options(tuning);
+    if (!options.linked && !tuning.quantization) {
+        graphs->serving.reset();
+        graphs->building.reset();
+        return;
+    }
+    for (const auto& graph : {graphs->serving, graphs->building}) {
+        if (graph != nullptr) graph->set_quantization(options.codes);
+    }
+    const auto fits = [&](const std::shared_ptr<VectorGraph>& graph) {
+        if (graph == nullptr || graph->options().linked != options.linked) return false;
+        return !options.linked || (graph->options().m == options.m &&
+                                   graph->options().ef_construct == options.ef_construct);
+    };
+    if (fits(graphs->building)) return;
+    graphs->building.reset();
+    if (fits(graphs->serving)) return;
+    auto fresh = std::make_shared<VectorGraph>(options, rows_);
+    (graphs->serving == nullptr ? graphs->serving : graphs->building) = std::move(fresh);
+}
+
+std::uint64_t GraphManager::linked() const {
+    const auto graph = serving();
+    return graph != nullptr && graph->options().linked ? graph->index().size() : 0;
+}
+
+std::size_t GraphManager::bytes() const {
+    const auto graphs = graphs_.read();
+    std::size_t sum = 0;
+    if (graphs->serving != nullptr) sum += graphs->serving->index().bytes();
+    if (graphs->building != nullptr) sum += graphs->building->index().bytes();
+    return sum;
+}
+
+std::size_t GraphManager::index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
+                               bool grows) {
+    // New codes for what is linked come first: they shorten every search.
+    const auto now = serving();
+    if (now != nullptr && now->quantize_some(limit) > 0) return limit;
+    if (!grows) return 0;
+    std::shared_ptr<VectorGraph> graph;
+    {
+        const auto graphs = graphs_.lock();
+        if (graphs->awaits_rebuild())
+            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), rows_);
+        graph = graphs->building != nullptr ? graphs->building : graphs->serving;
+    }
+    if (graph == nullptr) return 0;
+    if (graph != now && graph->quantize_some(limit) > 0) return limit;
+    const auto done = graph->index_pending(limit, end, wanted);
+    auto graphs = graphs_.lock();
+    if (graphs->building == graph && graph->indexed_end() >= graphs->serving->indexed_end()) {
+        graphs->serving = std::move(graphs->building);
+        graphs->building.reset();
+    }
+    return done;
+}
+
+Slot GraphManager::next() const {
+    const auto graphs = graphs_.read();
+    const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
+    return graph == nullptr ? 0 : graph->indexed_end();
+}
+
+std::size_t GraphManager::pending(Slot end, bool grows) const {
+    const auto graphs = graphs_.read();
+    const std::size_t uncoded = graphs->serving == nullptr ? 0 : graphs->serving->quantize_some(0);
+    const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
+    if (graph == nullptr || !grows) return uncoded;
+    const auto indexed_end = graphs->awaits_rebuild() ? 0 : graph->indexed_end();
+    return uncoded + (indexed_end < end ? end - indexed_end : 0);
+}
+
+void GraphManager::load(const SegmentManifest& manifest, const SegmentManifest::Vector& saved,
+                        Slot rows) {
+    const auto tuning = this->tuning();
+    if (saved.graph_file.empty() || tuning.m == 0) return;
+    if (saved.m != tuning.m || saved.ef_construct != tuning.ef_construct) return;
+    const auto* file = manifest.find_file(saved.graph_file);
+    const auto drop = [&](const std::string& why) {
+        log_warn("engine", "graph_dropped", "file={} reason=\"{}\"; it is linked anew",
+                 saved.graph_file, why);
+    };
+    if (file == nullptr) return drop("not in the manifest");
+    if (saved.graph_covers > rows) return drop("it links slots that no file has");
+    if (const auto ok = verify_file(options_.directory, *file); !ok.ok()) {
+        return drop(describe(ok.error()));
+    }
+    const auto options = hnsw_options(tuning);
+    auto loaded = index::HnswIndex::load(options, rows_, options_.directory + "/" + saved.graph_file,
+                                         quantized_files_.load(manifest));
+    if (!loaded.ok()) return drop(describe(loaded.error()));
+    const auto graph =
+        std::make_shared<VectorGraph>(options, std::move(*loaded), saved.graph_covers);
+    graphs_.lock()->serving = graph;
+    saved_ = {*file, saved.graph_covers, saved.m, saved.ef_construct, graph};
+}
+
+Status GraphManager::save(bool always, bool with_codes) {
+    const auto graph = serving();
+    if (graph == nullptr || !graph->options().linked) {
+        saved_ = {};
+        quantized_files_.invalidate();
+        return {};
+    }
+    QD_TRY(save_edges(graph, always));
+    if (!tuning().quantization) quantized_files_.invalidate();
+    const auto indexed_end = graph->indexed_end();
+    const auto pages = graph->index().quantized_pages();
+    return pages && with_codes ? quantized_files_.save(*pages, indexed_end) : Status();
+}
+
+Status GraphManager::save_edges(const std::shared_ptr<VectorGraph>& graph, bool always) {
+    const auto& options = graph->options();
+    const auto known = saved_.graph.lock() == graph ? saved_.covers : Slot{0};
+    const auto grown = graph->indexed_end() - known;
+    if (grown == 0 || (!always && grown <= known / 10)) return {};
+
+    const VectorGraph::Pause pause(*graph);
+    const auto covers = graph->indexed_end();
+    // Never a name that a manifest still in force may use.
+    std::string name;
+    do {
+        name = "graph-" + std::to_string(options_.number) + "-" + std::to_string(++graph_number_);
+    } while (storage::file_exists(options_.directory + "/" + name));
+    const auto path = options_.directory + "/" + name;
+    if (fault_point("engine.graph.save")) {
+        return Error{ErrorCode::kInsufficientStorage, "fault: engine.graph.save"};
+    }
+    QD_TRY(graph->index().save(path));
+    auto covered = checksum_file(options_.directory, name);
+    if (!covered.ok()) {
+        ignore_result(storage::remove_file(path), "why it cannot be read says more");
+        return covered.error();
+    }
+    saved_ = {std::move(covered).value(), covers, options.m, options.ef_construct, graph};
+    return {};
+}
+
+void GraphManager::list(SegmentManifest::Vector& self, SegmentManifest& manifest) const {
+    self.graph_file = saved_.file.name;
+    self.graph_covers = saved_.covers;
+    self.m = saved_.m;
+    self.ef_construct = saved_.ef_construct;
+    if (!saved_.file.name.empty()) manifest.files.push_back(saved_.file);
+    quantized_files_.list(manifest);
+}
+
+}  // namespace qdrantd::segment

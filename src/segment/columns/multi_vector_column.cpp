@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "segment/columns/multi_vector_column.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cfloat>
+
+#include <qdrantd/model/config/vector_generations.hpp>
+#include <qdrantd/vector/distance.hpp>
+
+namespace qdrantd::segment {
+namespace {
+
+constexpr std::size_t kCacheLine = 64;
+
+SegmentManifest::Vector multi_vector(const MultiVectorColumn::Options& options) {
+    SegmentManifest::Vector self;
+    self.name = options.name;
+    self.file_number = options.number;
+    self.kind = SegmentManifest::Kind::kMulti;
+    self.dimension = options.params.size;
+    self.datatype = options.params.datatype.value_or(model::Datatype::kFloat32);
+    if (model::configured_name(options.name) != options.name) self.distance = options.params.distance;
+    return self;
+}
+
+}  // namespace
+
+MultiVectorColumn::MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning)
+    : VariableLengthColumn(multi_vector(options),
+                  {options.directory, options.number, kCacheLine, stays_on_disk(options.params)}),
+      codec_(options.params.size, options.params.distance,
+             options.params.datatype.value_or(model::Datatype::kFloat32)),
+      inner_(codec_, [this](Slot slot) { return rows(slot); }),
+      graphs_({options.number, options.directory, stays_on_disk(options.params)}, inner_.rows(),
+              tuning) {}
+
+bool MultiVectorColumn::fits(const model::VectorValue& value) const {
+    const auto* multi = std::get_if<model::MultiVector>(&value);
+    return multi != nullptr && multi->dimension == codec_.dimension() &&
+           multi->values.size() % codec_.dimension() == 0;
+}
+
+model::VectorValue MultiVectorColumn::value(Slot slot) const {
+    const auto all = rows(slot);
+    const std::size_t dimension = codec_.dimension();
+    const auto count = all.size() / codec_.encoded_bytes();
+    model::MultiVector out{codec_.dimension(), std::vector<float>(count * dimension)};
+    for (std::size_t i = 0; i < count; ++i)
+        codec_.decode(all.data() + i * codec_.encoded_bytes(), out.values.data() + i * dimension);
+    return out;
+}
+
+std::size_t MultiVectorColumn::record_bytes(const model::VectorValue& value) const {
+    const auto& multi = std::get<model::MultiVector>(value);
+    return multi.values.size() / codec_.dimension() * codec_.encoded_bytes();
+}
+
+void MultiVectorColumn::encode(const model::VectorValue& value, std::span<std::byte> record) const {
+    const auto& multi = std::get<model::MultiVector>(value);
+    const std::size_t dimension = codec_.dimension();
+    for (std::size_t i = 0; i * dimension < multi.values.size(); ++i)
+        codec_.encode(multi.values.data() + i * dimension, record.data() + i * codec_.encoded_bytes());
+}
+
+void MultiVectorColumn::configure(const model::CollectionConfig& config) {
+    graphs_.set_tuning(GraphManager::Tuning::of(config, std::string(model::configured_name(name()))));
+}
+
+std::size_t MultiVectorColumn::index_pending(std::size_t limit, Slot end,
+                             const std::function<bool(Slot)>& reachable) {
+    const bool wanted = index_wanted();
+    if (wanted && limit > 0) inner_.number(end, graphs_.next() + limit);
+    const auto counts = [&](Slot row) {
+        const auto slot = inner_.slot_of(row);
+        return has(slot) && reachable(slot);
+    };
+    return graphs_.index_pending(limit, inner_.count(), counts, wanted);
+}
+
+std::size_t MultiVectorColumn::pending(Slot end) const {
+    const bool wanted = index_wanted();
+    return graphs_.pending(inner_.count(), wanted) + (wanted ? inner_.left(end) : 0);
+}
+
+Slot MultiVectorColumn::indexed_until() const {
+    constexpr std::uint64_t kRowsOfPoint = 16;  // spec data.md §3.12
+    const auto graph = this->graph();
+    if (graph == nullptr || !tuning().defers(float_bytes())) return kNoSlot;
+    return tuning().indexed_until(indexed_end_of(*graph),
+                                 codec_.dimension() * sizeof(float) * kRowsOfPoint);
+}
+
+std::uint64_t MultiVectorColumn::indexed() const {
+    const auto graph = graphs_.serving();
+    if (graph == nullptr || !graph->options().linked) return 0;
+    return std::min<std::uint64_t>(live(), indexed_end_of(*graph));
+}
+
+std::uint64_t MultiVectorColumn::unindexed(Slot end) const {
+    const auto graph = graphs_.serving();
+    if (graph == nullptr || pending(end) == 0) return 0;
+    const auto indexed_end = indexed_end_of(*graph);
+    // Behind the last one only new codes are due, for all.
+    return indexed_end < end ? end - indexed_end : live();
+}
+
+std::size_t MultiVectorColumn::bytes() const {
+    return VariableLengthColumn::bytes() + inner_.bytes() + graphs_.bytes();
+}
+
+Status MultiVectorColumn::load(const SegmentManifest& manifest) {
+    QD_TRY(VariableLengthColumn::load(manifest));
+    const auto* saved = manifest.find_vector(name());
+    if (saved == nullptr || saved->graph_file.empty()) return {};
+    inner_.number(manifest.slots, saved->graph_covers);
+    graphs_.load(manifest, *saved, inner_.count());
+    return {};
+}
+
+MaxSim::MaxSim(const model::MultiVector& given, const MultiVectorColumn& field) : field_(field) {
+    const std::size_t dimension = field.codec().dimension();
+    given_.reserve(given.values.size() / dimension);
+    for (std::size_t at = 0; at < given.values.size(); at += dimension)
+        given_.emplace_back(field.codec()).set_vector(given.values.data() + at);
+}
+
+float MaxSim::of(Slot slot) const noexcept {
+    // Some stored rows at a time, so that they are in the cache for all given ones.
+    constexpr std::size_t kBatch = 32;
+    constexpr std::size_t kGroup = 64;
+    const auto all = field_.rows(slot);
+    const auto encoded_bytes = field_.codec().encoded_bytes();
+    std::array<const std::byte*, kBatch> rows;
+    std::array<float, kBatch> raw;
+    std::array<float, kGroup> best;
+    float sum = 0;
+    for (std::size_t first = 0; first < given_.size(); first += kGroup) {
+        const auto group = std::min(kGroup, given_.size() - first);
+        best.fill(-FLT_MAX);
+        for (std::size_t at = 0; at < all.size();) {
+            std::size_t count = 0;
+            for (; count < kBatch && at < all.size(); at += encoded_bytes)
+                rows[count++] = all.data() + at;
+            for (std::size_t i = 0; i < group; ++i) {
+                given_[first + i].score_batch(rows.data(), count, raw.data());
+                for (std::size_t k = 0; k < count; ++k)
+                    best[i] = std::max(best[i], raw[k]);
+            }
+        }
+        for (std::size_t i = 0; i < group; ++i)
+            sum += best[i];
+    }
+    return vec::clamp_similarity(sum);
+}
+
+std::size_t MaxSim::cost() const noexcept {
+    const auto rows = field_.vector_bytes() / field_.codec().encoded_bytes();
+    const auto each = 1 + rows / std::max<std::uint64_t>(field_.live(), 1);
+    return 1 + given_.size() * each / 8;
+}
+
+}  // namespace qdrantd::segment

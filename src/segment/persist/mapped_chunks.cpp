@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "segment/persist/mapped_chunks.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <fstream>
+
+#include <fmt/core.h>
+
+#include <qdrantd/storage/file.hpp>
+
+#include "segment/persist/block_file.hpp"
+
+namespace qdrantd::segment {
+namespace {
+
+constexpr std::size_t kUsualMappings = 65'530;  // Linux, proc(5): max_map_count
+constexpr std::size_t kOtherMappings = 4096;
+
+std::atomic<std::size_t> chunks_mapped{0};  // in the process
+
+/// Read each time: an operator may raise it while the server runs.
+std::size_t mappings_allowed() {
+    std::ifstream file("/proc/sys/vm/max_map_count");
+    std::size_t allowed = 0;
+    return file >> allowed ? allowed : kUsualMappings;
+}
+
+Status check_mappings(const std::string& path) {
+    // Far below any limit nobody has to be asked.
+    const auto mapped = chunks_mapped.load();
+    if (mapped < kOtherMappings) return {};
+    const auto allowed = mappings_allowed();
+    if (mapped < MappedChunks::chunks_max(allowed)) return {};
+    return Error{ErrorCode::kInsufficientStorage,
+                 fmt::format("cannot map {}: {} files with vectors are mapped, and the system "
+                             "allows {} mappings; raise vm.max_map_count",
+                             path, mapped, allowed)};
+}
+
+}  // namespace
+
+std::size_t MappedChunks::chunks_max(std::size_t mappings) {
+    return mappings > 2 * kOtherMappings ? mappings - kOtherMappings : mappings / 2;
+}
+
+MappedChunks::~MappedChunks() {
+    for (auto& chunk : chunks_) {
+        if (chunk.memory.empty()) continue;
+        chunk.cover = {};
+        ::munmap(chunk.memory.data(), chunk.memory.size());
+        chunks_mapped.fetch_sub(1);
+    }
+}
+
+Result<std::span<std::byte>> MappedChunks::chunk(std::size_t index, std::size_t size) {
+    if (index < chunks_.size() && !chunks_[index].memory.empty()) return chunks_[index].memory;
+    const auto path = prefix_ + std::to_string(index);
+    QD_TRY(check_mappings(path));
+    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    if (fd < 0) return storage::file_error(errno, "cannot open", path);
+    if (const int code = ::posix_fallocate(fd, 0, static_cast<off_t>(size)); code != 0) {
+        ::close(fd);
+        return storage::file_error(code, "cannot take space for", path);
+    }
+    auto* memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    const int code = errno;
+    ::close(fd);
+    if (memory == MAP_FAILED) return storage::file_error(code, "cannot map", path);
+    chunks_mapped.fetch_add(1);
+    if (index >= chunks_.size()) chunks_.resize(index + 1);
+    const std::span bytes(static_cast<std::byte*>(memory), size);
+    chunks_[index] = {bytes, MappingGuard(bytes, prefix_.substr(0, prefix_.rfind('/')))};
+    return bytes;
+}
+
+Status MappedChunks::sync(std::size_t index, std::span<const std::byte> content,
+                          std::uint64_t durable) {
+    const auto path = prefix_ + std::to_string(index);
+    if (lost_) return Error{ErrorCode::kIo, "cannot sync " + path + ": an earlier sync failed"};
+    const int fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
+    if (fd < 0) return storage::file_error(errno, "cannot open", path);
+    if (is_detached(content)) {
+        if (auto written = write_at(fd, path, durable, content.subspan(durable)); !written.ok()) {
+            ::close(fd);
+            return written;
+        }
+    }
+    auto synced = storage::sync_file(fd, path);
+    ::close(fd);
+    // The kernel may have dropped the pages it could not write, and calls them clean now.
+    lost_ = !synced.ok();
+    return synced;
+}
+
+}  // namespace qdrantd::segment

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+// Payload indexes that are loaded while the segment is written to say what those say that were
+// loaded before.
+#include <qdrantd/segment/payload_index_load.hpp>
+
+#include <thread>
+
+#include <fmt/core.h>
+
+#include "segment/testing/segment_fixture.hpp"
+
+namespace qdrantd::segment {
+namespace {
+
+using model::FieldType;
+using model::PointId;
+
+constexpr std::uint64_t kLoadedPoints = 10'000;  // more than are loaded at once
+
+std::string random_payload(Random& random) {
+    return fmt::format(
+        R"({{"n":{},"f":{}.5,"k":["k{}","k{}"],"t":"red {} fox","d":"2024-01-{:02}","b":{},)"
+        R"("u":"550e8400-e29b-41d4-a716-4466554400{:02}","g":{{"lon":{},"lat":1}},)"
+        R"("o":[{{"x":{}}},{{"x":{}}}]}})",
+        random.below(5000), random.below(50), random.below(9), random.below(900), random.below(70),
+        1 + random.below(28), random.chance(0.5), random.below(90), random.below(180),
+        random.below(30), random.below(30));
+}
+
+std::map<model::JsonPath, model::FieldSchema> kinds_of_index() {
+    std::map<model::JsonPath, model::FieldSchema> all;
+    const std::pair<const char*, FieldType> kinds[] = {
+        {"n", FieldType::kInteger},  {"f", FieldType::kFloat}, {"k", FieldType::kKeyword},
+        {"t", FieldType::kText},     {"b", FieldType::kBool},  {"u", FieldType::kUuid},
+        {"d", FieldType::kDatetime}, {"g", FieldType::kGeo},   {"o[].x", FieldType::kInteger}};
+    for (const auto& [path, type] : kinds)
+        all[path_of(path)].type = type;
+    all[path_of("t")].text.scoring = true;
+    all[path_of("o[].x")].nested = path_of("o[]");
+    return all;
+}
+
+model::Filter filter_on(const char* path, decltype(model::FieldCondition::clause) clause) {
+    model::Filter filter;
+    filter.must.emplace_back(model::FieldCondition{path_of(path), std::move(clause)});
+    return filter;
+}
+
+class PayloadLoadingTest : public ::testing::Test {
+  protected:
+    PayloadLoadingTest() : random_(run_seed()), s_(config_of(1, model::Distance::kDot)) {
+        for (std::uint64_t id = 0; id < kLoadedPoints;) {
+            PutPoints put;
+            for (int i = 0; i < 500; ++i)
+                put.points.push_back(point(id++));
+            s_.apply(std::move(put));
+        }
+        s_.schema() = kinds_of_index();
+    }
+    model::Point point(std::uint64_t id) {
+        return {PointId(id),
+                {{"", model::DenseVector{1.0F}}},
+                payload_of_json(random_payload(random_))};
+    }
+    void write() {
+        const PointId id(random_.below(kLoadedPoints + 500));
+        if (random_.chance(0.4) || !s_->exists(id))
+            return s_.put(id, {2.0F}, random_payload(random_));
+        if (random_.chance(0.3)) return s_.apply(RemovePoints{{id}});
+        PatchPayload patch;
+        patch.ids = {id};
+        patch.payload = payload_of_json(random_payload(random_));
+        s_.apply(std::move(patch));
+    }
+    void open(bool later) {
+        s_.set_defer_payload_load(later);
+        const auto opened = s_.reopen();
+        ASSERT_TRUE(opened.ok()) << describe(opened.error());
+        ASSERT_EQ(s_->payload_index_load().is_done(), !later);
+    }
+
+    /// Of every index.
+    std::string answers() {
+        std::string out;
+        const auto show = [&](const model::Filter& filter) {
+            for (const auto& id : ids_matching(*s_, filter))
+                out += id.to_string() + " ";
+            out += "\n";
+        };
+        using model::Match;
+        show(below_filter("n", 700));
+        show(below_filter("f", 9));
+        show(keyword_filter("k", "k7"));
+        show(keyword_filter("u", "550e8400e29b41d4a716446655440011"));
+        show(filter_on("t", Match(model::MatchText{model::MatchText::Kind::kText, "fox 7"})));
+        show(filter_on("b", Match(model::MatchValue{true})));
+        show(filter_on("d", model::DatetimeRange{.gte = 1'705'000'000'000'000}));
+        show(filter_on("g", model::GeoBoundingBox{{0, 2}, {30, 0}}));
+        model::Filter nested;
+        nested.must.emplace_back(model::NestedCondition{
+            path_of("o[]"), std::make_shared<const model::Filter>(below_filter("x", 3))});
+        show(nested);
+        for (const auto* path : {"k", "n", "u", "b"}) {
+            const auto hits = s_->facet({path_of(path), 1000, {}, true}, Deadline::never());
+            EXPECT_TRUE(hits.ok()) << path;
+            for (const auto& hit : *hits)
+                out += std::to_string(hit.count) + " ";
+        }
+        for (const auto* path : {"n", "f", "d"}) {
+            model::ScrollRequest request;
+            request.limit = 300;
+            request.order_by = model::OrderBy{path_of(path), true, {}};
+            const auto page = s_->scroll(request, Deadline::never());
+            EXPECT_TRUE(page.ok()) << path;
+            for (const auto& one : page->points)
+                out += one.id.to_string() + " ";
+        }
+        model::QueryRequest text;
+        text.using_vector = "t";
+        text.ranking = model::TextScore{"fox 11"};
+        const auto found = s_->query(text, Deadline::never());
+        EXPECT_TRUE(found.ok());
+        for (const auto& one : *found)
+            out += fmt::format("{}@{:.3f} ", one.id.to_string(), one.score);
+        for (const auto& [path, points] : s_->info().indexed_payloads)
+            out += fmt::format("{}={} ", path.to_string(), points);
+        return out;
+    }
+
+    Random random_;
+    SegmentFixture s_;
+};
+
+TEST_F(PayloadLoadingTest, GivesTheSameIndexesBesideWrites) {
+    SCOPED_TRACE(replay_command(run_seed()));
+    open(true);
+    std::vector<std::thread> loaders;
+    for (int i = 0; i < 2; ++i) {
+        loaders.emplace_back([&] {
+            for (bool more = true; more;) {
+                const auto loaded = s_->payload_index_load().load_some();
+                ASSERT_TRUE(loaded.ok()) << describe(loaded.error());
+                more = *loaded;
+            }
+        });
+    }
+    for (int i = 0; i < 500 || !s_->payload_index_load().is_done(); ++i)
+        write();
+    for (auto& loader : loaders)
+        loader.join();
+    const auto here = answers();
+    open(false);
+    EXPECT_EQ(answers(), here);
+}
+
+TEST_F(PayloadLoadingTest, HoldsUpWhoAsksAnIndexAlone) {
+    open(false);
+    const auto wanted = ids_matching(*s_, keyword_filter("k", "k7"));
+    open(true);
+    const auto& loading = s_->payload_index_load();
+    const auto asked = [&](const model::Filter& filter) {
+        model::CountRequest request{filter, true};
+        return loading.is_needed_for(model::referenced_fields(request));
+    };
+    EXPECT_TRUE(asked(keyword_filter("k", "k7")));
+    EXPECT_TRUE(asked(filter_on("o[].x", model::FieldIsEmpty{true})));
+    EXPECT_FALSE(asked(keyword_filter("other", "k7")));
+    EXPECT_TRUE(
+        loading.is_needed_for(model::referenced_fields(model::FacetRequest{path_of("n"), 1, {}, true})));
+    EXPECT_FALSE(loading.is_needed_for(model::referenced_fields(model::QueryRequest())));
+    model::Filter by_id;
+    by_id.must.emplace_back(model::HasIdCondition{{PointId(3)}});
+    EXPECT_FALSE(asked(by_id));
+    EXPECT_EQ(ids_matching(*s_, by_id).size(), 1U);
+    EXPECT_FALSE(loading.is_done());
+    // A writer does the rest itself.
+    EXPECT_EQ(ids_matching(*s_, keyword_filter("k", "k7")), wanted);
+    EXPECT_TRUE(loading.is_done());
+}
+
+}  // namespace
+}  // namespace qdrantd::segment

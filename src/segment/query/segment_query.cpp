@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+// Queries: hits of a search, points by another ranking, or in id order, as the caller wants them
+// shown.
+#include <algorithm>
+#include <utility>
+
+#include "segment/search/filtered_top_k.hpp"
+#include "segment/search/example_search.hpp"
+#include "segment/search/query_vector.hpp"
+#include "segment/search/multi_vector_search.hpp"
+#include "segment/query/payload_ranking.hpp"
+#include "segment/search/ranking_score.hpp"
+#include "segment/query/segment_read.hpp"
+#include "segment/search/dense_search.hpp"
+#include "segment/search/sparse_search.hpp"
+
+namespace qdrantd::segment {
+namespace {
+
+Result<std::vector<model::ScoredPoint>> visible(const Segment::Impl& segment,
+                                              const model::QueryRequest& request,
+                                              const std::vector<RankedSlot>& ranked,
+                                              ResponseReservation* room, DeadlineCheck& deadline) {
+    std::vector<Slot> slots;
+    slots.reserve(ranked.size());
+    for (const auto& one : ranked)
+        slots.push_back(one.slot);
+    QD_ASSIGN(auto records, segment.records(std::move(slots), request.with_payload,
+                                            request.with_vector, room, deadline));
+    std::vector<model::ScoredPoint> out(records.size());
+    for (std::size_t i = 0; i < out.size(); ++i) {
+        out[i].id = records[i].id;
+        out[i].score = ranked[i].score;
+        out[i].order_value = ranked[i].order_value;
+        out[i].payload_json = std::move(records[i].payload_json);
+        out[i].vectors = std::move(records[i].vectors);
+    }
+    return out;
+}
+
+/// One query at work, whatever its ranking.
+class RankedQuery {
+  public:
+    RankedQuery(const Segment::Impl& segment, const ReadView& view,
+                const model::QueryRequest& request, DeadlineCheck& deadline)
+        : segment_(segment),
+          view_(view),
+          request_(request),
+          vectors_(segment.vectors()),
+          deadline_(deadline),
+          limit_(static_cast<std::size_t>(std::min<std::uint64_t>(request.limit, view.live()))) {}
+
+    Result<std::vector<RankedSlot>> run() {
+        QD_TRY(deadline_.check_now());
+        if (request_.nearest) return nearest();
+        return std::visit([this](const auto& ranking) { return rank(ranking); }, request_.ranking);
+    }
+
+  private:
+    using Ranked = Result<std::vector<RankedSlot>>;
+
+    PointFilter* filter() {
+        if (!request_.filter || request_.filter->empty()) return nullptr;
+        if (!filter_) filter_.emplace(segment_, view_, *request_.filter, deadline_);
+        return &*filter_;
+    }
+    template <typename Entries, typename ScoreOf>
+    static std::vector<RankedSlot> ranked(const Entries& entries, const ScoreOf& score_of) {
+        std::vector<RankedSlot> out;
+        out.reserve(entries.size());
+        for (const auto& entry : entries)
+            out.push_back({entry.slot, score_of(entry)});
+        return out;
+    }
+
+    void note_scan() {
+        auto* chosen = filter();
+        deadline_.report().strategy = chosen != nullptr && chosen->candidates()
+                                          ? model::ReadStrategy::kFilteredScan
+                                          : model::ReadStrategy::kScan;
+    }
+
+    // --- orders without a vector ---
+    Ranked rank(const std::monostate& /*by id*/) {
+        QD_ASSIGN(const auto slots,
+                  slots_in_id_order(segment_, view_, filter(), std::nullopt, limit_, deadline_));
+        std::vector<RankedSlot> out;
+        out.reserve(slots.size());
+        for (const auto slot : slots)
+            out.push_back({slot});
+        return out;
+    }
+    Ranked rank(const model::OrderBy& order) {
+        // A point comes once for each of its values, so there may be more than points.
+        const auto limit = std::min<std::uint64_t>(request_.limit, UINT32_MAX);
+        return rank_by_value(segment_, view_, order, request_.filter,
+                             static_cast<std::size_t>(limit), deadline_);
+    }
+    Ranked rank(const model::TextScore& text) {
+        return rank_by_text(segment_, view_, request_, text, limit_, deadline_);
+    }
+    Ranked rank(const model::SampleOrder& sample) {
+        FilteredTopK<std::uint64_t> lowest(segment_, view_, filter(), limit_, deadline_);
+        note_scan();
+        const auto key_of = [&](Slot slot) {
+            return std::optional(~model::sample_hash(sample.seed, segment_.columns.id[slot]));
+        };
+        QD_TRY(lowest.scan(key_of, 1));
+        QD_ASSIGN(const auto found, lowest.take());
+        return ranked(found, [](const auto&) { return 1.0F; });
+    }
+
+    // --- by several example vectors ---
+    Result<RankingScore::Compare> comparer(const VectorColumn& column) {
+        using Made = Result<std::unique_ptr<RawSimilarity>>;
+        if (const auto* field = dynamic_cast<const DenseColumn*>(&column)) {
+            return RankingScore::Compare([field](const model::VectorValue& example) -> Made {
+                QD_ASSIGN(const auto given, to_dense_query(example, field->dimension()));
+                return dense_similarity(given, *field);
+            });
+        }
+        if (const auto* field = dynamic_cast<const MultiVectorColumn*>(&column)) {
+            return RankingScore::Compare([field](const model::VectorValue& example) -> Made {
+                QD_ASSIGN(const auto given, to_multi_query(example, field->codec().dimension()));
+                return std::unique_ptr<RawSimilarity>(std::make_unique<MaxSim>(given, *field));
+            });
+        }
+        const auto& field = dynamic_cast<const SparseVectorColumn&>(column);
+        QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
+        return RankingScore::Compare([&field, weights](const model::VectorValue& example) -> Made {
+            QD_ASSIGN(auto given, to_sparse_query(example));
+            return sparse_similarity(weights.weigh(std::move(given)), field);
+        });
+    }
+    Ranked rank(const auto& /*examples*/) {
+        const auto* column = vectors_->find(request_.using_vector);
+        if (column == nullptr) return unknown_vector(request_.using_vector);
+        QD_ASSIGN(const auto compare, comparer(*column));
+        QD_ASSIGN(const auto score, RankingScore::make(request_.ranking, compare));
+        if (const auto* field = dynamic_cast<const DenseColumn*>(column)) {
+            QD_ASSIGN(auto hits, search_by_examples(segment_, view_, request_, *field, *score,
+                                                    limit_, deadline_));
+            if (hits) return *std::move(hits);
+        }
+        // Strict, and upwards for every distance: these scores are no distances (new-in-1.20.md
+        // §10).
+        const auto threshold = request_.score_threshold;
+        note_scan();
+        auto& report = deadline_.report();
+        const auto key_of = [&](Slot slot) -> std::optional<float> {
+            if (!column->has(slot)) return std::nullopt;
+            ++report.points_scored;
+            const float points = score->of(slot);
+            return threshold && !(points > *threshold) ? std::nullopt : std::optional(points);
+        };
+        FilteredTopK<float> best(segment_, view_, filter(), limit_, deadline_);
+        QD_TRY(best.scan(key_of, 1 + score->cost()));
+        QD_ASSIGN(const auto found, best.take());
+        return ranked(found, [](const auto& entry) { return entry.key; });
+    }
+
+    // --- nearest to one vector ---
+    Ranked nearest() {
+        const auto* column = vectors_->find(request_.using_vector);
+        if (column == nullptr) return unknown_vector(request_.using_vector);
+        const auto* given = std::get_if<model::VectorValue>(&request_.nearest->target);
+        if (given == nullptr) {
+            return Error{ErrorCode::kInternal, "a query by id reached the segment unresolved"};
+        }
+        if (const auto* field = dynamic_cast<const DenseColumn*>(column))
+            return nearest(*field, *given);
+        if (const auto* field = dynamic_cast<const MultiVectorColumn*>(column))
+            return nearest(*field, *given);
+        return nearest(dynamic_cast<const SparseVectorColumn&>(*column), *given);
+    }
+    Ranked nearest(const DenseColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(const auto given, to_dense_query(value, field.dimension()));
+        DenseSearch search(segment_, view_, request_, field, given, deadline_.deadline(),
+                             &deadline_.report());
+        QD_ASSIGN(const auto hits, search.run());
+        return ranked(
+            hits, [&](const auto& hit) { return vec::score_from_raw(field.distance(), hit.raw); });
+    }
+    Ranked nearest(const MultiVectorColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(const auto given, to_multi_query(value, field.codec().dimension()));
+        MultiVectorSearch search(segment_, view_, request_, field, given, filter(), limit_, deadline_);
+        QD_ASSIGN(const auto found, search.run());
+        return ranked(found, [&](const auto& entry) {
+            return vec::score_from_raw(field.codec().distance(), entry.key);
+        });
+    }
+    Ranked nearest(const SparseVectorColumn& field, const model::VectorValue& value) {
+        QD_ASSIGN(auto given, to_sparse_query(value));
+        QD_ASSIGN(const auto weights, IdfWeights::of(segment_, view_, field, request_, deadline_));
+        QD_ASSIGN(const auto found,
+                  search_sparse(segment_, view_, field, weights.weigh(std::move(given)), filter(),
+                                limit_, request_.score_threshold, deadline_));
+        return ranked(found, [](const auto& entry) { return entry.key; });
+    }
+
+    const Segment::Impl& segment_;
+    const ReadView& view_;
+    const model::QueryRequest& request_;
+    const std::shared_ptr<const VectorColumnSet> vectors_;
+    DeadlineCheck& deadline_;
+    const std::size_t limit_;
+    std::optional<PointFilter> filter_;
+};
+
+/// Answers tell the version of points that were scored, and 0 of others (spec search.md §1.4).
+bool is_scored(const model::QueryRequest& request) {
+    const auto& ranking = request.ranking;
+    return request.nearest || !(std::holds_alternative<std::monostate>(ranking) ||
+                                std::holds_alternative<model::OrderBy>(ranking) ||
+                                std::holds_alternative<model::SampleOrder>(ranking));
+}
+
+}  // namespace
+
+Result<std::vector<model::ScoredPoint>> Segment::query(const model::QueryRequest& request,
+                                                       Deadline deadline, ResponseReservation* room,
+                                                       model::ReadReport* report) const {
+    const auto& impl = *impl_;
+    const auto view = impl.views.take();
+    DeadlineCheck check(std::move(deadline), request.nearest ? "Search" : "Query", report);
+    check.report().points = view.live();
+    QD_ASSIGN(const auto ranked, RankedQuery(impl, view, request, check).run());
+    QD_ASSIGN(auto points, visible(impl, request, ranked, room, check));
+    if (!is_scored(request)) return points;
+    for (std::size_t i = 0; i < points.size(); ++i)
+        points[i].version = impl.columns.version.load(ranked[i].slot);
+    return points;
+}
+
+Result<model::TermStatistics> Segment::term_statistics(const model::QueryRequest& request,
+                                                       Deadline deadline) const {
+    const auto& impl = *impl_;
+    const auto view = impl.views.take();
+    DeadlineCheck check(std::move(deadline), "Query");
+    if (const auto* text = std::get_if<model::TextScore>(&request.ranking))
+        return text_statistics(impl, view, request, *text, check);
+    const auto vectors = impl.vectors();
+    const auto* field = dynamic_cast<const SparseVectorColumn*>(vectors->find(request.using_vector));
+    if (field == nullptr) return unknown_vector(request.using_vector);
+    const auto* terms =
+        request.nearest ? std::get_if<model::VectorValue>(&request.nearest->target) : nullptr;
+    if (terms == nullptr)
+        return Error{ErrorCode::kInternal, "a request for term statistics names no terms"};
+    QD_ASSIGN(auto given, to_sparse_query(*terms));
+    QD_ASSIGN(const auto weights, IdfWeights::of(impl, view, *field, request, check));
+    return weights.statistics(std::move(given.indices));
+}
+
+}  // namespace qdrantd::segment

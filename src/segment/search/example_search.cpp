@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "segment/search/example_search.hpp"
+
+#include <algorithm>
+#include <cfloat>
+#include <unordered_map>
+
+#include "segment/search/filtered_top_k.hpp"
+#include "segment/search/query_vector.hpp"
+#include "segment/search/dense_search.hpp"
+
+namespace qdrantd::segment {
+namespace {
+
+// Points that are fetched for each anchor, and by the guided search, unless the limit is large.
+constexpr std::size_t kNeighboursMin = 64;
+constexpr std::size_t kGuidedPointsMin = 256;
+// A scan is cheaper than finding and scoring more than this fraction of all points.
+constexpr std::size_t kPointsPerNeighbour = 8;
+
+std::vector<const model::VectorValue*> anchors_of(const model::Ranking& ranking) {
+    std::vector<const model::VectorValue*> anchors;
+    const auto* examples = std::get_if<model::ExampleScore>(&ranking);
+    if (examples != nullptr && !examples->sum) {
+        for (const auto& example : examples->positive)
+            anchors.push_back(&example);
+    }
+    const auto* context = std::get_if<model::ContextScore>(&ranking);
+    if (context != nullptr && context->target) anchors.push_back(&*context->target);
+    return anchors;
+}
+
+class ExampleSearch {
+  public:
+    using Found = Result<std::optional<std::vector<RankedSlot>>>;
+
+    ExampleSearch(const Segment::Impl& segment, const ReadView& view,
+                  const model::QueryRequest& request, const DenseColumn& field,
+                  const RankingScore& score, std::size_t limit, DeadlineCheck& deadline)
+        : segment_(segment),
+          view_(view),
+          field_(field),
+          score_(score),
+          limit_(limit),
+          threshold_(request.score_threshold),
+          deadline_(deadline) {
+        nearest_.filter = request.filter;
+        nearest_.params = request.params;
+        // The bound on farther points needs exact similarities.
+        nearest_.params.rescore = true;
+    }
+
+    Found run(const std::vector<model::DenseVector>& anchors) {
+        const std::size_t width = std::max(2 * limit_, kNeighboursMin);
+        if (width * anchors.size() * kPointsPerNeighbour > field_.live()) return scan_instead();
+        QD_ASSIGN(const auto bound, add_neighbours(anchors, width));
+        if (!bound) return scan_instead();
+        QD_ASSIGN(auto settled, best_above(*bound));
+        if (settled) return settled;
+
+        index::CustomScorer guide{[this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
+        for (const auto& known : scores_)
+            guide.seeds.push_back(known.first);
+        nearest_.limit = std::max(4 * limit_, kGuidedPointsMin);
+        QD_ASSIGN(const auto hits, search_near(anchors.front()).run_guided(guide));
+        if (hits.empty()) return scan_instead();
+        QD_TRY(add_points(hits));
+        return best_above(score_.upper_bound(hits.back().raw));
+    }
+
+  private:
+    static Found scan_instead() { return std::optional<std::vector<RankedSlot>>(); }
+
+    DenseSearch search_near(const model::DenseVector& anchor) const {
+        return {segment_,           view_, nearest_, field_, anchor, deadline_.deadline(),
+                &deadline_.report()};
+    }
+
+    /// Returns the highest score that another point can have; nothing if the graph does not serve.
+    Result<std::optional<float>> add_neighbours(const std::vector<model::DenseVector>& anchors,
+                                                std::size_t width) {
+        nearest_.limit = width;
+        float bound = -FLT_MAX;
+        for (const auto& anchor : anchors) {
+            auto search = search_near(anchor);
+            const auto plan = search.plan();
+            if (plan != SearchPlan::kGraph && plan != SearchPlan::kGraphCandidates &&
+                plan != SearchPlan::kGraphThenCheck)
+                return std::optional<float>();
+            QD_ASSIGN(const auto hits, search.run());
+            // A filter that made one search scan would do so for each anchor.
+            const auto strategy = deadline_.report().strategy;
+            if (hits.size() < width || strategy == model::ReadStrategy::kScan ||
+                strategy == model::ReadStrategy::kFilteredScan)
+                return std::optional<float>();
+            QD_TRY(add_points(hits));
+            bound = std::max(bound, score_.upper_bound(hits.back().raw));
+        }
+        return std::optional(bound);
+    }
+
+    Status add_points(const std::vector<Hit>& hits) {
+        for (const auto& hit : hits) {
+            const auto [known, is_new] = scores_.try_emplace(hit.slot);
+            if (!is_new) continue;
+            known->second = score_.of(hit.slot);
+            ++deadline_.report().points_scored;
+            QD_TRY(deadline_.step(score_.cost()));
+        }
+        return {};
+    }
+
+    /// The best points so far, or nothing if a point that scores `bound` would be among them.
+    Found best_above(float bound) const {
+        FilteredTopK<float> best(segment_, view_, nullptr, limit_, deadline_);
+        for (const auto& [slot, points] : scores_) {
+            if (!threshold_ || points > *threshold_) best.offer(slot, points);
+        }
+        QD_ASSIGN(const auto entries, best.take());
+        std::vector<RankedSlot> ranked;
+        ranked.reserve(entries.size());
+        for (const auto& entry : entries)
+            ranked.push_back({entry.slot, entry.key});
+        const bool is_full = ranked.size() == limit_ && ranked.back().score >= bound;
+        if (!is_full && !(threshold_ && *threshold_ >= bound)) return scan_instead();
+        return std::optional(std::move(ranked));
+    }
+
+    const Segment::Impl& segment_;
+    const ReadView& view_;
+    const DenseColumn& field_;
+    const RankingScore& score_;
+    const std::size_t limit_;
+    const std::optional<float> threshold_;
+    DeadlineCheck& deadline_;
+    model::QueryRequest nearest_;
+    std::unordered_map<Slot, float> scores_;
+};
+
+}  // namespace
+
+Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
+    const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
+    const DenseColumn& field, const RankingScore& score, std::size_t limit,
+    DeadlineCheck& deadline) {
+    const auto given = anchors_of(request.ranking);
+    if (given.empty() || limit == 0 || request.params.exact)
+        return std::optional<std::vector<RankedSlot>>();
+    std::vector<model::DenseVector> anchors;
+    for (const auto* value : given) {
+        QD_ASSIGN(auto anchor, to_dense_query(*value, field.dimension()));
+        anchors.push_back(std::move(anchor));
+    }
+    return ExampleSearch(segment, view, request, field, score, limit, deadline).run(anchors);
+}
+
+}  // namespace qdrantd::segment

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Graph search for `best_score` recommendations and discovery over dense vectors.
+//
+// Both rank by the similarity to an anchor (a positive example, or the target) among the points on
+// the positive side of the negative examples. The nearest neighbours of the anchors are therefore
+// scored first, and they settle the query if no farther point could score higher. Otherwise the
+// graph is searched by RankingScore::guide(), starting from those neighbours.
+// Thread safety: none; one call per query. Errors: those of DenseSearch.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "segment/query/deadline_check.hpp"
+#include "segment/query/ranked_slot.hpp"
+#include "segment/search/ranking_score.hpp"
+#include "segment/segment_impl.hpp"
+
+namespace qdrantd::segment {
+
+/// Up to `limit` points above the request's threshold, best first. Returns nothing if the caller
+/// must scan: for other rankings, exact search, few points, selective filters, or too few points
+/// on the positive side. `score` is that of request.ranking.
+Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
+    const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
+    const DenseColumn& field, const RankingScore& score, std::size_t limit,
+    DeadlineCheck& deadline);
+
+}  // namespace qdrantd::segment

@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+// Staging and publishing. An effect is staged in two parts: what can fail (checks, reads, memory)
+// comes first and changes nothing that counts; then everything is entered at once.
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include <qdrantd/base/assert.hpp>
+
+#include "segment/segment_impl.hpp"
+#include "segment/persist/store_keys.hpp"
+
+namespace qdrantd::segment {
+namespace {
+
+Error missing(const model::PointId& id) {
+    return {ErrorCode::kInternal,
+            "an effect changes point " + id.to_string() + ", which is not there"};
+}
+
+/// Ended slots purged with one operation; more when it may end more itself.
+constexpr std::size_t kPurgedPerStage = 64;
+constexpr std::size_t kPurgedPerRead = 64;
+/// No more are purged with one operation once their payloads are this large.
+constexpr std::size_t kPurgedBytesPerStage = 16UL << 20;
+
+}  // namespace
+
+Segment::Impl::Place Segment::Impl::place_of(const model::PointId& id) const {
+    const auto staged = staging.places.find(id);
+    if (staged != staging.places.end()) return {staged->second.slot, !staged->second.removed};
+    const auto slot = id_tracker.latest(id);
+    return {slot, slot != kNoSlot && columns.tombstoned.load(slot) == 0};
+}
+
+Slot Segment::Impl::current_slot(const model::PointId& id) const {
+    const auto place = place_of(id);
+    return place.lives ? place.slot : kNoSlot;
+}
+
+Result<std::string> Segment::Impl::current_payload(Slot slot) const {
+    const auto staged = staging.payloads.find(slot);
+    if (staged != staging.payloads.end()) return staged->second.now;
+    return payloads.get(slot);
+}
+
+std::vector<std::string> Segment::Impl::names_of(Slot slot) const {
+    std::vector<std::string> names;
+    const auto list = vectors();
+    for (const auto& column : list->all) {
+        if (column->has(slot)) names.push_back(column->name());
+    }
+    return names;
+}
+
+Status Segment::Impl::reserve(Slot first, std::size_t count) {
+    if (count > kNoSlot - 2 - first) {
+        return Error{ErrorCode::kInsufficientStorage, "the segment has no slots left"};
+    }
+    if (count == 0) return {};
+    const auto last = first + static_cast<Slot>(count - 1);
+    columns.reserve(last);
+    const auto list = vectors();
+    for (const auto& column : list->all)
+        QD_TRY(column->reserve(first, last));
+    reserved_slots = std::max(reserved_slots, last + 1);
+    return {};
+}
+
+Status Segment::Impl::put_vectors(Slot slot, const model::NamedVectors& vectors) {
+    const auto list = this->vectors();
+    for (const auto& column : list->all)
+        QD_TRY(column->put(slot, model::find_vector(vectors, column->name())));
+    return {};
+}
+
+Status Segment::stage(OpSeq seq, const Mutation& mutation, storage::WriteBatch& batch) {
+    auto& impl = *impl_;
+    QD_ASSERT(!impl.replaying);
+    const std::lock_guard lock(impl.vector_changes);
+    if (const auto* put = std::get_if<PutPoints>(&mutation)) {
+        QD_TRY(impl.stage_put(seq, *put, batch));
+    } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
+        QD_TRY(impl.stage_vectors(seq, *vectors, batch));
+    } else if (const auto* remove = std::get_if<RemovePoints>(&mutation)) {
+        QD_TRY(impl.stage_remove(seq, *remove, batch));
+    } else if (const auto* patch = std::get_if<PatchPayload>(&mutation)) {
+        QD_TRY(impl.stage_patch(seq, *patch, batch));
+    }
+    return {};
+}
+
+Status Segment::Impl::stage_put(OpSeq seq, const PutPoints& put, storage::WriteBatch& batch) {
+    std::vector<NewPoint> points;
+    points.reserve(put.points.size());
+    for (const auto& point : put.points) {
+        points.push_back({&point.id, &point.vectors, point.payload.json()});
+    }
+    return stage_new(seq, std::move(points), batch);
+}
+
+Status Segment::Impl::stage_vectors(OpSeq seq, const PutVectors& put, storage::WriteBatch& batch) {
+    std::vector<NewPoint> points;
+    points.reserve(put.points.size());
+    for (const auto& point : put.points) {
+        const auto slot = current_slot(point.id);
+        if (slot == kNoSlot) return missing(point.id);
+        QD_ASSIGN(auto payload, current_payload(slot));
+        points.push_back({&point.id, &point.vectors, std::move(payload)});
+    }
+    return stage_new(seq, std::move(points), batch);
+}
+
+/// Its payload stays until no reader can see it; after a crash the row tells of it.
+void Segment::Impl::tombstone_slot(Slot slot, OpSeq seq, storage::WriteBatch& batch) {
+    staging.tombstoned.push_back({slot, seq.value});
+    batch.put(kSlotsFamily, slot_key(options.number, slot), {});
+}
+
+Status Segment::Impl::stage_new(OpSeq seq, std::vector<NewPoint> points, storage::WriteBatch& batch) {
+    for (const auto& point : points)
+        QD_TRY(admit(*point.vectors));
+    QD_TRY(reserve(staging.next_slot, points.size()));
+    for (std::size_t i = 0; i < points.size(); ++i)
+        QD_TRY(put_vectors(staging.next_slot + static_cast<Slot>(i), *points[i].vectors));
+    QD_TRY(stage_purge(points.size(), batch));
+
+    for (auto& point : points) {
+        const auto slot = staging.next_slot++;
+        const auto before = place_of(*point.id);
+        if (before.lives) {
+            tombstone_slot(before.slot, seq, batch);
+        } else {
+            ++staging.live;
+        }
+        columns.version.store(slot, seq.value);
+        columns.tombstoned.store(slot, 0);
+        columns.previous[slot] = before.slot;
+        columns.id[slot] = *point.id;
+
+        batch.put(kPointsFamily, point_key(options.number, *point.id),
+                  encode_point_value({slot, seq.value, names_of(slot)}));
+        payloads.put(slot, point.payload, batch);
+        staging.places[*point.id] = {slot, false};
+        staging.payloads[slot] = {true, {}, std::move(point.payload)};
+    }
+    return {};
+}
+
+Status Segment::Impl::stage_remove(OpSeq seq, const RemovePoints& remove,
+                                   storage::WriteBatch& batch) {
+    QD_TRY(stage_purge(remove.ids.size(), batch));
+    for (const auto& id : remove.ids) {
+        const auto slot = current_slot(id);
+        if (slot == kNoSlot) continue;
+        tombstone_slot(slot, seq, batch);
+        staging.places[id] = {slot, true};
+        --staging.live;
+        batch.erase(kPointsFamily, point_key(options.number, id));
+    }
+    return {};
+}
+
+Status Segment::Impl::stage_patch(OpSeq seq, const PatchPayload& patch, storage::WriteBatch& batch) {
+    struct Change {
+        Slot slot;
+        std::string before;
+        model::Payload now;
+    };
+    std::vector<Change> changes;
+    changes.reserve(patch.ids.size());
+    for (const auto& id : patch.ids) {
+        const auto slot = current_slot(id);
+        if (slot == kNoSlot) return missing(id);
+        QD_ASSIGN(auto json, current_payload(slot));
+        const auto old = model::Payload::trusted(std::move(json));
+        model::Payload now;
+        switch (patch.kind) {
+            case PatchPayload::Kind::kMerge:
+                now = merge_payload(old, patch.payload);
+                break;
+            case PatchPayload::Kind::kMergeAt:
+                QD_ASSERT(patch.keys.size() == 1);
+                now = merge_payload_at(old, patch.keys.front(), patch.payload);
+                break;
+            case PatchPayload::Kind::kOverwrite:
+                now = patch.payload;
+                break;
+            case PatchPayload::Kind::kRemoveKeys:
+                now = remove_from_payload(old, patch.keys);
+                break;
+            case PatchPayload::Kind::kClear:
+                break;
+        }
+        changes.push_back({slot, old.json(), std::move(now)});
+    }
+    QD_TRY(stage_purge(0, batch));
+
+    for (auto& change : changes) {
+        payloads.put(change.slot, change.now.json(), batch);
+        batch.put(kPointsFamily, point_key(options.number, columns.id[change.slot]),
+                  encode_point_value({change.slot, seq.value, names_of(change.slot)}));
+        staging.versions[change.slot] = seq.value;
+        const auto [staged, is_first] = staging.payloads.try_emplace(change.slot);
+        if (is_first) staged->second.published = std::move(change.before);
+        staged->second.now = change.now.json();
+    }
+    return {};
+}
+
+Status Segment::Impl::stage_purge(std::size_t ending, storage::WriteBatch& batch) {
+    const auto oldest = views.oldest().value;
+    const auto most = std::max(kPurgedPerStage, 2 * ending);
+    std::size_t bytes = 0;
+    // A few at a time, for their payloads are read for the indexes.
+    for (std::size_t done = 0; done < most && bytes < kPurgedBytesPerStage;) {
+        std::vector<Slot> slots;
+        while (slots.size() < std::min(kPurgedPerRead, most - done) &&
+               slots.size() < tombstoned.size() && tombstoned[slots.size()].seq <= oldest) {
+            slots.push_back(tombstoned[slots.size()].slot);
+        }
+        if (slots.empty()) return {};
+        QD_ASSIGN(auto old, payloads.get_many(slots));
+        for (std::size_t i = 0; i < slots.size(); ++i) {
+            payloads.erase(slots[i], batch);
+            batch.erase(kSlotsFamily, slot_key(options.number, slots[i]));
+            bytes += old[i].size();
+            staging.purged.push_back({slots[i], std::move(old[i])});
+            tombstoned.pop_front();
+        }
+        done += slots.size();
+    }
+    return {};
+}
+
+void Segment::publish(OpSeq applied) {
+    auto& impl = *impl_;
+    auto& staging = impl.staging;
+    const std::lock_guard changes(impl.vector_changes);
+    const auto before = impl.views.current().slots;
+    std::vector<Slot> added;
+    std::vector<Slot> dropped;
+    // Up to the end: who begins to build an index either gets the new slots from here, or sees them
+    // in the view it takes.
+    const std::lock_guard lock(impl.payload_build);
+    for (const auto& [slot, change] : staging.payloads) {
+        if (change.new_slot) {
+            impl.payload_index.put(slot, change.now);
+        } else {
+            impl.payload_index.replace(slot, change.published, change.now);
+        }
+    }
+    for (const auto& gone : staging.purged) {
+        impl.payload_index.remove(gone.slot, gone.payload);
+        dropped.push_back(gone.slot);
+    }
+    impl.filter_cache.invalidate();
+    for (const auto& [id, place] : staging.places) {
+        if (place.slot >= before) added.push_back(place.slot);
+    }
+    impl.id_tracker.change(added, dropped);
+    for (const auto& [slot, version] : staging.versions)
+        impl.columns.version.store(slot, version);
+
+    const auto list = impl.vectors();
+    for (const auto& column : list->all) {
+        std::int64_t change = 0;
+        for (auto slot = before; slot < staging.next_slot; ++slot) {
+            if (!column->has(slot)) continue;
+            ++change;
+            column->on_point_added(slot);
+        }
+        for (const auto& gone : staging.tombstoned) {
+            if (!column->has(gone.slot)) continue;
+            --change;
+            column->on_point_removed(gone.slot);
+        }
+        column->count_live(change);
+    }
+    if (!staging.tombstoned.empty() || !staging.purged.empty()) {
+        const auto tombstoned_slots = impl.tombstoned_slots.lock();
+        for (const auto& gone : staging.tombstoned)
+            tombstoned_slots->add(gone.slot);
+        for (const auto& gone : staging.purged)
+            tombstoned_slots->remove(gone.slot);
+    }
+    for (const auto& gone : staging.tombstoned) {
+        impl.columns.tombstoned.store(gone.slot, gone.seq);
+        impl.tombstoned.push_back(gone);
+    }
+    impl.make_indexed_visible([&] { impl.views.publish({applied, staging.next_slot, staging.live}); });
+    staging.restart(staging.next_slot, staging.live);
+}
+
+void Segment::discard() {
+    auto& impl = *impl_;
+    const std::lock_guard lock(impl.vector_changes);
+    for (auto gone = impl.staging.purged.rbegin(); gone != impl.staging.purged.rend(); ++gone) {
+        impl.tombstoned.push_front({gone->slot, impl.columns.tombstoned.load(gone->slot)});
+    }
+    const auto now = impl.views.current();
+    impl.staging.restart(now.slots, now.live);
+}
+
+bool Segment::exists(const model::PointId& id) const { return impl_->current_slot(id) != kNoSlot; }
+
+std::optional<OpSeq> Segment::last_write_seq(const model::PointId& id) const {
+    const auto slot = impl_->current_slot(id);
+    if (slot == kNoSlot) return std::nullopt;
+    return OpSeq(impl_->columns.version.load(slot));
+}
+
+Result<model::Payload> Segment::payload_of(const model::PointId& id) const {
+    const auto slot = impl_->current_slot(id);
+    if (slot == kNoSlot) {
+        return Error{ErrorCode::kNotFound, "No point with id " + id.to_string() + " found"};
+    }
+    QD_ASSIGN(auto json, impl_->current_payload(slot));
+    return model::Payload::trusted(std::move(json));
+}
+
+Result<model::NamedVectors> Segment::vectors_of(const model::PointId& id) const {
+    const auto slot = impl_->current_slot(id);
+    if (slot == kNoSlot) {
+        return Error{ErrorCode::kNotFound, "No point with id " + id.to_string() + " found"};
+    }
+    auto vectors = Impl::stored_vectors_at(*impl_->vectors(), slot);
+    // They go into the log, and to other copies.
+    QD_TRY(mapping_status());
+    return vectors;
+}
+
+}  // namespace qdrantd::segment

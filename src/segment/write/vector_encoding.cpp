@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "segment/write/vector_encoding.hpp"
+
+#include <qdrantd/base/bytes.hpp>
+
+namespace qdrantd::segment {
+namespace {
+
+// On disk and wire: do not renumber.
+enum class VectorKind : std::uint8_t { kDense = 0, kSparse = 1, kMulti = 2 };
+
+}  // namespace
+
+void append_vector(const model::VectorValue& value, std::string& out) {
+    ByteWriter w(out);
+    w.u8(static_cast<std::uint8_t>(value.index()));
+    if (const auto* dense = std::get_if<model::DenseVector>(&value)) {
+        w.varint(dense->size());
+        w.floats(*dense);
+    } else if (const auto* sparse = std::get_if<model::SparseVector>(&value)) {
+        w.varint(sparse->indices.size());
+        w.raw(sparse->indices.data(), sparse->indices.size() * sizeof(std::uint32_t));
+        w.floats(sparse->values);
+    } else {
+        const auto& multi = std::get<model::MultiVector>(value);
+        w.u32(multi.dimension);
+        w.varint(multi.values.size());
+        w.floats(multi.values);
+    }
+}
+
+Result<model::VectorValue> take_vector(std::string_view& in) {
+    ByteReader r(in);
+    const auto kind = static_cast<VectorKind>(r.u8());
+    std::uint32_t dimension = 0;
+    if (kind == VectorKind::kMulti) dimension = r.u32();
+    const auto count = r.varint();
+    const std::uint64_t each = kind == VectorKind::kSparse ? 8 : 4;
+    if (!r.ok() || count > r.left() / each)
+        return Error{ErrorCode::kFormat, "effect: truncated vector"};
+    const auto n = static_cast<std::size_t>(count);
+    model::VectorValue out;
+    if (kind == VectorKind::kDense) {
+        r.floats(out.emplace<model::DenseVector>(n));
+    } else if (kind == VectorKind::kSparse) {
+        auto& sparse = out.emplace<model::SparseVector>();
+        sparse.indices.resize(n);
+        for (auto& index : sparse.indices)
+            index = r.u32();
+        sparse.values.resize(n);
+        r.floats(sparse.values);
+    } else if (kind == VectorKind::kMulti) {
+        auto& multi = out.emplace<model::MultiVector>();
+        multi.dimension = dimension;
+        multi.values.resize(n);
+        r.floats(multi.values);
+    } else {
+        return Error{ErrorCode::kFormat, "effect: unknown kind of vector"};
+    }
+    in = in.substr(in.size() - r.left());
+    return out;
+}
+
+}  // namespace qdrantd::segment

@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+// The only source that includes libarchive.
+#include <qdrantd/storage/archive.hpp>
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include <qdrantd/storage/file.hpp>
+
+#include "storage/sha256.hpp"
+
+namespace qdrantd::storage {
+
+namespace {
+
+constexpr std::size_t kPartBytes = std::size_t{1} << 20;
+constexpr int kBlockBytes = 256 * 1024;
+
+Error bad_archive(std::string_view what) {
+    // What is in the file is not repeated: it may be anything a client made us read.
+    return {ErrorCode::kBadInput, fmt::format("the snapshot is no readable archive: {}", what)};
+}
+
+class OwnedFile {
+  public:
+    explicit OwnedFile(int number) : number_(number) {}
+    OwnedFile(const OwnedFile&) = delete;
+    OwnedFile& operator=(const OwnedFile&) = delete;
+    ~OwnedFile() {
+        if (number_ >= 0) ::close(number_);
+    }
+    [[nodiscard]] int get() const { return number_; }
+
+  private:
+    int number_;
+};
+
+Status write_all(int file, std::string_view bytes, const std::string& path) {
+    while (!bytes.empty()) {
+        const auto n = ::write(file, bytes.data(), bytes.size());
+        if (n < 0 && errno == EINTR) continue;
+        if (n < 0) return file_error(errno, "write", path);
+        bytes.remove_prefix(static_cast<std::size_t>(n));
+    }
+    return {};
+}
+
+Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t wanted,
+                              const std::string& path) {
+    for (;;) {
+        const auto n = ::read(file, buffer.data(), std::min(wanted, buffer.size()));
+        if (n < 0 && errno == EINTR) continue;
+        if (n < 0) return file_error(errno, "read", path);
+        return static_cast<std::size_t>(n);
+    }
+}
+
+class TarWriter final : public ArchiveWriter {
+  public:
+    TarWriter(std::string path, int file, CancellationCheck check_cancelled)
+        : path_(std::move(path)), file_(file), keep_going_(std::move(check_cancelled)) {}
+
+    ~TarWriter() override {
+        if (tar_ != nullptr) ::archive_write_free(tar_);
+        if (!finished_) ignore_result(remove_file(path_), "what is left is found by its name");
+    }
+
+    Status open() {
+        tar_ = ::archive_write_new();
+        if (tar_ == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        if (::archive_write_set_format_pax_restricted(tar_) != ARCHIVE_OK ||
+            // Names are the bytes that users gave, whatever the locale.
+            ::archive_write_set_options(tar_, "hdrcharset=BINARY") != ARCHIVE_OK ||
+            ::archive_write_set_bytes_per_block(tar_, kBlockBytes) != ARCHIVE_OK ||
+            ::archive_write_set_bytes_in_last_block(tar_, 1) != ARCHIVE_OK ||
+            ::archive_write_open(tar_, this, nullptr, take, nullptr) != ARCHIVE_OK) {
+            return failure();
+        }
+        return {};
+    }
+
+    Status add_bytes(const std::string& name, std::string_view bytes) override {
+        QD_TRY(begin(name, bytes.size()));
+        return put(bytes);
+    }
+
+    Status add_file(const std::string& name, const std::string& path,
+                    std::uint64_t bytes) override {
+        const OwnedFile source(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+        if (source.get() < 0) return file_error(errno, "open", path);
+        QD_TRY(begin(name, bytes));
+        std::vector<char> buffer(static_cast<std::size_t>(
+            std::clamp<std::uint64_t>(bytes, 1, std::uint64_t{kPartBytes})));
+        for (std::uint64_t left = bytes; left > 0;) {
+            if (keep_going_) QD_TRY(keep_going_());
+            const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPartBytes));
+            QD_ASSIGN(const auto got, read_some(source.get(), buffer, wanted, path));
+            if (got == 0) return Error{ErrorCode::kChecksum, path + " is shorter than it was"};
+            QD_TRY(put({buffer.data(), got}));
+            left -= got;
+        }
+        return {};
+    }
+
+    Result<ArchiveSummary> finish() override {
+        if (::archive_write_close(tar_) != ARCHIVE_OK) return failure().error();
+        QD_TRY(sync_file(file_.get(), path_));
+        finished_ = true;
+        return ArchiveSummary{bytes_, sha256_.finish()};
+    }
+
+  private:
+    static la_ssize_t take(archive* tar, void* self, const void* bytes, std::size_t size) {
+        auto& writer = *static_cast<TarWriter*>(self);
+        const std::string_view part(static_cast<const char*>(bytes), size);
+        if (auto written = write_all(writer.file_.get(), part, writer.path_); !written.ok()) {
+            ::archive_set_error(tar, EIO, "write");
+            writer.error_ = written.error();
+            return -1;
+        }
+        writer.sha256_.add(part);
+        writer.bytes_ += size;
+        return static_cast<la_ssize_t>(size);
+    }
+
+    Status failure() {
+        if (error_) return *error_;
+        const char* text = ::archive_error_string(tar_);
+        return Error{ErrorCode::kIo, fmt::format("cannot write the archive {}: {}", path_,
+                                                 text == nullptr ? "" : text)};
+    }
+
+    Status begin(const std::string& name, std::uint64_t bytes) {
+        if (keep_going_) QD_TRY(keep_going_());
+        QD_TRY(observe_before(FileStep::kWrite, path_));
+        auto* entry = ::archive_entry_new();
+        if (entry == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        ::archive_entry_set_pathname(entry, name.c_str());
+        ::archive_entry_set_size(entry, static_cast<la_int64_t>(bytes));
+        ::archive_entry_set_filetype(entry, AE_IFREG);
+        ::archive_entry_set_perm(entry, 0644);
+        const auto status = ::archive_write_header(tar_, entry);
+        ::archive_entry_free(entry);
+        return status == ARCHIVE_OK ? Status() : failure();
+    }
+
+    Status put(std::string_view bytes) {
+        while (!bytes.empty()) {
+            const auto n = ::archive_write_data(tar_, bytes.data(), bytes.size());
+            if (n <= 0) return failure();
+            bytes.remove_prefix(static_cast<std::size_t>(n));
+        }
+        return {};
+    }
+
+    const std::string path_;
+    const OwnedFile file_;
+    const CancellationCheck keep_going_;
+    archive* tar_ = nullptr;
+    Sha256 sha256_;
+    std::uint64_t bytes_ = 0;
+    std::optional<Error> error_;
+    bool finished_ = false;
+};
+
+/// Of a name in an archive; nothing for one that would leave the target.
+std::optional<std::string> safe_name(const char* name) {
+    if (name == nullptr) return std::nullopt;
+    const std::filesystem::path path(name);
+    if (path.empty() || path.is_absolute()) return std::nullopt;
+    std::filesystem::path clean;
+    for (const auto& part : path) {
+        if (part == "..") return std::nullopt;
+        if (part != "." && !part.empty()) clean /= part;
+    }
+    return clean.string();
+}
+
+class Extraction {
+  public:
+    Extraction(std::string directory, std::uint64_t bytes_max, const ExtractLimits& limits,
+               const CancellationCheck& check_cancelled)
+        : directory_(std::move(directory)),
+          bytes_left_(bytes_max),
+          entries_left_(limits.entries_max),
+          keep_going_(check_cancelled),
+          buffer_(kPartBytes) {}
+
+    Status run(const std::string& path) {
+        const std::unique_ptr<archive, int (*)(archive*)> tar(::archive_read_new(),
+                                                              ::archive_read_free);
+        if (tar == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        if (::archive_read_support_format_tar(tar.get()) != ARCHIVE_OK ||
+            ::archive_read_open_filename(tar.get(), path.c_str(), kBlockBytes) != ARCHIVE_OK) {
+            return bad_archive("it is no tar file");
+        }
+        QD_TRY(create_directories_durably(directory_));
+        directories_.insert(directory_);
+        for (;;) {
+            archive_entry* entry = nullptr;
+            const auto status = ::archive_read_next_header(tar.get(), &entry);
+            if (status == ARCHIVE_EOF) break;
+            // A warning is of what is not used here, such as a name that the locale has no letters
+            // for: its bytes are there.
+            const bool is_whole = status == ARCHIVE_OK || status == ARCHIVE_WARN;
+            if (!is_whole || ::archive_entry_pathname(entry) == nullptr)
+                return bad_archive("a damaged entry");
+            if (entries_left_-- == 0) return bad_archive("too many entries");
+            if (keep_going_) QD_TRY(keep_going_());
+            QD_TRY(take(tar.get(), entry));
+        }
+        for (const auto& directory : directories_)
+            QD_TRY(sync_directory(directory));
+        return {};
+    }
+
+  private:
+    Status take(archive* tar, archive_entry* entry) {
+        const auto name = safe_name(::archive_entry_pathname(entry));
+        if (!name || name->empty()) return {};
+        if (::archive_entry_hardlink(entry) != nullptr ||
+            ::archive_entry_symlink(entry) != nullptr) {
+            return bad_archive("it has links");
+        }
+        const auto target = directory_ + "/" + *name;
+        const auto type = ::archive_entry_filetype(entry);
+        if (type == AE_IFDIR) return remember_folder(target);
+        if (type != AE_IFREG) return bad_archive("it has entries that are no files");
+        QD_TRY(remember_folder(std::filesystem::path(target).parent_path().string()));
+        return write_file(tar, target);
+    }
+
+    Status remember_folder(const std::string& directory) {
+        if (!directories_.insert(directory).second) return {};
+        return create_directories_durably(directory);
+    }
+
+    Status write_file(archive* tar, const std::string& target) {
+        QD_TRY(observe_before(FileStep::kWrite, target));
+        const OwnedFile file(
+            ::open(target.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
+        if (file.get() < 0) {
+            if (errno == EEXIST) return bad_archive("two entries of one name");
+            return file_error(errno, "open", target);
+        }
+        for (;;) {
+            if (keep_going_) QD_TRY(keep_going_());
+            const auto n = ::archive_read_data(tar, buffer_.data(), buffer_.size());
+            if (n == 0) break;
+            if (n < 0) return bad_archive("it ends too early");
+            const auto size = static_cast<std::size_t>(n);
+            // Holes that cost the archive nothing would fill the disk.
+            if (size > bytes_left_) return bad_archive("it holds more than its size");
+            bytes_left_ -= size;
+            QD_TRY(write_all(file.get(), {buffer_.data(), size}, target));
+        }
+        return sync_file(file.get(), target);
+    }
+
+    const std::string directory_;
+    std::uint64_t bytes_left_;
+    std::uint64_t entries_left_;
+    const CancellationCheck& keep_going_;
+    std::vector<char> buffer_;
+    std::set<std::string> directories_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::create(const std::string& path,
+                                                             CancellationCheck check_cancelled) {
+    QD_TRY(observe_before(FileStep::kWrite, path));
+    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (file < 0) return file_error(errno, "open", path);
+    auto writer = std::make_unique<TarWriter>(path, file, std::move(check_cancelled));
+    QD_TRY(writer->open());
+    return std::unique_ptr<ArchiveWriter>(std::move(writer));
+}
+
+Status extract_archive(const std::string& path, const std::string& directory,
+                       const ExtractLimits& limits, const CancellationCheck& check_cancelled) {
+    struct stat found {};
+    if (::stat(path.c_str(), &found) != 0) return file_error(errno, "open", path);
+    Extraction extraction(directory, static_cast<std::uint64_t>(found.st_size), limits, check_cancelled);
+    auto done = extraction.run(path);
+    if (!done.ok()) ignore_result(remove_tree(directory), "why it failed says more");
+    return done;
+}
+
+std::string sha256_of(std::string_view bytes) {
+    Sha256 sum;
+    sum.add(bytes);
+    return sum.finish();
+}
+
+Result<std::string> sha256_of_file(const std::string& path, const CancellationCheck& check_cancelled) {
+    const OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (file.get() < 0) return file_error(errno, "open", path);
+    Sha256 sum;
+    std::vector<char> buffer(kPartBytes);
+    for (;;) {
+        if (check_cancelled) QD_TRY(check_cancelled());
+        QD_ASSIGN(const auto got, read_some(file.get(), buffer, buffer.size(), path));
+        if (got == 0) return sum.finish();
+        sum.add({buffer.data(), got});
+    }
+}
+
+}  // namespace qdrantd::storage

@@ -1,0 +1,520 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/storage/rocksdb_store.hpp>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
+#include <rocksdb/utilities/checkpoint.h>
+
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/live_files.hpp>
+
+#include "storage/rocksdb/rocksdb_options.hpp"
+#include "storage/rocksdb/write_batch.hpp"
+
+namespace qdrantd::storage {
+
+namespace {
+
+constexpr Duration kResumePause = std::chrono::milliseconds(200);
+constexpr int kBusyResumesMax = 10;
+constexpr std::size_t kProbeBytes = 256UL << 10;
+/// Less that is erased is left to the compaction that writes bring.
+constexpr std::uint64_t kRewrittenLeast = 1UL << 20;
+constexpr std::uint64_t kRewrittenShare = 4;  // of the files of a family, at least one in so many
+
+constexpr std::size_t kReadAhead = 256UL << 10;
+
+rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+std::string_view view(const rocksdb::Slice& bytes) { return {bytes.data(), bytes.size()}; }
+
+bool no_space(const rocksdb::Status& status) {
+    return status.IsNoSpace() ||
+           (status.IsIOError() && status.subcode() == rocksdb::Status::SubCode::kNoSpace);
+}
+
+Error to_error(const rocksdb::Status& status) {
+    QD_ASSERT(!status.ok());
+    if (no_space(status)) return {ErrorCode::kInsufficientStorage, status.ToString()};
+    if (status.IsCorruption()) return {ErrorCode::kChecksum, status.ToString()};
+    if (status.IsIOError()) return {ErrorCode::kIo, status.ToString()};
+    if (status.IsBusy() || status.IsTimedOut() || status.IsTryAgain()) {
+        return {ErrorCode::kUnavailable, status.ToString()};
+    }
+    return {ErrorCode::kInternal, status.ToString()};
+}
+
+Status to_result(const rocksdb::Status& status) {
+    if (status.ok()) return {};
+    return to_error(status);
+}
+
+rocksdb::ReadOptions read_options() {
+    rocksdb::ReadOptions options;
+    options.verify_checksums = true;
+    return options;
+}
+
+class RocksIterator final : public Iterator {
+  public:
+    RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
+                  rocksdb::ReadOptions options, std::string lower, std::string upper)
+        : lower_(std::move(lower)),
+          upper_(std::move(upper)),
+          lower_slice_(lower_),
+          upper_slice_(upper_) {
+        if (!lower_.empty()) options.iterate_lower_bound = &lower_slice_;
+        if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
+        inner_.reset(db.NewIterator(options, family));
+        if (lower_.empty()) {
+            inner_->SeekToFirst();
+        } else {
+            inner_->Seek(lower_slice_);
+        }
+    }
+
+    void seek(std::string_view key) override { inner_->Seek(slice(key)); }
+    void seek_to_last() override { inner_->SeekToLast(); }
+    void next() override { inner_->Next(); }
+    void prev() override { inner_->Prev(); }
+    [[nodiscard]] bool valid() const override { return inner_->Valid(); }
+    [[nodiscard]] std::string_view key() const override { return view(inner_->key()); }
+    [[nodiscard]] std::string_view value() const override { return view(inner_->value()); }
+    [[nodiscard]] Status status() const override { return to_result(inner_->status()); }
+
+  private:
+    const std::string lower_;
+    const std::string upper_;
+    const rocksdb::Slice lower_slice_;
+    const rocksdb::Slice upper_slice_;
+    std::unique_ptr<rocksdb::Iterator> inner_;
+};
+
+class RocksdbStore final : public KvStore {
+  public:
+    RocksdbStore(std::string path, std::unique_ptr<rocksdb::DB> db,
+                 std::vector<rocksdb::ColumnFamilyHandle*> handles,
+                 std::shared_ptr<WriteReserve> reserve)
+        : path_(std::move(path)),
+          reserve_(std::move(reserve)),
+          db_(std::move(db)),
+          handles_(std::move(handles)) {}
+
+    ~RocksdbStore() override {
+        for (auto* handle : handles_) {
+            const auto status = db_->DestroyColumnFamilyHandle(handle);
+            if (!status.ok()) log_warn("store", "close", "error={:?}", status.ToString());
+        }
+        const auto status = db_->Close();
+        if (!status.ok()) log_warn("store", "close", "error={:?}", status.ToString());
+    }
+
+    /// All at once, for RocksDB writes its options, with two synchronisations, after each call.
+    Status add_families(const std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
+        std::vector<rocksdb::ColumnFamilyHandle*> made;
+        const auto status = db_->CreateColumnFamilies(families, &made);
+        // Some may have been made even so, or all, when only writing the options failed.
+        handles_.insert(handles_.end(), made.begin(), made.end());
+        return to_result(status);
+    }
+    /// Family i of ours is RocksDB's number i + 1.
+    [[nodiscard]] bool is_numbered() const {
+        for (std::size_t i = 0; i < handles_.size(); ++i) {
+            if (handles_[i]->GetID() != i) return false;
+        }
+        return true;
+    }
+
+    [[nodiscard]] Result<std::optional<std::string>> get(ColumnFamily family,
+                                                         std::string_view key) const override {
+        std::string value;
+        const auto status = db_->Get(read_options(), handle(family), slice(key), &value);
+        if (status.IsNotFound()) return std::optional<std::string>();
+        if (!status.ok()) return to_error(status);
+        return std::optional<std::string>(std::move(value));
+    }
+
+    [[nodiscard]] Result<std::vector<std::optional<std::string>>> get_many(
+        ColumnFamily family, const std::vector<std::string>& keys) const override {
+        const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
+        std::vector<rocksdb::PinnableSlice> values(keys.size());
+        std::vector<rocksdb::Status> statuses(keys.size());
+        db_->MultiGet(read_options(), handle(family), keys.size(), slices.data(), values.data(),
+                      statuses.data());
+        std::vector<std::optional<std::string>> out(keys.size());
+        for (std::size_t i = 0; i < keys.size(); ++i) {
+            if (statuses[i].IsNotFound()) continue;
+            if (!statuses[i].ok()) return to_error(statuses[i]);
+            out[i] = values[i].ToString();
+        }
+        return out;
+    }
+
+    // noexcept: RocksDB holds its locks and queues without owners that unwinding would release, so
+    // a failed allocation inside its writing ends the process.
+    Status write(WriteBatch& batch, Sync sync) noexcept override {
+        QD_TRY(resume_if_needed());
+        rocksdb::WriteOptions options;
+        options.sync = sync == Sync::kSync;
+        options.disableWAL = false;
+        return note(db_->Write(options, &batch.rep().batch));
+    }
+
+    Status sync_wal() noexcept override {
+        QD_TRY(resume_if_needed());
+        return note(db_->SyncWAL());
+    }
+
+    Status flush() noexcept override {
+        QD_TRY(resume_if_needed());
+        rocksdb::FlushOptions options;
+        options.wait = true;
+        options.allow_write_stall = true;
+        return note(db_->Flush(options, handles_));
+    }
+
+    [[nodiscard]] std::uint64_t unflushed_bytes() const override {
+        std::uint64_t bytes = 0;
+        // Of all families at once; a store that is closing has none worth counting.
+        db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
+        return bytes;
+    }
+
+    [[nodiscard]] std::unique_ptr<Iterator> iterate(ColumnFamily family, std::string lower,
+                                                    std::string upper) const override {
+        return std::make_unique<RocksIterator>(*db_, handle(family), read_options(),
+                                               std::move(lower), std::move(upper));
+    }
+
+    [[nodiscard]] std::unique_ptr<Iterator> scan(ColumnFamily family, std::string lower,
+                                                 std::string upper) const override {
+        auto options = read_options();
+        options.fill_cache = false;
+        options.readahead_size = kReadAhead;
+        return std::make_unique<RocksIterator>(*db_, handle(family), std::move(options),
+                                               std::move(lower), std::move(upper));
+    }
+
+    Status reclaim(ColumnFamily family, std::string_view begin, std::string_view end) noexcept override {
+        const auto first = slice(begin);
+        const auto last = slice(end);
+        const rocksdb::RangePtr range(&first, &last);
+        const auto status =
+            rocksdb::DeleteFilesInRanges(db_.get(), handle(family), &range, 1, false);
+        if (!status.ok()) return to_error(status);
+        {
+            const auto reclaimed = reclaimed_.lock();
+            auto& [from, to] = reclaimed->try_emplace(family, begin, end).first->second;
+            if (begin < from) from = begin;
+            if (to < end) to = end;
+        }
+        return to_result(db_->SuggestCompactRange(handle(family), &first, &last));
+    }
+
+    /// Tables that nothing was merged with yet are neither deleted nor compacted by the above.
+    Status compact_reclaimed(std::atomic<bool>& stopping) noexcept override {
+        const auto ranges = *reclaimed_.lock();
+        for (const auto& [family, range] : ranges) {
+            const rocksdb::Slice begin(range.first);
+            const rocksdb::Slice end(range.second);
+            if (!is_worth_rewriting(family, {begin, end})) continue;
+            rocksdb::CompactRangeOptions options;
+            options.bottommost_level_compaction =
+                rocksdb::BottommostLevelCompaction::kForceOptimized;
+            options.canceled = &stopping;
+            const auto status = db_->CompactRange(options, handle(family), &begin, &end);
+            if (stopping) return {};
+            if (!status.ok()) return note(status);
+            const auto reclaimed = reclaimed_.lock();
+            // Not what was reclaimed meanwhile.
+            const auto known = reclaimed->find(family);
+            if (known->second == range) reclaimed->erase(known);
+        }
+        return {};
+    }
+
+    Status purge(std::atomic<bool>& stopping) noexcept override {
+        // The write-ahead log is deleted once all families are flushed.
+        QD_TRY(flush());
+        rocksdb::CompactRangeOptions options;
+        options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+        options.exclusive_manual_compaction = false;
+        options.canceled = &stopping;
+        for (auto* family : handles_) {
+            const auto status = db_->CompactRange(options, family, nullptr, nullptr);
+            if (stopping) return Error{ErrorCode::kCancelled, "the store is closing"};
+            QD_TRY(note(status));
+        }
+        return {};
+    }
+
+    Status create_checkpoint(const std::string& path) noexcept override {
+        QD_TRY(resume_if_needed());
+        rocksdb::Checkpoint* raw = nullptr;
+        const auto made = rocksdb::Checkpoint::Create(db_.get(), &raw);
+        if (!made.ok()) return to_error(made);
+        const std::unique_ptr<rocksdb::Checkpoint> copier(raw);
+        // Tables are written out first, so that little of the WAL has to be copied.
+        return note(copier->CreateCheckpoint(path, 0));
+    }
+
+    [[nodiscard]] std::optional<std::string> missing_file() const {
+        const auto first = look_for_missing_file();
+        // A flush or a compaction may have replaced the file during the first look.
+        return first && first == look_for_missing_file() ? first : std::nullopt;
+    }
+
+    [[nodiscard]] std::uint64_t disk_bytes() const override { return directory_bytes(path_); }
+
+    [[nodiscard]] std::size_t open_files() const override {
+        std::size_t tables = 0;
+        for (auto* handle : handles_) {
+            rocksdb::ColumnFamilyMetaData family;
+            db_->GetColumnFamilyMetaData(handle, &family);
+            tables += family.file_count;
+        }
+        constexpr std::size_t kOthers = 3;  // WAL, manifest, lock
+        return std::min<std::size_t>(tables, kOpenTablesMax) + kOthers;
+    }
+
+    [[nodiscard]] std::uint64_t estimated_bytes(ColumnFamily family) const override {
+        std::uint64_t files = 0;
+        std::uint64_t memory = 0;
+        // Either may be missing from a store that is closing; then it holds nothing worth counting.
+        db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kEstimateLiveDataSize, &files);
+        db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kCurSizeAllMemTables, &memory);
+        return files + memory;
+    }
+
+    [[nodiscard]] ColumnFamilyUsage family_usage(ColumnFamily family) const override {
+        ColumnFamilyUsage use;
+        db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kCurSizeAllMemTables,
+                            &use.memory);
+        rocksdb::ColumnFamilyMetaData tables;
+        db_->GetColumnFamilyMetaData(handle(family), &tables);
+        for (const auto& level : tables.levels) {
+            for (const auto& file : level.files) {
+                use.disk += file.size;
+                use.cached += cached_file_bytes(file.directory + "/" + file.relative_filename);
+            }
+        }
+        return use;
+    }
+
+  private:
+    [[nodiscard]] std::optional<std::string> look_for_missing_file() const {
+        std::vector<rocksdb::LiveFileMetaData> tables;
+        db_->GetLiveFilesMetaData(&tables);
+        std::vector<std::string> listed;
+        const auto status = db_->GetEnv()->GetChildren(path_, &listed);
+        if (!status.ok() && !status.IsNotFound() && !status.IsPathNotFound()) return std::nullopt;
+        const std::set<std::string> present(listed.begin(), listed.end());
+        if (!present.contains("CURRENT")) return "CURRENT";
+        bool has_manifest = false;
+        bool has_log = false;
+        for (const auto& name : present) {
+            has_manifest = has_manifest || name.starts_with("MANIFEST-");
+            has_log = has_log || name.ends_with(".log");
+        }
+        if (!has_manifest) return "MANIFEST-*";
+        if (!has_log) return "*.log";
+        for (const auto& table : tables) {
+            auto name = table.name.substr(table.name.rfind('/') + 1);
+            if (!present.contains(name)) return name;
+        }
+        return std::nullopt;
+    }
+
+    /// All keys of `range` are erased.
+    [[nodiscard]] bool is_worth_rewriting(ColumnFamily family, const rocksdb::Range& range) const {
+        rocksdb::SizeApproximationOptions options;
+        options.include_memtables = true;
+        options.include_files = true;
+        std::uint64_t dead = 0;
+        const auto status = db_->GetApproximateSizes(options, handle(family), &range, 1, &dead);
+        rocksdb::ColumnFamilyMetaData files;
+        db_->GetColumnFamilyMetaData(handle(family), &files);
+        return status.ok() && dead >= kRewrittenLeast && dead >= files.size / kRewrittenShare;
+    }
+    [[nodiscard]] rocksdb::ColumnFamilyHandle* handle(ColumnFamily family) const {
+        QD_ASSERT(family + kFirstFamilyId < handles_.size());
+        return handles_[family + kFirstFamilyId];
+    }
+
+    Status note(const rocksdb::Status& status) {
+        if (status.ok()) return {};
+        if (no_space(status)) {
+            stopped_.store(true);
+            resume_after_.store(SystemClock::instance().now() + kResumePause);
+        }
+        return to_error(status);
+    }
+
+    /// After "no space left" RocksDB refuses writes until it is told to go on.
+    Status resume_if_needed() {
+        if (!stopped_.load(std::memory_order_relaxed)) return {};
+        const Error full{ErrorCode::kInsufficientStorage,
+                         fmt::format("No space left on device: {}", path_)};
+        if (SystemClock::instance().now() < resume_after_.load()) return full;
+        resume_after_.store(SystemClock::instance().now() + kResumePause);
+        const auto status = db_->Resume();
+        if (!status.ok()) {
+            // Some states it cannot resume from; with space at hand only opening it anew helps.
+            if (!has_space()) return full;
+            // Its own recovery is under way; give it a while before the store is opened anew.
+            if (status.IsBusy() && ++busy_resumes_ < kBusyResumesMax) return full;
+            log_warn("store", "not_resumed", "path={} error={:?}", path_, status.ToString());
+            return Error{
+                ErrorCode::kIo,
+                fmt::format("No space left on device: {} does not resume and is opened anew: {}",
+                            path_, status.ToString())};
+        }
+        busy_resumes_.store(0);
+        stopped_.store(false);
+        log_info("store", "resumed", "path={}", path_);
+        return {};
+    }
+
+    /// Can what is held in memory be written out? Opening the store anew begins with that, and
+    /// without room for it reads would end, too. Asked of the disk: quotas show no other way.
+    [[nodiscard]] bool has_space() const {
+        const auto made = reserve_ ? reserve_->release_count() : 0;
+        return takes_probe() || (reserve_ && reserve_->release_space(made) && takes_probe());
+    }
+    [[nodiscard]] bool takes_probe() const {
+        const auto probe = path_ + ".probe";
+        const int file = ::open(probe.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+        if (file < 0) return false;
+        const auto bytes = static_cast<off_t>(kProbeBytes + unflushed_bytes());
+        const int refused = ::posix_fallocate(file, 0, bytes);
+        ::close(file);
+        const auto removed = remove_file(probe);
+        return refused == 0 && removed.ok();
+    }
+
+    const std::string path_;
+    const std::shared_ptr<WriteReserve> reserve_;  // null: none
+    const std::unique_ptr<rocksdb::DB> db_;
+    std::vector<rocksdb::ColumnFamilyHandle*> handles_;  // constant once open
+    /// Of each family, from the first erased key to behind the last one.
+    Guarded<std::map<ColumnFamily, std::pair<std::string, std::string>>> reclaimed_;
+    std::atomic<bool> stopped_{false};
+    std::atomic<TimePoint> resume_after_{TimePoint{}};
+    std::atomic<int> busy_resumes_{0};  // in a row
+};
+
+/// The first families of those wanted, in the same order, or a store of something else.
+Status check_families(const std::string& path, const std::vector<ColumnFamilySpec>& families,
+                      const std::vector<std::string>& present) {
+    bool same = !present.empty() && present.size() <= families.size() + 1;
+    for (std::size_t i = 1; same && i < present.size(); ++i) {
+        same = present[i] == families[i - 1].name;
+    }
+    if (same) return {};
+    return Error{ErrorCode::kFormat, fmt::format("{}: other column families than expected", path)};
+}
+
+/// Of the one RocksDB insists on and the first `count` of ours.
+std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(const std::vector<ColumnFamilySpec>& families,
+                                                         std::size_t count,
+                                                         const SharedResources::Rep& shared) {
+    std::vector<rocksdb::ColumnFamilyDescriptor> out;
+    out.emplace_back(rocksdb::kDefaultColumnFamilyName, unused_family_options(shared));
+    for (std::size_t i = 0; i < count; ++i) {
+        out.emplace_back(families[i].name, family_options(families[i].kind, shared));
+    }
+    return out;
+}
+
+/// RocksDB makes a WAL at each opening, and keeps it until something is flushed, so that a store
+/// which is only read would gather them. Those without a record say nothing when it recovers.
+void remove_empty_logs(rocksdb::Env& env, const std::string& path) {
+    // The empty log of a store that is open is the one that it writes next.
+    rocksdb::FileLock* lock = nullptr;
+    if (!env.LockFile(path + "/LOCK", &lock).ok()) return;
+    std::vector<std::string> names;
+    env.GetChildren(path, &names).PermitUncheckedError();
+    for (const auto& name : names) {
+        std::uint64_t bytes = 0;
+        const auto file = fmt::format("{}/{}", path, name);
+        if (!name.ends_with(".log") || !env.GetFileSize(file, &bytes).ok() || bytes > 0) continue;
+        const auto removed = env.DeleteFile(file);
+        if (!removed.ok()) log_warn("store", "log_kept", "error={:?}", removed.ToString());
+    }
+    env.UnlockFile(lock).PermitUncheckedError();
+}
+
+/// A damaged, missing or half-made store. Opening reports some damage by other statuses than
+/// corruption.
+Error opening_error(const rocksdb::Status& status) {
+    if (status.IsIOError() && status.subcode() != rocksdb::Status::SubCode::kPathNotFound) {
+        return to_error(status);
+    }
+    return {ErrorCode::kChecksum, status.ToString()};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
+                                              const std::vector<ColumnFamilySpec>& families,
+                                              SharedResources& shared, OpenMode mode) {
+    QD_ASSERT(families.size() < kColumnFamiliesMax);
+    auto options = database_options(shared.rep());
+    // CURRENT is made last, so without it the making was interrupted, or somebody took it away.
+    const bool made = shared.rep().env->FileExists(path + "/CURRENT").ok();
+    std::size_t present = 0;
+    if (made) {
+        std::vector<std::string> names;
+        const auto status = rocksdb::DB::ListColumnFamilies(options, path, &names);
+        if (!status.ok()) return opening_error(status);
+        QD_TRY(check_families(path, families, names));
+        present = names.size() - 1;
+    }
+    if (present < families.size() && mode != OpenMode::kOpenOrCreate) {
+        return Error{made ? ErrorCode::kFormat : ErrorCode::kChecksum,
+                     fmt::format("{}: no complete store here", path)};
+    }
+    if (!made) QD_TRY(create_directories_durably(path));
+    if (made && mode != OpenMode::kReadOnly) remove_empty_logs(*shared.rep().env, path);
+    options.create_if_missing = !made;
+    std::vector<rocksdb::ColumnFamilyHandle*> handles;
+    rocksdb::DB* raw = nullptr;
+    const auto wanted = descriptors(families, present, shared.rep());
+    const auto status = mode == OpenMode::kReadOnly
+                            ? rocksdb::DB::OpenForReadOnly(options, path, wanted, &handles, &raw)
+                            : rocksdb::DB::Open(options, path, wanted, &handles, &raw);
+    if (!status.ok()) return made ? opening_error(status) : to_error(status);
+    auto store = std::make_unique<RocksdbStore>(path, std::unique_ptr<rocksdb::DB>(raw),
+                                                std::move(handles), write_reserve_of(shared));
+    // Not made by Open: where RocksDB fails while it makes them there, it forgets a handle and
+    // asserts.
+    std::vector<rocksdb::ColumnFamilyDescriptor> missing;
+    for (std::size_t i = present; i < families.size(); ++i) {
+        missing.emplace_back(families[i].name, family_options(families[i].kind, shared.rep()));
+    }
+    if (!missing.empty()) QD_TRY(store->add_families(missing));
+    if (!store->is_numbered()) {
+        return Error{ErrorCode::kFormat,
+                     fmt::format("{}: column families are numbered in another order", path)};
+    }
+    return std::unique_ptr<KvStore>(std::move(store));
+}
+
+std::optional<std::string> find_missing_file(const KvStore& store) {
+    const auto* on_disk = dynamic_cast<const RocksdbStore*>(&store);
+    return on_disk == nullptr ? std::nullopt : on_disk->missing_file();
+}
+
+Status destroy_rocksdb(const std::string& path) { return remove_tree(path); }
+
+}  // namespace qdrantd::storage
