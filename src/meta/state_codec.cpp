@@ -14,9 +14,9 @@ namespace {
 
 // Version 1 had no starts of processes, and records of the oldest form, which say so themselves;
 // version 2 had no first epoch, version 3 no level, which is 0 there.
-constexpr std::uint8_t kVersion = 4;
+constexpr std::uint8_t kStateVersion = 4;
 constexpr std::uint8_t kBeforeLevels = 3;
-constexpr std::uint8_t kOldestVersion = 1;
+constexpr std::uint8_t kOldestStateVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
 }  // namespace
@@ -25,7 +25,7 @@ std::string State::encode() const {
     std::string bytes;
     ByteWriter out(bytes);
     // Members that know of no levels read what is said to them.
-    out.u8(feature_version_ == 0 ? kBeforeLevels : kVersion);
+    out.u8(feature_version_ == 0 ? kBeforeLevels : kStateVersion);
     out.varint(peers_->size());
     for (const auto& [peer, uri] : *peers_) {
         out.u64(peer.value);
@@ -70,10 +70,10 @@ Result<State> State::decode(std::string_view bytes) {
 
     ByteReader in(body);
     const auto version = in.u8();
-    if (version < kOldestVersion || version > kVersion) {
+    if (version < kOldestStateVersion || version > kStateVersion) {
         return Error{ErrorCode::kFormat,
                      fmt::format("metadata snapshot of version {}, this build reads {} to {}",
-                                 version, kOldestVersion, kVersion)};
+                                 version, kOldestStateVersion, kStateVersion)};
     }
     State state;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {

@@ -48,7 +48,7 @@ class OwnedFile {
     int number_;
 };
 
-Status write_all(int file, std::string_view bytes, const std::string& path) {
+Status write_archive_bytes(int file, std::string_view bytes, const std::string& path) {
     while (!bytes.empty()) {
         const auto n = ::write(file, bytes.data(), bytes.size());
         if (n < 0 && errno == EINTR) continue;
@@ -126,7 +126,7 @@ class TarWriter final : public ArchiveWriter {
     static la_ssize_t take(archive* tar, void* self, const void* bytes, std::size_t size) {
         auto& writer = *static_cast<TarWriter*>(self);
         const std::string_view part(static_cast<const char*>(bytes), size);
-        if (auto written = write_all(writer.file_.get(), part, writer.path_); !written.ok()) {
+        if (auto written = write_archive_bytes(writer.file_.get(), part, writer.path_); !written.ok()) {
             ::archive_set_error(tar, EIO, "write");
             writer.error_ = written.error();
             return -1;
@@ -265,7 +265,7 @@ class Extraction {
             // Holes that cost the archive nothing would fill the disk.
             if (size > bytes_left_) return bad_archive("it holds more than its size");
             bytes_left_ -= size;
-            QD_TRY(write_all(file.get(), {buffer_.data(), size}, target));
+            QD_TRY(write_archive_bytes(file.get(), {buffer_.data(), size}, target));
         }
         return sync_file(file.get(), target);
     }

@@ -47,7 +47,7 @@ std::optional<Life> life_of(const std::string& name) {
     return Life{*uid, *incarnation};
 }
 
-std::string name_of(const Life& life) { return fmt::format("{}-{}", life.uid, life.incarnation); }
+std::string directory_name_of(const Life& life) { return fmt::format("{}-{}", life.uid, life.incarnation); }
 
 /// What `parse` makes of the names of a folder's entries, without the extension of the records
 /// beside folders; nothing when the folder is not there.
@@ -97,7 +97,7 @@ CollectionDirectories::CollectionDirectories(const std::string& storage_path)
       quarantine_dir_(storage_path + "/collections.aside") {}
 
 std::string CollectionDirectories::of(const meta::CollectionRecord& record) const {
-    return fmt::format("{}/{}", root_, name_of({record.uid, record.incarnation}));
+    return fmt::format("{}/{}", root_, directory_name_of({record.uid, record.incarnation}));
 }
 
 bool CollectionDirectories::has(const meta::CollectionRecord& record) const {
@@ -121,13 +121,13 @@ Status CollectionDirectories::begin(const meta::State& state, bool joining) cons
             return Error{ErrorCode::kChecksum,
                          fmt::format("the metadata of this peer is missing, but {}/{} holds data: "
                                      "restore {}/meta, or move {} away to start empty",
-                                     root_, name_of(*found.begin()), storage_path_, root_)};
+                                     root_, directory_name_of(*found.begin()), storage_path_, root_)};
         }
     }
     QD_TRY(storage::create_directories_durably(root_));
     QD_ASSIGN(const auto found, names_in(root_, life_of));
     for (const auto& life : found)
-        QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, name_of(life))));
+        QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, directory_name_of(life))));
     QD_TRY(quarantine_unknown(state));
     return remove_leftovers(state);
 }
@@ -136,8 +136,8 @@ Status CollectionDirectories::quarantine_unknown(const meta::State& state) const
     QD_ASSIGN(const auto found, names_in(root_, life_of));
     for (const auto& life : found) {
         if (life.uid < state.next_uid()) continue;
-        const auto directory = fmt::format("{}/{}", root_, name_of(life));
-        const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of(life));
+        const auto directory = fmt::format("{}/{}", root_, directory_name_of(life));
+        const auto aside = fmt::format("{}/{}", quarantine_dir_, directory_name_of(life));
         QD_TRY(storage::create_directories_durably(quarantine_dir_));
         QD_TRY(move(directory, aside));
         log_warn("cluster", "folder_set_aside", "from={} to={}", directory, aside);
@@ -153,7 +153,7 @@ Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
     for (const auto& life : found) {
         // Not what a newer state than this one has allotted meanwhile.
         if (known.contains(life) || life.uid >= state.next_uid()) continue;
-        const auto directory = fmt::format("{}/{}", root_, name_of(life));
+        const auto directory = fmt::format("{}/{}", root_, directory_name_of(life));
         log_info("cluster", "folder_removed", "folder={}", directory);
         remove(directory);
     }
@@ -162,7 +162,7 @@ Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
 
 Status CollectionDirectories::restore_quarantined(const meta::CollectionRecord& record) const {
     if (!storage::file_exists(quarantine_dir_)) return {};
-    const auto aside = fmt::format("{}/{}", quarantine_dir_, name_of({record.uid, record.incarnation}));
+    const auto aside = fmt::format("{}/{}", quarantine_dir_, directory_name_of({record.uid, record.incarnation}));
     if (!storage::file_exists(aside) && !storage::file_exists(shard::ShardRegistry::path_of(aside)))
         return {};
     QD_TRY(move(aside, of(record)));

@@ -13,7 +13,7 @@ namespace qdrantd::cluster {
 namespace {
 
 /// A peer that is there has applied an entry within some round trips.
-constexpr Duration kPatience = std::chrono::seconds(3);
+constexpr Duration kCatchUpTimeout = std::chrono::seconds(3);
 
 /// Replies once `peer` cannot hold a lease from before entry `index`: at `latest`, or sooner if the
 /// leader has not granted the peer a lease recently.
@@ -38,7 +38,7 @@ void PeerCatchUp::wait(const consensus::MetaSnapshot& now, Deadline deadline,
         peers.size(),
         [done = std::move(done)](const Result<std::vector<bool>>&) mutable { done(); });
     const auto failures = transport_->send_failures();
-    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kPatience).when()));
+    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kCatchUpTimeout).when()));
     const auto leases_end = Deadline::after(replication::kLeaseDurationWithDrift);
     std::size_t number = 0;
     for (const auto& [peer, uri] : peers) {

@@ -11,7 +11,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr Duration kPatience = std::chrono::milliseconds(500);
+constexpr Duration kReadinessTimeout = std::chrono::milliseconds(500);
 constexpr Duration kLookEvery = std::chrono::milliseconds(50);
 
 }  // namespace
@@ -25,7 +25,7 @@ void Readiness::check_ready(Deadline deadline, Reply<bool> reply) {
     const auto pass = gate_.enter();
     if (!pass || removed()) return reply(false);
     if (ready_) return reply(true);
-    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kPatience).when()));
+    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kReadinessTimeout).when()));
     auto timed = TimedReply<bool>::make(std::move(reply), until, false);
     {
         const std::lock_guard lock(mutex_);

@@ -16,7 +16,7 @@ namespace {
 using Groups = std::vector<model::PointGroup>;
 
 /// How hits of several runs of the plan compare.
-query::GroupSearch::Order order_of(const model::CollectionParams& params, const query::Plan& plan) {
+query::GroupSearch::Order group_order(const model::CollectionParams& params, const query::Plan& plan) {
     using Order = query::GroupSearch::Order;
     using By = collection::HitOrder::By;
     const auto* last = std::get_if<query::ShardQueryStep>(&plan.steps.back().work);
@@ -60,7 +60,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
         excluded.insert(excluded.end(), left_out_.begin(), left_out_.end());
         auto plan = query::make_plan(std::move(*query), std::move(excluded), seed_);
         if (!plan.ok()) return reply_(std::move(plan).error());
-        order_ = order_of(place_.query.target->config()->params, *plan);
+        order_ = group_order(place_.query.target->config()->params, *plan);
         run_plan(place_.query, std::move(*plan), [self = shared_from_this()](Result<Hits> hits) {
             if (!hits.ok()) return self->reply_(std::move(hits).error());
             self->search_.take(std::move(*hits));

@@ -9,9 +9,9 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kReportVersion = 1;
 
-Error corrupt() { return {ErrorCode::kFormat, "what another peer tells of its copies is damaged"}; }
+Error malformed_report() { return {ErrorCode::kFormat, "what another peer tells of its copies is damaged"}; }
 
 ShardId take_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
 
@@ -43,7 +43,7 @@ std::string join_comments(std::string_view known, std::string_view added, bool f
 std::string encode(const CollectionIncarnation& life) {
     std::string bytes;
     ByteWriter out(bytes);
-    out.u8(kVersion);
+    out.u8(kReportVersion);
     out.varint(life.uid);
     out.u64(life.incarnation);
     return bytes;
@@ -55,14 +55,14 @@ Result<CollectionIncarnation> decode_collection_incarnation(std::string_view byt
     CollectionIncarnation life;
     life.uid = in.varint();
     life.incarnation = in.u64();
-    if (version != kVersion || !in.ok() || !in.at_end()) return corrupt();
+    if (version != kReportVersion || !in.ok() || !in.at_end()) return malformed_report();
     return life;
 }
 
 std::string encode(const ReplicaStatsReport& told) {
     std::string bytes;
     ByteWriter out(bytes);
-    out.u8(kVersion);
+    out.u8(kReportVersion);
     out.varint(told.replicas.size());
     for (const auto& [shard, stats] : told.replicas) {
         out.varint(shard.value);
@@ -85,7 +85,7 @@ std::string encode(const ReplicaStatsReport& told) {
 
 Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kVersion) return corrupt();
+    if (in.u8() != kReportVersion) return malformed_report();
     ReplicaStatsReport told;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         auto& [shard, stats] = told.replicas.emplace_back();
@@ -103,7 +103,7 @@ Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes) {
         key.to = PeerId(in.u64());
         comment = in.str();
     }
-    if (!in.ok() || !in.at_end()) return corrupt();
+    if (!in.ok() || !in.at_end()) return malformed_report();
     return told;
 }
 

@@ -20,7 +20,7 @@ namespace qdrantd::index::hnsw {
 namespace {
 
 constexpr std::string_view kMagic = "QDHNSW\r\n";
-constexpr std::uint32_t kVersion = 1;
+constexpr std::uint32_t kGraphFileVersion = 1;
 constexpr std::uint32_t kVersionWithTwins = 2;
 constexpr std::uint32_t kVersionInverted = 3;
 constexpr std::size_t kHeaderBytes = 64;
@@ -91,7 +91,7 @@ std::string encode_header(const Header& header) {
     std::string bytes;
     ByteWriter out(bytes);
     out.raw(kMagic.data(), kMagic.size());
-    const std::uint32_t plain = header.twin_blocks > 0 ? kVersionWithTwins : kVersion;
+    const std::uint32_t plain = header.twin_blocks > 0 ? kVersionWithTwins : kGraphFileVersion;
     out.u32(header.edges == EdgeMetric::kInvertedDistance ? kVersionInverted : plain);
     out.u32(header.m);
     out.u32(header.key.dimension);
@@ -115,7 +115,7 @@ Result<Header> decode_header(std::string_view bytes, const std::string& path) {
         return corrupt(path, "the header does not match its checksum");
     ByteReader in(covered.substr(kMagic.size()));
     const std::uint32_t version = in.u32();
-    if (version < kVersion || version > kVersionInverted)
+    if (version < kGraphFileVersion || version > kVersionInverted)
         return mismatch(path, fmt::format("version {} is unknown", version));
     Header header;
     if (version == kVersionInverted) header.edges = EdgeMetric::kInvertedDistance;

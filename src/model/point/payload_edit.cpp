@@ -241,25 +241,25 @@ class PathFilter {
     Way way_ = Way::kRemove;
 };
 
-constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
+constexpr std::size_t kScratchBytesMax = std::size_t{1} << 20;
 
 /// What the functions of this file need; theirs alone, so it is never in use twice.
-struct Scratch {
+struct EditScratch {
     JsonDocument old;
     JsonDocument patch;
     JsonWriter writer;
 };
 
-Scratch& scratch() {
-    thread_local Scratch mine;
+EditScratch& scratch() {
+    thread_local EditScratch mine;
     mine.writer.reset();
     return mine;
 }
 
 /// What was written. The thread keeps its buffers for the next payload, but not those of huge ones.
-std::string take_text(Scratch& use, std::size_t read_bytes) {
+std::string take_text(EditScratch& use, std::size_t read_bytes) {
     std::string text(use.writer.text());
-    if (read_bytes > kKeptBytes) use = Scratch{};
+    if (read_bytes > kScratchBytesMax) use = EditScratch{};
     return text;
 }
 

@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::size_t kBatchMessages = 64;
 constexpr std::size_t kBatchBytes = 1U << 20;
-constexpr std::size_t kMessageOverheadBytes = 96;
+constexpr std::size_t kQueuedMessageOverheadBytes = 96;
 
 std::size_t weight(const raft::Message& message) {
-    std::size_t bytes = kMessageOverheadBytes;
+    std::size_t bytes = kQueuedMessageOverheadBytes;
     for (const auto& entry : message.entries)
         bytes += raft::entry_bytes(entry);
     return bytes;

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint8_t kPointValueVersion = 1;
 
-Error corrupt(std::string_view what) {
+Error corrupt_record(std::string_view what) {
     return {ErrorCode::kFormat, "segment store: " + std::string(what)};
 }
 
@@ -35,15 +35,15 @@ std::string slot_key(std::uint32_t number, Slot slot) {
 }
 
 Result<model::PointId> point_of_key(std::string_view key) {
-    if (key.size() < 4) return corrupt("short point key");
+    if (key.size() < 4) return corrupt_record("short point key");
     key.remove_prefix(4);
     QD_ASSIGN(const auto id, model::PointId::take_key(key));
-    if (!key.empty()) return corrupt("long point key");
+    if (!key.empty()) return corrupt_record("long point key");
     return id;
 }
 
 Result<Slot> slot_of_key(std::string_view key) {
-    if (key.size() != 8) return corrupt("slot key of a wrong size");
+    if (key.size() != 8) return corrupt_record("slot key of a wrong size");
     ByteReader r(key);
     r.u32_be();
     return r.u32_be();
@@ -63,12 +63,12 @@ std::string encode_point_value(const PointValue& value) {
 
 Result<PointRow> view_point_value(std::string_view bytes) {
     ByteReader r(bytes);
-    if (r.u8() != kPointValueVersion) return corrupt("point value of an unknown version");
+    if (r.u8() != kPointValueVersion) return corrupt_record("point value of an unknown version");
     PointRow row;
     row.slot = r.u32();
     row.version = r.u64();
     row.vectors = r.take(r.left());
-    if (!r.ok()) return corrupt("malformed point value");
+    if (!r.ok()) return corrupt_record("malformed point value");
     return row;
 }
 
@@ -78,7 +78,7 @@ Result<std::vector<std::string>> decode_vector_names(std::string_view bytes) {
     const auto count = r.varint();
     for (std::uint64_t i = 0; i < count && r.ok(); ++i)
         names.emplace_back(r.str());
-    if (!r.ok() || !r.at_end()) return corrupt("malformed point value");
+    if (!r.ok() || !r.at_end()) return corrupt_record("malformed point value");
     return names;
 }
 

@@ -13,7 +13,7 @@
 namespace qdrantd::segment {
 namespace {
 
-Error missing(const model::PointId& id) {
+Error point_not_found(const model::PointId& id) {
     return {ErrorCode::kInternal,
             "an effect changes point " + id.to_string() + ", which is not there"};
 }
@@ -104,7 +104,7 @@ Status Segment::Impl::stage_vectors(OpSeq seq, const PutVectors& put, storage::W
     points.reserve(put.points.size());
     for (const auto& point : put.points) {
         const auto slot = current_slot(point.id);
-        if (slot == kNoSlot) return missing(point.id);
+        if (slot == kNoSlot) return point_not_found(point.id);
         QD_ASSIGN(auto payload, current_payload(slot));
         points.push_back({&point.id, &point.vectors, std::move(payload)});
     }
@@ -171,7 +171,7 @@ Status Segment::Impl::stage_patch(OpSeq seq, const PatchPayload& patch, storage:
     changes.reserve(patch.ids.size());
     for (const auto& id : patch.ids) {
         const auto slot = current_slot(id);
-        if (slot == kNoSlot) return missing(id);
+        if (slot == kNoSlot) return point_not_found(id);
         QD_ASSIGN(auto json, current_payload(slot));
         const auto old = model::Payload::trusted(std::move(json));
         model::Payload now;

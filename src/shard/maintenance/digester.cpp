@@ -26,7 +26,7 @@ Duration processor_time() {
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
 }
 
-Error stopping() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
+Error digester_stopped() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
 
 void add(StateDigest& digest, model::Point point, std::string& scratch) {
     std::sort(point.vectors.begin(), point.vectors.end(),
@@ -97,8 +97,8 @@ Status Digester::add_all(Job& job) const {
     // A shard that was closed is not held open by this.
     const auto check_cancelled = [&]() -> Status {
         const bool look = ++asked % kPointsPerLook == 0;
-        if (options_.background->stopping() || (look && options_.data() != job.data))
-            return stopping();
+        if (options_.background->digester_stopped() || (look && options_.data() != job.data))
+            return digester_stopped();
         return {};
     };
     std::string scratch;

@@ -8,7 +8,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr Duration kRetryPause = std::chrono::milliseconds(100);
+constexpr Duration kBuildRetryDelay = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -75,7 +75,7 @@ void FieldIndexBuilder::stop() {
 void FieldIndexBuilder::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
     // after() tries until there is room.
-    options_.background->after(kRetryPause, [this] { work(); });
+    options_.background->after(kBuildRetryDelay, [this] { work(); });
 }
 
 void FieldIndexBuilder::work() {

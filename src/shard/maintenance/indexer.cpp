@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kSlice = 128;  // vectors; some ten milliseconds
 /// From here on a second thread is worth it.
 constexpr std::size_t kManyLeft = 4 * kSlice;
-constexpr Duration kRetryPause = std::chrono::milliseconds(100);
+constexpr Duration kIndexRetryDelay = std::chrono::milliseconds(100);
 constexpr std::size_t kUsualWorkers = 2;
 
 /// Threads that build the graphs of one shard; the pool has no more than the operator gave it.
@@ -41,7 +41,7 @@ void Indexer::wake() {
 void Indexer::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
     // after() tries until there is room.
-    options_.background->after(kRetryPause, [this] { work(); });
+    options_.background->after(kIndexRetryDelay, [this] { work(); });
 }
 
 void Indexer::work() {

@@ -24,8 +24,8 @@ constexpr std::string_view kPrefix = "exchange-";
 constexpr const char* kRecordFile = "record";
 /// In each staged folder, with the token: tells the new one from the old.
 constexpr const char* kMarkFile = "exchange-mark";
-constexpr std::uint32_t kVersion = 1;
-constexpr std::size_t kChecksumBytes = 8;
+constexpr std::uint32_t kExchangeVersion = 1;
+constexpr std::size_t kExchangeChecksumBytes = 8;
 
 std::string in(const std::string& directory, std::string_view name) {
     return fmt::format("{}/{}", directory, name);
@@ -39,7 +39,7 @@ Status fault_point_step(std::string_view name) {
 std::string encode(const std::set<std::string>& names) {
     std::string out;
     ByteWriter writer(out);
-    writer.u32(kVersion);
+    writer.u32(kExchangeVersion);
     writer.varint(names.size());
     for (const auto& name : names)
         writer.str(name);
@@ -49,12 +49,12 @@ std::string encode(const std::set<std::string>& names) {
 
 Result<std::set<std::string>> decode(std::string_view bytes, const std::string& path) {
     const Error corrupt{ErrorCode::kChecksum, path + ": damaged"};
-    if (bytes.size() < kChecksumBytes) return corrupt;
-    const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);
+    if (bytes.size() < kExchangeChecksumBytes) return corrupt;
+    const auto body = bytes.substr(0, bytes.size() - kExchangeChecksumBytes);
     ByteReader checksum(bytes.substr(body.size()));
     if (checksum64(body) != checksum.u64()) return corrupt;
     ByteReader reader(body);
-    if (reader.u32() != kVersion) return Error{ErrorCode::kFormat, path + ": another version"};
+    if (reader.u32() != kExchangeVersion) return Error{ErrorCode::kFormat, path + ": another version"};
     std::set<std::string> names;
     const auto count = reader.varint();
     for (std::uint64_t i = 0; i < count && reader.ok(); ++i)

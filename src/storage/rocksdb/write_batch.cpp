@@ -40,7 +40,7 @@ rocksdb::ColumnFamilyHandle* handle_of(ColumnFamily family) {
     return handles[family].get();
 }
 
-rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+rocksdb::Slice to_slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
 /// RocksDB's batch reports only misuse, which is our own bug.
 void check(const rocksdb::Status& status) { QD_ASSERT(status.ok()); }
@@ -53,15 +53,15 @@ WriteBatch::WriteBatch(WriteBatch&&) noexcept = default;
 WriteBatch& WriteBatch::operator=(WriteBatch&&) noexcept = default;
 
 void WriteBatch::put(ColumnFamily family, std::string_view key, std::string_view value) {
-    check(rep_->batch.Put(handle_of(family), slice(key), slice(value)));
+    check(rep_->batch.Put(handle_of(family), to_slice(key), to_slice(value)));
 }
 
 void WriteBatch::erase(ColumnFamily family, std::string_view key) {
-    check(rep_->batch.Delete(handle_of(family), slice(key)));
+    check(rep_->batch.Delete(handle_of(family), to_slice(key)));
 }
 
 void WriteBatch::erase_range(ColumnFamily family, std::string_view begin, std::string_view end) {
-    check(rep_->batch.DeleteRange(handle_of(family), slice(begin), slice(end)));
+    check(rep_->batch.DeleteRange(handle_of(family), to_slice(begin), to_slice(end)));
 }
 
 std::size_t WriteBatch::bytes() const { return rep_->batch.GetDataSize(); }

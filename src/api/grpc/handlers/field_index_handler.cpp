@@ -9,16 +9,16 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-using Updated = qdrant::PointsOperationResponse;
+using IndexUpdated = qdrant::PointsOperationResponse;
 
-Reply<model::UpdateResult> reply_update(Responder<Updated> answer) {
-    return reply_with<model::UpdateResult>(std::move(answer), [](auto& result, Updated& response) {
+Reply<model::UpdateResult> reply_update(Responder<IndexUpdated> answer) {
+    return reply_with<model::UpdateResult>(std::move(answer), [](auto& result, IndexUpdated& response) {
         encode(result, *response.mutable_result());
     });
 }
 
 void create_field_index(const Services& services, const CallContext& head,
-                        qdrant::CreateFieldIndexCollection& request, Responder<Updated> answer) {
+                        qdrant::CreateFieldIndexCollection& request, Responder<IndexUpdated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto path = decode_path(request.field_name());
@@ -31,7 +31,7 @@ void create_field_index(const Services& services, const CallContext& head,
 }
 
 void delete_field_index(const Services& services, const CallContext& head,
-                        qdrant::DeleteFieldIndexCollection& request, Responder<Updated> answer) {
+                        qdrant::DeleteFieldIndexCollection& request, Responder<IndexUpdated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     auto path = decode_path(request.field_name());
@@ -42,7 +42,7 @@ void delete_field_index(const Services& services, const CallContext& head,
 }
 
 void create_vector(const Services& services, const CallContext& head,
-                   qdrant::CreateVectorNameRequest& request, Responder<Updated> answer) {
+                   qdrant::CreateVectorNameRequest& request, Responder<IndexUpdated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     if (auto length = model::check_vector_name_length(request.vector_name()); !length.ok())
@@ -55,7 +55,7 @@ void create_vector(const Services& services, const CallContext& head,
 }
 
 void delete_vector(const Services& services, const CallContext& head,
-                   qdrant::DeleteVectorNameRequest& request, Responder<Updated> answer) {
+                   qdrant::DeleteVectorNameRequest& request, Responder<IndexUpdated> answer) {
     auto context = write_context(head, request, answer);
     if (!context.ok()) return answer.error(std::move(context).error());
     if (auto length = model::check_vector_name_length(request.vector_name()); !length.ok())

@@ -17,7 +17,7 @@ namespace {
 /// Of a request while it is served: the message as it came, decoded, and as the facade has it.
 std::size_t cost_of(std::size_t bytes) { return 1024 + 4 * bytes; }
 
-Deadline deadline_of(std::chrono::system_clock::time_point when) {
+Deadline call_deadline(std::chrono::system_clock::time_point when) {
     if (when == std::chrono::system_clock::time_point::max()) return Deadline::never();
     const auto left = when - std::chrono::system_clock::now();
     constexpr auto kLongest = std::chrono::hours(24 * 366);
@@ -27,7 +27,7 @@ Deadline deadline_of(std::chrono::system_clock::time_point when) {
 
 Status read_head(const grpc::GenericCallbackServerContext& context, CallContext& head) {
     head.start = SystemClock::instance().now();
-    head.deadline = deadline_of(context.deadline());
+    head.deadline = call_deadline(context.deadline());
     constexpr std::string_view kKey = "-api-key";
     for (const auto& [name, value] : context.client_metadata()) {
         const std::string_view word(name.data(), name.size());

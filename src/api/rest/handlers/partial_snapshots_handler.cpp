@@ -24,7 +24,7 @@ void manifest(const Services& services, Request& request, Responder responder) {
 }
 
 /// Errors of this body are plain text (spec operations.md §7).
-void create(const Services& services, Request& request, Responder responder) {
+void create_partial(const Services& services, Request& request, Responder responder) {
     const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     if (request.body.size() > kManifestMax) {
@@ -64,7 +64,7 @@ Reply<cluster::PartialRecoveryOutcome> reply_partial(bool wait, Responder respon
     };
 }
 
-void recover(const Services& services, Request& request, Responder responder) {
+void recover_partial(const Services& services, Request& request, Responder responder) {
     auto decoded = decode_upload(Scope::kShard, request);
     if (!decoded.ok()) return responder.reject(decoded.error());
     const auto name = request.upload->name();
@@ -105,7 +105,7 @@ void recover_partial_from(const Services& services, Request& request, Responder 
 void add_partial_snapshot_routes(Router& router, const Services& services) {
     const std::string prefix = "/collections/{collection_name}/shards/{shard_id}/snapshot/partial";
     add_route(router, services, Method::kGet, prefix + "/manifest", manifest);
-    add_route(router, services, Method::kPost, prefix + "/create", create);
+    add_route(router, services, Method::kPost, prefix + "/create", create_partial);
     add_route(router, services, Method::kPost, prefix + "/recover_from", recover_partial_from);
     UploadTarget target;
     target.check = [](const Request& request) -> Status {
@@ -115,7 +115,7 @@ void add_partial_snapshot_routes(Router& router, const Services& services) {
     target.path = [&services] { return services.snapshots->new_upload_path(); };
     router.add_upload(prefix + "/recover", std::move(target),
                       [&services](Request& request, Responder responder) {
-                          recover(services, request, std::move(responder));
+                          recover_partial(services, request, std::move(responder));
                       });
 }
 

@@ -23,9 +23,9 @@ namespace {
 
 constexpr std::size_t kPartBytes = std::size_t{256} * 1024;
 
-TimePoint now() { return SystemClock::instance().now(); }
+TimePoint current_time() { return SystemClock::instance().current_time(); }
 
-Error gone() { return {ErrorCode::kCancelled, "the connection ended"}; }
+Error disconnected_error() { return {ErrorCode::kCancelled, "the connection ended"}; }
 
 }  // namespace
 
@@ -77,7 +77,7 @@ asio::awaitable<Status> Session::on_disk(UniqueFunction<Status()> work) {
     };
     auto status = co_await asio::async_initiate<decltype(asio::use_awaitable), void(Status)>(
         std::move(initiate), asio::use_awaitable);
-    deadline_ = now() + worker_.options().transfer_timeout;
+    deadline_ = current_time() + worker_.options().transfer_timeout;
     co_return status;
 }
 
@@ -90,7 +90,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
             ErrorCode::kFormat, ErrorReason::kPreformatted,
             "Format error in multipart body: a multipart/form-data body is expected");
     }
-    if (!co_await send_continue()) co_return gone();
+    if (!co_await send_continue()) co_return disconnected_error();
     auto file = std::make_shared<std::shared_ptr<UploadedFile>>();
     UniqueFunction<Status()> make = [file, &target]() -> Status {
         QD_ASSIGN(const auto name, target.path());
@@ -112,7 +112,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
         parser_->on_chunk_body(on_chunk);
         parser_->eager(true);
     }
-    const auto start = now();
+    const auto start = current_time();
     const auto length = parser_->content_length().value_or(0);
     std::uint64_t got = 0;
     extend_transfer_deadline(start, 0);
@@ -142,7 +142,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
         }
         if (used > 0) continue;
         extend_transfer_deadline(start, static_cast<std::size_t>(got));
-        if (!co_await receive()) co_return gone();
+        if (!co_await receive()) co_return disconnected_error();
     }
     if (auto whole = reader.finish(); !whole.ok()) co_return whole;
     UniqueFunction<Status()> last = [whole = *file, part = std::move(out)]() -> Status {

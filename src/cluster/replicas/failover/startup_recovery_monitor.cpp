@@ -12,7 +12,7 @@ namespace qdrantd::cluster {
 namespace {
 
 /// Asked at once.
-constexpr std::size_t kPendingRequestsMax = 256;
+constexpr std::size_t kPendingProbesMax = 256;
 
 }  // namespace
 
@@ -52,7 +52,7 @@ bool StartupRecoveryMonitor::can_recover(const GlobalShardId& shard) const {
 
 void StartupRecoveryMonitor::look(Deadline deadline, UniqueFunction<void()> done) {
     std::erase_if(pending_, [&](const auto& shard) { return !is_awaited(shard); });
-    const auto count = std::min(pending_.size(), kPendingRequestsMax);
+    const auto count = std::min(pending_.size(), kPendingProbesMax);
     auto gather =
         Gather<bool>::make(count, [self = shared_from_this(), count, done = std::move(done)](
                                       const Result<std::vector<bool>>& healthy) mutable {

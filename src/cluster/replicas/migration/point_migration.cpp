@@ -19,7 +19,7 @@ constexpr std::size_t kBatch = MigrationPageSize::kPointsMax;
 /// The log is followed during the scan, so that it is not truncated before the scan ends.
 constexpr std::size_t kPagesPerFollow = 32;
 constexpr Duration kPart = std::chrono::seconds(30);
-constexpr Duration kEntryTime = std::chrono::seconds(10);
+constexpr Duration kMigrationProposalTimeout = std::chrono::seconds(10);
 /// How long peers may take to confirm that they hold no unmerged writes.
 constexpr Duration kMergedWithin = std::chrono::seconds(1);
 constexpr Duration kPause = std::chrono::milliseconds(5);
@@ -98,7 +98,7 @@ Status PointMigration::run() {
             case ShardStage::kActiveRead: {
                 // Who reads by older keys finds everything in the source until then.
                 const auto shown = await_reply<bool>([&](Reply<bool> reply) {
-                    deps_.when_applied_on_peers(*now.published, Deadline::after(kEntryTime),
+                    deps_.when_applied_on_peers(*now.published, Deadline::after(kMigrationProposalTimeout),
                                       [reply = std::move(reply)]() mutable { reply(true); });
                 });
                 if (!shown.ok()) return shown.error();
@@ -315,7 +315,7 @@ Status PointMigration::step(ShardStage before, ShardStage stage, std::uint64_t m
     QD_ASSIGN(const auto now, current_state());
     meta::SetShardStage change{now.name, shard_.incarnation, key_, before, stage, min_keys_version};
     QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
-                  deps_.log->propose(std::move(change), Deadline::after(kEntryTime),
+                  deps_.log->propose(std::move(change), Deadline::after(kMigrationProposalTimeout),
                                       std::move(reply));
               }));
     log_info("cluster", "shard_stage", "collection={:?} shard={} stage={} done={}", now.name,

@@ -10,12 +10,12 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::milliseconds(200);
-constexpr Duration kPauseMin = std::chrono::milliseconds(500);
-constexpr Duration kPauseMax = std::chrono::seconds(30);
-constexpr Duration kEntryTime = std::chrono::seconds(5);
+constexpr Duration kSchedulerPollInterval = std::chrono::milliseconds(200);
+constexpr Duration kMigrationBackoffMin = std::chrono::milliseconds(500);
+constexpr Duration kMigrationBackoffMax = std::chrono::seconds(30);
+constexpr Duration kSchedulerProposalTimeout = std::chrono::seconds(5);
 
-TimePoint now() { return SystemClock::instance().now(); }
+TimePoint scheduler_now() { return SystemClock::instance().scheduler_now(); }
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void PointMigrationScheduler::stop() {
 void PointMigrationScheduler::schedule() {
     const std::lock_guard lock(mutex_);
     if (stopping_) return;
-    timer_ = Timer::instance().after(kLookEvery, [this, gate = gate_] {
+    timer_ = Timer::instance().after(kSchedulerPollInterval, [this, gate = gate_] {
         const auto pass = gate->enter();
         if (!pass) return;
         if (!has_work()) return schedule();
@@ -88,7 +88,7 @@ void PointMigrationScheduler::start_migrations(const consensus::MetaSnapshot& pu
     auto running = std::count_if(migrations_.begin(), migrations_.end(),
                                  [](const auto& one) { return one.second.running; });
     for (auto& [name, one] : migrations_) {
-        if (one.running || one.retry_at > now() ||
+        if (one.running || one.retry_at > scheduler_now() ||
             running >= static_cast<std::ptrdiff_t>(deps_.concurrency_max))
             continue;
         one.running = pool_.post([this, name = name, copy = one.copy] { run(name, copy); }).ok();
@@ -111,8 +111,8 @@ void PointMigrationScheduler::run(const Name& name, const std::shared_ptr<PointM
     }
     auto& one = migrations_[name];
     one.running = false;
-    one.pause = std::min(std::max(one.pause * 2, kPauseMin), kPauseMax);
-    one.retry_at = now() + one.pause;
+    one.pause = std::min(std::max(one.pause * 2, kMigrationBackoffMin), kMigrationBackoffMax);
+    one.retry_at = scheduler_now() + one.pause;
 }
 
 std::optional<TransferStage> PointMigrationScheduler::stage_of(const GlobalShardId& shard, ShardId to) const {
@@ -140,7 +140,7 @@ void PointMigrationScheduler::propose_filled_transfers(const consensus::MetaSnap
             const auto before = log_end_at_start_.try_emplace(shard, report->appended.seq).first->second;
             if (report->appended.seq <= before) continue;
             deps_.copy.log->propose(meta::MarkTransferFilled{name, record->incarnation, key},
-                                     Deadline::after(kEntryTime), [](const Result<bool>& done) {
+                                     Deadline::after(kSchedulerProposalTimeout), [](const Result<bool>& done) {
                                          ignore_result(done, "told again at the next look");
                                      });
         }

@@ -10,7 +10,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr Duration kStepEvery = std::chrono::seconds(1);
+constexpr Duration kRepairStepInterval = std::chrono::seconds(1);
 /// Then it leaves without having handed over.
 constexpr Duration kHandOverMax = std::chrono::seconds(5);
 /// A copy that was mended more often than this rests, longer each time.
@@ -49,7 +49,7 @@ RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
 
 void ReplicaRepairer::tick() {
     const auto now = deps_.clock->now();
-    if (shards_.empty() && now - last_poll_ < kStepEvery) return;
+    if (shards_.empty() && now - last_poll_ < kRepairStepInterval) return;
     last_poll_ = now;
     std::int64_t corrupt = 0;
     std::map<GlobalShardId, RepairState> known;
@@ -107,7 +107,7 @@ void ReplicaRepairer::repair(const GlobalShardId& shard, const replication::Repl
     if (step == RepairStep::kWait) return;
     if (step == RepairStep::kTransferLeadership && now - known.since >= kHandOverMax + backoff_of(shard))
         step = RepairStep::kLeave;
-    known.retry_at = now + kStepEvery;
+    known.retry_at = now + kRepairStepInterval;
     if (step == RepairStep::kTransferLeadership) {
         copy.transfer_leadership(replication::kNoPeer, [](const Status& begun) {
             ignore_result(begun, "done again, or left without it");

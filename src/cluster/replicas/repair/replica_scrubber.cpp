@@ -16,13 +16,13 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kScrubWireVersion = 1;
 constexpr Duration kLookEvery = std::chrono::seconds(1);
 /// A walk over a large shard may take long; who is gone is known sooner.
 constexpr Duration kDigestTime = std::chrono::hours(6);
 constexpr Duration kTellTime = std::chrono::seconds(5);
 
-Error malformed() { return {ErrorCode::kFormat, "a call about a comparison does not read"}; }
+Error malformed_scrub_message() { return {ErrorCode::kFormat, "a call about a comparison does not read"}; }
 
 Counter& compared() {
     static auto& found = counter("qdrantd_cluster_comparisons_total",
@@ -37,14 +37,14 @@ Counter& found_different() {
 }
 
 void write_shard(ByteWriter& out, const GlobalShardId& shard) {
-    out.u8(kVersion);
+    out.u8(kScrubWireVersion);
     out.u64(shard.uid);
     out.u64(shard.incarnation);
     out.u32(shard.shard.value);
 }
 
 std::optional<GlobalShardId> read_shard(ByteReader& in) {
-    if (in.u8() != kVersion) return std::nullopt;
+    if (in.u8() != kScrubWireVersion) return std::nullopt;
     GlobalShardId shard;
     shard.uid = in.u64();
     shard.incarnation = in.u64();
@@ -73,7 +73,7 @@ Result<shard::StateDigest> decode_digest(std::string_view bytes) {
     constexpr auto kMost = std::chrono::duration_cast<std::chrono::microseconds>(kDigestTime);
     const auto took = std::min(reader.u64(), static_cast<std::uint64_t>(kMost.count()));
     digest.took = std::chrono::microseconds(took);
-    if (!reader.ok() || !reader.at_end()) return malformed();
+    if (!reader.ok() || !reader.at_end()) return malformed_scrub_message();
     return digest;
 }
 
@@ -256,7 +256,7 @@ void ReplicaScrubber::handle_digest_request(const std::string& body, Reply<std::
     ByteReader reader(body);
     const auto shard = read_shard(reader);
     const OpSeq at(reader.u64());
-    if (!shard || !reader.ok() || !reader.at_end()) return reply(malformed());
+    if (!shard || !reader.ok() || !reader.at_end()) return reply(malformed_scrub_message());
     digest(*shard, at,
            [reply = std::move(reply)](const Result<shard::StateDigest>& digest) mutable {
                if (!digest.ok()) return reply(digest.error());
@@ -271,7 +271,7 @@ Status ReplicaScrubber::handle_outcome(PeerId from, const std::string& body) {
     const replication::Incarnation incarnation(reader.u64());
     const OpSeq at(reader.u64());
     const bool equal = reader.u8() != 0;
-    if (!shard || !reader.ok() || !reader.at_end()) return malformed();
+    if (!shard || !reader.ok() || !reader.at_end()) return malformed_scrub_message();
     const auto set = deps_.directory->find_set(*shard);
     const auto* copy = set ? set->find(deps_.self) : nullptr;
     if (copy == nullptr || !copy->in_sync || copy->incarnation != incarnation ||

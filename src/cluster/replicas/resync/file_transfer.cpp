@@ -23,15 +23,15 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kTransferWireVersion = 1;
 constexpr Duration kLookAround = std::chrono::milliseconds(200);
 constexpr Duration kRatePause = std::chrono::milliseconds(20);
 constexpr Duration kBrokenPause = std::chrono::seconds(1);
 
-Error malformed() { return {ErrorCode::kFormat, "a call for files does not read"}; }
+Error malformed_transfer_message() { return {ErrorCode::kFormat, "a call for files does not read"}; }
 
 /// Positions `reader` behind the version.
-bool is_readable(ByteReader& reader) { return reader.u8() == kVersion && reader.ok(); }
+bool is_readable(ByteReader& reader) { return reader.u8() == kTransferWireVersion && reader.ok(); }
 
 void write_mark(ByteWriter& out, const replication::SnapshotPosition& mark) {
     out.u64(mark.primary_term.value);
@@ -188,7 +188,7 @@ Result<std::string> FileTransferSource::dispatch(PeerId from, CallKind kind, std
         case CallKind::kFileTransferClose:
             return close(from, body);
         default:
-            return malformed();
+            return malformed_transfer_message();
     }
 }
 
@@ -199,7 +199,7 @@ Result<std::string> FileTransferSource::open(PeerId from, std::string_view body)
     copy.shard.uid = reader.u64();
     copy.shard.incarnation = reader.u64();
     copy.shard.shard = ShardId(reader.u32());
-    if (!readable || !reader.ok() || !reader.at_end()) return malformed();
+    if (!readable || !reader.ok() || !reader.at_end()) return malformed_transfer_message();
     const auto number = Random::entropy();
     copy.reader = from;
     copy.directory = fmt::format("{}/{:016x}", options_.directory, number);
@@ -247,7 +247,7 @@ Result<std::string> FileTransferSource::read(PeerId from, std::string_view body)
     const auto index = reader.u32();
     const auto offset = reader.u64();
     const std::uint64_t wanted = reader.u32();
-    if (!readable || !reader.ok() || !reader.at_end()) return malformed();
+    if (!readable || !reader.ok() || !reader.at_end()) return malformed_transfer_message();
     std::string path;
     std::uint64_t bytes = 0;
     {
@@ -258,7 +258,7 @@ Result<std::string> FileTransferSource::read(PeerId from, std::string_view body)
             return Error{ErrorCode::kNotFound, "this copy of a shard was forgotten"};
         copy->second.used = options_.clock->now();
         const auto& files = copy->second.state->list.files;
-        if (index >= files.size() || offset > files[index].bytes) return malformed();
+        if (index >= files.size() || offset > files[index].bytes) return malformed_transfer_message();
         path = copy->second.directory + "/" + files[index].name;
         bytes = std::min(
             {wanted, files[index].bytes - offset, rate_.part_bytes(options_.part_bytes_max)});
@@ -293,7 +293,7 @@ Result<std::string> FileTransferSource::close(PeerId from, std::string_view body
     const bool readable = is_readable(reader);
     const auto number = reader.u64();
     const bool has_all = reader.u8() != 0;
-    if (!readable || !reader.ok() || !reader.at_end()) return malformed();
+    if (!readable || !reader.ok() || !reader.at_end()) return malformed_transfer_message();
     Session closed;
     {
         const std::lock_guard lock(mutex_);
@@ -353,7 +353,7 @@ class Fetch {
     Status open(const GlobalShardId& address) {
         std::string body;
         ByteWriter writer(body);
-        writer.u8(kVersion);
+        writer.u8(kTransferWireVersion);
         writer.u64(address.uid);
         writer.u64(address.incarnation);
         writer.u32(address.shard.value);
@@ -363,7 +363,7 @@ class Fetch {
         ByteReader reader(*arrived.bytes);
         copy_ = reader.u64();
         mark_ = read_mark(reader);
-        if (!reader.ok()) return malformed();
+        if (!reader.ok()) return malformed_transfer_message();
         auto list = shard::SnapshotFileList::decode(reader.take(reader.left()));
         if (!list.ok()) return list.error();
         list_ = *std::move(list);
@@ -374,7 +374,7 @@ class Fetch {
     void close(bool has_all) {
         std::string body;
         ByteWriter writer(body);
-        writer.u8(kVersion);
+        writer.u8(kTransferWireVersion);
         writer.u64(copy_);
         writer.u8(has_all ? 1 : 0);
         // Where it does not arrive the copy is forgotten in time.
@@ -473,7 +473,7 @@ class Fetch {
     void ask(const Part& part) {
         std::string body;
         ByteWriter writer(body);
-        writer.u8(kVersion);
+        writer.u8(kTransferWireVersion);
         writer.u64(copy_);
         writer.u32(part.file);
         writer.u64(part.offset);
@@ -521,7 +521,7 @@ class Fetch {
             return refused ? pause_for(kBrokenPause) : Status();
         }
         const auto& bytes = *arrived.bytes;
-        if (bytes.empty() || bytes.size() > part.bytes) return malformed();
+        if (bytes.empty() || bytes.size() > part.bytes) return malformed_transfer_message();
         QD_TRY(write(part, bytes));
         if (options_.progress != nullptr) options_.progress->done += bytes.size();
         if (bytes.size() == part.bytes) return {};

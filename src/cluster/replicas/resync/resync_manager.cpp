@@ -14,16 +14,16 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
-constexpr Duration kCallTime = std::chrono::seconds(5);
-constexpr Duration kEntryTime = std::chrono::milliseconds(300);
+constexpr std::uint8_t kResyncWireVersion = 1;
+constexpr Duration kResyncCallTimeout = std::chrono::seconds(5);
+constexpr Duration kResyncProposalTimeout = std::chrono::milliseconds(300);
 constexpr Duration kSweepEvery = std::chrono::seconds(10);
 constexpr std::size_t kWaitingMax = 1024;
 constexpr Duration kPauseMin = std::chrono::seconds(1);
 constexpr Duration kPauseMax = std::chrono::minutes(2);
 constexpr Duration kFailedKept = std::chrono::minutes(10);
 
-TimePoint now() { return SystemClock::instance().now(); }
+TimePoint resync_now() { return SystemClock::instance().resync_now(); }
 
 /// Tried again when the reigning copy asks again.
 Error not_now(std::string why) { return {ErrorCode::kUnavailable, std::move(why)}; }
@@ -103,12 +103,12 @@ void ResyncManager::request_resync(const GlobalShardId& shard, const replication
              shard.shard.value, need.peer.value, need.rebuild);
     std::string body;
     ByteWriter writer(body);
-    writer.u8(kVersion);
+    writer.u8(kResyncWireVersion);
     writer.u64(shard.uid);
     writer.u64(shard.incarnation);
     writer.u32(shard.shard.value);
     writer.u64(need.incarnation.value);
-    deps_.calls->call(need.peer, CallKind::kRequestResync, std::move(body), Deadline::after(kCallTime),
+    deps_.calls->call(need.peer, CallKind::kRequestResync, std::move(body), Deadline::after(kResyncCallTimeout),
                        [](const Result<std::string>& begun) {
                            if (!begun.ok())
                                log_info("cluster", "copy_not_begun", "error={:?}",
@@ -155,7 +155,7 @@ void ResyncManager::release(const GlobalShardId& shard, PeerId reader) {
 
 Status ResyncManager::begin(PeerId from, std::string_view body) {
     ByteReader reader(body);
-    const bool known_version = reader.u8() == kVersion;
+    const bool known_version = reader.u8() == kResyncWireVersion;
     ResyncTask wanted;
     wanted.shard.uid = reader.u64();
     wanted.shard.incarnation = reader.u64();
@@ -170,11 +170,11 @@ Status ResyncManager::begin(PeerId from, std::string_view body) {
 void ResyncManager::begin_async(PeerId from, std::string body, Reply<std::string> reply) {
     const auto held = std::make_shared<Reply<std::string>>(std::move(reply));
     const auto posted = pool_.post([this, from, body = std::move(body), held] {
-        const auto last = now() + kEntryTime;
+        const auto last = resync_now() + kResyncProposalTimeout;
         auto begun = begin(from, body);
-        while (!begun.ok() && begun.error().code == ErrorCode::kCancelled && now() < last) {
+        while (!begun.ok() && begun.error().code == ErrorCode::kCancelled && resync_now() < last) {
             std::unique_lock lock(mutex_);
-            if (stopped_.wait_for(lock, kEntryTime / 20, [this] { return stopping_.load(); }))
+            if (stopped_.wait_for(lock, kResyncProposalTimeout / 20, [this] { return stopping_.load(); }))
                 break;
             lock.unlock();
             begun = begin(from, body);
@@ -192,9 +192,9 @@ Status ResyncManager::fetch(const GlobalShardId& shard, replication::Incarnation
     {
         const std::lock_guard lock(mutex_);
         if (const auto failed = failed_.find(wanted.shard);
-            failed != failed_.end() && now() < failed->second.until)
+            failed != failed_.end() && resync_now() < failed->second.until)
             return not_now("filling this copy failed a moment ago");
-        if (!incoming_.try_emplace(wanted.shard, IncomingResync{now(), progress}).second) return {};
+        if (!incoming_.try_emplace(wanted.shard, IncomingResync{resync_now(), progress}).second) return {};
     }
     auto posted = pool_.post([this, wanted, progress] { run(wanted, *progress); });
     if (!posted.ok()) {
@@ -216,7 +216,7 @@ Status ResyncManager::check_still_needed(const ResyncTask& wanted) const {
 
 void ResyncManager::run(const ResyncTask& wanted, TransferProgress& progress) {
     const auto& shard = wanted.shard;
-    const auto began = now();
+    const auto began = resync_now();
     auto filled = fetch_and_install(wanted, progress);
     // The other peer gives as many copies as it may: it is asked again as soon as it says.
     while (!filled.ok() && filled.error().retry_after_sec && check_still_needed(wanted).ok()) {
@@ -227,7 +227,7 @@ void ResyncManager::run(const ResyncTask& wanted, TransferProgress& progress) {
         }
         filled = fetch_and_install(wanted, progress);
     }
-    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now() - began).count();
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(resync_now() - began).count();
     if (filled.ok()) {
         log_info("cluster", "copy_installed", "uid={} shard={} from={} bytes={} ms={}", shard.uid,
                  shard.shard.value, wanted.from.value, progress.all.load(), ms);
@@ -243,10 +243,10 @@ void ResyncManager::run(const ResyncTask& wanted, TransferProgress& progress) {
     }
     ++failures_[shard.uid];
     // What cannot be installed here, for want of room perhaps, is not fetched again and again.
-    std::erase_if(failed_, [](const auto& one) { return now() - one.second.until > kFailedKept; });
+    std::erase_if(failed_, [](const auto& one) { return resync_now() - one.second.until > kFailedKept; });
     auto& failed = failed_[shard];
     failed.pause = std::clamp(2 * failed.pause, kPauseMin, kPauseMax);
-    failed.until = now() + failed.pause;
+    failed.until = resync_now() + failed.pause;
     failed.why = filled.error().message;
 }
 

@@ -97,7 +97,7 @@ Status take_own(const google::protobuf::Message& /*params*/, model::FieldSchema&
 }
 
 template <typename Params>
-Result<model::FieldSchema> decode_params(FieldType type, const Params& params) {
+Result<model::FieldSchema> decode_index_params(FieldType type, const Params& params) {
     model::FieldSchema schema;
     schema.type = type;
     schema.object_form = true;
@@ -122,21 +122,21 @@ Result<model::FieldSchema> decode_any(const qdrant::PayloadIndexParams& params) 
     using Kind = qdrant::PayloadIndexParams;
     switch (params.index_params_case()) {
         case Kind::kTextIndexParams:
-            return decode_params(FieldType::kText, params.text_index_params());
+            return decode_index_params(FieldType::kText, params.text_index_params());
         case Kind::kIntegerIndexParams:
-            return decode_params(FieldType::kInteger, params.integer_index_params());
+            return decode_index_params(FieldType::kInteger, params.integer_index_params());
         case Kind::kKeywordIndexParams:
-            return decode_params(FieldType::kKeyword, params.keyword_index_params());
+            return decode_index_params(FieldType::kKeyword, params.keyword_index_params());
         case Kind::kFloatIndexParams:
-            return decode_params(FieldType::kFloat, params.float_index_params());
+            return decode_index_params(FieldType::kFloat, params.float_index_params());
         case Kind::kGeoIndexParams:
-            return decode_params(FieldType::kGeo, params.geo_index_params());
+            return decode_index_params(FieldType::kGeo, params.geo_index_params());
         case Kind::kBoolIndexParams:
-            return decode_params(FieldType::kBool, params.bool_index_params());
+            return decode_index_params(FieldType::kBool, params.bool_index_params());
         case Kind::kDatetimeIndexParams:
-            return decode_params(FieldType::kDatetime, params.datetime_index_params());
+            return decode_index_params(FieldType::kDatetime, params.datetime_index_params());
         case Kind::kUuidIndexParams:
-            return decode_params(FieldType::kUuid, params.uuid_index_params());
+            return decode_index_params(FieldType::kUuid, params.uuid_index_params());
         case Kind::INDEX_PARAMS_NOT_SET:
             break;
     }
@@ -180,7 +180,7 @@ void put_own(const model::FieldSchema& schema, qdrant::KeywordIndexParams& out) 
 void put_own(const model::FieldSchema& /*schema*/, google::protobuf::Message& /*out*/) {}
 
 template <typename Params>
-void encode_params(const model::FieldSchema& schema, Params& out) {
+void encode_index_params(const model::FieldSchema& schema, Params& out) {
     if constexpr (requires { out.set_is_tenant(true); }) {
         if (schema.is_tenant) out.set_is_tenant(*schema.is_tenant);
     }
@@ -197,21 +197,21 @@ void encode_params(const model::FieldSchema& schema, Params& out) {
 void encode_any(const model::FieldSchema& schema, qdrant::PayloadIndexParams& out) {
     switch (schema.type) {
         case FieldType::kText:
-            return encode_params(schema, *out.mutable_text_index_params());
+            return encode_index_params(schema, *out.mutable_text_index_params());
         case FieldType::kInteger:
-            return encode_params(schema, *out.mutable_integer_index_params());
+            return encode_index_params(schema, *out.mutable_integer_index_params());
         case FieldType::kKeyword:
-            return encode_params(schema, *out.mutable_keyword_index_params());
+            return encode_index_params(schema, *out.mutable_keyword_index_params());
         case FieldType::kFloat:
-            return encode_params(schema, *out.mutable_float_index_params());
+            return encode_index_params(schema, *out.mutable_float_index_params());
         case FieldType::kGeo:
-            return encode_params(schema, *out.mutable_geo_index_params());
+            return encode_index_params(schema, *out.mutable_geo_index_params());
         case FieldType::kBool:
-            return encode_params(schema, *out.mutable_bool_index_params());
+            return encode_index_params(schema, *out.mutable_bool_index_params());
         case FieldType::kDatetime:
-            return encode_params(schema, *out.mutable_datetime_index_params());
+            return encode_index_params(schema, *out.mutable_datetime_index_params());
         case FieldType::kUuid:
-            return encode_params(schema, *out.mutable_uuid_index_params());
+            return encode_index_params(schema, *out.mutable_uuid_index_params());
     }
 }
 

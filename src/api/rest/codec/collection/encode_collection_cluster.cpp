@@ -28,39 +28,39 @@ void append_key_field(std::string& out, const std::optional<model::ShardKey>& ke
     append_shard_key(out, *key);
 }
 
-void append_number(std::string& out, std::string_view name, std::uint64_t number) {
+void append_integer(std::string& out, std::string_view name, std::uint64_t number) {
     out += name;
     append_int(out, number);
 }
 
 /// Two copies with equal `sequence` must have equal digests.
 void append_digest(std::string& out, const shard::StateDigest& digest) {
-    append_number(out, R"(,"digest":{"sequence":)", digest.applied.value);
-    append_number(out, R"(,"points":)", digest.points);
+    append_integer(out, R"(,"digest":{"sequence":)", digest.applied.value);
+    append_integer(out, R"(,"points":)", digest.points);
     out += fmt::format(R"(,"sum":"{:016x}{:016x}"}})", digest.sum[0], digest.sum[1]);
 }
 
 void append_comparison(std::string& out, const cluster::ScrubResult& last_scrub) {
-    append_number(out, R"(,"compared":{"sequence":)", last_scrub.at.value);
+    append_integer(out, R"(,"compared":{"sequence":)", last_scrub.at.value);
     out += last_scrub.equal ? R"(,"equal":true)" : R"(,"equal":false)";
-    append_number(out, R"(,"unix_time":)", static_cast<std::uint64_t>(last_scrub.when / 1'000'000));
+    append_integer(out, R"(,"unix_time":)", static_cast<std::uint64_t>(last_scrub.when / 1'000'000));
     out.push_back('}');
 }
 
 void append_stand_in(std::string& out, PeerId peer, const shard::DegradedStatus& degraded_primary) {
-    append_number(out, R"(,"stand_in":{"peer_id":)", peer.value);
-    append_number(out, R"(,"since_unix_time":)", degraded_primary.since.value / 1'000'000);
-    append_number(out, R"(,"operations":)", degraded_primary.operations);
+    append_integer(out, R"(,"stand_in":{"peer_id":)", peer.value);
+    append_integer(out, R"(,"since_unix_time":)", degraded_primary.since.value / 1'000'000);
+    append_integer(out, R"(,"operations":)", degraded_primary.operations);
     out.push_back('}');
 }
 
 void append_copy(std::string& out, const cluster::ShardReplicaInfo& copy, bool here) {
-    append_number(out, R"({"shard_id":)", copy.shard.value);
+    append_integer(out, R"({"shard_id":)", copy.shard.value);
     append_key_field(out, copy.key);
     if (here) {
-        append_number(out, R"(,"points_count":)", copy.points);
+        append_integer(out, R"(,"points_count":)", copy.points);
     } else {
-        append_number(out, R"(,"peer_id":)", copy.peer.value);
+        append_integer(out, R"(,"peer_id":)", copy.peer.value);
     }
     out += R"(,"state":)";
     append_json_string(out, copy.state);
@@ -75,11 +75,11 @@ void append_copy(std::string& out, const cluster::ShardReplicaInfo& copy, bool h
 }
 
 void append_transfer(std::string& out, const meta::Transfer& transfer, const std::string& comment) {
-    append_number(out, R"({"shard_id":)", transfer.key.shard.value);
+    append_integer(out, R"({"shard_id":)", transfer.key.shard.value);
     if (transfer.key.to_shard)
-        append_number(out, R"(,"to_shard_id":)", transfer.key.to_shard->value);
-    append_number(out, R"(,"from":)", transfer.key.from.value);
-    append_number(out, R"(,"to":)", transfer.key.to.value);
+        append_integer(out, R"(,"to_shard_id":)", transfer.key.to_shard->value);
+    append_integer(out, R"(,"from":)", transfer.key.from.value);
+    append_integer(out, R"(,"to":)", transfer.key.to.value);
     out += transfer.keep_source ? R"(,"sync":true,"method":)" : R"(,"sync":false,"method":)";
     append_json_string(out, method_word(transfer.method));
     if (!comment.empty()) {
@@ -90,7 +90,7 @@ void append_transfer(std::string& out, const meta::Transfer& transfer, const std
 }
 
 template <typename List, typename Append>
-void append_list(std::string& out, const List& list, Append append) {
+void append_array(std::string& out, const List& list, Append append) {
     out.push_back('[');
     bool first = true;
     for (const auto& item : list) {
@@ -113,7 +113,7 @@ void append_shard_key(std::string& out, const model::ShardKey& key) {
 
 void append_shard_transfers(std::string& out, const cluster::CollectionClusterInfo& info) {
     std::size_t index = 0;
-    append_list(out, info.transfers, [&](const auto& one) {
+    append_array(out, info.transfers, [&](const auto& one) {
         const auto at = index++;
         append_transfer(out, one, at < info.comments.size() ? info.comments[at] : std::string());
     });
@@ -125,8 +125,8 @@ void append_reshardings(std::string& out, const cluster::CollectionClusterInfo& 
     out.push_back('[');
     if (const auto& one = info.resharding) {
         out += one->up ? R"({"direction":"up")" : R"({"direction":"down")";
-        append_number(out, R"(,"shard_id":)", one->shard.value);
-        append_number(out, R"(,"peer_id":)", one->peer.value);
+        append_integer(out, R"(,"shard_id":)", one->shard.value);
+        append_integer(out, R"(,"peer_id":)", one->peer.value);
         append_key_field(out, one->key);
         out += R"(,"uuid":)";
         append_json_string(out, one->uuid);
@@ -143,12 +143,12 @@ void append_reshardings(std::string& out, const cluster::CollectionClusterInfo& 
 }
 
 void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info) {
-    append_number(out, R"({"peer_id":)", info.peer.value);
-    append_number(out, R"(,"shard_count":)", info.shard_count);
+    append_integer(out, R"({"peer_id":)", info.peer.value);
+    append_integer(out, R"(,"shard_count":)", info.shard_count);
     out += R"(,"local_shards":)";
-    append_list(out, info.local, [&out](const auto& copy) { append_copy(out, copy, true); });
+    append_array(out, info.local, [&out](const auto& copy) { append_copy(out, copy, true); });
     out += R"(,"remote_shards":)";
-    append_list(out, info.remote, [&out](const auto& copy) { append_copy(out, copy, false); });
+    append_array(out, info.remote, [&out](const auto& copy) { append_copy(out, copy, false); });
     out += R"(,"shard_transfers":)";
     append_shard_transfers(out, info);
     if (info.resharding) {
@@ -161,7 +161,7 @@ void append_collection_cluster(std::string& out, const cluster::CollectionCluste
 void append_shard_keys(std::string& out, const std::optional<std::vector<model::ShardKey>>& keys) {
     out += R"({"shard_keys":)";
     if (keys) {
-        append_list(out, *keys, [&out](const model::ShardKey& key) {
+        append_array(out, *keys, [&out](const model::ShardKey& key) {
             out += R"({"key":)";
             append_shard_key(out, key);
             out.push_back('}');

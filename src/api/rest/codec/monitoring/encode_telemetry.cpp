@@ -184,7 +184,7 @@ void append_responses(std::string& out, AnswersSpan answers, std::uint64_t level
     endpoints.end();
 }
 
-void append_door(std::string& out, AnswersSpan all, AnswersSpan by_collection,
+void append_api_telemetry(std::string& out, AnswersSpan all, AnswersSpan by_collection,
                  const TelemetryRequest& wish) {
     TelemetryObject door(out);
     append_responses(door.field("responses"), all, wish.level);
@@ -489,8 +489,8 @@ void append_telemetry(std::string& out, const Options& options, const TelemetryR
     }
     if (wish.caller->global_access != access::GlobalAccess::kListed) {
         TelemetryObject requests(object.field("requests"));
-        append_door(requests.field("rest"), told.rest, told.rest_by_collection, wish);
-        append_door(requests.field("grpc"), told.grpc, told.grpc_by_collection, wish);
+        append_api_telemetry(requests.field("rest"), told.rest, told.rest_by_collection, wish);
+        append_api_telemetry(requests.field("grpc"), told.grpc, told.grpc_by_collection, wish);
         requests.end();
         if (wish.level >= 1 && told.memory) append_allocator(object.field("memory"), *told.memory);
         if (told.quotas) append_quota_state(object.field("quota"), *told.quotas);

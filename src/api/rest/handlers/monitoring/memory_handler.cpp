@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::seconds kMemoryWait{60};
 
 /// The four numbers, without braces.
-void append_figures(std::string& out, const model::MemoryUsage& use) {
+void append_memory_usage(std::string& out, const model::MemoryUsage& use) {
     out +=
         fmt::format(R"("disk_bytes":{},"ram_bytes":{},"cached_bytes":{},"expected_cache_bytes":{})",
                     use.disk_bytes, use.ram_bytes, use.cached_bytes, use.expected_cache_bytes);
@@ -21,7 +21,7 @@ void append_figures(std::string& out, const model::MemoryUsage& use) {
 
 void append_use(std::string& out, std::string_view name, const model::MemoryUsage& use) {
     out += fmt::format(R"("{}":{{)", name);
-    append_figures(out, use);
+    append_memory_usage(out, use);
     out.push_back('}');
 }
 
@@ -65,7 +65,7 @@ void append_memory(std::string& out, const model::MemoryReport& report) {
     out += R"(,"payload_index":)";
     append_named(
         out, report.payload_index, [](const model::JsonPath& path) { return path.to_string(); },
-        [&out](const model::MemoryUsage& use) { append_figures(out, use); });
+        [&out](const model::MemoryUsage& use) { append_memory_usage(out, use); });
     out += R"(,"other":{)";
     append_use(out, "id_tracker", report.id_tracker);
     out += "}}";
