@@ -600,7 +600,7 @@ class LocalNode final : public Node {
             cluster_ = std::make_unique<StandaloneCluster>(*collections_, quotas_.get());
             return;
         }
-        if (has_copies()) make_placement();
+        if (has_copies()) make_placement(transport);
         start_keeper_ = ProcessStartRegistrar::make(self_, start_, *log_, std::chrono::milliseconds(250));
         level_keeper_ = FeatureVersionController::make(self_, *log_, *transport, std::chrono::seconds(1));
         cluster_ = std::make_unique<ClusterMember>(
@@ -610,7 +610,7 @@ class LocalNode final : public Node {
                                  placement_.get(), quotas_.get(), unmerged_.get()});
     }
 
-    void make_placement() {
+    void make_placement(consensus::Transport* transport) {
         PlacementController::Dependencies parts;
         parts.self = self_;
         parts.consensus = consensus_;
@@ -623,6 +623,7 @@ class LocalNode final : public Node {
         parts.directory_of = [directories = CollectionDirectories(options_.storage_path)](const auto& record) {
             return directories.of(record);
         };
+        parts.when_applied_on_peers = std::bind_front(&PeerCatchUp::wait, PeerCatchUp(transport, self_));
         placement_ = PlacementController::make(std::move(parts));
         placement_->register_handlers(call_table_);
     }

@@ -29,6 +29,7 @@ constexpr Duration kUpkeepPause = std::chrono::seconds(1);
 constexpr Duration kCatalogRetry = std::chrono::minutes(1);
 /// A request that does not wait gets its response after this, even if the target is slow.
 constexpr Duration kAdmissionTime = std::chrono::seconds(5);
+constexpr Duration kCatchUpTime = std::chrono::seconds(2);
 constexpr std::int64_t kClockSkewSec = 60;
 
 std::string_view word_of(BackupJobStatus::Kind kind) {
@@ -153,6 +154,7 @@ class LeadingBackups final : public ClusterBackups {
         begin_with(
             Kind::kRestore, std::move(name), wait, std::move(reply),
             [this, how](const BackupManifest& manifest) -> Status {
+                catch_up();
                 QD_TRY(check_no_restore_elsewhere());
                 return check_restore(manifest, how, deps_.log->published()->state, peers_.is_standalone());
             },
@@ -358,6 +360,15 @@ class LeadingBackups final : public ClusterBackups {
             return liveness == Liveness::kUnknown ? is_stale(other, wall_clock_sec())
                                                   : liveness == Liveness::kGone;
         });
+    }
+
+    /// A read barrier, so that a request is not rejected because of stale metadata.
+    void catch_up() const {
+        if (deps_.leader() == PeerId()) return;
+        ignore_result(await_reply<std::uint64_t>([this](Reply<std::uint64_t> reply) {
+                          deps_.log->barrier(Deadline::after(kCatchUpTime), std::move(reply));
+                      }),
+                      "without a quorum the job fails at its first change");
     }
 
     [[nodiscard]] Status check_no_restore_elsewhere() const {

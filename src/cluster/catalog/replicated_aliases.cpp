@@ -121,7 +121,7 @@ void ReplicatedCollections::create_field_index(std::string collection, model::Js
     if (!kept.ok()) return reply(std::move(kept).error());
     change_field_index(
         {std::move(collection), std::move(path), *std::move(kept), wait, index_deadline(deadline)},
-        MetadataFreshness::kLocal, std::move(reply));
+        std::move(reply));
 }
 
 void ReplicatedCollections::delete_field_index(std::string collection, model::JsonPath path,
@@ -129,31 +129,24 @@ void ReplicatedCollections::delete_field_index(std::string collection, model::Js
                                                Reply<model::UpdateResult> reply) {
     change_field_index(
         {std::move(collection), std::move(path), std::nullopt, wait, index_deadline(deadline)},
-        MetadataFreshness::kLocal, std::move(reply));
+        std::move(reply));
 }
 
-void ReplicatedCollections::change_field_index(IndexChange change, MetadataFreshness knowledge,
+void ReplicatedCollections::change_field_index(IndexChange change,
                                                Reply<model::UpdateResult> reply) {
-    lane_.run_async<model::UpdateResult>(
-        Deadline::never(), std::move(reply),
-        [this, change = std::move(change), knowledge](Reply<model::UpdateResult> answer) {
-            propose_field_index(change, knowledge, std::move(answer));
+    after_read_barrier<model::UpdateResult>(
+        Deadline::after(kAgreementWait), std::move(reply),
+        [this, change = std::move(change)](Reply<model::UpdateResult> answer) {
+            propose_field_index(change, std::move(answer));
         });
 }
 
-void ReplicatedCollections::propose_field_index(const IndexChange& change, MetadataFreshness knowledge,
+void ReplicatedCollections::propose_field_index(const IndexChange& change,
                                                 Reply<model::UpdateResult> reply) {
     const auto target = deps_.registry->find(change.collection);
     const auto real = deps_.registry->resolve(change.collection);
     const auto record = deps_.log->published()->state.collection(real);
     const auto agreed_by = Deadline::after(kAgreementWait);
-    if (knowledge == MetadataFreshness::kLocal && (!is_collection_name(change.collection) || !target.ok())) {
-        after_read_barrier<model::UpdateResult>(
-            agreed_by, std::move(reply), [this, change](Reply<model::UpdateResult> answer) {
-                change_field_index(change, MetadataFreshness::kCurrent, std::move(answer));
-            });
-        return;
-    }
     if (!target.ok() || !record) {
         reply(Error{ErrorCode::kNotFound,
                     fmt::format("Collection `{}` doesn't exist!", change.collection)});
@@ -183,7 +176,7 @@ void ReplicatedCollections::propose_field_index(const IndexChange& change, Metad
          reply = std::move(reply)](Result<bool> set) mutable {
             if (set.ok() && !*set) {
                 // Another collection has the name by now.
-                change_field_index(std::move(change), MetadataFreshness::kLocal, std::move(reply));
+                change_field_index(std::move(change), std::move(reply));
                 return;
             }
             const auto now = deps_.log->published();

@@ -114,12 +114,6 @@ void add_notes(CollectionInfo& info, const std::vector<std::string>& notes) {
     }
 }
 
-/// Other peers may have changed what it rests on.
-bool is_of_state(const Error& rejection) {
-    return rejection.code == ErrorCode::kAlreadyExists || rejection.code == ErrorCode::kBadInput ||
-           rejection.code == ErrorCode::kBadRequest;
-}
-
 /// The number of collections once `added` exists. A staged collection and the collection that it
 /// will replace count as one.
 std::size_t count_with(const meta::State& state, std::string_view added) {
@@ -166,15 +160,17 @@ void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid, const MetaS
 
 void ReplicatedCollections::create(std::string name, model::CreateCollection request,
                                    Deadline deadline, Reply<bool> reply) {
-    try_create(name, request, MetadataFreshness::kLocal, deadline, std::move(reply));
-}
-
-void ReplicatedCollections::try_create(const std::string& name,
-                                       const model::CreateCollection& request, MetadataFreshness knowledge,
-                                       Deadline deadline, Reply<bool> reply) {
     strand_.run_async<bool>(
-        deadline, std::move(reply), [this, name, request, knowledge, deadline](Reply<bool> answer) {
-            propose_creation(name, request, knowledge, deadline, std::move(answer));
+        deadline, std::move(reply),
+        [this, name = std::move(name), request = std::move(request), deadline](Reply<bool> answer) {
+            // No metadata makes an invalid request valid, so its rejection needs no quorum.
+            const auto draft = plan(name, request);
+            if (!draft.ok() && draft.error().code == ErrorCode::kValidation)
+                return answer(draft.error());
+            after_read_barrier<bool>(deadline, std::move(answer),
+                               [this, name, request, deadline](Reply<bool> current) {
+                                   propose_creation(name, request, deadline, std::move(current));
+                               });
         });
 }
 
@@ -268,16 +264,8 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
 
 void ReplicatedCollections::propose_creation(const std::string& name,
                                              const model::CreateCollection& request,
-                                             MetadataFreshness knowledge, Deadline deadline,
-                                             Reply<bool> reply) {
+                                             Deadline deadline, Reply<bool> reply) {
     auto change = plan(name, request);
-    if (!change.ok() && knowledge == MetadataFreshness::kLocal && is_of_state(change.error())) {
-        after_read_barrier<bool>(
-            deadline, std::move(reply), [this, name, request, deadline](Reply<bool> answer) {
-                try_create(name, request, MetadataFreshness::kCurrent, deadline, std::move(answer));
-            });
-        return;
-    }
     if (!change.ok()) {
         reply(std::move(change).error());
         return;
@@ -342,7 +330,11 @@ void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t
 
 void ReplicatedCollections::patch(std::string name, model::CollectionPatch patch, Deadline deadline,
                                   Reply<bool> reply) {
-    try_patch(name, patch, MetadataFreshness::kLocal, deadline, std::move(reply));
+    after_read_barrier<bool>(
+        deadline, std::move(reply),
+        [this, name = std::move(name), patch = std::move(patch), deadline](Reply<bool> answer) {
+            propose_patch(name, patch, deadline, std::move(answer));
+        });
 }
 
 Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const {
@@ -353,31 +345,12 @@ Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const 
                  "be used as soon as all of them have been upgraded and are reachable"};
 }
 
-bool ReplicatedCollections::is_collection_name(const std::string& name) const {
-    return deps_.log->published()->state.collection(name) != nullptr;
-}
-
-void ReplicatedCollections::try_patch(const std::string& name, const model::CollectionPatch& patch,
-                                      MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply) {
-    strand_.run_async<bool>(deadline, std::move(reply),
-                          [this, name, patch, knowledge, deadline](Reply<bool> answer) {
-                              propose_patch(name, patch, knowledge, deadline, std::move(answer));
-                          });
-}
-
 void ReplicatedCollections::propose_patch(const std::string& name,
-                                          const model::CollectionPatch& patch, MetadataFreshness knowledge,
-                                          Deadline deadline, Reply<bool> reply) {
+                                          const model::CollectionPatch& patch, Deadline deadline,
+                                          Reply<bool> reply) {
     const auto real = deps_.registry->resolve(name);
     const auto record = deps_.log->published()->state.collection(real);
     auto config = record ? model::apply_patch(record->config, patch) : missing(name);
-    if (knowledge == MetadataFreshness::kLocal && (!is_collection_name(name) || !config.ok())) {
-        after_read_barrier<bool>(
-            deadline, std::move(reply), [this, name, patch, deadline](Reply<bool> answer) {
-                try_patch(name, patch, MetadataFreshness::kCurrent, deadline, std::move(answer));
-            });
-        return;
-    }
     if (!config.ok()) {
         reply(std::move(config).error());
         return;
@@ -432,14 +405,10 @@ void ReplicatedCollections::propose_removal(const std::string& name, Deadline de
 
 void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
                                            Deadline deadline, Reply<bool> reply) {
-    if (deps_.fence == nullptr || is_collection_name(name))
-        return shards_.change(name, std::move(operation), deadline, std::move(reply));
-    // A stale alias would direct the change at another collection.
     after_read_barrier<bool>(
         deadline, std::move(reply),
-        [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
-            shards_.change(name, operation, deadline, std::move(answer));
-        });
+        [this, name = std::move(name), operation = std::move(operation), deadline](
+            Reply<bool> answer) { shards_.change(name, operation, deadline, std::move(answer)); });
 }
 
 void ReplicatedCollections::read_metadata(Task read) const {

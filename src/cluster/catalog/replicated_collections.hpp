@@ -16,6 +16,7 @@
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/consensus/change_barrier.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/sharding/collection_cluster.hpp"
@@ -121,22 +122,14 @@ class ReplicatedCollections final : public CollectionService {
     [[nodiscard]] Result<meta::CreateCollection> plan(const std::string& name,
                                                       const model::CreateCollection& request) const;
     [[nodiscard]] Status check_open_shard_capacity(const std::vector<meta::ShardPlacement>& shards) const;
-    /// Whether what this peer knows covers all that was acknowledged before the request. What it
-    /// knows otherwise is enough to propose by, for the log decides, but not to refuse by.
-    enum class MetadataFreshness { kLocal, kCurrent };
-
-    void try_create(const std::string& name, const model::CreateCollection& request,
-                    MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply);
     void propose_creation(const std::string& name, const model::CreateCollection& request,
-                          MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply);
+                          Deadline deadline, Reply<bool> reply);
     void finish_creation(const std::string& name, std::uint64_t incarnation, Deadline deadline,
                          Reply<bool> reply);
     void undo_creation(const std::string& name, std::uint64_t incarnation, const Error& reason,
                        Deadline deadline, Reply<bool> reply);
-    void try_patch(const std::string& name, const model::CollectionPatch& patch,
-                   MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply);
     void propose_patch(const std::string& name, const model::CollectionPatch& patch,
-                       MetadataFreshness knowledge, Deadline deadline, Reply<bool> reply);
+                       Deadline deadline, Reply<bool> reply);
     void propose_removal(const std::string& name, Deadline deadline, Reply<bool> reply);
     struct IndexChange {
         std::string collection;
@@ -145,19 +138,16 @@ class ReplicatedCollections final : public CollectionService {
         bool wait = false;
         Deadline deadline;
     };
-    void change_field_index(IndexChange change, MetadataFreshness knowledge,
-                            Reply<model::UpdateResult> reply);
-    void propose_field_index(const IndexChange& change, MetadataFreshness knowledge,
-                             Reply<model::UpdateResult> reply);
+    void change_field_index(IndexChange change, Reply<model::UpdateResult> reply);
+    void propose_field_index(const IndexChange& change, Reply<model::UpdateResult> reply);
     struct VectorChange {
         std::string collection, name;
         std::optional<model::NewVector> vector;  // none: removes it
         bool wait = false;
         Deadline deadline;
     };
-    void change_vector(VectorChange change, MetadataFreshness knowledge, Reply<model::UpdateResult> reply);
-    void propose_vector(const VectorChange& change, MetadataFreshness knowledge,
-                        Reply<model::UpdateResult> reply);
+    void change_vector(VectorChange change, Reply<model::UpdateResult> reply);
+    void propose_vector(const VectorChange& change, Reply<model::UpdateResult> reply);
     /// Once what the metadata says now holds for the shards of all peers that can be reached.
     void when_reconciled_everywhere(std::uint64_t uid, const VectorChange& change,
                                  Reply<model::UpdateResult> reply);
@@ -166,23 +156,21 @@ class ReplicatedCollections final : public CollectionService {
     [[nodiscard]] Status check_quota() const {
         return deps_.growth ? deps_.growth->admit() : Status();
     }
-    /// `name` itself is a collection here: an alias may name another one by now.
-    [[nodiscard]] bool is_collection_name(const std::string& name) const;
     /// Runs `read` once the metadata is current, or after a second with the metadata that this peer
     /// has: operators must be able to inspect a peer that has lost its quorum.
     void read_metadata(Task read) const;
     void describe_collection(const std::string& name, Reply<CollectionInfo> reply);
-    /// Runs `again` once the knowledge is current; else answers with what kept it from that.
-    template <typename T>
-    void after_read_barrier(Deadline deadline, Reply<T> reply, UniqueFunction<void(Reply<T>)> again) {
-        deps_.log->barrier(deadline, [reply = std::move(reply), again = std::move(again)](
-                                          const Result<std::uint64_t>& index) mutable {
-            if (index.ok()) {
-                again(std::move(reply));
-            } else {
-                reply(index.error());
-            }
-        });
+    /// Runs `work(reply)` on the control lane after a read barrier. Every change that is validated
+    /// or placed by this peer's metadata begins here, so that it sees all earlier changes.
+    template <typename T, typename Work>
+    void after_read_barrier(Deadline deadline, Reply<T> reply, Work work) {
+        consensus::barrier_before_change(*deps_.log, deadline,
+                                         [this, deadline, reply = std::move(reply),
+                                          work = std::move(work)](const Status& current) mutable {
+                                             if (!current.ok()) return reply(current.error());
+                                             strand_.run_async<T>(deadline, std::move(reply),
+                                                                std::move(work));
+                                         });
     }
     /// Once the shards here of collection `uid` match, and then other peers have applied the same.
     void when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& now, Deadline deadline,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/catalog/replicated_collections.hpp"
 
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
@@ -324,11 +325,46 @@ TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
     ASSERT_EQ(second_->registry.resolve("alias"), "a");
     ASSERT_TRUE(patch("alias").ok());
     EXPECT_NE(second_log_.published()->state.collection("b")->config.metadata_json, "");
-    // Without a leader nobody knows.
+    // Without a leader these fail like any other change, but an invalid request is still rejected.
     second_log_.without_leader = true;
-    EXPECT_EQ(second_->create("b", 1).error().code, ErrorCode::kTimeout);
-    EXPECT_EQ(patch("absent").error().code, ErrorCode::kTimeout);
-    EXPECT_EQ(index("absent").error().code, ErrorCode::kTimeout);
+    const auto undecided = second_->create("b", 1);
+    EXPECT_EQ(undecided.error().code, ErrorCode::kInternal);
+    EXPECT_TRUE(undecided.error().message.starts_with("Waiting for consensus operation commit"));
+    EXPECT_EQ(patch("absent").error().code, ErrorCode::kInternal);
+    EXPECT_EQ(index("absent").error().code, ErrorCode::kInternal);
+    EXPECT_EQ(second_->create("a/b", 1).error().code, ErrorCode::kValidation);
+}
+
+TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
+    const auto set_drain_on_first = [this](const std::optional<DrainLabel>& mark) {
+        return await_reply<bool>([&](auto reply) {
+            first_log_.propose(set_drain(kFirst, mark), Deadline::never(), std::move(reply));
+        });
+    };
+    ASSERT_TRUE(set_drain_on_first(DrainLabel{1, 0}).ok());
+    ASSERT_TRUE(second_->create("c", 2).ok());
+    const auto created = second_log_.published()->state.collection("c");
+    for (const auto& placement : created->shards)
+        EXPECT_TRUE(placement.is_only_on(kSecond));
+
+    ASSERT_TRUE(set_drain_on_first(std::nullopt).ok());
+    model::CreateCollection keyed;
+    keyed.vectors.single = true;
+    keyed.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
+    keyed.custom_sharding = true;
+    ASSERT_TRUE(await_reply<bool>([&](auto reply) {
+                    second_->collections.create("keyed", keyed, TestPeer::patience(),
+                                                std::move(reply));
+                }).ok());
+    ASSERT_TRUE(set_drain_on_first(DrainLabel{2, 0}).ok());
+    CreateShardingKey key;
+    key.key = model::ShardKey(std::string("tenant"));
+    key.placement = std::vector<PeerId>{kFirst};
+    const auto rejected = await_reply<bool>([&](auto reply) {
+        second_->collections.change_cluster("keyed", key, TestPeer::patience(), std::move(reply));
+    });
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().message, "Peer 1 is being drained and gets no new replicas");
 }
 
 TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {

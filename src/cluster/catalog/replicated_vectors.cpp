@@ -34,27 +34,26 @@ void ReplicatedCollections::create_vector(std::string collection, std::string na
                                           Reply<model::UpdateResult> reply) {
     change_vector({std::move(collection), std::move(name), std::move(vector), wait,
                    vector_deadline(deadline)},
-                  MetadataFreshness::kLocal, std::move(reply));
+                  std::move(reply));
 }
 
 void ReplicatedCollections::delete_vector(std::string collection, std::string name, bool wait,
                                           Deadline deadline, Reply<model::UpdateResult> reply) {
     change_vector(
         {std::move(collection), std::move(name), std::nullopt, wait, vector_deadline(deadline)},
-        MetadataFreshness::kLocal, std::move(reply));
+        std::move(reply));
 }
 
-void ReplicatedCollections::change_vector(VectorChange change, MetadataFreshness knowledge,
-                                          Reply<model::UpdateResult> reply) {
+void ReplicatedCollections::change_vector(VectorChange change, Reply<model::UpdateResult> reply) {
     const auto deadline = change.deadline;
-    lane_.run_async<model::UpdateResult>(
+    after_read_barrier<model::UpdateResult>(
         deadline, std::move(reply),
-        [this, change = std::move(change), knowledge](Reply<model::UpdateResult> answer) {
-            propose_vector(change, knowledge, std::move(answer));
+        [this, change = std::move(change)](Reply<model::UpdateResult> answer) {
+            propose_vector(change, std::move(answer));
         });
 }
 
-void ReplicatedCollections::propose_vector(const VectorChange& change, MetadataFreshness knowledge,
+void ReplicatedCollections::propose_vector(const VectorChange& change,
                                            Reply<model::UpdateResult> reply) {
     const auto real = deps_.registry->resolve(change.collection);
     const auto record = deps_.log->published()->state.collection(real);
@@ -62,15 +61,6 @@ void ReplicatedCollections::propose_vector(const VectorChange& change, MetadataF
     auto changed = record ? apply_change(config.params, change.name, change.vector)
                           : Error{ErrorCode::kNotFound,
                                   fmt::format("Collection `{}` doesn't exist!", change.collection)};
-    // Other peers may have changed what is refused or already there.
-    if (knowledge == MetadataFreshness::kLocal &&
-        (!is_collection_name(change.collection) || !changed.ok() || !*changed)) {
-        after_read_barrier<model::UpdateResult>(
-            change.deadline, std::move(reply), [this, change](Reply<model::UpdateResult> answer) {
-                change_vector(change, MetadataFreshness::kCurrent, std::move(answer));
-            });
-        return;
-    }
     if (!changed.ok()) return reply(std::move(changed).error());
     const auto uid = record->uid;
     if (!*changed) return when_reconciled_everywhere(uid, change, std::move(reply));
@@ -89,7 +79,7 @@ void ReplicatedCollections::propose_vector(const VectorChange& change, MetadataF
                 when_reconciled_everywhere(uid, change, std::move(reply));
             } else {
                 // Somebody was faster: change what is there now.
-                change_vector(change, MetadataFreshness::kLocal, std::move(reply));
+                change_vector(change, std::move(reply));
             }
         });
 }

@@ -471,6 +471,18 @@ void PlacementController::after_read_barrier(Deadline deadline, Reply<bool> repl
         });
 }
 
+void PlacementController::propose_mark(meta::SetClusterKey change, Deadline deadline,
+                                   Reply<bool> reply) {
+    deps_.consensus->propose(
+        std::move(change), deadline,
+        [log = deps_.consensus, when_applied_on_peers = deps_.when_applied_on_peers, deadline,
+         reply = std::move(reply)](Result<bool> set) mutable {
+            if (!set.ok()) return reply(std::move(set));
+            when_applied_on_peers(*log->published(), deadline,
+                       [changed = *set, reply = std::move(reply)]() mutable { reply(changed); });
+        });
+}
+
 void PlacementController::drain(PeerId peer, Deadline deadline, Reply<bool> reply) {
     after_read_barrier(
         deadline, std::move(reply),
@@ -490,7 +502,7 @@ void PlacementController::drain(PeerId peer, Deadline deadline, Reply<bool> repl
             }
             const DrainLabel mark{SystemClock::instance().wall_micros() / 1000,
                                  copies_on(state, peer)};
-            deps_.consensus->propose(set_drain(peer, mark), deadline, std::move(to));
+            propose_mark(set_drain(peer, mark), deadline, std::move(to));
         });
 }
 
@@ -499,8 +511,7 @@ void PlacementController::cancel_drain(PeerId peer, Deadline deadline, Reply<boo
                  [this, peer, deadline](const meta::State& state, Reply<bool> to) {
                      if (!state.peers().contains(peer)) return to(no_peer(peer));
                      if (!PlacementLabels::of(state).is_draining(peer)) return to(false);
-                     deps_.consensus->propose(set_drain(peer, std::nullopt), deadline,
-                                               std::move(to));
+                     propose_mark(set_drain(peer, std::nullopt), deadline, std::move(to));
                  });
 }
 
@@ -508,7 +519,7 @@ void PlacementController::pause_autopilot(bool paused, Deadline deadline, Reply<
     after_read_barrier(deadline, std::move(reply),
                  [this, paused, deadline](const meta::State& state, Reply<bool> to) {
                      if (PlacementLabels::of(state).paused == paused) return to(true);
-                     deps_.consensus->propose(set_paused(paused), deadline, std::move(to));
+                     propose_mark(set_paused(paused), deadline, std::move(to));
                  });
 }
 

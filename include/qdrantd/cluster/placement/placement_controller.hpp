@@ -41,6 +41,9 @@ class PlacementController final : public PlacementService,
         bool accepts_replicas = true;  // no listener or witness, and not in recovery mode
         std::string storage_path;
         std::function<std::string(const meta::CollectionRecord&)> directory_of;  // on this disk
+        /// Calls back once the reachable peers have applied the given metadata.
+        std::function<void(const consensus::MetaSnapshot&, Deadline, UniqueFunction<void()>)>
+            when_applied_on_peers;
     };
     static std::shared_ptr<PlacementController> make(Dependencies parts) {
         return std::make_shared<PlacementController>(std::move(parts));
@@ -76,6 +79,9 @@ class PlacementController final : public PlacementService,
     /// that every member reads them.
     void after_read_barrier(Deadline deadline, Reply<bool> reply,
                       UniqueFunction<void(const meta::State&, Reply<bool>)> then);
+    /// Replies once the other peers have applied `change`, too. The leader plans and reports by its
+    /// own state, and may apply an entry later than the peer that proposed it.
+    void propose_mark(meta::SetClusterKey change, Deadline deadline, Reply<bool> reply);
     void schedule();
     void tick();
     void publish_own_labels(const meta::State& state);
