@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <system_error>
 
@@ -40,9 +39,11 @@
 #include <qdrantd/storage/write_reserve.hpp>
 
 #include "cluster/audit_search.hpp"
+#include "cluster/boot_id.hpp"
 #include "cluster/membership/cluster_member.hpp"
 #include "cluster/usage/usage_tracker.hpp"
 #include "cluster/requests/fenced_services.hpp"
+#include "cluster/fenced_snapshots.hpp"
 #include "cluster/directory_lock.hpp"
 #include "cluster/catalog/collection_directories.hpp"
 #include "cluster/foreign_data.hpp"
@@ -64,14 +65,6 @@ namespace {
 
 constexpr auto kHandOverTime = std::chrono::seconds(3);
 constexpr auto kShowTime = std::chrono::seconds(5);
-
-/// Of the running kernel; empty where it does not tell.
-std::string boot_id() {
-    std::ifstream file("/proc/sys/kernel/random/boot_id");
-    std::string id;
-    std::getline(file, id);
-    return id;
-}
 
 class LocalNode final : public Node {
   public:
@@ -95,7 +88,7 @@ class LocalNode final : public Node {
     QueryService& queries() override { return fenced_ ? fenced_->queries() : queries_; }
     CollectionService& collections() override { return *collections_; }
     ClusterService& cluster() override { return *cluster_; }
-    SnapshotService& snapshots() override { return *snapshots_; }
+    SnapshotService& snapshots() override { return *fenced_snapshots_; }
     HealthService& health() override { return *health_; }
     BackupService& backups() override { return *backups_; }
     UsageService& costs() override { return *peer_costs_; }
@@ -575,6 +568,7 @@ class LocalNode final : public Node {
         snapshots_ = std::make_unique<LocalSnapshots>(
             LocalSnapshots::Dependencies{self_, options_.storage_path, options_.snapshots, &registry_,
                                   collections_.get(), log_.get(), when_reconciled(), has_copies()});
+        fenced_snapshots_.emplace(*snapshots_, parts.fence);
         make_backups();
         make_audit();
         peer_costs_ = std::make_unique<ClusterUsageService>(
@@ -773,6 +767,7 @@ class LocalNode final : public Node {
     std::shared_ptr<HealthMonitor> health_;
     std::unique_ptr<ReplicatedCollections> collections_;
     std::unique_ptr<LocalSnapshots> snapshots_;
+    std::optional<FencedSnapshots> fenced_snapshots_;
     std::unique_ptr<ClusterBackups> backups_;
     std::unique_ptr<AuditSearch> audit_;
     std::unique_ptr<ClusterUsageService> peer_costs_;

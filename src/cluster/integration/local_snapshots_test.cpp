@@ -8,6 +8,7 @@
 #include <qdrantd/base/fault_point.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
+#include "cluster/fenced_snapshots.hpp"
 
 namespace qdrantd::cluster {
 namespace {
@@ -106,6 +107,31 @@ class LocalSnapshotsTest : public ::testing::Test {
     TestPeer peer_;
     std::unique_ptr<LocalSnapshots> snapshots_;
 };
+
+TEST_F(LocalSnapshotsTest, APeerWithoutALeaseCatchesUpBeforeItResolvesAnAlias) {
+    ASSERT_TRUE(peer_.create("c", 1).ok());
+    FakeLog elsewhere(agreed_);
+    elsewhere.propose(meta::ChangeAliases{{meta::PutAlias{"live", "c"}}}, Deadline::never(),
+                      [](const Result<bool>& changed) { EXPECT_TRUE(changed.ok()); });
+    ThreadPool resuming({.name = "resume"});
+    MetadataFence::Dependencies deps;
+    deps.has_lease = [] { return false; };
+    deps.without_quorum = [] { return false; };
+    deps.routes_current = [](std::string_view /*collection*/) { return true; };
+    deps.barrier = std::bind_front(&FakeLog::barrier, &log_);
+    deps.executor = &resuming;
+    const auto fence = std::make_shared<MetadataFence>(std::move(deps));
+    FencedSnapshots fenced(*snapshots_, fence.get());
+    const auto list = [](SnapshotService& service) {
+        return await_reply<std::vector<SnapshotDescription>>([&](auto reply) {
+            service.list({"live", {}}, std::move(reply));
+        });
+    };
+    EXPECT_FALSE(list(*snapshots_).ok());
+    EXPECT_TRUE(list(fenced).ok());
+    fence->stop();
+    resuming.stop();
+}
 
 TEST_F(LocalSnapshotsTest, NothingIsMadeForASnapshotThatIsDamaged) {
     ASSERT_TRUE(peer_.create("c", 2).ok());
