@@ -88,11 +88,11 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
 
 
 def _recover_snapshot(context: Context, peer: Peer, collection: str, file: Path) -> Response:
-    """A recovery fails with status 501 or 503, and changes nothing, if the autopilot moves one of its shards in the meantime."""
+    """A recovery fails with status 503, and changes nothing, if the autopilot moves one of its shards in the meantime."""
     def attempt() -> Response | None:
         response = context.administer(peer, "PUT", f"/collections/{collection}/snapshots/recover",
                                       {"location": file.as_uri(), "priority": "snapshot"}, seconds=ARCHIVE_SECONDS, wait=True)
-        if context.bed.config.autopilot and response.status in (501, 503):
+        if context.bed.config.autopilot and response.status == 503:
             context.statistics["snapshot recoveries interrupted by the autopilot"] += 1
             return None
         return response

@@ -320,6 +320,13 @@ Result<LocalSnapshots::RecoveryPlan> LocalSnapshots::plan_recovery(const std::st
         } else if (placed->is_lost() && !placed->has(deps_.self)) {
             wanted.lost.emplace(id, directory);
             wanted.epochs.emplace(id, Epoch(placed->set.epoch.value + 1));
+        } else if (!placed->has(deps_.self) && deps_.replicas_resync) {
+            // add_local_replicas() gave this peer a replica, so the autopilot or an operator has moved it since.
+            return Error{
+                ErrorCode::kUnavailable,
+                fmt::format("the replica of shard {} of `{}` was moved off this peer during the "
+                            "recovery; retry the request, or pause the autopilot first",
+                            id.value, name)};
         } else if (!placed->has(deps_.self)) {
             return Error{ErrorCode::kUnsupported,
                          fmt::format("restoring shard {}, which is on another peer; recover it "
