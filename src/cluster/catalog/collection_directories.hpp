@@ -2,8 +2,8 @@
 // The folders of the collections on this peer: <storage>/collections/<uid>-<incarnation>/<shard>.
 // What this line of metadata allotted and does not name any more is removed; what it never heard of
 // is somebody's data and is set aside, until metadata comes that names it
-// (docs/formats/collection-folders.md). Thread safety: restore_quarantined() any thread, the others one.
-// Errors: kIo; kChecksum when the metadata is gone although there is data.
+// (docs/formats/collection-folders.md). Thread safety: restore_quarantined() and remove() any thread, the
+// others one. Errors: kIo; kChecksum when the metadata is gone although there is data.
 #pragma once
 
 #include <cstdint>

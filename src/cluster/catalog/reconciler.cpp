@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/base/log.hpp>
 
 namespace qdrantd::cluster {
@@ -293,8 +294,9 @@ bool Reconciler::reconcile_all() {
     std::set<std::uint64_t> wanted;
     for (const auto& [name, record] : now->state.collections())
         wanted.insert(record->uid);
+    // After a replacement remove_leftovers() follows, which must not meet a removal that has just begun.
     for (const auto& [uid, local] : locals) {
-        if (!wanted.contains(uid)) retire(uid, *local);
+        if (!wanted.contains(uid) && !local->retired) retire(uid, *local, replaced);
     }
     // What was made and removed while this peer had nothing to tell it by.
     if (const auto tidied = replaced ? directories_.remove_leftovers(now->state) : Status(); !tidied.ok())
@@ -328,20 +330,31 @@ bool Reconciler::reconcile_all() {
     return more;
 }
 
-void Reconciler::retire(std::uint64_t uid, LocalCollection& local) {
-    local.target->abandon();
+void Reconciler::retire(std::uint64_t uid, LocalCollection& local, bool at_once) {
+    local.retired = true;
     meta::CollectionPtr record;
     {
         const std::lock_guard lock(mutex_);
         record = local.record;
-    }
-    directories_.remove(*record);
-    {
-        const std::lock_guard lock(mutex_);
-        local_collections_.erase(uid);
         set_outdated(uid, false);
     }
-    log_info("cluster", "collection_removed", "collection={}", local.name);
+    local.target->abandon();
+    const auto removal = [this, uid, name = local.name, record] {
+        remove_files(uid, name, *record);
+    };
+    if (at_once || !removals_.post(removal).ok()) removal();
+}
+
+void Reconciler::remove_files(std::uint64_t uid, const std::string& name,
+                              const meta::CollectionRecord& record) {
+    if (!fault_point("cluster.collection.remove_files")) directories_.remove(record);
+    LocalCollectionPtr removed;  // destroyed outside the lock
+    {
+        const std::lock_guard lock(mutex_);
+        removed = std::move(local_collections_.at(uid));
+        local_collections_.erase(uid);
+    }
+    log_info("cluster", "collection_removed", "collection={}", name);
     notify_waiters();
 }
 
@@ -454,6 +467,7 @@ void Reconciler::begin_shutdown() {
 
 void Reconciler::stop() {
     begin_shutdown();
+    removals_.stop();
     std::map<std::uint64_t, LocalCollectionPtr> locals;
     {
         const std::lock_guard lock(mutex_);

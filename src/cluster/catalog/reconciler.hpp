@@ -114,7 +114,8 @@ class Reconciler final : public consensus::MetaObserver {
         meta::CollectionPtr applied_record;  // what the shards know of
         bool existed_at_startup = false;   // opened when nothing else is to do
         bool opened = false;
-        bool closed = false;  // stays so: recovery mode
+        bool closed = false;   // stays so: recovery mode
+        bool retired = false;  // deleted and closed; its files are being removed
     };
     using LocalCollectionPtr = std::shared_ptr<LocalCollection>;
     struct Waiter {
@@ -142,7 +143,10 @@ class Reconciler final : public consensus::MetaObserver {
     void run();
     /// One walk over all collections; true when there is a newer state to walk towards.
     bool reconcile_all();
-    void retire(std::uint64_t uid, LocalCollection& local);
+    /// Closes a deleted collection. Its files go on another thread unless `at_once`.
+    void retire(std::uint64_t uid, LocalCollection& local, bool at_once);
+    void remove_files(std::uint64_t uid, const std::string& name,
+                      const meta::CollectionRecord& record);
     /// False when something newer came up on the way.
     bool reconcile(LocalCollection& local, std::uint64_t index);
     void update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member);
@@ -169,6 +173,8 @@ class Reconciler final : public consensus::MetaObserver {
     bool replaced_ = false;  // since the last walk
     bool ready_ = false;
     bool stopping_ = false;
+    /// Removing the files of a large collection must not hold up the changes of the others.
+    ThreadPool removals_{{.name = "remove", .threads = 1}};
 };
 
 }  // namespace qdrantd::cluster

@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/shard/shard_registry.hpp>
 #include <qdrantd/storage/file.hpp>
 
@@ -238,6 +239,37 @@ TEST_F(ReconcilerTest, ACollectionMadeAnewUnderItsNameStartsEmpty) {
     ASSERT_TRUE(gone.ok());
     EXPECT_FALSE(fs::exists(collection_folder(*record)));
     compare();
+}
+
+TEST_F(ReconcilerTest, RemovingFilesDoesNotHoldUpOtherCollections) {
+    start();
+    ASSERT_TRUE(peer_->create("large").ok());
+    ASSERT_TRUE(peer_->create("other").ok());
+    const auto directory = collection_folder(*log_.published()->state.collection("large"));
+    std::promise<void> removing;
+    std::promise<void> release;
+    const auto begun = removing.get_future();
+    const auto released = release.get_future();
+    install_fault_handler([&](std::string_view name) {
+        if (name != "cluster.collection.remove_files") return false;
+        removing.set_value();
+        released.wait();
+        return false;
+    });
+    auto deletion = std::async(std::launch::async, [this] { return peer_->remove("large"); });
+    begun.wait();
+    model::CollectionPatch patch;
+    patch.metadata_json = R"({"a":1})";
+    EXPECT_TRUE(await_reply<bool>([&](auto reply) {
+                    peer_->collections.patch("other", patch, TestPeer::patience(),
+                                             std::move(reply));
+                }).ok());
+    EXPECT_TRUE(peer_->reconciler.routes_current(""));
+    EXPECT_NE(deletion.wait_for(std::chrono::seconds(0)), std::future_status::ready);
+    release.set_value();
+    EXPECT_TRUE(deletion.get().ok());
+    install_fault_handler({});
+    EXPECT_FALSE(fs::exists(directory));
 }
 
 TEST_F(ReconcilerTest, WhoWaitsForWhatNeverComesIsForgotten) {
