@@ -8,7 +8,7 @@ qd_module(shard
           degraded/divergent_log_merge.cpp degraded/divergent_log_reader.cpp degraded/unmerged_writes.cpp write/write_pause.cpp degraded/write_times.cpp snapshot/snapshot_file_list.cpp maintenance/purger.cpp
   TESTS log/durable_watermark_test.cpp snapshot/directory_exchange_test.cpp late_corruption_test.cpp lost_page_test.cpp shard_registry_test.cpp log/operation_log_test.cpp maintenance/optimization_log_test.cpp replica/replicated_shard_test.cpp
         write/resolver_test.cpp shard_test.cpp write/visibility_waiters_test.cpp snapshot/snapshot_test.cpp write/space_guard_test.cpp degraded/degraded_writes_test.cpp replica/tick_clock_test.cpp maintenance/vacuum_test.cpp write/write_failure_test.cpp
-        write/write_pause_test.cpp degraded/write_times_test.cpp lifecycle_test.cpp
+        write/write_pause_test.cpp degraded/write_times_test.cpp lifecycle_test.cpp purger_test.cpp
   TEST_LINK qd_storage_testing
   BENCHES shard_bench.cpp
   FUZZ log_record_fuzz.cpp

@@ -292,6 +292,7 @@ void Shard::Impl::fail(const Error& error) {
     }
     writer_->install(nullptr, failure);
     transition.unlock();
+    purger_.cancel();
     visibility_waiters_->poll();
     loader_.reject(failure);
     if (closing && error.code == ErrorCode::kChecksum) closing->require_verification();
@@ -416,6 +417,7 @@ void Shard::Impl::begin_install(const replication::SnapshotPosition& mark, Reply
         state_.failed = state_.replacing = true;
         state_.failure = {ErrorCode::kUnavailable, "the shard is being replaced"};
         lock.unlock();
+        purger_.cancel();
         notify_when_closed(data->weak_store(), told);
     });
 }
@@ -514,6 +516,7 @@ void Shard::Impl::digest_at(OpSeq seq, Reply<StateDigest> reply) {
 void Shard::Impl::stop(StopMode ending) {
     const std::lock_guard once(stopping_);
     visibility_waiters_->end();
+    purger_.stop();
     if (options_.pause) options_.pause->drain(this);
     queue_.stop();
     if (replicated_ != nullptr) replicated_->stop();

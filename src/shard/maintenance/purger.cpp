@@ -8,6 +8,7 @@
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/storage/write_reserve.hpp>
 
 #include "shard/maintenance/checkpoint.hpp"
@@ -23,6 +24,13 @@ constexpr Duration kPurgeRetryMax = std::chrono::seconds(5);
 constexpr Duration kPurgeInterval = std::chrono::seconds(20);
 /// A replica that is absent for longer needs a snapshot transfer when it returns.
 constexpr Duration kAbsentReplicaWait = std::chrono::minutes(10);
+
+/// A purge occupies a background thread for as long as its store is rewritten, so the other shards
+/// retry later instead of waiting for this mutex.
+std::mutex& one_purge_at_a_time() {
+    static std::mutex mutex;
+    return mutex;
+}
 
 /// The rows of an old segment are erased before its directory, once no reader uses it.
 bool has_old_segment(const ShardData& data) {
@@ -75,6 +83,11 @@ bool Purger::idle() const {
     return !scheduled_;
 }
 
+void Purger::stop() {
+    stopped_ = true;
+    cancel();
+}
+
 void Purger::wake() {
     const auto data = options_.data();
     if (!data) return;
@@ -91,7 +104,9 @@ void Purger::wake() {
 }
 
 void Purger::schedule(Duration pause) {
-    options_.background->after(pause, [this, pause] { run(pause); });
+    // The jitter keeps shards that were vacuumed together from retrying at the same moments.
+    const auto jitter = pause * static_cast<Duration::rep>(Random::entropy() % 64) / 128;
+    options_.background->after(pause + jitter, [this, pause] { run(pause); });
 }
 
 void Purger::run(Duration pause) {
@@ -99,13 +114,18 @@ void Purger::run(Duration pause) {
         const std::lock_guard lock(mutex_);
         woken_ = false;
     }
+    // The flag is reset before the data is fetched, so that no cancel() for that data is lost.
+    cancelled_ = false;
+    if (stopped_) return;
     // A shard that is opened again wakes the purger again.
     bool again = false;
     if (const auto data = options_.data()) {
         const auto purged = catch_out_of_memory([&] { return purge(*data); });
         if (purged.ok()) {
             again = !*purged;
-        } else if (const auto code = purged.error().code; code != ErrorCode::kCancelled) {
+        } else if (const auto code = purged.error().code; code == ErrorCode::kCancelled) {
+            again = true;
+        } else {
             log_warn("shard", "purge_failed", "folder={} error={:?}", data->directory(),
                      describe(purged.error()));
             again = code == ErrorCode::kInsufficientStorage ||
@@ -138,9 +158,12 @@ Result<bool> Purger::purge(ShardData& data) {
     QD_ASSIGN(const auto body, unseal_row(*row, kPurgeKey));
     const OpSeq copied(ByteReader(body).u64());
     if (must_wait(data, copied)) return false;
+    const std::unique_lock only_one(one_purge_at_a_time(), std::try_to_lock);
+    if (!only_one) return false;
     QD_TRY(make_checkpoint(data, options_.log_tail_bytes, false, copied));
     if (data.log().first() < copied) return false;
-    QD_TRY(data.store().purge(options_.background->stop_flag()));
+    QD_TRY(data.fault_point_step("shard.purge.rewrite"));
+    QD_TRY(data.store().purge(cancelled_));
     {
         const std::lock_guard lock(mutex_);
         waiting_since_ = SystemClock::instance().now();

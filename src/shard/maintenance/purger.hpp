@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Removes the data that a vacuum dropped from the shard's other files: the operation log, the
 // write-ahead log and the tables of the store. The request is a row that is committed together with
-// the new segment, so a restart resumes the purge.
+// the new segment, so a restart resumes the purge. A process rewrites one store at a time.
 // How to use: add request() to the batch that switches segments; call wake() after that batch and
 // after opening the shard. Thread safety: all methods. Ownership: borrows what Options names;
 // nothing runs after the background has stopped. Errors: reported to Options::on_error, except a
@@ -34,6 +34,11 @@ class Purger {
     void wake();
     /// A replica that is out of sync catches up from the log, which delays a purge for a while.
     void set_replicas(const replication::ReplicaSet& replicas);
+    /// Ends a running purge soon, so that the store can close. Call it after Options::data has
+    /// stopped returning that store.
+    void cancel() { cancelled_ = true; }
+    /// Like cancel(), and no purge begins afterwards.
+    void stop();
     /// False while a purge is waiting or running.
     [[nodiscard]] bool idle() const;
 
@@ -46,6 +51,8 @@ class Purger {
 
     const Options options_;
     std::atomic<bool> replica_is_behind_{false};
+    std::atomic<bool> cancelled_{false};
+    std::atomic<bool> stopped_{false};
     mutable std::mutex mutex_;
     bool scheduled_ = false;
     bool woken_ = false;

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/maintenance/purger.hpp"
+
+#include <gtest/gtest.h>
+
+#include <qdrantd/base/fault_point.hpp>
+
+#include "shard/testing/shard_fixture.hpp"
+#include "shard/shard_meta.hpp"
+
+namespace qdrantd::shard {
+namespace {
+
+constexpr int kPurgeSeconds = 120;
+
+/// The files of an empty shard with a pending purge.
+class PendingPurge {
+  public:
+    PendingPurge(ShardTestEnv& home, const std::string& name)
+        : directory_(::testing::TempDir() + "/purger_test_" + name),
+          background_(std::make_shared<TaskGroup>(home.background)),
+          purger({.background = background_.get(),
+                  .data =
+                      [this] {
+                          ++data_requests;
+                          return data_;
+                      },
+                  .on_error = [](const Error& error) { ADD_FAILURE() << describe(error); }},
+                 {}) {
+        EXPECT_TRUE(storage::remove_tree(directory_).ok());
+        ShardData::Options options;
+        options.directory = directory_;
+        options.shared = &home.shared;
+        options.schema.config = test_config();
+        data_ = ShardData::open(std::move(options)).value();
+        storage::WriteBatch batch;
+        Purger::request(OpSeq(0), batch);
+        EXPECT_TRUE(data_->store().write(batch, storage::Sync::kSync).ok());
+    }
+    PendingPurge(const PendingPurge&) = delete;
+    PendingPurge& operator=(const PendingPurge&) = delete;
+    ~PendingPurge() {
+        purger.stop();
+        background_->stop();
+        data_.reset();
+        EXPECT_TRUE(storage::remove_tree(directory_).ok());
+    }
+
+    [[nodiscard]] bool finishes() const {
+        return wait_until([this] { return purger.idle(); }, kPurgeSeconds) &&
+               !data_->store().get(segment::kMetaFamily, kPurgeKey).value();
+    }
+
+  private:
+    const std::string directory_;
+    const std::shared_ptr<TaskGroup> background_;
+    std::shared_ptr<ShardData> data_;
+
+  public:
+    std::atomic<int> data_requests{0};  // one for each wake() and each attempt
+    Purger purger;
+};
+
+class PurgerTest : public ::testing::Test {
+  protected:
+    void TearDown() override { install_fault_handler({}); }
+
+    ShardTestEnv home_;
+    std::atomic<int> rewrites_{0};
+};
+
+TEST_F(PurgerTest, ACancelledPurgeEndsAndIsRepeated) {
+    PendingPurge shard(home_, "cancelled");
+    install_fault_handler([&](std::string_view name) {
+        if (name == "shard.purge.rewrite" && ++rewrites_ == 1) shard.purger.cancel();
+        return false;
+    });
+    shard.purger.wake();
+    EXPECT_TRUE(shard.finishes());
+    EXPECT_EQ(rewrites_.load(), 2);
+}
+
+TEST_F(PurgerTest, OnlyOneShardIsPurgedAtATime) {
+    std::atomic<bool> released{false};
+    PendingPurge first(home_, "first");
+    PendingPurge second(home_, "second");
+    install_fault_handler([&](std::string_view name) {
+        if (name == "shard.purge.rewrite") {
+            ++rewrites_;
+            wait_until([&] { return released.load(); }, kPurgeSeconds);
+        }
+        return false;
+    });
+    first.purger.wake();
+    EXPECT_TRUE(wait_until([this] { return rewrites_ == 1; }, kPurgeSeconds));
+    second.purger.wake();
+    // The second attempt shows that the first one gave up its thread.
+    EXPECT_TRUE(wait_until([&] { return second.data_requests >= 3; }, kPurgeSeconds));
+    EXPECT_EQ(rewrites_.load(), 1);
+    released = true;
+    EXPECT_TRUE(first.finishes());
+    EXPECT_TRUE(second.finishes());
+}
+
+}  // namespace
+}  // namespace qdrantd::shard
