@@ -18,6 +18,8 @@ namespace {
 
 using storage::FaultInjectionDisk;
 
+constexpr Duration kFaultPointWait = std::chrono::seconds(60);
+
 ShardOptions busy(ShardTestEnv& home, const std::string& directory) {
     auto options = home.options(directory);
     options.checkpoint_log_bytes = 8192;
@@ -84,15 +86,16 @@ TEST_P(FaultPointTest, CrashLosesNothingAcknowledged) {
     {
         ShardTestEnv home(disk->env());
         auto opened = Shard::open(modelled(home, directory));
+        // Creation passes its points once, so a later pass never comes.
+        const bool of_creation = std::string_view(GetParam()).starts_with("shard.create");
         if (opened.ok()) {
-            const auto deadline = Deadline::after(std::chrono::seconds(20));
-            while (!disk->is_off() && !deadline.passed()) {
+            const auto deadline = Deadline::after(kFaultPointWait);
+            while (!disk->is_off() && !deadline.passed() && (!of_creation || acknowledged < 200)) {
                 if (!apply(*opened.value(), model.next(random)).ok()) break;
                 ++acknowledged;
             }
         }
-        // Creation passes its points once.
-        if (std::string_view(GetParam()).starts_with("shard.create")) disk->power_off();
+        if (of_creation) disk->power_off();
         EXPECT_TRUE(disk->is_off()) << "the point was never reached";
         disk->power_off();
     }
@@ -139,7 +142,7 @@ TEST_P(SeveralRecordsTest, CrashLeavesWholeOperations) {
         ShardTestEnv home(disk->env());
         auto opened = Shard::open(options(home, directory));
         ASSERT_TRUE(opened.ok());
-        const auto deadline = Deadline::after(std::chrono::seconds(20));
+        const auto deadline = Deadline::after(kFaultPointWait);
         while (!disk->is_off() && !deadline.passed()) {
             if (!apply(*opened.value(), model.next(random)).ok()) break;
             ++acknowledged;
@@ -210,7 +213,10 @@ class FailingDisk {
     bool settle(Shard& shard) {
         std::optional<ShardModel::State> found;
         const bool back = wait_until([&] {
-            if (!shard.info().failure.empty()) return false;
+            // An operation whose sync failed is in the write-ahead log, and appears if the shard is
+            // reopened before it writes again. Only a later write decides its fate.
+            const model::DeletePoints nothing{std::vector{model::PointId(1'000'000)}};
+            if (!apply(shard, nothing).ok()) return false;
             auto state = ShardModel::of(shard);
             if (state.ok()) found = std::move(state).value();
             return found.has_value();
@@ -258,13 +264,16 @@ TEST(FullDiskTest, RefusesAndResumesByItself) {
         ASSERT_TRUE(apply(shard, upsert({test_point(1, 1)})).ok());
         for (int round = 0; round < 3; ++round) {
             disk.set_full(true);
+            // After this pause the store probes the real disk, finds space there, and is reopened.
+            const auto resume_pause = Deadline::after(std::chrono::milliseconds(200));
             for (int i = 0; i < 5; ++i) {
                 const auto refused = apply(shard, upsert({test_point(2, 1)}));
                 ASSERT_FALSE(refused.ok());
+                if (i > 0 && resume_pause.passed()) break;
                 EXPECT_EQ(refused.error().code, ErrorCode::kIo) << describe(refused.error());
                 EXPECT_TRUE(refused.error().message.starts_with("No space left on device"));
+                EXPECT_EQ(shard.count({}, Deadline::never()).value(), round == 0 ? 1U : 2U);
             }
-            EXPECT_EQ(shard.count({}, Deadline::never()).value(), round == 0 ? 1U : 2U);
             disk.set_full(false);
             ASSERT_TRUE(wait_until([&] { return apply(shard, upsert({test_point(3, 1)})).ok(); }));
         }

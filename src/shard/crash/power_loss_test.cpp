@@ -58,6 +58,18 @@ class PowerLoss {
     }
 
   private:
+    struct Found {
+        std::uint64_t applied = 0;
+        ShardModel::State state;
+    };
+
+    static Result<Found> read(const Shard& shard) {
+        const auto info = shard.info();
+        if (!info.failure.empty()) return Error{ErrorCode::kInternal, info.failure};
+        QD_ASSIGN(auto state, ShardModel::of(shard));
+        return Found{info.applied.value, std::move(state)};
+    }
+
     /// Works until the power goes.
     void live(ShardModel& model, FaultInjectionDisk::Content content, Totals& totals) {
         FaultInjectionDisk disk(directory_, content);
@@ -65,14 +77,14 @@ class PowerLoss {
             ShardTestEnv home(disk.env());
             disk.power_off_at(random_.chance(0.15) ? random_.below(60) : random_.below(1200));
             auto opened = Shard::open(stressed(home, directory_, random_));
-            if (opened.ok() && opened.value()->info().failure.empty()) {
-                auto& shard = *opened.value();
-                check(shard, model, totals);
-                work(shard, disk, model, totals);
+            // Background work, such as a pending purge, may meet the power loss during this read.
+            const auto found = opened.ok() ? read(*opened.value()) : Result<Found>(opened.error());
+            if (found.ok()) {
+                check(*found, model, totals);
+                work(*opened.value(), disk, model, totals);
             } else {
                 // Only the missing power may stop it from opening.
-                EXPECT_TRUE(disk.is_off())
-                    << (opened.ok() ? opened.value()->info().failure : describe(opened.error()));
+                EXPECT_TRUE(disk.is_off()) << describe(found.error());
                 ++totals.in_recovery;
             }
             disk.power_off();
@@ -98,18 +110,16 @@ class PowerLoss {
 
     /// The state is the one after the operations that are in the log, and all acknowledged ones
     /// are.
-    void check(const Shard& shard, ShardModel& model, Totals& totals) {
-        const auto applied = shard.info().applied.value;
+    void check(const Found& found, ShardModel& model, Totals& totals) {
+        const auto applied = found.applied;
         EXPECT_GE(applied, acknowledged_) << "acknowledged operations are lost";
         EXPECT_LE(applied, model.operations());
         if (applied < acknowledged_) totals.lost += acknowledged_ - applied;
         if (applied > acknowledged_) totals.unacknowledged_kept += applied - acknowledged_;
         if (applied > model.operations()) return;
-        const auto found = ShardModel::of(shard);
-        ASSERT_TRUE(found.ok()) << describe(found.error());
-        EXPECT_EQ(ShardModel::difference(model.after(applied), found.value()), "")
+        EXPECT_EQ(ShardModel::difference(model.after(applied), found.state), "")
             << "after " << applied
-            << " operations: " << model.history(model.after(applied), found.value());
+            << " operations: " << model.history(model.after(applied), found.state);
         // What was in the log stays, acknowledged or not.
         model.forget_after(applied);
         acknowledged_ = applied;
@@ -119,8 +129,9 @@ class PowerLoss {
         ShardTestEnv home;
         auto opened = Shard::open(stressed(home, directory_, random_));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
-        ASSERT_EQ(opened.value()->info().failure, "");
-        check(*opened.value(), model, totals);
+        const auto recovered = read(*opened.value());
+        ASSERT_TRUE(recovered.ok()) << describe(recovered.error());
+        check(*recovered, model, totals);
         // It works on.
         for (int i = 0; i < 3; ++i) {
             const auto result = apply(*opened.value(), model.next(random_));
