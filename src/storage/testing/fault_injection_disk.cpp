@@ -182,18 +182,19 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
     void after(FileStep, const std::string&) override {}
 
     // --- the image ---
-    [[nodiscard]] std::string torn_content(Inode inode, Random& random) const {
+    [[nodiscard]] std::string torn_content(Inode inode, bool garbled, Random& random) const {
         const auto now = content_of(kept_path(inode));
         const auto known = files.find(inode);
         QD_ASSERT(known != files.end());
         const auto& file = known->second;
         return file.snapshot ? torn_in_place(*file.snapshot, now, random)
-                             : torn_append(file.synced_bytes, now, random);
+                             : torn_append(file.synced_bytes, now, garbled, random);
     }
-    static std::string torn_append(std::uint64_t synced, const std::string& now, Random& random) {
+    static std::string torn_append(std::uint64_t synced, const std::string& now, bool garbled,
+                                   Random& random) {
         auto bytes = now.substr(0, synced + random.below(now.size() - synced + 1));
         const auto loose = bytes.size() - synced;
-        if (loose > 0 && random.chance(0.3)) {
+        if (garbled && loose > 0 && random.chance(0.3)) {
             // The file grew, but some of its blocks never came.
             const auto from = synced + random.below(loose);
             const auto size = std::min<std::size_t>(bytes.size() - from, 1 + random.below(4096));
@@ -247,7 +248,9 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
                 continue;
             }
             std::ofstream out(copy, std::ios::binary);
-            const auto bytes = torn_content(inode, random);
+            // RocksDB recovers from a MANIFEST that is cut short, but takes garbage in its unsynced
+            // tail for corruption.
+            const auto bytes = torn_content(inode, !name.starts_with("MANIFEST-"), random);
             out.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
         }
     }
