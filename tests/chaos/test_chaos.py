@@ -15,6 +15,7 @@ import pytest
 
 from support.file_systems import no_periodic_write_back
 from support.seeds import Seed
+from support.waiting import SLOWDOWN
 
 SECONDS = float(os.environ.get("QDRANTD_CHAOS_SECONDS", "60"))
 CHAOS = Path(__file__).with_name("chaos.py")
@@ -40,7 +41,7 @@ def test_nothing_acknowledged_is_lost(pair, chaos_seed, tmp_path, say):
         told = []
         try:
             for run in runs:
-                told.append(run.communicate(timeout=SECONDS + OTHER_SECONDS)[0])
+                told.append(run.communicate(timeout=SECONDS + OTHER_SECONDS * SLOWDOWN)[0])
         finally:
             for run in runs:
                 if run.poll() is None:

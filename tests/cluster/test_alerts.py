@@ -94,11 +94,13 @@ def test_a_killed_peer_raises_its_alerts_and_a_return_ends_them(new_cluster: Cal
     instance = address(lost)
     lost.kill()
     wait_firing(api, {("QdrantPeerDown", instance), ("QdrantOneLossFromOutage", ""), ("QdrantCopiesMissing", "")})
-    for peer in cluster.running():
-        page = peer.client.get("/metrics").text.splitlines()
-        for line in ("qdrantd_cluster_peers_unreachable 1", 'qdrantd_cluster_health{verdict="at_risk"} 1', "qdrantd_cluster_copies_missing 2",
-                     'qdrantd_cluster_findings{kind="peer_unreachable"} 1', 'qdrantd_cluster_findings{kind="last_copy"} 2'):
-            assert line in page, [there for there in page if there.startswith("qdrantd_cluster")]
+    expected = {"qdrantd_cluster_peers_unreachable 1", 'qdrantd_cluster_health{verdict="at_risk"} 1', "qdrantd_cluster_copies_missing 2",
+                'qdrantd_cluster_findings{kind="peer_unreachable"} 1', 'qdrantd_cluster_findings{kind="last_copy"} 2'}
+
+    def missing_lines() -> set[str]:
+        """An alert fires as soon as one peer reports the loss."""
+        return {line for peer in cluster.running() for line in expected - set(peer.client.get("/metrics").text.splitlines())}
+    wait_until(lambda: not missing_lines(), lambda: f"every peer reports {missing_lines()}", poll=0.2)
 
     lost.start()
     wait_firing(api, set())

@@ -188,6 +188,7 @@ def test_the_leader_rolls_back_a_restore_whose_coordinator_was_killed(new_cluste
 
     coordinator.kill()
     wait_until(lambda: len(collection_directories(survivor)) == 1, "the restore is rolled back", seconds=60)
+    wait_until(lambda: survivor.client.get(path).result["work"]["state"] != "running", "the end of the restore is recorded")
     work = survivor.client.get(path).result["work"]
     assert (work["kind"], work["state"]) == ("restore", "failed")
     assert count(survivor, "a") == 310

@@ -109,6 +109,7 @@ def test_three_peers_into_a_bucket_and_back_into_other_sizes(new_cluster, new_pe
     pairs.end()
     say(f"writes were held for {[backup['write_pause_ms'] for backup, _ in made]} ms")
     names = [backup["name"] for backup, _ in made]
+    end_of(cluster[1], names[-1])  # Another peer coordinated it.
     listed = cluster[1].client.get("/backups").result["backups"]
     assert [backup["name"] for backup in listed] == names[::-1]
     assert {backup["state"] for backup in listed} == {"complete"}

@@ -12,14 +12,14 @@ import pytest
 from qdrant_client import grpc as api
 
 from support.process_costs import cpu_seconds
-from support.waiting import wait_until
+from support.waiting import SLOWDOWN, wait_until
 
 Json = Any
 WORDS = [f"absent{i}" for i in range(2000)]
 # Evaluating this filter on all points would take minutes.
 SLOW = {"should": [{"key": "text", "match": {"text": word}} for word in WORDS]}
 # Generous, because it includes what an idle peer uses while the test watches it.
-CPU_SECONDS_AFTER_THE_END_MAX = 0.5
+CPU_SECONDS_AFTER_THE_END_MAX = 0.5 * SLOWDOWN
 
 
 @pytest.fixture

@@ -70,9 +70,8 @@ def test_a_cluster_through_its_life(new_cluster: Any) -> None:
     assert before - timedelta(seconds=1) <= since <= datetime.now(timezone.utc)
     assert health(asked)[1]["copies_missing"][0]["since"] == missing["since"]
     assert write(asked, 1) == 200
-    told = metrics(asked)
-    assert told['qdrantd_cluster_health{verdict="ok"}'] == "0"
-    assert told['qdrantd_cluster_findings{kind="copies_missing"}'] == "1"
+    wait_until(lambda: metrics(asked).get('qdrantd_cluster_findings{kind="copies_missing"}') == "1", "the metrics show the finding")
+    assert metrics(asked)['qdrantd_cluster_health{verdict="ok"}'] == "0"
     info = asked.client.get(PATH).result
     assert info["status"] != "red" and info["warnings"][0]["message"] == missing["message"]
     assert asked.client.get("/cluster/health", fail_on="unavailable").status == 200
@@ -89,6 +88,7 @@ def test_a_cluster_through_its_life(new_cluster: Any) -> None:
     other.kill()
     wait_until(lambda: "no_majority" in health(asked)[1], lambda: health(asked), 30)
     served = write(asked, 2) == 200
+    wait_until(lambda: health(asked)[0] == ("at_risk" if served else "unavailable"), lambda: f"the verdict follows: {health(asked)}")
     verdict, found = health(asked)
     assert verdict == ("at_risk" if served else "unavailable"), found
     answer = asked.client.get("/readyz")

@@ -109,7 +109,7 @@ def test_a_lost_key_takes_nothing_from_the_others(new_cluster):
     target.mkdir(parents=True, exist_ok=True)
     shutil.copy(gone.folder / "snapshots" / "keyed" / name, target)
     assert recover(cluster[1], f"file://{target / name}").result is True
-    assert ids(cluster[0], shard_key="lost") == list(range(10, 15))
+    wait_until(lambda: ids(cluster[0], shard_key="lost") == list(range(10, 15)), "the other peer learns of the restored shard")
     assert ids(cluster[0]) == [*range(5), *range(10, 15)]
 
 

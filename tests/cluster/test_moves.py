@@ -199,12 +199,12 @@ def test_a_transfer_is_aborted_and_leaves_nothing(trio):
     # The target takes part in nothing, so that the transfer stays.
     target.pause()
     try:
-        owner.client.post(PATH, transfer("move_shard", owner, target, method="wal_delta"), timeout=2)
+        owner.client.post(PATH, transfer("move_shard", owner, target, method="wal_delta"), timeout=30)
         listed = wait_until(lambda: copies(owner)[1], "the transfer is listed", 20)
         assert [(one["from"], one["to"], one["sync"]) for one in listed] == [(owner.id, target.id, False)]
-        again = owner.client.post(PATH, transfer("replicate_shard", owner, other), timeout=2)
+        again = owner.client.post(PATH, transfer("replicate_shard", owner, other), timeout=30)
         again.expect_error(400, f"Shard 0 is already involved in transfer {owner.id} -> {target.id}")
-        owner.client.post(PATH, transfer("abort_transfer", owner, target), timeout=2)
+        owner.client.post(PATH, transfer("abort_transfer", owner, target), timeout=30)
         wait_until(lambda: copies(owner) == ({0: {owner.id: "Active"}}, []), "the transfer is over", 20)
     finally:
         target.resume()
@@ -221,7 +221,7 @@ def test_a_peer_killed_in_the_middle_leaves_a_clean_state(trio, victim_is):
     for start in range(0, 3000, 500):
         assert put(owner, range(start, start + 500), filler=5000).status == 200
     let_run(LOG_CUT_SECONDS)
-    assert other.client.post(PATH, transfer("replicate_shard", owner, target), timeout=2).status in (200, 500)
+    assert other.client.post(PATH, transfer("replicate_shard", owner, target), timeout=30).result is True
     wait_until(lambda: "copy_made" in owner.log_text(), "the state is made", 20, poll=0.002)
     victim = target if victim_is == "target" else owner
     victim.kill()

@@ -115,7 +115,7 @@ def test_copies_keep_their_state_until_the_first_write(trio):
     # Requests to it are answered by the others.
     assert count(victim).result["count"] == 50
     assert fill(victim, numbers=range(50, 60)).status == 200
-    assert victim.client.get("/collections/c").result["status"] == "green"
+    wait_until(lambda: victim.client.get("/collections/c").result["status"] == "green", "the collection is green")
     # No recovery begins.
     assert all(not peer.client.get("/collections/c/cluster").result["shard_transfers"] for peer in others)
     assert victim.stop() == 0

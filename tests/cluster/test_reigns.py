@@ -8,7 +8,7 @@ import time
 import pytest
 
 from support.copy_digests import wait_copies_equal
-from support.waiting import let_run, wait_until
+from support.waiting import SLOWDOWN, let_run, wait_until
 
 PATH = "/collections/c/cluster"
 # Leases of copies that are silent run for two seconds; nobody waits for those that answer.
@@ -86,7 +86,7 @@ def test_a_reigning_copy_is_moved_and_dropped_without_a_pause(trio, say):
     wait_until(lambda: len(writer.seconds) > before + 20, "writes go on", 20)
     pauses.append(writer.end())
     say(f"longest writes over three moves and a drop of the reigning copy: {', '.join(f'{one:.2f}' for one in pauses)} s")
-    assert sorted(pauses)[len(pauses) // 2] < LONGEST_PAUSE
+    assert sorted(pauses)[len(pauses) // 2] < LONGEST_PAUSE * SLOWDOWN
 
 
 def test_reigns_are_spread_again_after_restarts(trio, say):

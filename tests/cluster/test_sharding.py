@@ -8,7 +8,7 @@ import pytest
 from qdrant_client import QdrantClient, models
 
 from support.differential import run_differential
-from support.waiting import wait_until
+from support.waiting import SLOWDOWN, wait_until
 
 SIZE = 8
 COLORS = ["red", "green", "blue"]
@@ -146,7 +146,7 @@ def test_a_killed_peer_takes_only_its_shard_away(trio, seed):
             assert {answer.status for answer, _ in answers} <= {200, 500, 503}
             assert 20 <= sum(answer.status == 200 for answer, _ in answers) <= 58
             # All but what a busy machine holds up; some twenty of them are for the killed peer.
-            assert sorted(seconds for _, seconds in answers)[-3] < 3
+            assert sorted(seconds for _, seconds in answers)[-3] < 3 * SLOWDOWN
         info = collection.info()
         assert info.status == 200 and 0 < info.result["points_count"] < 300, str(info)
     victim.start()

@@ -69,6 +69,7 @@ def test_keys_copies_and_points_are_moved(peers: Any, rest: QdrantClient, client
     points = models.ReplicatePoints(from_shard_key="words", to_shard_key=7, filter=low)
     assert client.cluster_collection_update(NAME, models.ReplicatePointsOperation(replicate_points=points))
     wait_until(lambda: client.count(NAME, shard_key_selector=7).count == 4, "copied points")
+    wait_until(lambda: not shards(client).shard_transfers, "the end of the transfer")
     assert client.delete_shard_key(NAME, "words")
     assert [one.key for one in client.list_shard_keys(NAME).shard_keys] == [7]
 

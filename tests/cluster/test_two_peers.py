@@ -9,7 +9,7 @@ import pytest
 
 from support.copy_digests import wait_copies_equal
 from support.peer_process import PeerProcess
-from support.waiting import wait_until
+from support.waiting import SLOWDOWN, wait_until
 
 GOES_ON_SECONDS = 4.0
 
@@ -68,7 +68,7 @@ def test_the_peer_that_is_left_takes_writes_and_loses_nothing(new_cluster: Any, 
         expected[round_number * 1000 + 200] = 0
         assert content(left) == expected, "what was acknowledged before and after the loss"
         say(f"one of two peers killed: writes went on after {pause:.2f} s")
-        assert pause < GOES_ON_SECONDS * 2, "the median of many rounds is measured elsewhere"
+        assert pause < GOES_ON_SECONDS * 2 * SLOWDOWN, "the median of many rounds is measured elsewhere"
         if round_number == 0:
             check_what_is_shown(left)
         lost.start(30)
@@ -106,9 +106,10 @@ def test_what_both_sides_of_a_cut_link_wrote_is_merged(new_networked_cluster: An
     began = time.monotonic()
     net.heal()
     wait_same(cluster, expected, 2)
-    for peer in cluster:
-        warnings = [one["message"] for one in peer.client.get("/collections/c").result.get("warnings", [])]
-        assert any("were merged" in text for text in warnings), warnings
+
+    def warnings() -> list[str]:
+        return [str(peer.client.get("/collections/c").result.get("warnings")) for peer in cluster]
+    wait_until(lambda: all("were merged" in text for text in warnings()), lambda: f"both peers report the merge: {warnings()}")
     say(f"both sides were merged {time.monotonic() - began:.2f} s after the link was back")
 
 

@@ -52,6 +52,12 @@ def unmerged_findings(peer):
     return [finding for finding in health(peer)["findings"] if finding["kind"] == "unmerged_writes"]
 
 
+def wait_for_warning(peer, name, text):
+    def warnings():
+        return [warning["message"] for warning in peer.client.get(f"/collections/{name}").result.get("warnings", [])]
+    wait_until(lambda: any(text in warning for warning in warnings()), lambda: f"a warning with `{text}`: {warnings()}", poll=0.1)
+
+
 def quarantined(peer):
     return sorted((peer.storage / "collections" / "unmerged").glob("*"))
 
@@ -118,8 +124,7 @@ def test_resharding_and_dropping_a_replica_lose_nothing(new_cluster):
         wait_until(lambda: not view(peer, "overtaken").get("resharding_operations"), "resharding ends", 60, poll=0.1)
     for name in ("up", "down"):
         assert view(peer, name)["resharding_operations"]
-        warnings = [warning["message"] for warning in peer.client.get(f"/collections/{name}").result["warnings"]]
-        assert any(f"peer {isolated.id} does not respond and may hold writes" in warning for warning in warnings), warnings
+        wait_for_warning(peer, name, f"peer {isolated.id} does not respond and may hold writes")
 
     isolated.start()
     wait_until(lambda: health(peer)["verdict"] == "ok", lambda: f"a healthy cluster: {health(peer)}", 90, poll=0.2)

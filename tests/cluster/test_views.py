@@ -46,6 +46,7 @@ def test_transfers_and_copies_are_told_as_the_api_says(new_cluster):
         states += [state for state in new if states[-1:] != [state]]
     assert states in (["Recovery", "Partial", "Active"], ["Recovery", "Active"], ["Partial", "Active"], ["Active"]), states
 
+    cluster.wait_equal()
     last = cluster[1].client.get("/cluster/telemetry").result
     assert set(last) == {"collections", "cluster"} and set(last["cluster"]) == {"enabled", "number_of_peers", "peers"}
     assert set(last["collections"]["c"]) == {"id", "shards", "shard_transfers", "reshardings"}
