@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-# An example for servers; read when RUN_MODE=production, as the container image sets it. Settings that are not here keep the
-# defaults of config/config.yaml.
+# An example for servers. It is read when RUN_MODE=production, which the container image sets. All other settings keep the defaults
+# of config/config.yaml.
 
 log_level: INFO
-# Records that a log collector can read:
+# JSON records for a log collector:
 # logger: {format: json}
 
 storage:
-  # Acknowledged means on the disk.
+  # Fsync every write before it is acknowledged.
   durability: disk
-  # A local disk; network file systems are no place for a database.
+  # Use a local disk, not a network file system.
   # storage_path: /var/lib/qdrantd/storage
 
 service:
-  # Without a key whoever reaches this address may read and write everything. Better from the environment than from a file:
-  # QDRANT__SERVICE__API_KEY.
-  # api_key: a long random text
+  # Without an API key, anyone who reaches this address can read and write everything. Prefer the variable QDRANT__SERVICE__API_KEY
+  # to a key in this file.
+  # api_key: a long random string
   host: 0.0.0.0
-  # Web pages of other origins may ask by default; set false where no browser talks to the server.
+  # Allows browser requests from any origin. Set it to false unless a web application calls the server directly.
   enable_cors: true

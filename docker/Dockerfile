@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-# Two stages: the first builds the release server from the sources, the second holds it and the libraries it needs.
+# The first stage compiles the server. The last stage holds only the binary and its libraries.
 #   docker build -f docker/Dockerfile -t qdrantd .
 #   docker run -p 127.0.0.1:6333:6333 -v qdrantd_storage:/qdrant/storage qdrantd
 # Three peers: docker compose -f docker/compose.yaml up --build
-# The stage, or the image, that the server is taken from: `./dev package image` gives one with a server that is built already.
+# SERVER names the stage or image that provides the binary. `./dev package image` passes one with an existing build.
 ARG SERVER=build
 
 FROM debian:bookworm-slim AS build
 WORKDIR /source
-# The packages alone first: a change of the sources leaves this layer as it is. Node.js is for the web page, without which the
-# server would be built as well.
+# The packages come first, so that this layer stays cached when the sources change. Node.js is needed only for the web UI.
 COPY cmake/packages.txt cmake/packages.txt
 RUN apt-get update \
     && grep -v '^#' cmake/packages.txt > /tmp/packages \
@@ -63,16 +62,16 @@ RUN apt-get update \
 COPY --from=server /source/build/release/qdrantd /qdrant/qdrantd
 COPY docker/entrypoint.sh /qdrant/entrypoint.sh
 COPY config/config.yaml config/production.yaml /qdrant/config/
-# By number, so that a host can see that it is not root.
+# A numeric user lets the container runtime verify that it is not root.
 USER 1000:1000
 WORKDIR /qdrant
 ENV RUN_MODE=production
-# REST for clients; 6335 is for peers, and to be kept from everyone else.
+# 6333 is the REST API. 6335 is for traffic between peers; do not publish it.
 EXPOSE 6333 6335
 VOLUME ["/qdrant/storage", "/qdrant/snapshots"]
-# Alive, not ready: a peer is ready only when others are there, so waiting for that would keep a stopped cluster down.
+# This checks liveness. Readiness depends on other peers, so waiting for it could keep a stopped cluster from starting.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=5 \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/${QDRANT__SERVICE__HTTP_PORT:-6333} && printf 'GET /healthz HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && grep -qE ' 200 |speaks HTTPS' <&3"]
-# Arguments as in the documents of the API: docker run qdrantd ./qdrant --uri http://qdrant_node_1:6335
+# Commands from Qdrant's documentation work unchanged: docker run qdrantd ./qdrant --uri http://qdrant_node_1:6335
 ENTRYPOINT ["tini", "--", "./entrypoint.sh"]
 CMD ["./qdrantd"]

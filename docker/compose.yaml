@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-# A cluster of three peers on one machine, with named volumes: `docker compose -f docker/compose.yaml up --build`, then
-# http://localhost:6333/dashboard. Peers 2 and 3 answer on 6343 and 6353, or as QDRANTD_PORT_1 to _3 say. `docker compose down` keeps
-# the volumes. An image that is there already, such as that of `./dev package image`, is taken without `--build`.
+# A cluster of three peers on one machine. Run `docker compose -f docker/compose.yaml up --build`, then open
+# http://localhost:6333/dashboard. Peers 2 and 3 listen on 6343 and 6353; QDRANTD_PORT_1 to QDRANTD_PORT_3 override the ports. Omit
+# `--build` to use an existing image, such as that of `./dev package image`. `docker compose down` keeps the named volumes.
 #
-# Only this machine reaches the peers, since whoever does may read and write everything. QDRANTD_ADDRESS=0.0.0.0 lets others in: set
-# QDRANT__SERVICE__API_KEY in each `environment` before.
+# The ports are bound to the loopback interface, because there is no authentication. Set QDRANT__SERVICE__API_KEY in each
+# `environment` before you expose them with QDRANTD_ADDRESS=0.0.0.0.
 #
-# docker/.env names the project, for older versions of Compose as well. No limit of open files is set: the server takes as many as
-# the engine allows.
+# docker/.env names the project in a way that older versions of Compose support. No limit of open files is set, because the server
+# raises its own to the maximum that the engine allows.
 
 x-peer: &peer
   image: qdrantd
-  # A peer that cannot join yet ends; this is what tries again.
+  # A peer that cannot join yet exits, and the restart is its retry.
   restart: unless-stopped
-  # Time to hand over what it leads.
+  # Leaves time for a graceful shutdown.
   stop_grace_period: 60s
 
 services:

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Starts the server in a container: `entrypoint.sh [FLAG...]`, or `entrypoint.sh COMMAND [ARGUMENT...]`.
 #
-# With QDRANT_ALLOW_RECOVERY_MODE=true a server that was killed (status 137, mostly for want of memory) before it had opened
-# its collections is started once more in recovery mode, where collections can be looked at and deleted. That it got so far
-# is told by the file that it makes then, .qdrant-initialized or QDRANT_INIT_FILE_PATH.
+# With QDRANT_ALLOW_RECOVERY_MODE=true, a server that is killed (status 137, usually out of memory) before it has opened its
+# collections is restarted once in recovery mode, in which collections can be inspected and deleted. The server signals that its
+# collections are open by creating .qdrant-initialized, or the file that QDRANT_INIT_FILE_PATH names.
 
 marker=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
 
@@ -15,9 +15,9 @@ esac
 run() {
     "$@" &
     server=$!
-    # A command in the background may ignore SIGINT; to the server both are the same.
+    # A background command may ignore SIGINT, so both signals are forwarded as SIGTERM.
     trap 'kill -TERM "$server" 2>/dev/null' TERM INT
-    # A signal ends the wait, not yet the server.
+    # A signal interrupts `wait` before the server has exited, so wait again.
     while :; do
         wait "$server"
         status=$?

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts for Prometheus (docs/monitoring.md). `severity: page`: requests fail, or soon may. `severity: ticket`: somebody should look on the next day.
-# Rules about a whole cluster take what any of its peers says, so that a peer that is cut off hides nothing. With several clusters, give each a
-# scrape job of its own. `GET /cluster/health` of any peer tells more: what is wrong, what happens next, and what to do.
+# Prometheus alerts (docs/operations/monitoring.md). `severity: page` means that requests fail or soon may; `severity: ticket` can wait a day.
+# Cluster-wide rules aggregate over all peers, so that a partitioned peer cannot hide a problem. Give each cluster its own scrape job.
+# `GET /cluster/health` on any peer gives the cause and the remedy.
 groups:
   - name: qdrantd
     rules:
@@ -16,10 +16,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down or unreachable"
           action: >-
-            Start it again and look at its log. If it is lost for good, remove it from the cluster with `DELETE /cluster/peer/ID?force=true` and make
-            its copies anew on other peers.
+            Restart the peer and check its log. If it is lost permanently, remove it with `DELETE /cluster/peer/ID?force=true` and recreate its
+            replicas on other peers.
 
       - alert: QdrantRequestsFail
         expr: max by (job) (qdrantd_cluster_health{verdict="unavailable"}) == 1
@@ -28,7 +28,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.job }}: some requests for points fail"
-          action: Ask any peer for `GET /cluster/health`. It names the shards, and what brings them back.
+          action: Request `GET /cluster/health` from any peer. It names the affected shards and the remedy.
 
       - alert: QdrantOneLossFromOutage
         expr: max by (job) (qdrantd_cluster_health{verdict="at_risk"}) == 1
@@ -36,10 +36,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.job }}: one more loss, and some points are out of reach"
+          summary: "{{ $labels.job }}: one more failure would make some points unavailable"
           action: >-
-            Start peers that are down. If they stay away, give the shards that `GET /cluster/health` names another copy with `replicate_shard`. A
-            collection that is meant to have one copy is no finding.
+            Start the peers that are down. If they cannot return, use `replicate_shard` to add a replica of each shard that `GET /cluster/health`
+            names. Collections with a replication factor of 1 do not raise this alert.
 
       - alert: QdrantNoLeader
         # Elections take seconds.
@@ -48,10 +48,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.job }}: no peer knows a leader, so collections cannot be changed and lost copies are not replaced"
+          summary: "{{ $labels.job }}: there is no Raft leader, so collections cannot be changed and lost replicas are not replaced"
           action: >-
-            More than half of the peers must reach each other on `cluster.p2p.port`. Start those that are down, and look for a firewall or a
-            certificate that has expired.
+            More than half of the peers must reach each other on `cluster.p2p.port`. Start those that are down, and check the firewall and
+            the TLS certificates.
 
       - alert: QdrantServerErrors
         # Each API is judged separately, so that the busier one cannot hide the other. The gRPC codes are UNKNOWN, INTERNAL, UNAVAILABLE and
@@ -66,10 +66,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.job }}: {{ $value | humanizePercentage }} of requests end with an error of the server"
+          summary: "{{ $labels.job }}: {{ $value | humanizePercentage }} of requests fail with a server error"
           action: >-
-            Look at the panel "Errors by endpoint and status". 503 is overload or a missing shard, 507 a quota or a full disk, 500 has its reason
-            in the log. In gRPC, 14 corresponds to 503 and 13 to 500.
+            Check the panel "Errors by endpoint and status". 503 means overload or an unavailable shard, and 507 an exceeded quota. For 500,
+            see the response or the log. In gRPC, 14 corresponds to 503 and 13 to 500.
 
       - alert: QdrantDiskFull
         expr: max by (job) (qdrantd_cluster_findings{kind="disk_full"}) > 0
@@ -77,10 +77,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.job }}: a disk is full, and its peer takes no writes that add data"
+          summary: "{{ $labels.job }}: a peer's disk is full, so it rejects writes that add data"
           action: >-
-            `GET /cluster/health` names the peer. Delete old snapshots or collections, or make the disk larger; writes go on by themselves. Deleting
-            works on a full disk.
+            `GET /cluster/health` names the peer. Delete old snapshots or collections, which works on a full disk, or enlarge the disk. Writes
+            resume automatically.
 
       - alert: QdrantOverQuota
         expr: max by (job, resource) (quota_exceeded) == 1
@@ -88,7 +88,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.job }}: the quota of {{ $labels.resource }} is used up on a peer, which takes no writes that add data"
+          summary: "{{ $labels.job }}: a peer exceeds its {{ $labels.resource }} quota, so it rejects writes that add data"
           action: >-
             `GET /quotas` names the peers. Delete points, collections or old snapshots, or raise the quota with `PUT /quotas`.
 
@@ -100,8 +100,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }}: at this pace the disk is full within a day"
-          action: Make room as above, make the disk larger, or add a peer and move shards to it.
+          summary: "{{ $labels.instance }}: the disk will be full within a day at the current rate"
+          action: Delete old snapshots or collections, enlarge the disk, or add a peer and move shards to it.
 
       - alert: QdrantMemoryLow
         expr: qdrantd_memory_free_bytes / qdrantd_memory_limit_bytes < 0.05
@@ -109,10 +109,10 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the memory is left"
+          summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the memory is available"
           action: >-
-            The system ends processes that ask for more. `GET /collections/NAME/memory` tells what takes it. Put vectors on the disk, quantize them,
-            or add memory or peers.
+            The kernel may kill the server. `GET /collections/NAME/memory` shows what uses the memory. Configure quantization, move vectors to
+            disk, or add memory or peers.
 
       - alert: QdrantCopiesMissing
         expr: max by (job) (qdrantd_cluster_copies_missing) > 0
@@ -120,9 +120,9 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.job }}: {{ $value }} copies of shards are missing"
+          summary: "{{ $labels.job }}: {{ $value }} replicas are missing"
           action: >-
-            A peer that comes back brings its copies. If none will, make others with `replicate_shard`, or turn on `cluster.autopilot`, which does so.
+            Replicas recover when their peer returns. Otherwise create new ones with `replicate_shard`, or turn on `cluster.autopilot`.
 
       - alert: QdrantBackupsFail
         # A scheduled backup that fails is retried, so a short outage of the target raises no alert.

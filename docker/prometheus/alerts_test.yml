@@ -6,7 +6,7 @@ rule_files:
 evaluation_interval: 30s
 
 tests:
-  # Three peers, of which the third is killed after two minutes; its shards had two or three copies.
+  # Three peers, of which the third is killed after two minutes; its shards had two or three replicas.
   - interval: 30s
     input_series:
       - series: up{job="qdrant", instance="a:6333"}
@@ -15,7 +15,7 @@ tests:
         values: 1x4 0x36
       - series: app_info{job="qdrant", instance="c:6333", name="qdrant", version="1.20.3"}
         values: 1x4
-      # Another kind of server, which is down too.
+      # An unrelated target that is also down.
       - series: up{job="other", instance="d:80"}
         values: 0x40
       - series: qdrantd_cluster_health{job="qdrant", instance="a:6333", verdict="at_risk"}
@@ -33,10 +33,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: qdrant, instance: "c:6333"}
             exp_annotations:
-              summary: c:6333 does not answer
+              summary: c:6333 is down or unreachable
               action: >-
-                Start it again and look at its log. If it is lost for good, remove it from the cluster with `DELETE /cluster/peer/ID?force=true` and
-                make its copies anew on other peers.
+                Restart the peer and check its log. If it is lost permanently, remove it with `DELETE /cluster/peer/ID?force=true` and recreate its
+                replicas on other peers.
       - eval_time: 12m
         alertname: QdrantOneLossFromOutage
         exp_alerts: []
@@ -45,10 +45,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: qdrant}
             exp_annotations:
-              summary: "qdrant: one more loss, and some points are out of reach"
+              summary: "qdrant: one more failure would make some points unavailable"
               action: >-
-                Start peers that are down. If they stay away, give the shards that `GET /cluster/health` names another copy with `replicate_shard`.
-                A collection that is meant to have one copy is no finding.
+                Start the peers that are down. If they cannot return, use `replicate_shard` to add a replica of each shard that `GET /cluster/health`
+                names. Collections with a replication factor of 1 do not raise this alert.
       - eval_time: 20m
         alertname: QdrantNoLeader
         exp_alerts: []
@@ -56,14 +56,14 @@ tests:
         alertname: QdrantRequestsFail
         exp_alerts: []
 
-  # A server alone, in trouble of its own.
+  # A single node that is short of disk space and memory, and returns server errors.
   - interval: 1m
     input_series:
       - series: qdrantd_cluster_health{job="one", instance="a:6333", verdict="unavailable"}
         values: 0x4 1x20
       - series: qdrantd_cluster_findings{job="one", instance="a:6333", kind="disk_full"}
         values: 0x4 1x20
-      # 5 GiB less in each minute.
+      # The free space falls by 5 GB per minute.
       - series: qdrantd_disk_free_bytes{job="one", instance="a:6333"}
         values: 200000000000-5000000000x60
       - series: qdrantd_disk_size_bytes{job="one", instance="a:6333"}
@@ -76,7 +76,7 @@ tests:
         values: 0+90x60
       - series: rest_responses_total{job="one", instance="a:6333", method="PUT", endpoint="/points", status="507"}
         values: 0+10x60
-      # Mistakes of clients wake nobody.
+      # Client errors raise no alert.
       - series: rest_responses_total{job="two", instance="b:6333", method="PUT", endpoint="/points", status="400"}
         values: 0+90x60
       - series: rest_responses_total{job="two", instance="b:6333", method="PUT", endpoint="/points", status="200"}
@@ -101,7 +101,7 @@ tests:
           - labels: '{alertname="QdrantServerErrors"}'
             value: 1
 
-  # Half of the peers see no leader, but one does: it is they who are cut off.
+  # A partitioned peer that sees no leader raises no alert while another peer still sees one.
   - interval: 1m
     input_series:
       - series: qdrantd_cluster_has_leader{job="split", instance="a:6333"}
