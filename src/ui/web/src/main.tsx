@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createRoot } from 'react-dom/client';
-import { Frame } from './app/Frame';
+import { Frame } from './app/Layout';
 import { applyTheme } from './app/theme';
 import './ui/tokens.css';
 import './ui/base.css';
 import './ui/ui.css';
-import './app/frame.css';
+import './app/layout.css';
 
 applyTheme();
 createRoot(document.getElementById('root') as HTMLElement).render(<Frame />);

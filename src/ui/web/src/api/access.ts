@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the key may do, found by reading alone, so that the page offers only what will work. */
 import { useEffect, useState } from 'react';
-import { apiKey } from './key';
+import { apiKey } from './apiKey';
 import { sendRaw } from './client';
 
 /** `manage`: everything; `read`: look at everything; `collections`: only what belongs to some collections. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sends requests to the server that the page came from, and keeps the last ones so that they can be looked at and copied. */
 import { jsonText, parseJson } from './json';
-import { apiKey } from './key';
-import { apiPrefix } from './place';
+import { apiKey } from './apiKey';
+import { apiPrefix } from './prefix';
 import { asCurl, type ApiRequest } from './request';
 
 export class ApiError extends Error {

@@ -2,8 +2,8 @@
 /** Files of the server: large, so they are neither kept in memory nor sent without a word on how far they are. */
 import { ApiError, errorWords, headersFor } from './client';
 import { parseJson } from './json';
-import { apiKey } from './key';
-import { apiPrefix } from './place';
+import { apiKey } from './apiKey';
+import { apiPrefix } from './prefix';
 import type { ApiRequest } from './request';
 
 type SaveAs = (options: { suggestedName: string }) => Promise<{ createWritable: () => Promise<WritableStream<Uint8Array>> }>;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `GET /cluster/health`: how the cluster is, what happens by itself, and what a person can do. */
-import { useAnswer } from './useAnswer';
-import type { Level } from '../ui/Shape';
+import { useAnswer } from './useRequest';
+import type { Level } from '../ui/StatusIcon';
 
 export type Verdict = 'ok' | 'degraded' | 'at_risk' | 'unavailable';
 

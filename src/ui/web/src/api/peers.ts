@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Peers by what tells their addresses apart: ids have sixteen digits, which nobody remembers. */
 import { useMemo } from 'react';
-import { useAnswer } from './useAnswer';
+import { useAnswer } from './useRequest';
 
 interface ClusterTold { status: string; peers?: Record<string, { uri: string }> }
 

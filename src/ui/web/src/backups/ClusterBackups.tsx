@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo, useState } from 'react';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { Confirm } from '../ui/Confirm';
 import { Menu } from '../ui/Menu';
 import { Bytes, Time } from '../ui/Quantity';
-import { Shape, type Level } from '../ui/Shape';
+import { Shape, type Level } from '../ui/StatusIcon';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Table, type Column } from '../ui/Table';
 import { RestoreDialog } from './RestoreDialog';

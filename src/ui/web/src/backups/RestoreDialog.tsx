@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { send, wordsOf } from '../api/client';
 import { path, type ApiRequest } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { Dialog } from '../ui/Dialog';
 import { Check } from '../ui/Field';
 import { Bytes, Time } from '../ui/Quantity';

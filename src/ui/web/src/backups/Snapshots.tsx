@@ -3,7 +3,7 @@ import { useMemo, useState } from 'react';
 import { wordsOf } from '../api/client';
 import { download } from '../api/files';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { useParam } from '../app/route';
 import { Confirm } from '../ui/Confirm';
 import { CopyButton } from '../ui/CopyButton';

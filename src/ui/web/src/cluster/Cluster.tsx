@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useAccess } from '../api/access';
-import { useFleet } from '../api/fleet';
+import { useFleet } from '../api/topology';
 import { useHealth } from '../api/health';
 import { usePeerNames } from '../api/peers';
 import { useParam } from '../app/route';
 import { Failed, Loading } from '../ui/State';
 import { Findings } from './Findings';
-import { Autopilot, Transfers } from './Movements';
+import { Autopilot, Transfers } from './Rebalancing';
 import { useAutopilot, useQuotas } from './placement';
 import { QuotaSection } from './QuotaSection';
 import { ShardMap } from './ShardMap';

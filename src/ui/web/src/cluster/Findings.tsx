@@ -7,8 +7,8 @@ import { link } from '../app/route';
 import { Confirm } from '../ui/Confirm';
 import { many } from '../ui/format';
 import { Time } from '../ui/Quantity';
-import { Sentence } from '../ui/Sentence';
-import { Shape } from '../ui/Shape';
+import { Sentence } from '../ui/ServerMessage';
+import { Shape } from '../ui/StatusIcon';
 
 /** What is wrong, what happens next by itself, and what a person can do; the worst first, and the same kind once. */
 export function Findings({ findings, mayManage, onChange }: { findings: readonly Finding[]; mayManage: boolean; onChange: () => void }) {

@@ -2,16 +2,16 @@
 import { useState } from 'react';
 import { useAccess } from '../api/access';
 import { send, wordsOf } from '../api/client';
-import type { FleetCollection, FleetPeer, Shard } from '../api/fleet';
+import type { FleetCollection, FleetPeer, Shard } from '../api/topology';
 import { usePeerNames } from '../api/peers';
 import { path, type ApiRequest } from '../api/request';
 import { Dialog } from '../ui/Dialog';
 import { Field, Select } from '../ui/Field';
 import { Bytes, Count } from '../ui/Quantity';
 import { RequestView } from '../ui/RequestView';
-import { Shape } from '../ui/Shape';
+import { Shape } from '../ui/StatusIcon';
 import { toast } from '../ui/Toast';
-import { copyState } from './copyStates';
+import { copyState } from './replicaStates';
 
 interface Props { collection: FleetCollection; shard: Shard; peer: number; peers: readonly FleetPeer[]; onChange: () => void; onClose: () => void }
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Peers are columns, collections rows; each copy of a shard stands where it is, and trouble stands first. */
 import { useMemo, useState } from 'react';
-import type { Fleet, FleetCollection, Shard } from '../api/fleet';
+import type { Fleet, FleetCollection, Shard } from '../api/topology';
 import { verdictWords, type Finding } from '../api/health';
 import { path, type ApiRequest } from '../api/request';
 import { stateOf, worstOf, type CollectionState } from '../collections/state';
 import { link } from '../app/route';
 import { Confirm } from '../ui/Confirm';
 import { Menu } from '../ui/Menu';
-import { Shape } from '../ui/Shape';
-import { copyState } from './copyStates';
-import { PeerHead } from './PeerHead';
+import { Shape } from '../ui/StatusIcon';
+import { copyState } from './replicaStates';
+import { PeerHead } from './PeerHeader';
 import type { Autopilot, Quotas } from './placement';
 import { ShardDialog } from './ShardDialog';
 

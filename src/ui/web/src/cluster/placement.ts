@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the cluster tells of its peers' places, of what it is about to do, and of quotas. */
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 
 export interface PeerPlace { zone: string | null; draining: boolean; silent_sec: number; replicas: number; replica_bytes: number; free_disk_bytes: number | null }
 

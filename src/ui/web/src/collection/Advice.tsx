@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
 import { useAccess } from '../api/access';
-import { Sentence } from '../ui/Sentence';
+import { Sentence } from '../ui/ServerMessage';
 import { isCostly, missingIndexes, type Explanation } from './explain';
 import type { PayloadField } from './fields';
 import { IndexDialog } from './IndexDialog';

@@ -2,7 +2,7 @@
 import { lazy, Suspense, type ComponentType, type LazyExoticComponent } from 'react';
 import { link, useRoute } from '../app/route';
 import { Count } from '../ui/Quantity';
-import { Shape, type Level } from '../ui/Shape';
+import { Shape, type Level } from '../ui/StatusIcon';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Tabs } from '../ui/Tabs';
 import { useInfo, type CollectionInfo } from './info';
@@ -13,7 +13,7 @@ export interface PartProps { collection: string; info: CollectionInfo; reload: (
 const parts: { title: string; address: string; View: LazyExoticComponent<ComponentType<PartProps>> }[] = [
   { title: 'Points', address: 'points', View: lazy(() => import('./points/Points')) },
   { title: 'Search', address: 'search', View: lazy(() => import('../search/CollectionSearch')) },
-  { title: 'Picture', address: 'picture', View: lazy(() => import('./picture/Picture')) },
+  { title: 'Picture', address: 'picture', View: lazy(() => import('./visualize/Visualize')) },
   { title: 'Indexes and settings', address: 'settings', View: lazy(() => import('./settings/Settings')) },
   { title: 'Shards', address: 'shards', View: lazy(() => import('./shards/Shards')) },
 ];

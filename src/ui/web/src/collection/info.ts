@@ -2,7 +2,7 @@
 /** What a collection is: its vectors, the indexes of its payload, its settings. */
 import { useMemo } from 'react';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 
 export interface IndexInfo { data_type: string; params?: Record<string, unknown>; points: number }
 

@@ -2,7 +2,7 @@
 import { useMemo } from 'react';
 import { jsonText } from '../api/json';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { fieldsOf, type Payload } from './fields';
 import type { CollectionInfo } from './info';
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo, useState } from 'react';
 import { useAccess } from '../api/access';
-import { useFleet, type FleetCollection } from '../api/fleet';
+import { useFleet, type FleetCollection } from '../api/topology';
 import { useHealth } from '../api/health';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { go, link, useParam } from '../app/route';
 import { Confirm } from '../ui/Confirm';
 import { many } from '../ui/format';
 import { Menu } from '../ui/Menu';
 import { Bytes, Count } from '../ui/Quantity';
-import { Shape } from '../ui/Shape';
+import { Shape } from '../ui/StatusIcon';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Table, type Column } from '../ui/Table';
 import { AliasDialog, type Alias } from './AliasDialog';

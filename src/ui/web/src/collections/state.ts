@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The state of a collection in a word: what the cluster's health says of it, or what is being done to it. */
-import type { FleetCollection } from '../api/fleet';
+import type { FleetCollection } from '../api/topology';
 import { verdictLevels, type Finding } from '../api/health';
-import type { Level } from '../ui/Shape';
+import type { Level } from '../ui/StatusIcon';
 
 export interface CollectionState { level: Level; word: string; why?: string; order: number }
 

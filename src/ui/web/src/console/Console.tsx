@@ -4,14 +4,14 @@ import { useCallback, useEffect, useRef, useState } from 'react';
 import type { EditorView } from '@codemirror/view';
 import { send, sendRaw, wordsOf, type Answer } from '../api/client';
 import { path, type ApiRequest } from '../api/request';
-import { apiPrefix } from '../api/place';
+import { apiPrefix } from '../api/prefix';
 import { go, link, useRoute } from '../app/route';
 import { createEditor, completeBody, completeLine } from '../editor/editor';
 import { Dialog } from '../ui/Dialog';
 import { Empty } from '../ui/State';
-import { AnswerView } from './AnswerView';
+import { AnswerView } from './ResponseView';
 import { forget, remember, sentBefore } from './history';
-import { blockAt, hasSecret, requestOf } from './requestsText';
+import { blockAt, hasSecret, requestOf } from './requestParser';
 import './console.css';
 
 const draftName = `qdrantd-draft:${apiPrefix}`;

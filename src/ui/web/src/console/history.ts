@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests that were sent from the console, the newest first, kept in this browser. */
-import { apiPrefix } from '../api/place';
+import { apiPrefix } from '../api/prefix';
 
 const name = `qdrantd-console:${apiPrefix}`;
 const kept = 50;

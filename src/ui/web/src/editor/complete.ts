@@ -2,7 +2,7 @@
 /** What the editors offer while one types. */
 import { snippetCompletion, type Completion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete';
 import { findRoute, nextParts, typeAt, valueShape } from './apiTable';
-import { placeIn } from './jsonPlace';
+import { placeIn } from './jsonCursor';
 
 export interface Names {
   collections: readonly string[];

@@ -4,7 +4,7 @@ import { useParam } from '../app/route';
 import { Select } from '../ui/Field';
 import { bytes, count, duration } from '../ui/format';
 import { LineChart, type Line } from '../ui/LineChart';
-import { kinds, quantile, useLooks, useLooksProblem, type Look } from './history';
+import { kinds, quantile, useLooks, useLooksProblem, type Look } from './metrics';
 import { Failed } from '../ui/State';
 
 const shortest = 30;

@@ -2,10 +2,10 @@
 import { useState } from 'react';
 import { useAccess } from '../api/access';
 import type { ApiRequest, Method } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { Confirm } from '../ui/Confirm';
 import { Time } from '../ui/Quantity';
-import { Sentence } from '../ui/Sentence';
+import { Sentence } from '../ui/ServerMessage';
 import './issues.css';
 
 interface Action { method: Method; uri: string; body?: unknown }

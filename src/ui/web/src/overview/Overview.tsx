@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { lazy } from 'react';
 import { useAccess } from '../api/access';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { Failed, Loading } from '../ui/State';
 import { Charts } from './Charts';
-import { FirstSteps } from './FirstSteps';
+import { FirstSteps } from './QuickStart';
 import { Issues } from './Issues';
-import { Sizes } from './Sizes';
+import { Sizes } from './StorageUsage';
 import { SlowRequests } from './SlowRequests';
 import './overview.css';
 

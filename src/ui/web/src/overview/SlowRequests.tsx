@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
 import type { ApiRequest } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { link } from '../app/route';
 import { Dialog } from '../ui/Dialog';
 import { JsonView } from '../ui/JsonView';

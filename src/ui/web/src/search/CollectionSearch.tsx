@@ -2,7 +2,7 @@
 import { useMemo, useState, type KeyboardEvent } from 'react';
 import { jsonText, parseJson } from '../api/json';
 import { prettyJson } from '../api/pretty';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import { useParam } from '../app/route';
 import type { PartProps } from '../collection/Collection';
 import { columnsOf } from '../collection/fields';
@@ -16,12 +16,12 @@ import { CopyButton } from '../ui/CopyButton';
 import { many } from '../ui/format';
 import { curlOf } from '../api/client';
 import { Empty, Failed, Loading } from '../ui/State';
-import { Checks } from './Checks';
+import { Checks } from './Diagnostics';
 import { ExplainView } from './ExplainView';
 import { Hits } from './Hits';
 import { changed, isReady, kindOf, orderedBy, searchRequest, type Body } from './query';
 import { QueryForm } from './QueryForm';
-import { askSearch, type Answer } from './run';
+import { askSearch, type Answer } from './runSearch';
 import '../collection/points/points.css';
 import './search.css';
 

@@ -4,7 +4,7 @@ import { Advice } from '../collection/Advice';
 import { stageTitle, strategyWords, workWords, type Explanation, type ShardReport } from '../collection/explain';
 import type { PayloadField } from '../collection/fields';
 import { Duration } from '../ui/Quantity';
-import { Sentence } from '../ui/Sentence';
+import { Sentence } from '../ui/ServerMessage';
 
 interface Props { collection: string; explain: Explanation; seconds: number; fields: readonly PayloadField[]; onDone: () => void }
 

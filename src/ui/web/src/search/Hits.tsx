@@ -6,7 +6,7 @@ import { payloadColumns, type Cells } from '../collection/points/columns';
 import { Table, type Column } from '../ui/Table';
 import type { Body } from './query';
 import { kindOf } from './query';
-import type { Hit } from './run';
+import type { Hit } from './runSearch';
 
 interface Props {
   body: Body;

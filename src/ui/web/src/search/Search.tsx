@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { useFleet } from '../api/fleet';
-import { useAnswer } from '../api/useAnswer';
+import { useFleet } from '../api/topology';
+import { useAnswer } from '../api/useRequest';
 import { go, link, useParam } from '../app/route';
 import { useInfo } from '../collection/info';
 import { Select } from '../ui/Field';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ScoredPoint } from './run';
+import type { ScoredPoint } from './runSearch';
 
 /** How many of the best hits a search found: a hit counts that scores as well as the last exact one, because equal scores have no order. */
 export function recall(found: readonly ScoredPoint[], exact: readonly ScoredPoint[]): { found: number; of: number; missed: ScoredPoint[] } {

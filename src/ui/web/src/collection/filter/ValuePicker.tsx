@@ -2,7 +2,7 @@
 /** Values of a field with the number of points that have them, to be chosen or typed. */
 import { useEffect, useState } from 'react';
 import { path } from '../../api/request';
-import { useAnswer } from '../../api/useAnswer';
+import { useAnswer } from '../../api/useRequest';
 import { Count } from '../../ui/Quantity';
 import type { FieldType, PayloadField } from '../fields';
 import { scalarOf, type Scalar } from './draft';

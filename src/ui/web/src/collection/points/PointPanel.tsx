@@ -4,7 +4,7 @@ import { useAccess } from '../../api/access';
 import { parseJson } from '../../api/json';
 import { prettyJson } from '../../api/pretty';
 import { path, type ApiRequest } from '../../api/request';
-import { useAnswer } from '../../api/useAnswer';
+import { useAnswer } from '../../api/useRequest';
 import { link } from '../../app/route';
 import { Confirm } from '../../ui/Confirm';
 import { CopyButton } from '../../ui/CopyButton';

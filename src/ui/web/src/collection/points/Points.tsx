@@ -15,7 +15,7 @@ import { FilterBar } from '../filter/FilterBar';
 import { add, filterText, readFilter, type Condition } from '../filter/filter';
 import { vectorKinds } from '../info';
 import { useFields } from '../useFields';
-import { useMatches } from '../useMatches';
+import { useMatches } from '../useMatchCount';
 import { payloadColumns } from './columns';
 import { ColumnsDialog } from './ColumnsDialog';
 import { JsonDialog } from './JsonDialog';

@@ -3,7 +3,7 @@ import { useCallback, useMemo, useState } from 'react';
 import { useAccess } from '../../api/access';
 import { parseJson } from '../../api/json';
 import { path } from '../../api/request';
-import { useAnswer } from '../../api/useAnswer';
+import { useAnswer } from '../../api/useRequest';
 import { Issues } from '../../overview/Issues';
 import { Confirm } from '../../ui/Confirm';
 import { many } from '../../ui/format';

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo } from 'react';
-import { useFleet, type Copy, type Resharding, type Shard, type Transfer } from '../../api/fleet';
+import { useFleet, type Copy, type Resharding, type Shard, type Transfer } from '../../api/topology';
 import { usePeerNames } from '../../api/peers';
 import { path } from '../../api/request';
-import { useAnswer } from '../../api/useAnswer';
+import { useAnswer } from '../../api/useRequest';
 import { link } from '../../app/route';
-import { copyState } from '../../cluster/copyStates';
+import { copyState } from '../../cluster/replicaStates';
 import { many } from '../../ui/format';
 import { Bytes, Count } from '../../ui/Quantity';
-import { Shape } from '../../ui/Shape';
+import { Shape } from '../../ui/StatusIcon';
 import { Failed, Loading } from '../../ui/State';
 import { Table, type Column } from '../../ui/Table';
 import type { PartProps } from '../Collection';
-import { shardsOf, type ToldCopies } from './copies';
+import { shardsOf, type ToldCopies } from './replicas';
 import './shards.css';
 
 /** Copies by peer: a row for each shard, a column for each peer that has some. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // @vitest-environment jsdom
 import { expect, test } from 'vitest';
-import { fleetOfAll } from './fleet';
+import { fleetOfAll } from './topology';
 
 test('each point is counted once, however many copies there are', () => {
   const replica = (peer_id: number, state: string, num_points: number) => ({ peer_id, state, num_points, vectors_size_bytes: 100, payloads_size_bytes: 10 });

@@ -2,7 +2,7 @@
 // @vitest-environment jsdom
 import { expect, test } from 'vitest';
 import { parseMetrics } from '../api/prometheus';
-import { bounds, kindOf, lookOf, quantile, sizesOf, thinned, type Look } from './history';
+import { bounds, kindOf, lookOf, quantile, sizesOf, thinned, type Look } from './metrics';
 
 const text = `# TYPE rest_responses_total counter
 rest_responses_total{method="POST",endpoint="/collections/{collection_name}/points/query",status="200"} 7

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What moves now, and what the cluster is about to do by itself. */
 import { useState } from 'react';
-import type { Fleet, Transfer } from '../api/fleet';
+import type { Fleet, Transfer } from '../api/topology';
 import type { NameOf } from '../api/peers';
 import { path, type ApiRequest } from '../api/request';
 import { Confirm } from '../ui/Confirm';
 import { duration, many } from '../ui/format';
-import { Sentence } from '../ui/Sentence';
+import { Sentence } from '../ui/ServerMessage';
 import type { Autopilot as Report, Step } from './placement';
 
 interface Props { fleet: Fleet; name: NameOf; mayManage: boolean; onChange: () => void }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** States of a shard's copy, in the same words wherever one is shown. */
-import type { Level } from '../ui/Shape';
+import type { Level } from '../ui/StatusIcon';
 
 export interface CopyState { level: Level; word: string; why: string }
 

@@ -3,7 +3,7 @@
 import { send, sendRaw, type SendOptions } from './client';
 import { parseMetrics, type Sample } from './prometheus';
 import type { ApiRequest } from './request';
-import { useAnswer } from './useAnswer';
+import { useAnswer } from './useRequest';
 
 export interface Copy {
   /** 0 where a server stands alone. */

@@ -2,12 +2,12 @@
 /** The start page of an empty server: a first collection by one button, and the same as code. */
 import { useState } from 'react';
 import { send, wordsOf } from '../api/client';
-import { apiPrefix } from '../api/place';
-import { apiKey } from '../api/key';
+import { apiPrefix } from '../api/prefix';
+import { apiKey } from '../api/apiKey';
 import { useAccess } from '../api/access';
 import { go, link, useParam } from '../app/route';
 import { CopyButton } from '../ui/CopyButton';
-import { examples, firstCollection, firstPoints, firstRequest } from './firstExample';
+import { examples, firstCollection, firstPoints, firstRequest } from './sampleCollection';
 
 export function FirstSteps() {
   const access = useAccess();

@@ -2,16 +2,16 @@
 import { Component, Suspense, useCallback, useEffect, useState, type ReactNode } from 'react';
 import { useAccess } from '../api/access';
 import { whenDenied } from '../api/client';
-import { apiKey } from '../api/key';
+import { apiKey } from '../api/apiKey';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Toasts } from '../ui/Toast';
-import { KeyDialog } from './KeyDialog';
-import { KeysDialog } from './KeysDialog';
+import { KeyDialog } from './ApiKeyDialog';
+import { KeysDialog } from './ShortcutsDialog';
 import { places, useKeyboard } from './keyboard';
-import { RequestsDialog } from './RequestsDialog';
+import { RequestsDialog } from './RequestLogDialog';
 import { link, useRoute } from './route';
 import { switchTheme, useTheme } from './theme';
-import { VerdictLine } from './VerdictLine';
+import { VerdictLine } from './HealthBanner';
 import { viewOf } from './views';
 
 const mayDo = { manage: 'all', read: 'reads', collections: 'a part' };

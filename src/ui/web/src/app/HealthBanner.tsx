@@ -2,8 +2,8 @@
 /** The first line of every page: how the cluster is, why, and what to do. */
 import { useHealth, verdictLevels, verdictWords } from '../api/health';
 import { wordsOf } from '../api/client';
-import { Shape } from '../ui/Shape';
-import { Sentence } from '../ui/Sentence';
+import { Shape } from '../ui/StatusIcon';
+import { Sentence } from '../ui/ServerMessage';
 import { link } from './route';
 
 /** Short where the page itself lists the findings. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The API key: kept for the tab, or in the browser where the user asks for it. One for each server behind a proxy. */
-import { apiPrefix } from './place';
+import { apiPrefix } from './prefix';
 
 const name = `qdrantd-key:${apiPrefix}`;
 

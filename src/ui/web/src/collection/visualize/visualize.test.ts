@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
 import { bestField, colouring, other } from './colours';
-import { nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './reduce';
+import { nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './projection';
 
 /** Two clouds far apart along one direction of ten. */
 function clouds(rows: number): Matrix {

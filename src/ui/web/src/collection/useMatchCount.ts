@@ -2,7 +2,7 @@
 /** How many points a filter leaves, and what it cost to find out. */
 import { sendWhole } from '../api/client';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useAnswer';
+import { useAnswer } from '../api/useRequest';
 import type { Explanation } from './explain';
 import type { Filter } from './filter/filter';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
 import { sendRaw } from '../api/client';
-import { apiKey, isKeyRemembered, setApiKey } from '../api/key';
+import { apiKey, isKeyRemembered, setApiKey } from '../api/apiKey';
 import { Dialog } from '../ui/Dialog';
 import { Check, Field } from '../ui/Field';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `GET /collections/NAME/cluster`: copies and transfers for a key that sees this collection alone. It knows no sizes. */
-import type { Copy, Resharding, Shard, Transfer } from '../../api/fleet';
+import type { Copy, Resharding, Shard, Transfer } from '../../api/topology';
 
 interface ToldShard { shard_id: number; shard_key?: string | number; state: string; points_count?: number; peer_id?: number }
 

@@ -2,7 +2,7 @@
 /** What `/metrics` told while the page was open: sums since the server's start, from which rates are made for any span. */
 import { useSyncExternalStore } from 'react';
 import { sendText } from '../api/client';
-import { apiPrefix } from '../api/place';
+import { apiPrefix } from '../api/prefix';
 import { parseMetrics, type Sample } from '../api/prometheus';
 
 export const kinds = ['search', 'read', 'write'] as const;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { placeIn } from './jsonPlace';
+import { placeIn } from './jsonCursor';
 
 const where = (text: string) => {
   const { path, expects, word } = placeIn(text);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { shardsOf } from './copies';
+import { shardsOf } from './replicas';
 
 test('copies of a shard on several peers stand together', () => {
   const shards = shardsOf({

@@ -6,7 +6,7 @@ import { path } from '../api/request';
 import { link } from '../app/route';
 import { Bytes, Count } from '../ui/Quantity';
 import { Loading } from '../ui/State';
-import { useSizes, type Size } from './history';
+import { useSizes, type Size } from './metrics';
 
 interface Memory { total: { ram_bytes: number; cached_bytes: number } }
 

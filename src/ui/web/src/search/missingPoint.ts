@@ -6,7 +6,7 @@ import { path } from '../api/request';
 import { clauses, conditionsOf, conditionWords, groupOf, isNothing, type Condition, type Filter } from '../collection/filter/filter';
 import type { PointId } from '../collection/points/point';
 import { changed, kindOf, prefetchesOf, type Body } from './query';
-import { search, type Answer } from './run';
+import { search, type Answer } from './runSearch';
 
 export async function whyNot(collection: string, body: Body, answer: Answer, id: PointId, signal: AbortSignal): Promise<string> {
   const hit = answer.hits.find((one) => String(one.id) === String(id));

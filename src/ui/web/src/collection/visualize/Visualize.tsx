@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from 'react';
 import { headersFor } from '../../api/client';
 import { jsonText } from '../../api/json';
-import { apiPrefix } from '../../api/place';
+import { apiPrefix } from '../../api/prefix';
 import { link, useParam } from '../../app/route';
 import { Select } from '../../ui/Field';
 import { count, exactNumber, many } from '../../ui/format';
@@ -15,10 +15,10 @@ import { vectorKinds, vectorTitle, type VectorKind } from '../info';
 import { PointPanel } from '../points/PointPanel';
 import { readId } from '../points/point';
 import { useFields } from '../useFields';
-import { Canvas, scaleColour } from './Canvas';
+import { Canvas, scaleColour } from './ScatterPlot';
 import { bestField, colouring, noColours, other, steps, type Colouring } from './colours';
 import type { Order, PicturePoint, Report } from './messages';
-import './picture.css';
+import './visualize.css';
 
 const sizes = [1000, 2000, 5000, 10_000];
 const mostFields = 12;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import type { FleetPeer } from '../api/fleet';
+import type { FleetPeer } from '../api/topology';
 import { usePeerNames } from '../api/peers';
 import type { ApiRequest } from '../api/request';
 import { Confirm } from '../ui/Confirm';
@@ -8,7 +8,7 @@ import { Check } from '../ui/Field';
 import { many } from '../ui/format';
 import { Menu } from '../ui/Menu';
 import { Bytes } from '../ui/Quantity';
-import { Shape } from '../ui/Shape';
+import { Shape } from '../ui/StatusIcon';
 import type { PeerPlace, Usage } from './placement';
 
 interface Props { peer: FleetPeer; place?: PeerPlace; usage?: Usage; isAsked: boolean; mayManage: boolean; onChange: () => void }

@@ -2,7 +2,7 @@
 /** Data of the server in components. Who asks the same shares one question: shown at once from the last answer, then asked anew. */
 import { useCallback, useMemo, useSyncExternalStore } from 'react';
 import { jsonText } from './json';
-import { apiKey } from './key';
+import { apiKey } from './apiKey';
 import { send, type ApiError, type SendOptions } from './client';
 import type { ApiRequest } from './request';
 

@@ -4,7 +4,7 @@ import type { ApiRequest } from '../api/request';
 import { CopyButton } from '../ui/CopyButton';
 import { bytes, duration } from '../ui/format';
 import { JsonView } from '../ui/JsonView';
-import { Shape } from '../ui/Shape';
+import { Shape } from '../ui/StatusIcon';
 
 const longText = 200_000;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { blockAt, hasSecret, requestOf, type Block } from './requestsText';
+import { blockAt, hasSecret, requestOf, type Block } from './requestParser';
 
 const text = `GET collections
 

@@ -6,7 +6,7 @@ import { path } from '../../api/request';
 import { valueAt } from '../fields';
 import { vectorsOf, type Point, type PointId } from '../points/point';
 import type { Order, PicturePoint, Report } from './messages';
-import { columnsOfVector, nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './reduce';
+import { columnsOfVector, nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './projection';
 
 const tell = (report: Report, moved: Transferable[] = []) => self.postMessage(report, { transfer: moved });
 

@@ -6,8 +6,8 @@ import { readId } from '../collection/points/point';
 import { duration } from '../ui/format';
 import { canCompare, exactBody, type Body } from './query';
 import { recall } from './recall';
-import { search, type Answer } from './run';
-import { whyNot } from './whyNot';
+import { search, type Answer } from './runSearch';
+import { whyNot } from './missingPoint';
 
 interface Props { collection: string; body: Body; answer: Answer; onOpen: (id: string) => void }
 
