@@ -22,18 +22,18 @@ def test_api_key(new_server: Callable, open_page: Callable[..., Page]) -> None:
     page = open_page(server, "#/collections")
     dialog = page.get_by_role("dialog")
     expect(dialog).to_be_visible()
-    dialog.get_by_label("Key or token").fill("a wrong one")
-    dialog.get_by_role("button", name="Use it").click()
-    expect(dialog).to_contain_text("does not take this key")
-    dialog.get_by_label("Key or token").fill(READ_ONLY)
-    dialog.get_by_role("button", name="Use it").click()
+    dialog.get_by_label("API key or JWT").fill("a wrong one")
+    dialog.get_by_role("button", name="Save").click()
+    expect(dialog).to_contain_text("rejected this key")
+    dialog.get_by_label("API key or JWT").fill(READ_ONLY)
+    dialog.get_by_role("button", name="Save").click()
     # Who may only read is offered nothing else.
     expect(page.get_by_role("link", name="books")).to_be_visible()
-    expect(page.get_by_role("button", name="API key: reads")).to_be_visible()
+    expect(page.get_by_role("button", name="API key: read-only")).to_be_visible()
     expect(page.get_by_role("button", name="New collection")).to_have_count(0)
     page.get_by_role("button", name="API key").click()
-    dialog.get_by_label("Key or token").fill(SECRET)
-    dialog.get_by_role("button", name="Use it").click()
+    dialog.get_by_label("API key or JWT").fill(SECRET)
+    dialog.get_by_role("button", name="Save").click()
     expect(page.get_by_role("button", name="New collection")).to_be_visible()
     # It is in the tab alone.
     assert page.evaluate("JSON.stringify(localStorage)").find(SECRET) == -1
@@ -44,9 +44,9 @@ def test_below_a_path(new_server: Callable, open_page: Callable[..., Page]) -> N
     page = open_page(server, "#/collections", prefix="/vectors/of/us")
     page.get_by_role("button", name="New collection").click()
     dialog = page.get_by_role("dialog")
-    dialog.get_by_label("Name").fill("first")
+    dialog.get_by_label("Collection name").fill("first")
     expect(dialog).to_contain_text("/vectors/of/us/collections/first")
-    dialog.get_by_role("button", name="Create it").click()
+    dialog.get_by_role("button", name="Create").click()
     expect(page.get_by_role("heading", name="first")).to_be_visible()
     assert server.client.get("/collections/first").result["config"]["params"]["vectors"] == {"size": 384, "distance": "Cosine"}
 
@@ -64,7 +64,7 @@ def test_texts_of_users_stay_text(new_server: Callable, open_page: Callable[...,
     editor = page.get_by_role("textbox", name="Requests")
     editor.fill(f"GET {place}/points/1")
     editor.press("Control+Enter")
-    answer = page.get_by_role("region", name="Answer")
+    answer = page.get_by_role("region", name="Response")
     expect(answer).to_contain_text("<img src=x onerror=")
     assert page.locator("img").count() == 0
     assert "run" not in page.title()
@@ -82,7 +82,7 @@ def test_console_completes_and_answers(new_server: Callable, open_page: Callable
         expect(offers.first).to_have_text(offer)
         offers.first.click()
     editor.press("Control+Enter")
-    answer = page.get_by_role("region", name="Answer")
+    answer = page.get_by_role("region", name="Response")
     expect(answer).to_contain_text("200")
     expect(answer).to_contain_text('"count": 0')
     # The address shows a colleague the same request.

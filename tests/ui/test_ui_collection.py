@@ -59,7 +59,7 @@ def test_find_and_change_a_point(new_server: Callable, open_page: Callable[..., 
     rows(page, "Points").filter(has_text="House 5 in Lima").click()
     panel = page.get_by_role("complementary", name="Point 5")
     expect(panel).to_contain_text("House 5 in Lima")
-    panel.get_by_role("button", name="Only points with this city").click()
+    panel.get_by_role("button", name="Filter by city").click()
     expect(page.get_by_role("group", name="Filter").first).to_contain_text("city is Lima")
     expect(rows(page, "Points")).to_have_count(10)
     expect(page.get_by_text("10 matches")).to_be_visible()
@@ -71,10 +71,10 @@ def test_find_and_change_a_point(new_server: Callable, open_page: Callable[..., 
     expect(panel).to_contain_text("77")
     assert server.client.get("/collections/houses/points/5").result["payload"] == {"city": "Lima", "rooms": 77}
 
-    panel.get_by_role("button", name="More").click()
+    panel.get_by_role("button", name="More actions").click()
     page.get_by_role("menuitem", name="Delete …").click()
     expect(dialog).to_contain_text("/collections/houses/points/delete")
-    dialog.get_by_role("button", name="Delete it").click()
+    dialog.get_by_role("button", name="Delete").click()
     expect(rows(page, "Points")).to_have_count(9)
     assert server.client.get("/collections/houses").result["points_count"] == 39
 
@@ -83,17 +83,17 @@ def test_first_point_as_json(new_server: Callable, open_page: Callable[..., Page
     server = new_server().start()
     server.client.put("/collections/new", {"vectors": {"size": 3, "distance": "Dot"}})
     page = open_page(server, "#/collections/new")
-    page.get_by_role("button", name="Add the first one").click()
-    page.get_by_role("button", name="Add them").click()
+    page.get_by_role("button", name="Add the first point").click()
+    page.get_by_role("button", name="Upsert").click()
     # What is offered as an example is a point of this collection.
     expect(rows(page, "Points")).to_have_count(1)
     page.get_by_role("button", name="Add points").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_role("textbox", name="Points").fill('{"id": 1, "vector": [1, 2]}')
-    dialog.get_by_role("button", name="Add them").click()
+    dialog.get_by_role("button", name="Upsert").click()
     expect(dialog.get_by_role("alert")).to_contain_text("expected dim: 3, got 2")
     dialog.get_by_role("textbox", name="Points").fill('{"id": 1, "vector": [1, 2, 3]}\n{"id": 2, "vector": [1, 2, 4]}')
-    dialog.get_by_role("button", name="Add them").click()
+    dialog.get_by_role("button", name="Upsert").click()
     expect(rows(page, "Points")).to_have_count(3)
 
 
@@ -156,15 +156,15 @@ def test_conditions_of_all_kinds(shared_server: ServerProcess, houses: str, open
     dialog.get_by_label("Field").select_option("rooms")
     # Values of an index are counted.
     dialog.get_by_label(re.compile(r"^3")).check()
-    dialog.get_by_role("button", name="Filter", exact=True).click()
+    dialog.get_by_role("button", name="Apply").click()
     expect(bar).to_contain_text("rooms is 3")
     expect(page.get_by_text("222 matches")).to_be_visible()
     bar.get_by_role("button", name="+ Filter").click()
     dialog.get_by_label("Field").select_option("owner.name")
-    dialog.get_by_label("What is asked").select_option("prefix")
+    dialog.get_by_label("Operator").select_option("prefix")
     dialog.get_by_label("Text").fill("owner 12")
-    dialog.get_by_label("How it counts").select_option("must_not")
-    dialog.get_by_role("button", name="Filter", exact=True).click()
+    dialog.get_by_label("Clause").select_option("must_not")
+    dialog.get_by_role("button", name="Apply").click()
     expect(bar).to_contain_text("not")
     expect(page.get_by_text(re.compile("^2[01]. matches"))).to_be_visible()
     bar.get_by_role("button", name="JSON").click()
@@ -173,26 +173,26 @@ def test_conditions_of_all_kinds(shared_server: ServerProcess, houses: str, open
 
 def test_search_and_why(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
     page = open_page(shared_server, place_of(houses, "search"))
-    box = page.get_by_label("Similar to")
+    box = page.get_by_label("Query input")
     box.fill("17")
     box.press("Enter")
-    hits = rows(page, "Hits")
+    hits = rows(page, "Results")
     expect(hits).to_have_count(10)
     expect(hits.first).to_contain_text("Lima")
-    explain = page.get_by_role("region", name="How they were found")
-    expect(explain).to_contain_text("vectors compared")
-    page.get_by_role("button", name="Compare with an exact search").click()
-    expect(page.get_by_text(re.compile(r"of the 10 best were found \(recall"))).to_be_visible()
-    page.get_by_label("Id of the point that is missing").fill("16")
-    page.get_by_role("button", name="Why not this one?").click()
-    expect(page.get_by_text(re.compile("It scores .* the last hit has"))).to_be_visible()
-    page.get_by_label("Id of the point that is missing").fill("17")
-    page.get_by_role("button", name="Why not this one?").click()
-    expect(page.get_by_text("examples are left out")).to_be_visible()
+    explain = page.get_by_role("region", name="Query plan")
+    expect(explain).to_contain_text("vectors scored")
+    page.get_by_role("button", name="Measure recall against exact search").click()
+    expect(page.get_by_text(re.compile(r"Recall \d\.\d\d: found \d+ of the 10 exact results"))).to_be_visible()
+    page.get_by_label("ID of the missing point").fill("16")
+    page.get_by_role("button", name="Explain missing point").click()
+    expect(page.get_by_text(re.compile("The point scores .* the last result scores"))).to_be_visible()
+    page.get_by_label("ID of the missing point").fill("17")
+    page.get_by_role("button", name="Explain missing point").click()
+    expect(page.get_by_text("examples are excluded from the results")).to_be_visible()
 
     # The form changes the JSON, and the JSON the form.
-    editor = page.get_by_role("textbox", name="The search as JSON")
-    page.get_by_label("By which vector").select_option("words")
+    editor = page.get_by_role("textbox", name="Query as JSON")
+    page.get_by_label("Vector (using)").select_option("words")
     box.fill("Oslo")
     expect(editor).to_contain_text('"model": "qdrant/bm25"')
     editor.fill('{"query": {"text": "Rome", "model": "qdrant/bm25"}, "using": "words", "limit": 3, "with_payload": true}')
@@ -209,29 +209,29 @@ def test_missing_index_is_made(new_server: Callable, open_page: Callable[..., Pa
     query = {"query": 17, "limit": 5, "with_payload": True, "filter": {"must": [{"key": "city", "match": {"value": "Oslo"}}]}}
     page = open_page(server, place_of("houses", "search", q=query))
     advice = page.get_by_role("note")
-    expect(advice).to_contain_text("No index on city")
-    advice.get_by_role("button", name="Make an index on city").click()
+    expect(advice.locator("p")).to_contain_text("city")
+    advice.get_by_role("button", name="Create index on city").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text('"field_schema": "keyword"')
-    dialog.get_by_role("button", name="Make the index").click()
+    dialog.get_by_role("button", name="Create index").click()
     expect(advice).to_have_count(0)
-    expect(page.get_by_role("region", name="How they were found")).to_contain_text("Index on city")
+    expect(page.get_by_role("region", name="Query plan")).to_contain_text("Payload index on city")
     page.get_by_role("link", name="Indexes and settings").click()
-    expect(rows(page, "Indexes")).to_have_count(1)
-    rows(page, "Indexes").get_by_role("button", name="Drop").click()
-    dialog.get_by_role("button", name="Drop it").click()
-    expect(rows(page, "Indexes")).to_have_count(0)
-    page.get_by_label("Links of each vector").fill("24")
+    expect(rows(page, "Payload indexes")).to_have_count(1)
+    rows(page, "Payload indexes").get_by_role("button", name="Drop").click()
+    dialog.get_by_role("button", name="Drop").click()
+    expect(rows(page, "Payload indexes")).to_have_count(0)
+    page.get_by_label("m", exact=True).fill("24")
     page.get_by_role("button", name="Review and save").click()
     expect(dialog).to_contain_text('"m": 24')
-    dialog.get_by_role("button", name="Change them").click()
+    dialog.get_by_role("button", name="Save").click()
     expect(dialog).to_have_count(0)
     assert server.client.get("/collections/houses").result["config"]["hnsw_config"]["m"] == 24
 
 
 KINDS = {
-    "recommend": "Like these, unlike those", "discover": "Similar, and on one side", "context": "Between pairs", "feedback": "Similar, with ratings",
-    "fusion": "Several searches merged", "formula": "Scored by a formula", "order": "In order of a field", "sample": "Drawn by lot", "all": "All, by id",
+    "recommend": "Recommend", "discover": "Discover", "context": "Context", "feedback": "Relevance feedback", "fusion": "Hybrid (fusion)",
+    "formula": "Formula (score boosting)", "order": "Order by field", "sample": "Random sample", "all": "All points, by ID",
 }
 
 
@@ -240,27 +240,27 @@ def test_kinds_of_searches(shared_server: ServerProcess, houses: str, open_page:
     query = {"query": 17, "limit": 5, "with_payload": True}
     page = open_page(shared_server, place_of(houses, "search", q=query))
     for kind, title in KINDS.items():
-        page.get_by_label("Kind of search").first.select_option(title)
+        page.get_by_label("Query type").first.select_option(title)
         if kind == "context":
             page.get_by_role("button", name="+ Pair").click()
-            page.get_by_label("Nearer to 1").fill("17")
-            page.get_by_label("than to 1").fill("18")
+            page.get_by_label("Positive example of pair 1").fill("17")
+            page.get_by_label("Negative example of pair 1").fill("18")
         if kind == "feedback":
-            page.get_by_role("button", name="+ Rating").click()
-            page.get_by_label("Rated point 1").fill("21")
+            page.get_by_role("button", name="+ Feedback").click()
+            page.get_by_label("Feedback example 1").fill("21")
         page.get_by_role("button", name="Search", exact=True).click()
         expect(page.locator(".search-hits:not(.is-old)")).to_be_visible()
-        expect(rows(page, "Hits")).to_have_count(5)
+        expect(rows(page, "Results")).to_have_count(5)
         expect(page.get_by_role("alert")).to_have_count(0)
 
 
 def test_picture(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
     page = open_page(shared_server, place_of(houses, "picture", count="1000", colour="city"))
-    picture = page.get_by_role("img", name="1,000 points by likeness, coloured by city")
+    picture = page.get_by_role("img", name="1,000 points projected to 2D, coloured by city")
     expect(picture).to_be_visible()
     for city in CITIES:
         expect(page.locator(".legend")).to_contain_text(city)
-    expect(page.get_by_role("button", name="Draw again")).to_be_visible()
+    expect(page.get_by_role("button", name="Resample")).to_be_visible()
     picture.focus()
     page.keyboard.press("Enter")
     card = page.get_by_role("dialog", name=re.compile("Point"))
@@ -270,7 +270,7 @@ def test_picture(shared_server: ServerProcess, houses: str, open_page: Callable[
     city = next(name for name in CITIES if name in card.inner_text())
     card.get_by_role("button", name=city, exact=True).click()
     expect(page.get_by_role("group", name="Filter").first).to_contain_text(f"city is {city}")
-    expect(page.get_by_role("img", name="500 points by likeness")).to_be_visible()
+    expect(page.get_by_role("img", name="500 points projected to 2D")).to_be_visible()
 
 
 def test_payloads_stay_text(new_server: Callable, open_page: Callable[..., Page]) -> None:
@@ -280,12 +280,12 @@ def test_payloads_stay_text(new_server: Callable, open_page: Callable[..., Page]
     server.client.put("/collections/odd/points?wait=true", {"points": [{"id": 1, "vector": [1], "payload": payload}]})
     page = open_page(server, "#/collections/odd/points?point=1")
     panel = page.get_by_role("complementary", name="Point 1")
-    expect(panel).to_contain_text("All 1,000,000 characters")
+    expect(panel).to_contain_text("Show all 1,000,000 characters")
     expect(panel).to_contain_text(HTML)
     assert page.locator("main img").count() == 0
     assert panel.locator("a[href^=http]").count() == 0
-    panel.get_by_role("button", name="Show the image").click()
+    panel.get_by_role("button", name="Show image").click()
     expect(panel.locator("img")).to_have_attribute("src", PIXEL)
-    panel.get_by_role("button", name="As a link").click()
+    panel.get_by_role("button", name="Show as link").click()
     expect(panel.locator("a[href^=http]")).to_have_attribute("rel", "noopener noreferrer")
     assert "run" not in page.title()

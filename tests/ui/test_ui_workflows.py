@@ -29,8 +29,8 @@ def peers_with_docs(new_server: Callable, folder: Path, count: int, shards: int)
 def test_first_minute_by_a_button(new_server: Callable, open_page: Callable[..., Page]) -> None:
     server = new_server().start()
     page = open_page(server)
-    expect(page.get_by_role("heading", name="The server runs, and is empty.")).to_be_visible()
-    page.get_by_role("button", name="Make a first collection").click()
+    expect(page.get_by_role("heading", name="The server is running and has no collections yet.")).to_be_visible()
+    page.get_by_role("button", name="Create a sample collection").click()
     expect(page).to_have_url(re.compile(r"#/collections/fruits/points$"))
     assert server.client.get("/collections/fruits").result["points_count"] == 6
 
@@ -78,26 +78,26 @@ def test_operator_at_night(new_server: Callable, open_page: Callable[..., Page],
     assert peers[0].client.put("/collections/docs", body).result is True
     page = open_page(peers[0])
     verdict = page.locator(".verdict")
-    expect(verdict).to_contain_text("All is well")
+    expect(verdict).to_contain_text("Healthy")
     lost = peers[2]
     lost.kill()
-    expect(verdict).to_contain_text("To do:")
+    expect(verdict).to_contain_text("Recommended action:")
     expect(verdict).to_contain_text(re.compile("Degraded|At risk"))
     verdict.get_by_role("link").click()
     address = lost.p2p_uri.removeprefix("http://").rstrip("/")
     silent = page.locator(".peer.silent")
     expect(silent).to_contain_text(address)
-    expect(silent).to_contain_text("does not answer")
+    expect(silent).to_contain_text("unresponsive")
     expect(page.locator(".findings li").first).to_contain_text(re.compile("docs|peer"))
 
     # An action shows its request before it is sent.
     page.get_by_role("button", name=f"Actions for {address}").click()
-    page.get_by_role("menuitem", name="Remove it from the cluster").click()
+    page.get_by_role("menuitem", name="Remove from cluster").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("curl -X DELETE")
-    expect(dialog.get_by_role("button", name="Remove it")).to_be_disabled()
+    expect(dialog.get_by_role("button", name="Remove peer")).to_be_disabled()
     dialog.get_by_role("textbox").fill(address)
-    expect(dialog.get_by_role("button", name="Remove it")).to_be_enabled()
+    expect(dialog.get_by_role("button", name="Remove peer")).to_be_enabled()
 
 
 def test_operator_takes_a_peer_out(new_server: Callable, open_page: Callable[..., Page], tmp_path: Path) -> None:
@@ -107,14 +107,14 @@ def test_operator_takes_a_peer_out(new_server: Callable, open_page: Callable[...
     address = peers[2].p2p_uri.removeprefix("http://").rstrip("/")
     column = page.locator(".peer").filter(has_text=address)
     page.get_by_role("button", name=f"Actions for {address}").click()
-    page.get_by_role("menuitem", name="Empty it").click()
-    page.get_by_role("dialog").get_by_role("button", name="Empty it").click()
-    expect(column).to_contain_text("is empty, may go")
+    page.get_by_role("menuitem", name="Drain").click()
+    page.get_by_role("dialog").get_by_role("button", name="Drain").click()
+    expect(column).to_contain_text("drained, safe to remove")
     page.get_by_role("button", name=f"Actions for {address}").click()
-    page.get_by_role("menuitem", name="Remove it from the cluster").click()
+    page.get_by_role("menuitem", name="Remove from cluster").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_role("textbox").fill(address)
-    dialog.get_by_role("button", name="Remove it").click()
+    dialog.get_by_role("button", name="Remove peer").click()
     expect(column).to_have_count(0)
     assert str(peers[2].id) not in peers[0].cluster()["peers"]
     assert peers[0].client.post("/collections/docs/points/count", {"exact": True}).result == {"count": len(POINTS)}
@@ -134,14 +134,14 @@ def test_operator_spreads_a_collection(new_server: Callable, open_page: Callable
     page = open_page(peers[0], "#/cluster")
     page.get_by_role("button", name=re.compile(f"^Shard {shard}: ")).click()
     dialog = page.get_by_role("dialog")
-    dialog.get_by_label("What to do").select_option(label="Move it")
+    dialog.get_by_label("Operation").select_option(label="Move shard")
     expect(dialog).to_contain_text(re.compile(rf'"to_peer_id": ?{other.id}'))
-    dialog.get_by_role("button", name="Move it").click()
+    dialog.get_by_role("button", name="Move shard").click()
     wait_until(lambda: places() == {shard: other.id}, "the shard has moved")
 
     page.get_by_role("button", name="Actions for docs").click()
-    page.get_by_role("menuitem", name="One shard more …").click()
-    dialog.get_by_role("button", name="Begin").click()
+    page.get_by_role("menuitem", name="Reshard up (add a shard) …").click()
+    dialog.get_by_role("button", name="Start resharding").click()
     expect(page.get_by_role("button", name=re.compile(r"^Shard \d+: "))).to_have_count(2)
     wait_until(lambda: "resharding_operations" not in peers[0].client.get("/collections/docs/cluster").result, "the end of resharding")
     assert len(places()) == 2
@@ -156,6 +156,6 @@ def test_operator_by_day(new_server: Callable, open_page: Callable[..., Page]) -
     row = page.get_by_role("row", name=re.compile("^docs"))
     expect(row).to_contain_text("299")
     expect(row).to_contain_text(re.compile(r"\d (KiB|MiB)"))
-    expect(page.get_by_role("img", name=re.compile(r"^Memory: in use [\d.]+ MiB"))).to_be_visible()
+    expect(page.get_by_role("img", name=re.compile(r"^Memory: resident [\d.]+ MiB"))).to_be_visible()
     page.get_by_label("Time range").select_option("30")
     expect(page).to_have_url(re.compile("minutes=30"))

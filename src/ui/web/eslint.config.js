@@ -16,7 +16,7 @@ export default ts.config(
         'error',
         {
           selector: "JSXAttribute[name.name='dangerouslySetInnerHTML'], MemberExpression[property.name=/^(inner|outer)HTML$/]",
-          message: 'Texts of users are written as text only.',
+          message: 'Render user data as text, never as HTML.',
         },
       ],
     },

@@ -104,9 +104,9 @@ export async function sendRaw(request: ApiRequest, options: SendOptions = {}): P
     return { status: response.status, headers: response.headers, text, json, milliseconds };
   } catch (error) {
     const cancelled = options.signal?.aborted ?? false;
-    finish({ milliseconds: performance.now() - begin, error: cancelled ? 'cancelled' : 'no answer' });
+    finish({ milliseconds: performance.now() - begin, error: cancelled ? 'cancelled' : 'no response' });
     if (cancelled) throw error;
-    throw new ApiError('The server does not answer. Is it running, and is the network there?', 0);
+    throw new ApiError('Cannot reach the server. Check that it is running and that the network is up.', 0);
   }
 }
 
@@ -141,14 +141,14 @@ export function errorWords(answer: Pick<Answer, 'status' | 'text' | 'json'>): st
   if (typeof status === 'object' && status !== null && typeof status.error === 'string') return status.error;
   if (answer.text !== '' && answer.text.length < 500 && !answer.text.trimStart().startsWith('<')) return answer.text;
   const known: Record<number, string> = {
-    401: 'The server wants an API key.',
-    403: 'This key may not do that.',
-    404: 'There is nothing at this address.',
-    413: 'The request is too large.',
-    502: 'The proxy in front of the server gets no answer from it.',
-    504: 'The proxy in front of the server has waited too long for it.',
+    401: 'The server requires an API key.',
+    403: 'The API key does not have permission for this request.',
+    404: 'The requested resource does not exist.',
+    413: 'The request body is too large.',
+    502: 'The reverse proxy cannot reach the server.',
+    504: 'The reverse proxy timed out waiting for the server.',
   };
-  return known[answer.status] ?? `The server answered ${answer.status}.`;
+  return known[answer.status] ?? `The server responded with status ${answer.status}.`;
 }
 
 export function wordsOf(error: unknown): string {

@@ -39,8 +39,8 @@ export function upload(path: string, file: File, onProgress: (share: number) => 
     sending.open('POST', apiPrefix + path);
     if (apiKey() !== '') sending.setRequestHeader('api-key', apiKey());
     sending.upload.onprogress = (event) => event.lengthComputable && onProgress(event.loaded / event.total);
-    sending.onerror = () => reject(new ApiError('The server does not answer any more.', 0));
-    sending.onabort = () => reject(new ApiError('Stopped.', 0));
+    sending.onerror = () => reject(new ApiError('The upload failed because the connection to the server was lost.', 0));
+    sending.onabort = () => reject(new ApiError('The upload was cancelled.', 0));
     sending.onload = () => {
       const text = sending.responseText;
       if (sending.status < 300) resolve(jsonOf(text));

@@ -29,8 +29,8 @@ export interface Health {
 }
 
 export const verdictWords: Record<Verdict | 'info', string> = {
-  ok: 'All is well',
-  info: 'Note',
+  ok: 'Healthy',
+  info: 'Info',
   degraded: 'Degraded',
   at_risk: 'At risk',
   unavailable: 'Unavailable',

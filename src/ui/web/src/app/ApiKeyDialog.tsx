@@ -22,9 +22,9 @@ export function KeyDialog({ reason, onClose }: Props) {
         location.reload();
         return;
       }
-      setProblem(answer.status === 401 || answer.status === 403 ? 'The server does not take this key.' : `The server answered ${answer.status}.`);
+      setProblem(answer.status === 401 || answer.status === 403 ? 'The server rejected this key.' : `The server responded with status ${answer.status}.`);
     } catch {
-      setProblem('The server does not answer.');
+      setProblem('Cannot reach the server.');
     }
     setApiKey(before.key, before.remember);
   };
@@ -38,13 +38,13 @@ export function KeyDialog({ reason, onClose }: Props) {
         }}
       >
         {reason && <p>{reason}</p>}
-        <Field label="Key or token" problem={problem} hint="A read-only key or a token for single collections works, too; the page then shows what it may do.">
+        <Field label="API key or JWT" problem={problem} hint="You can also use a read-only key or a JWT that is scoped to collections. The UI then offers only the permitted actions.">
           {(id) => <input id={id} className="input" type="password" value={key} onChange={(event) => setKey(event.target.value)} autoFocus autoComplete="off" />}
         </Field>
-        <Check checked={remember} onChange={setRemember}>Keep it in this browser; otherwise it is forgotten with this tab</Check>
+        <Check checked={remember} onChange={setRemember}>Remember the key in this browser. Otherwise it is kept until this tab is closed.</Check>
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
-          <button type="submit" className="button main">Use it</button>
+          <button type="submit" className="button main">Save</button>
         </footer>
       </form>
     </Dialog>

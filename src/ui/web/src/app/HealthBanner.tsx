@@ -2,6 +2,7 @@
 /** The first line of every page: how the cluster is, why, and what to do. */
 import { useHealth, verdictLevels, verdictWords } from '../api/health';
 import { wordsOf } from '../api/client';
+import { many } from '../ui/format';
 import { Shape } from '../ui/StatusIcon';
 import { Sentence } from '../ui/ServerMessage';
 import { link } from './route';
@@ -9,17 +10,17 @@ import { link } from './route';
 /** Short where the page itself lists the findings. */
 export function VerdictLine({ isShort }: { isShort: boolean }) {
   const { data: health, error } = useHealth();
-  if (error?.status === 401) return <p className="verdict">The server wants an API key.</p>;
-  if (error?.status === 403) return <p className="verdict">This key sees some collections, not the state of the cluster.</p>;
+  if (error?.status === 401) return <p className="verdict">The server requires an API key.</p>;
+  if (error?.status === 403) return <p className="verdict">This API key is scoped to collections and cannot read the cluster health.</p>;
   if (error) {
     return (
       <p className="verdict unavailable" role="alert">
         <Shape level="bad" />
-        <span><strong>No answer</strong> {wordsOf(error)} The page asks again every few seconds.</span>
+        <span><strong>Health check failed</strong> {wordsOf(error)} The UI retries every few seconds.</span>
       </p>
     );
   }
-  if (!health) return <p className="verdict">Asking the server how it is …</p>;
+  if (!health) return <p className="verdict">Checking cluster health …</p>;
   const worst = health.findings[0];
   const hasSteps = health.verdict !== 'ok' && !isShort;
   return (
@@ -28,9 +29,9 @@ export function VerdictLine({ isShort }: { isShort: boolean }) {
       <span>
         <strong>{verdictWords[health.verdict]}</strong> <Sentence text={health.summary} />
         {hasSteps && worst?.next && <span className="step"> <b>Next:</b> <Sentence text={worst.next} /></span>}
-        {hasSteps && worst?.action && <span className="step"> <b>To do:</b> <Sentence text={shortAction(worst.action)} /></span>}
+        {hasSteps && worst?.action && <span className="step"> <b>Recommended action:</b> <Sentence text={shortAction(worst.action)} /></span>}
       </span>
-      {!isShort && health.number_of_findings > 0 && <a href={link(['cluster'])}>Show {health.number_of_findings === 1 ? 'it' : `all ${health.number_of_findings}`}</a>}
+      {!isShort && health.number_of_findings > 0 && <a href={link(['cluster'])}>Show {many(health.number_of_findings, 'finding')}</a>}
     </div>
   );
 }

@@ -14,7 +14,7 @@ import { switchTheme, useTheme } from './theme';
 import { VerdictLine } from './HealthBanner';
 import { viewOf } from './views';
 
-const mayDo = { manage: 'all', read: 'reads', collections: 'a part' };
+const mayDo = { manage: 'full access', read: 'read-only', collections: 'scoped' };
 
 type Shown = { dialog: 'key'; reason?: string } | { dialog: 'requests' } | { dialog: 'keys' } | undefined;
 
@@ -48,24 +48,24 @@ export function Frame() {
       <a className="skip" href="#main" onClick={(event) => {
         event.preventDefault();
         document.getElementById('main')?.focus();
-      }}>To the content</a>
-      <nav className="side" aria-label="Pages">
+      }}>Skip to content</a>
+      <nav className="side" aria-label="Main navigation">
         <a className="brand" href={link([])}>qdrantd</a>
         <div className="places">
           {places.map(({ title, path }) => <a key={title} href={link(path)} aria-current={place?.title === title ? 'page' : undefined}>{title}</a>)}
         </div>
         <div className="tools">
-          <button type="button" onClick={() => setShown({ dialog: 'requests' })}>Requests</button>
+          <button type="button" onClick={() => setShown({ dialog: 'requests' })}>Request log</button>
           <button type="button" onClick={() => setShown({ dialog: 'key' })}>{apiKey() === '' || access === undefined ? 'API key' : `API key: ${mayDo[access]}`}</button>
-          <button type="button" onClick={switchTheme} aria-label={`Switch to ${theme === 'dark' ? 'light' : 'dark'}`}>{theme === 'dark' ? 'Light' : 'Dark'}</button>
-          <button type="button" className="only-wide" onClick={() => setShown({ dialog: 'keys' })}>Keys <kbd>?</kbd></button>
+          <button type="button" onClick={switchTheme} aria-label={`Switch to ${theme === 'dark' ? 'light' : 'dark'} theme`}>{theme === 'dark' ? 'Light' : 'Dark'}</button>
+          <button type="button" className="only-wide" onClick={() => setShown({ dialog: 'keys' })}>Shortcuts <kbd>?</kbd></button>
         </div>
       </nav>
       <main id="main" tabIndex={-1}>
         <VerdictLine isShort={route.path[0] === 'cluster'} />
         <Guard key={route.path.join('/')}>
           <Suspense fallback={<Loading />}>
-            {View ? <View /> : <Empty title="There is no such page."><a href={link([])}>To the overview</a></Empty>}
+            {View ? <View /> : <Empty title="Page not found"><a href={link([])}>Go to the overview</a></Empty>}
           </Suspense>
         </Guard>
       </main>
@@ -85,6 +85,6 @@ class Guard extends Component<{ children: ReactNode }, { error?: unknown }> {
   }
   render() {
     if (this.state.error === undefined) return this.props.children;
-    return <Failed error={this.state.error} retry={() => location.reload()}><span>This view has failed; the others still work.</span></Failed>;
+    return <Failed error={this.state.error} retry={() => location.reload()}><span>This view crashed. The other views still work.</span></Failed>;
   }
 }

@@ -17,12 +17,12 @@ export function RequestsDialog({ onClose }: { onClose: () => void }) {
   const [opened, setOpened] = useState<number>();
   const shown = all.filter((sent) => withPolls || !sent.background).slice(0, 100);
   return (
-    <Dialog title="Requests of this page" onClose={onClose} wide>
+    <Dialog title="Request log" onClose={onClose} wide>
       <div className="row apart">
-        <span className="soft small">The newest first. Open one to copy it for a shell.</span>
-        <Check checked={withPolls} onChange={setWithPolls}>with those the page repeats by itself</Check>
+        <span className="soft small">These are the requests that the UI sent, newest first. Expand one to copy it as a curl command.</span>
+        <Check checked={withPolls} onChange={setWithPolls}>Include background polling</Check>
       </div>
-      {shown.length === 0 && <Empty title="Nothing was sent yet." />}
+      {shown.length === 0 && <Empty title="No requests yet" />}
       <ol className="requests">
         {shown.map((sent) => (
           <li key={sent.number}>
@@ -35,7 +35,7 @@ export function RequestsDialog({ onClose }: { onClose: () => void }) {
             {opened === sent.number && (
               <>
                 <RequestView request={sent.request} />
-                <p className="small"><a href={link(['console'], { request: requestText(sent.request) })} onClick={onClose}>Open it in the console</a></p>
+                <p className="small"><a href={link(['console'], { request: requestText(sent.request) })} onClick={onClose}>Open in the console</a></p>
               </>
             )}
           </li>
@@ -51,5 +51,5 @@ function requestText({ method, path, body }: ApiRequest): string {
 }
 
 function isFailure(sent: Sent): boolean {
-  return sent.error === 'no answer' || (sent.status ?? 0) >= 400;
+  return sent.error === 'no response' || (sent.status ?? 0) >= 400;
 }

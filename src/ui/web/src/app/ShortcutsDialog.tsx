@@ -4,13 +4,13 @@ import { places } from './keyboard';
 
 export function KeysDialog({ onClose }: { onClose: () => void }) {
   return (
-    <Dialog title="Keys" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl className="keys">
         {places.map(({ title, key }) => <div key={key}><dt><kbd>g</kbd> <kbd>{key}</kbd></dt><dd>{title}</dd></div>)}
-        <div><dt><kbd>/</kbd></dt><dd>search on this page</dd></div>
-        <div><dt><kbd>↑</kbd> <kbd>↓</kbd> <kbd>Enter</kbd></dt><dd>in a table: choose and open</dd></div>
-        <div><dt><kbd>Esc</kbd></dt><dd>close</dd></div>
-        <div><dt><kbd>?</kbd></dt><dd>this list</dd></div>
+        <div><dt><kbd>/</kbd></dt><dd>Focus the search box</dd></div>
+        <div><dt><kbd>↑</kbd> <kbd>↓</kbd> <kbd>Enter</kbd></dt><dd>Select and open a table row</dd></div>
+        <div><dt><kbd>Esc</kbd></dt><dd>Close the dialog or panel</dd></div>
+        <div><dt><kbd>?</kbd></dt><dd>Show the keyboard shortcuts</dd></div>
       </dl>
     </Dialog>
   );

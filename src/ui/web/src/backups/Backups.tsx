@@ -14,7 +14,7 @@ export default function Backups() {
   return (
     <div className="stack">
       <h1>Backups</h1>
-      <Tabs label="Kinds of backups" tabs={[tab('Of all collections', 'cluster'), tab('Of one collection, as a file', 'collection'), tab('Of this server, as a file', 'server')]} />
+      <Tabs label="Backups and snapshots" tabs={[tab('Backups', 'cluster'), tab('Collection snapshots', 'collection'), tab('Storage snapshots', 'server')]} />
       {chosen === 'cluster' && <ClusterBackups mayManage={access === 'manage'} />}
       {chosen === 'collection' && <Snapshots key="collection" ofCollection mayManage={access === 'manage'} />}
       {chosen === 'server' && <Snapshots key="server" ofCollection={false} mayManage={access === 'manage'} />}

@@ -3,6 +3,7 @@ import { useMemo, useState } from 'react';
 import { path } from '../api/request';
 import { useAnswer } from '../api/useRequest';
 import { Confirm } from '../ui/Confirm';
+import { many } from '../ui/format';
 import { Menu } from '../ui/Menu';
 import { Bytes, Time } from '../ui/Quantity';
 import { Shape, type Level } from '../ui/StatusIcon';
@@ -31,16 +32,16 @@ export function ClusterBackups({ mayManage }: { mayManage: boolean }) {
   const runs = data?.backups.some(({ work }) => work?.state === 'running') ?? false;
   if (runs !== isBusy) setBusy(runs);
   const columns = useMemo((): Column<Backup>[] => [
-    { name: 'time', title: 'As of', width: '24%', render: (one) => <b><Time value={one.time} /></b> },
-    { name: 'state', title: 'State', render: (one) => <BackupState backup={one} /> },
+    { name: 'time', title: 'Created', width: '24%', render: (one) => <b><Time value={one.time} /></b> },
+    { name: 'state', title: 'Status', render: (one) => <BackupState backup={one} /> },
     { name: 'size', title: 'Size', width: '100px', align: 'right', render: (one) => <Bytes value={one.size} /> },
-    { name: 'new', title: 'New in it', width: '100px', align: 'right', hide: 'narrow', render: (one) => <Bytes value={one.new_bytes} /> },
+    { name: 'new', title: 'New data', width: '100px', align: 'right', hide: 'narrow', render: (one) => <Bytes value={one.new_bytes} /> },
     ...(mayManage ? [{
       name: 'actions', title: <span className="hidden-label">Actions</span>, width: '48px', align: 'right' as const,
       render: (backup: Backup) => (
         <Menu label={`Actions for the backup of ${backup.time}`} items={[
-          { title: 'Restore …', run: () => setAsked({ what: 'restore', backup }), disabled: backup.state !== 'complete', why: 'It is not complete' },
-          { title: 'Check every byte …', run: () => setAsked({ what: 'verify', backup }), disabled: backup.state !== 'complete', why: 'It is not complete' },
+          { title: 'Restore …', run: () => setAsked({ what: 'restore', backup }), disabled: backup.state !== 'complete', why: 'The backup is incomplete.' },
+          { title: 'Verify …', run: () => setAsked({ what: 'verify', backup }), disabled: backup.state !== 'complete', why: 'The backup is incomplete.' },
           { title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete', backup }) },
         ]} />
       ),
@@ -55,31 +56,31 @@ export function ClusterBackups({ mayManage }: { mayManage: boolean }) {
   return (
     <>
       <div className="backup-tools">
-        <p className="lead">All collections of all peers, as of one moment. Each backup is whole, but stores only what is new.</p>
+        <p className="lead">A backup is a consistent point-in-time copy of all collections on all peers. Backups are incremental: each stores only new data, and each can be restored in full.</p>
         {mayManage && data.backups.length > 0 && make}
       </div>
       {error && <Failed error={error} retry={reload} />}
       {data.backups.length === 0 ? (
-        <Empty title="No backup yet">
-          <p>The first one stores everything, later ones what has changed. With <code>backups.schedule</code> they are made by themselves.</p>
+        <Empty title="No backups yet">
+          <p>The first backup stores all data, and later backups store only the changes. Set <code>backups.schedule</code> to run backups automatically.</p>
           {mayManage && make}
         </Empty>
       ) : (
         <Table label="Backups" columns={columns} rows={data.backups} rowKey={(one) => one.name} />
       )}
       {asked?.what === 'make' && (
-        <Confirm title="Back up all collections" verb="Back up" request={{ method: 'POST', path: '/backups' }} done="The backup has begun." onDone={reload} onClose={close}>
-          Reads and writes go on; writes wait some ten milliseconds for the common moment.
+        <Confirm title="Back up all collections" verb="Back up" request={{ method: 'POST', path: '/backups' }} done="Backup started." onDone={reload} onClose={close}>
+          The cluster keeps serving requests. Writes pause briefly while the peers capture a consistent point in time.
         </Confirm>
       )}
       {asked?.what === 'verify' && (
-        <Confirm title="Check the backup" verb="Check it" request={{ method: 'POST', path: `${path('backups', asked.backup.name)}/verify` }} done="The check has begun." onDone={reload} onClose={close}>
-          Every byte is read back and compared with its checksum.
+        <Confirm title="Verify backup" verb="Verify" request={{ method: 'POST', path: `${path('backups', asked.backup.name)}/verify` }} done="Verification started." onDone={reload} onClose={close}>
+          Verification reads the whole backup and compares the data with its checksums.
         </Confirm>
       )}
       {asked?.what === 'delete' && (
-        <Confirm title="Delete the backup" verb="Delete it" name={asked.backup.name} request={{ method: 'DELETE', path: path('backups', asked.backup.name) }} done="The backup is deleted." onDone={reload} onClose={close}>
-          The state of <b><Time value={asked.backup.time} /></b> cannot be brought back then. Other backups stay whole.
+        <Confirm title="Delete backup" verb="Delete" name={asked.backup.name} request={{ method: 'DELETE', path: path('backups', asked.backup.name) }} done="Backup deleted." onDone={reload} onClose={close}>
+          You will no longer be able to restore this backup (created <b><Time value={asked.backup.time} /></b>). Other backups are not affected.
         </Confirm>
       )}
       {asked?.what === 'restore' && <RestoreDialog backup={asked.backup} onDone={reload} onClose={close} />}
@@ -92,12 +93,12 @@ function BackupState({ backup }: { backup: Backup }) {
   const [level, words] = ((): [Level, string] => {
     if (work?.state === 'running') {
       const share = work.all_bytes > 0 ? ` ${Math.floor((100 * work.done_bytes) / work.all_bytes)} %` : '';
-      return ['notice', `${{ make: 'Being made', verify: 'Being checked', restore: 'Being restored' }[work.kind]}${share}`];
+      return ['notice', `${{ make: 'Backing up', verify: 'Verifying', restore: 'Restoring' }[work.kind]}${share}`];
     }
-    if (work?.state === 'failed') return ['bad', `${{ make: 'Failed', verify: 'The check failed', restore: 'The restoration failed' }[work.kind]}: ${work.error ?? 'no reason given'}`];
+    if (work?.state === 'failed') return ['bad', `${{ make: 'Backup failed', verify: 'Verification failed', restore: 'Restore failed' }[work.kind]}: ${work.error ?? 'unknown error'}`];
     if (backup.state === 'failed') return ['bad', 'Failed'];
-    if (verified && !verified.intact) return ['bad', `Damaged in ${verified.damaged_parts} parts`];
-    return ['ok', verified ? 'Complete, checked' : 'Complete'];
+    if (verified && !verified.intact) return ['bad', `Corrupt (${many(verified.damaged_parts, 'part')})`];
+    return ['ok', verified ? 'Complete, verified' : 'Complete'];
   })();
   return <span title={words}><Shape level={level} /> {words}</span>;
 }
@@ -105,13 +106,13 @@ function BackupState({ backup }: { backup: Backup }) {
 function NoTarget() {
   return (
     <div className="state">
-      <h2>Backups have no place yet</h2>
-      <p>Name a folder that all peers see, or a bucket, in the configuration of every peer:</p>
+      <h2>No backup target is configured</h2>
+      <p>Configure a directory that all peers share, or an S3 bucket, on every peer:</p>
       <pre className="sample">{`backups:
   folder: /mnt/backups
   schedule: "02:30"
   keep: 14`}</pre>
-      <p className="soft">Until then a collection can be saved as a file: see the next tab.</p>
+      <p className="soft">Snapshots work without a backup target. See the “Collection snapshots” tab.</p>
     </div>
   );
 }

@@ -38,7 +38,7 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
   const run = async () => {
     try {
       await send(request);
-      toast('The restoration has begun.');
+      toast('Restore started.');
       onDone();
       onClose();
     } catch (failure) {
@@ -46,8 +46,8 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
     }
   };
   return (
-    <Dialog title="Restore a backup" onClose={onClose}>
-      <p>Collections come back as they were <b><Time value={backup.time} /></b>.</p>
+    <Dialog title="Restore backup" onClose={onClose}>
+      <p>Select the collections to restore from this backup (created <b><Time value={backup.time} /></b>).</p>
       {loading && <Loading rows={3} />}
       {error && <Failed error={error} />}
       {data && (
@@ -58,15 +58,15 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
                 <Check checked={!left.has(name)} onChange={(isTaken) => setLeft(new Set(isTaken ? [...left].filter((one) => one !== name) : [...left, name]))}>
                   {name} <span className="soft small"><Bytes value={size} /></span>
                 </Check>
-                <input className="input" aria-label={`New name of ${name}`} placeholder="the same name" value={names[name] ?? ''} disabled={left.has(name)}
+                <input className="input" aria-label={`New name for ${name}`} placeholder="Keep the name" value={names[name] ?? ''} disabled={left.has(name)}
                   onChange={(event) => setNames({ ...names, [name]: event.target.value })} autoComplete="off" spellCheck={false} />
               </li>
             ))}
           </ul>
           {lost.length > 0 && (
             <>
-              <p className="warn">{lost.join(', ')} {lost.length === 1 ? 'is' : 'are'} there now. Give another name, or replace what is there:</p>
-              <Check checked={overwrite} onChange={setOverwrite}>Replace. What was written since the backup is <b>lost</b></Check>
+              <p className="warn">{lost.join(', ')} already {lost.length === 1 ? 'exists' : 'exist'}. Restore under another name, or overwrite:</p>
+              <Check checked={overwrite} onChange={setOverwrite}>Overwrite (<code>overwrite</code>). All writes since the backup are <b>lost</b>.</Check>
             </>
           )}
           <RequestView request={request} />

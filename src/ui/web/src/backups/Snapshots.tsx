@@ -38,7 +38,7 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
     const take = (name: string) => download(`${place}/${encodeURIComponent(name)}`, name).catch((failure: unknown) => toast(wordsOf(failure), 'failed'));
     return [
       { name: 'name', title: 'File', render: ({ name }) => <span title={name}>{name}</span> },
-      { name: 'time', title: 'Made', width: '110px', render: (one) => <Time value={one.creation_time} /> },
+      { name: 'time', title: 'Created', width: '110px', render: (one) => <Time value={one.creation_time} /> },
       { name: 'size', title: 'Size', width: '90px', align: 'right', render: (one) => <Bytes value={one.size} /> },
       { name: 'checksum', title: 'SHA-256', width: '110px', hide: 'medium', render: (one) => (one.checksum ? <CopyButton text={one.checksum} title="Copy" /> : '–') },
       {
@@ -53,13 +53,13 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
     ];
   }, [place, mayManage]);
 
-  const make = <button type="button" className="button main" onClick={() => setAsked({ what: 'make' })}>Make a snapshot</button>;
+  const make = <button type="button" className="button main" onClick={() => setAsked({ what: 'make' })}>Create snapshot</button>;
   return (
     <>
       <p className="lead">
         {ofCollection
-          ? 'A file with one collection. It can be restored on any other server.'
-          : 'A file with all collections of this server. It is restored when a server starts: qdrantd --storage-snapshot FILE.'}
+          ? 'A collection snapshot is a file that contains one collection. You can restore it on any other server.'
+          : 'A storage snapshot is a file that contains all collections of this server. Restore it at startup with qdrantd --storage-snapshot FILE.'}
       </p>
       {isCluster && <p className="lead" role="note"><b>{ONE_PEER_ONLY}</b></p>}
       <div className="backup-tools">
@@ -67,23 +67,23 @@ export function Snapshots({ ofCollection, mayManage }: { ofCollection: boolean; 
           <Field label="Collection">{(id) => <Select id={id} value={collection ?? ''} options={names} onChange={setCollection} />}</Field>
         )}
         <span className="row">
-          {ofCollection && mayManage && <button type="button" className="button" onClick={() => setAsked({ what: 'upload' })}>Restore from a file or address</button>}
+          {ofCollection && mayManage && <button type="button" className="button" onClick={() => setAsked({ what: 'upload' })}>Restore from file or URL</button>}
           {mayManage && place !== undefined && make}
         </span>
       </div>
       {loading && <Loading rows={4} />}
       {error && <Failed error={error} retry={reload} />}
-      {ofCollection && names.length === 0 && collections.data && <Empty title="There is no collection here"><p>One can be brought back from a file of another server.</p></Empty>}
-      {data?.length === 0 && <Empty title="No snapshots yet"><p>Making one takes about as long as copying the files. Reads and writes go on.</p></Empty>}
+      {ofCollection && names.length === 0 && collections.data && <Empty title="No collections yet"><p>You can restore a collection from a snapshot of another server.</p></Empty>}
+      {data?.length === 0 && <Empty title="No snapshots yet"><p>Creating a snapshot takes about as long as copying the data files, and does not block reads or writes.</p></Empty>}
       {data && data.length > 0 && <Table label="Snapshots" columns={columns} rows={data} rowKey={(one) => one.name} />}
       {asked?.what === 'make' && place !== undefined && (
-        <Confirm title={ofCollection ? `Make a snapshot of ${collection}` : 'Make a snapshot of this server'} verb="Make it" request={{ method: 'POST', path: place }} done="The snapshot is there." onDone={reload} onClose={close}>
-          Reads and writes go on meanwhile. {isCluster && ONE_PEER_ONLY}
+        <Confirm title={ofCollection ? `Create a snapshot of ${collection}` : 'Create a storage snapshot'} verb="Create" request={{ method: 'POST', path: place }} done="Snapshot created." onDone={reload} onClose={close}>
+          The server keeps serving reads and writes while it creates the snapshot. {isCluster && ONE_PEER_ONLY}
         </Confirm>
       )}
       {asked?.what === 'delete' && (
-        <Confirm title="Delete the snapshot" verb="Delete it" name={asked.snapshot.name} request={{ method: 'DELETE', path: `${place}/${encodeURIComponent(asked.snapshot.name)}` }} done="The snapshot is deleted." onDone={reload} onClose={close}>
-          The file is removed from the server. Copies that were downloaded stay.
+        <Confirm title="Delete snapshot" verb="Delete" name={asked.snapshot.name} request={{ method: 'DELETE', path: `${place}/${encodeURIComponent(asked.snapshot.name)}` }} done="Snapshot deleted." onDone={reload} onClose={close}>
+          The snapshot file is deleted from the server. Downloaded copies are not affected.
         </Confirm>
       )}
       {asked?.what === 'upload' && <UploadDialog collection={collection} existing={names} onDone={() => { collections.reload(); reload(); }} onClose={close} />}

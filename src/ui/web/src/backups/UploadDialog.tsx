@@ -33,38 +33,38 @@ export function UploadDialog({ collection, existing, onDone, onClose }: Props) {
     try {
       const response = from === 'file' && file ? await upload(uploadPath, file, setShare, stop.signal) : await sendWhole<unknown>(fetchRequest, { signal: stop.signal });
       const warning = (response as { warnings?: { message: string }[] } | undefined)?.warnings?.[0];
-      if (warning) toast(`${name} was restored in part: ${warning.message}.`, 'failed');
-      else toast(`${name} is as the snapshot says.`);
+      if (warning) toast(`${name} was only partially restored: ${warning.message}.`, 'failed');
+      else toast(`Collection ${name} restored from the snapshot.`);
       onDone();
       onClose();
     } catch (error) {
-      setProblem(stop.signal.aborted ? 'Stopped.' : wordsOf(error));
+      setProblem(stop.signal.aborted ? 'The request was cancelled.' : wordsOf(error));
       setShare(undefined);
     }
   };
   const command = `${curlOf({ method: 'POST', path: uploadPath })} \\\n  -F 'snapshot=@${(file?.name ?? 'FILE').replaceAll("'", "'\\''")}'`;
   return (
-    <Dialog title="Restore a collection" onClose={() => { sending.current?.abort(); onClose(); }}>
+    <Dialog title="Restore from snapshot" onClose={() => { sending.current?.abort(); onClose(); }}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (isReady) void run(); }}>
-        <Field label="Collection" hint={isThere ? 'It is there, and gets what the snapshot has.' : 'It is made as the snapshot says.'}>
+        <Field label="Collection" hint={isThere ? 'This collection exists. The snapshot replaces its data.' : 'The collection is created from the snapshot.'}>
           {(id) => <input id={id} className="input" value={name} onChange={(event) => { setName(event.target.value); setSure(false); }} autoComplete="off" spellCheck={false} />}
         </Field>
-        <Field label="From">
-          {(id) => <Select id={id} value={from} options={[{ value: 'file', title: 'A file on this computer' }, { value: 'address', title: 'An address that the server can reach' }]} onChange={setFrom} />}
+        <Field label="Source">
+          {(id) => <Select id={id} value={from} options={[{ value: 'file', title: 'Upload a file' }, { value: 'address', title: 'URL that the server can reach' }]} onChange={setFrom} />}
         </Field>
         {from === 'file' ? (
           <Field label="File">{(id) => <input id={id} className="input" type="file" onChange={(event) => setFile(event.target.files?.[0])} />}</Field>
         ) : (
-          <Field label="Address" hint="https://…, or file:///… inside the server's folder of snapshots">
+          <Field label={<code>location</code>} hint="An https:// URL, or a file:/// URL inside the server's snapshot directory.">
             {(id) => <input id={id} className="input" value={address} onChange={(event) => setAddress(event.target.value)} spellCheck={false} />}
           </Field>
         )}
-        {isThere && <Check checked={isSure} onChange={setSure}>Replace the points of <b>{name}</b>. What is there now is lost</Check>}
+        {isThere && <Check checked={isSure} onChange={setSure}>Overwrite <b>{name}</b>. Its current points are lost.</Check>}
         {from === 'file' ? <div className="request"><pre>{command}</pre><CopyButton text={command} /></div> : <RequestView request={fetchRequest} />}
-        {share !== undefined && <div><progress value={from === 'file' && share < 1 ? share : undefined} aria-label="Progress" /><p className="soft small">{from === 'file' && share < 1 ? `${Math.floor(share * 100)} % sent` : 'The server checks it and puts it in its place …'}</p></div>}
+        {share !== undefined && <div><progress value={from === 'file' && share < 1 ? share : undefined} aria-label="Progress" /><p className="soft small">{from === 'file' && share < 1 ? `${Math.floor(share * 100)} % uploaded` : 'The server is verifying and restoring the snapshot …'}</p></div>}
         {problem && <p className="bad" role="alert">{problem}</p>}
         <footer>
-          {share === undefined ? <button type="button" className="button" onClick={onClose}>Cancel</button> : <button type="button" className="button" onClick={() => sending.current?.abort()}>Stop</button>}
+          {share === undefined ? <button type="button" className="button" onClick={onClose}>Cancel</button> : <button type="button" className="button" onClick={() => sending.current?.abort()}>Abort</button>}
           <button type="submit" className={`button main ${isThere ? 'danger' : ''}`} disabled={!isReady}>Restore</button>
         </footer>
       </form>

@@ -59,10 +59,10 @@ export default function Cluster() {
 function Alone() {
   return (
     <div className="state">
-      <h2>This server stands alone</h2>
+      <h2>This server runs as a single node</h2>
       <p>
-        With two peers or more, each shard can have copies that take over when a machine is lost. Its collections come along: start it once with the
-        cluster turned on and the address at which others reach it, then the others with the address of this one.
+        In a cluster of two or more peers, each shard can have replicas for failover. To create a cluster, restart this server in cluster mode with
+        the URI at which other peers can reach it. Its collections are kept. Then bootstrap the other peers from that URI.
       </p>
       <pre className="sample">{`QDRANT__CLUSTER__ENABLED=true qdrantd --uri http://THIS_HOST:6335
 QDRANT__CLUSTER__ENABLED=true qdrantd --bootstrap http://THIS_HOST:6335`}</pre>

@@ -15,7 +15,7 @@ export function Findings({ findings, mayManage, onChange }: { findings: readonly
   const groups = useMemo(() => groupsOf(findings), [findings]);
   if (groups.length === 0) return null;
   return (
-    <section aria-label="Findings">
+    <section aria-label="Health findings">
       <ul className="findings">
         {groups.map((group) => <Group key={`${group[0]?.kind} ${group[0]?.severity}`} group={group} mayManage={mayManage} onChange={onChange} />)}
       </ul>
@@ -46,7 +46,7 @@ function Group({ group, mayManage, onChange }: { group: readonly Finding[]; mayM
       <div className="finding-group">
         {group.slice(0, shown).map((finding, index) => <One key={index} finding={finding} mayManage={mayManage} onChange={onChange} />)}
         {group.length > shown && (
-          <button type="button" className="as-link" onClick={() => setShown(shown === 1 ? step : shown + step)}>and {many(group.length - shown, 'more like this', 'more like this')}</button>
+          <button type="button" className="as-link" onClick={() => setShown(shown === 1 ? step : shown + step)}>Show {many(group.length - shown, 'similar finding')}</button>
         )}
       </div>
     </li>
@@ -61,20 +61,20 @@ function One({ finding, mayManage, onChange }: { finding: Finding; mayManage: bo
     <div>
       <p>
         <strong>{verdictWords[finding.severity]}</strong> <Sentence text={finding.message} /> <span className="soft small"><Time value={finding.since} /></span>
-        {finding.collection && <> <a className="small" href={link(['cluster'], { q: finding.collection })}>show its shards</a></>}
+        {finding.collection && <> <a className="small" href={link(['cluster'], { q: finding.collection })}>Show shards</a></>}
       </p>
       {finding.next && <p><b>Next:</b> <Sentence text={finding.next} /></p>}
       {finding.action && (
         <p>
-          <b>To do:</b> <Sentence text={remedy?.words ?? finding.action} />
+          <b>Recommended action:</b> <Sentence text={remedy?.words ?? finding.action} />
           {remedy && (mayManage
-            ? <> <button type="button" className="as-link" onClick={() => setAsked(true)}>make it on {nameOf(remedy.to)}</button></>
-            : <> (on {nameOf(remedy.to)})</>)}
+            ? <> <button type="button" className="as-link" onClick={() => setAsked(true)}>Replicate to {nameOf(remedy.to)}</button></>
+            : <> (target peer: {nameOf(remedy.to)})</>)}
         </p>
       )}
       {isAsked && remedy && (
-        <Confirm title="Make another copy" verb="Make it" request={remedy.request} done="The copy is being made." onDone={onChange} onClose={() => setAsked(false)}>
-          {nameOf(remedy.to)} gets a copy of shard {finding.shard_id} of <b>{finding.collection}</b> from {nameOf(remedy.from)}. Requests go on meanwhile.
+        <Confirm title="Replicate shard" verb="Replicate" request={remedy.request} done="Shard transfer started." onDone={onChange} onClose={() => setAsked(false)}>
+          Shard {finding.shard_id} of <b>{finding.collection}</b> is replicated from {nameOf(remedy.from)} to {nameOf(remedy.to)}. The shard keeps serving requests during the transfer.
         </Confirm>
       )}
     </div>

@@ -15,18 +15,18 @@ export function QuotaSection({ quotas, mayManage, onChange }: Props) {
   const [isOpen, setOpen] = useState(false);
   const { config, usage } = quotas;
   const limits = [
-    config.max_disk_usage_percent && `${config.max_disk_usage_percent} % of the disk`,
-    config.max_resident_memory_percent && `${config.max_resident_memory_percent} % of the memory`,
+    config.max_disk_usage_percent && `${config.max_disk_usage_percent} % disk usage`,
+    config.max_resident_memory_percent && `${config.max_resident_memory_percent} % memory usage`,
   ].filter(Boolean);
   return (
     <section aria-label="Quotas">
       <div className="row apart">
         <h2>Quotas: {config.enabled && limits.length > 0 ? 'on' : 'off'}</h2>
-        {mayManage && <button type="button" className="button small" onClick={() => setOpen(true)}>Change …</button>}
+        {mayManage && <button type="button" className="button small" onClick={() => setOpen(true)}>Edit …</button>}
       </div>
       <p className="soft">
-        {config.enabled && limits.length > 0 ? `Writes that add data are refused from ${limits.join(' or ')} on.` : 'Writes go on until a disk is full.'}
-        {' '}Now: {usage.disk_usage_percent ?? '–'} % of the disk here, {usage.resident_memory_percent ?? '–'} % of the memory.
+        {config.enabled && limits.length > 0 ? `Writes that add data are rejected at ${limits.join(' or ')}.` : 'Writes are accepted until a disk is full.'}
+        {' '}This peer currently uses {usage.disk_usage_percent ?? '–'} % of its disk and {usage.resident_memory_percent ?? '–'} % of its memory.
       </p>
       {isOpen && <QuotaDialog config={config} onChange={onChange} onClose={() => setOpen(false)} />}
     </section>
@@ -50,7 +50,7 @@ function QuotaDialog({ config, onChange, onClose }: { config: QuotaConfig; onCha
   const save = async () => {
     try {
       await send(request);
-      toast('The quotas are set on all peers.');
+      toast('Quotas updated on all peers.');
       onChange();
       onClose();
     } catch (error) {
@@ -60,17 +60,17 @@ function QuotaDialog({ config, onChange, onClose }: { config: QuotaConfig; onCha
   return (
     <Dialog title="Quotas" onClose={onClose}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); void save(); }}>
-        <p className="soft">From these limits on, writes that add data are refused on a peer. Reads and deletions go on.</p>
-        <Check checked={enabled} onChange={setEnabled}>Keep to these limits</Check>
-        <div className="fields">
-          <Field label="Disk, %" hint="Empty: no limit">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={disk} onChange={(event) => setDisk(event.target.value)} />}</Field>
-          <Field label="Memory, %" hint="Empty: no limit">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={memory} onChange={(event) => setMemory(event.target.value)} />}</Field>
+        <p className="soft">A peer that reaches a limit rejects writes that add data. It still accepts reads and deletions.</p>
+        <Check checked={enabled} onChange={setEnabled}>Enforce quotas (<code>enabled</code>)</Check>
+        <div className="fields wide">
+          <Field label={<code>max_disk_usage_percent</code>} hint="Disk usage limit. Leave empty for no limit.">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={disk} onChange={(event) => setDisk(event.target.value)} />}</Field>
+          <Field label={<code>max_resident_memory_percent</code>} hint="Resident memory limit. Leave empty for no limit.">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={memory} onChange={(event) => setMemory(event.target.value)} />}</Field>
         </div>
         <RequestView request={request} />
         {problem && <p className="bad" role="alert">{problem}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
-          <button type="submit" className="button main">Set them</button>
+          <button type="submit" className="button main">Save</button>
         </footer>
       </form>
     </Dialog>

@@ -20,28 +20,28 @@ export function Transfers({ fleet, name, mayManage, onChange }: Props) {
     body: { abort_transfer: { shard_id: transfer.shard_id, ...(transfer.to_shard_id === undefined ? {} : { to_shard_id: transfer.to_shard_id }), from_peer_id: transfer.from, to_peer_id: transfer.to } },
   });
   return (
-    <section aria-label="Transfers">
-      <h2>What moves</h2>
+    <section aria-label="Shard transfers">
+      <h2>Shard transfers</h2>
       <ul className="moves">
         {all.slice(0, 50).map(({ collection, transfer }) => (
           <li key={`${collection} ${transfer.shard_id} ${transfer.from} ${transfer.to}`}>
-            <span>Shard {transfer.shard_id} of <b>{collection}</b> {transfer.sync ? 'is copied' : 'moves'} from {name(transfer.from)} to {name(transfer.to)}</span>
+            <span>Shard {transfer.shard_id} of <b>{collection}</b> {transfer.sync ? 'is being replicated' : 'is being moved'} from {name(transfer.from)} to {name(transfer.to)}</span>
             {transfer.comment && <span className="soft"> · {transfer.comment}</span>}
-            {mayManage && <button type="button" className="button plain small" onClick={() => setAsked({ collection, transfer })}>Stop …</button>}
+            {mayManage && <button type="button" className="button plain small" onClick={() => setAsked({ collection, transfer })}>Abort …</button>}
           </li>
         ))}
       </ul>
       {all.length > 50 && <p className="soft small">and {all.length - 50} more</p>}
       {asked && (
-        <Confirm title="Stop this transfer" verb="Stop it" request={abort(asked)} done="The transfer is stopped." onDone={onChange} onClose={() => setAsked(undefined)}>
-          The copies that serve go on. A copy that the cluster lacks is begun again by itself where the autopilot is on.
+        <Confirm title="Abort shard transfer" verb="Abort" request={abort(asked)} done="Shard transfer aborted." onDone={onChange} onClose={() => setAsked(undefined)}>
+          The active replicas keep serving requests. If the shard is under-replicated and the autopilot is on, the autopilot starts a new transfer.
         </Confirm>
       )}
     </section>
   );
 }
 
-const verbs = { replicate_shard: 'copy', move_shard: 'move', drop_replica: 'drop' };
+const verbs = { replicate_shard: 'Replicate', move_shard: 'Move', drop_replica: 'Drop the replica of' };
 
 function stepWords(step: Step, name: NameOf): string {
   const to = step.to_peer_id === null ? '' : ` to ${name(step.to_peer_id)}`;
@@ -56,21 +56,21 @@ export function Autopilot({ report, name, mayManage, onChange }: { report: Repor
     <section aria-label="Autopilot">
       <div className="row apart">
         <h2>Autopilot: {state}</h2>
-        {mayManage && report.enabled && <button type="button" className="button small" onClick={() => setAsked(true)}>{next ? 'Pause …' : 'Let it go on …'}</button>}
+        {mayManage && report.enabled && <button type="button" className="button small" onClick={() => setAsked(true)}>{next ? 'Pause …' : 'Resume …'}</button>}
       </div>
       <p className="soft">
         {report.enabled
-          ? `It makes lost copies anew ${duration(report.grace_sec)} after a peer fell silent, and spreads the load.`
-          : 'Lost copies are not made anew on other peers by themselves: set cluster.autopilot.enabled for that.'}
+          ? `The autopilot replaces the replicas of a peer that has been unresponsive for ${duration(report.grace_sec)}, and rebalances shards across peers.`
+          : 'Lost replicas are not replaced automatically. Set cluster.autopilot.enabled to turn the autopilot on.'}
       </p>
       {plansOf(report.plan).map((steps) => <Plan key={`${steps[0]?.reason} ${steps[0]?.status}`} steps={steps} isOn={report.enabled} name={name} />)}
-      {report.obstacles.map((obstacle, index) => <p key={index} className="warn">Shard {obstacle.shard_id} of {obstacle.collection} cannot go: <Sentence text={obstacle.why} /></p>)}
+      {report.obstacles.map((obstacle, index) => <p key={index} className="warn">Shard {obstacle.shard_id} of {obstacle.collection} cannot be relocated: <Sentence text={obstacle.why} /></p>)}
       {isAsked && (
         <Confirm
-          title={next ? 'Pause the autopilot' : 'Let the autopilot go on'} verb={next ? 'Pause it' : 'Go on'} request={{ method: 'POST', path: '/cluster/autopilot', body: { paused: next } }}
-          done={next ? 'The autopilot is paused.' : 'The autopilot goes on.'} onDone={onChange} onClose={() => setAsked(false)}
+          title={next ? 'Pause the autopilot' : 'Resume the autopilot'} verb={next ? 'Pause' : 'Resume'} request={{ method: 'POST', path: '/cluster/autopilot', body: { paused: next } }}
+          done={next ? 'Autopilot paused.' : 'Autopilot resumed.'} onDone={onChange} onClose={() => setAsked(false)}
         >
-          {next ? 'No lost copy is replaced and nothing is spread until you let it go on. Transfers that run, and peers that are being emptied, go on.' : 'It does at once what its plan says.'}
+          {next ? 'The autopilot will not replace lost replicas or rebalance shards until you resume it. Running transfers and drains continue.' : 'The autopilot starts to execute its plan immediately.'}
         </Confirm>
       )}
     </section>
@@ -88,7 +88,7 @@ function plansOf(steps: readonly Step[]): Step[][] {
   return [...plans.values()];
 }
 
-const when = { running: 'Now', next: 'Next', later: 'After that', waiting: '', suggested: 'If it were on' };
+const when = { running: 'Running', next: 'Next', later: 'Queued', waiting: '', suggested: 'Suggested' };
 
 /** Steps with one reason, in a line that opens. */
 function Plan({ steps, isOn, name }: { steps: readonly Step[]; isOn: boolean; name: NameOf }) {
@@ -96,10 +96,10 @@ function Plan({ steps, isOn, name }: { steps: readonly Step[]; isOn: boolean; na
   if (!first) return null;
   const made = steps.filter(({ action }) => action !== 'drop_replica').length;
   const dropped = steps.length - made;
-  const deeds = [made > 0 && `${many(made, 'copy', 'copies')} made or moved`, dropped > 0 && `${many(dropped, 'copy', 'copies')} dropped`].filter(Boolean);
+  const deeds = [made > 0 && `create or move ${many(made, 'replica')}`, dropped > 0 && `drop ${many(dropped, 'replica')}`].filter(Boolean);
   return (
     <details className="more plan" open={steps.length <= 3}>
-      <summary>{first.status === 'waiting' ? `In ${duration(first.wait_sec)}` : isOn ? when[first.status] : when.suggested}: {deeds.join(', ')}, as <Sentence text={first.why} /></summary>
+      <summary>{first.status === 'waiting' ? `In ${duration(first.wait_sec)}` : isOn ? when[first.status] : when.suggested}: {deeds.join(', ')}. Reason: <Sentence text={first.why} /></summary>
       <ul className="moves">
         {steps.slice(0, 100).map((step) => <li key={`${step.action} ${step.collection} ${step.shard_id} ${step.from_peer_id}`}>{stepWords(step, name)}</li>)}
       </ul>

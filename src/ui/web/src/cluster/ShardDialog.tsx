@@ -29,14 +29,14 @@ export function ShardDialog({ collection, shard, peer, peers, onChange, onClose 
   const body = deed === 'drop_replica' ? { shard_id: shard.id, peer_id: Number(from) } : { shard_id: shard.id, from_peer_id: Number(from), to_peer_id: Number(to) };
   const request: ApiRequest = { method: 'POST', path: `${path('collections', collection.name)}/cluster`, body: { [deed]: body } };
   const deeds: { value: Deed; title: string }[] = [
-    ...(free.length > 0 ? [{ value: 'replicate_shard' as const, title: 'Make another copy of it' }, { value: 'move_shard' as const, title: 'Move it' }] : []),
-    ...(shard.copies.length > 1 ? [{ value: 'drop_replica' as const, title: 'Drop it' }] : []),
+    ...(free.length > 0 ? [{ value: 'replicate_shard' as const, title: 'Replicate shard' }, { value: 'move_shard' as const, title: 'Move shard' }] : []),
+    ...(shard.copies.length > 1 ? [{ value: 'drop_replica' as const, title: 'Drop replica' }] : []),
   ];
   const run = async () => {
     setState({ busy: true });
     try {
       await send(request);
-      toast(deed === 'drop_replica' ? 'The copy is dropped.' : 'It has begun; the map shows how far it is.');
+      toast(deed === 'drop_replica' ? 'Replica dropped.' : 'Shard transfer started. The Cluster page shows its progress.');
       onChange();
       onClose();
     } catch (error) {
@@ -61,20 +61,20 @@ export function ShardDialog({ collection, shard, peer, peers, onChange, onClose 
       {access === 'manage' && deeds.length > 0 && (
         <form className="stack" onSubmit={(event) => { event.preventDefault(); if (!state.busy) void run(); }}>
           <div className="fields">
-            <Field label="The copy on">
+            <Field label="Replica on peer">
               {(id) => <Select id={id} value={from} options={shard.copies.map((copy) => ({ value: String(copy.peer), title: name(copy.peer) }))} onChange={setFrom} />}
             </Field>
-            <Field label="What to do">{(id) => <Select id={id} value={deed} options={deeds} onChange={setDeed} />}</Field>
+            <Field label="Operation">{(id) => <Select id={id} value={deed} options={deeds} onChange={setDeed} />}</Field>
             {deed !== 'drop_replica' && (
-              <Field label="To">
-                {(id) => <Select id={id} value={to} options={free.map((one) => ({ value: String(one.id), title: `${name(one.id)}${one.responsive ? '' : ' (silent)'}` }))} onChange={setTo} />}
+              <Field label="Target peer">
+                {(id) => <Select id={id} value={to} options={free.map((one) => ({ value: String(one.id), title: `${name(one.id)}${one.responsive ? '' : ' (unresponsive)'}` }))} onChange={setTo} />}
               </Field>
             )}
           </div>
           <p className="soft">
             {deed === 'drop_replica'
-              ? 'Its files are removed there. The last active copy is never dropped.'
-              : 'Reads and writes go on at the old copies until the new one has everything.'}
+              ? 'The files of this replica are deleted. The last active replica of a shard cannot be dropped.'
+              : 'The existing replicas keep serving reads and writes until the new replica has caught up.'}
           </p>
           <RequestView request={request} />
           {state.problem && <p className="bad" role="alert">{state.problem}</p>}

@@ -48,7 +48,7 @@ export function ShardMap({ fleet, findings, autopilot, quotas, askedPeer, search
       <table className="map">
         <thead>
           <tr>
-            <th className="map-name"><span className="soft small">{rows.length === fleet.collections.length ? 'Copies of shards, by collection and peer' : `${rows.length} of ${fleet.collections.length} collections`}</span></th>
+            <th className="map-name"><span className="soft small">{rows.length === fleet.collections.length ? 'Shard replicas by collection and peer' : `${rows.length} of ${fleet.collections.length} collections`}</span></th>
             {peers.map((peer) => (
               <th key={peer.id} scope="col">
                 <PeerHead peer={peer} place={autopilot?.peers[peer.id]} usage={quotas?.peers?.[peer.id]} isAsked={peer.id === askedPeer} mayManage={mayManage} onChange={onChange} />
@@ -85,7 +85,7 @@ export function ShardMap({ fleet, findings, autopilot, quotas, askedPeer, search
           ))}
         </tbody>
       </table>
-      {rows.length > limit && <button type="button" className="button more-rows" onClick={() => setLimit(limit * 4)}>{rows.length - limit} more collections</button>}
+      {rows.length > limit && <button type="button" className="button more-rows" onClick={() => setLimit(limit * 4)}>Show more collections ({rows.length - limit})</button>}
       {opened && openedShard && chosen && (
         <ShardDialog collection={opened} shard={openedShard} peer={chosen.peer} peers={peers} onChange={onChange} onClose={() => setChosen(undefined)} />
       )}
@@ -94,8 +94,8 @@ export function ShardMap({ fleet, findings, autopilot, quotas, askedPeer, search
 }
 
 function titleOf(shard: Shard, state: string, isGone: boolean, mark: Finding | undefined): string {
-  const key = shard.key === undefined ? '' : ` of key ${shard.key}`;
-  const now = isGone ? 'its peer does not answer' : copyState(state).word;
+  const key = shard.key === undefined ? '' : ` (shard key ${shard.key})`;
+  const now = isGone ? 'Peer unresponsive' : copyState(state).word;
   return `${shard.id}${key}: ${now}${mark && mark.severity !== 'info' ? `. ${verdictWords[mark.severity]}: ${mark.message}` : ''}`;
 }
 
@@ -115,23 +115,24 @@ function CollectionHead({ collection, state, mayManage, onChange }: { collection
       </span>
       {mayManage && (
         <Menu label={`Actions for ${collection.name}`} items={isResharding
-          ? [{ title: 'Stop resharding …', run: () => setAsked('abort') }]
-          : [{ title: 'One shard more …', run: () => setAsked('up') }, { title: 'One shard fewer …', run: () => setAsked('down'), disabled: collection.shards.length < 2, why: 'It has only one' }]}
+          ? [{ title: 'Abort resharding …', run: () => setAsked('abort') }]
+          : [{ title: 'Reshard up (add a shard) …', run: () => setAsked('up') }, { title: 'Reshard down (remove a shard) …', run: () => setAsked('down'), disabled: collection.shards.length < 2, why: 'The collection has only one shard.' }]}
         />
       )}
       {asked === 'up' && (
-        <Confirm title={`One shard more for ${collection.name}`} verb="Begin" request={change({ start_resharding: { direction: 'up' } })} done="Resharding has begun." {...shared}>
-          A new shard takes its part of the points from the {collection.shards.length} others, while requests go on. Until the end the moved points take their room twice.
+        <Confirm title={`Add a shard to ${collection.name}`} verb="Start resharding" request={change({ start_resharding: { direction: 'up' } })} done="Resharding started." {...shared}>
+          The new shard receives its share of the points from the existing shards ({collection.shards.length}) while the collection keeps serving requests.
+          The migrated points are stored twice until resharding finishes.
         </Confirm>
       )}
       {asked === 'down' && (
-        <Confirm title={`One shard fewer for ${collection.name}`} verb="Begin" request={change({ start_resharding: { direction: 'down' } })} done="Resharding has begun." {...shared}>
-          The last shard gives its points to the others and is removed, while requests go on.
+        <Confirm title={`Remove a shard from ${collection.name}`} verb="Start resharding" request={change({ start_resharding: { direction: 'down' } })} done="Resharding started." {...shared}>
+          The points of the last shard migrate to the other shards, and that shard is then removed. The collection keeps serving requests.
         </Confirm>
       )}
       {asked === 'abort' && (
-        <Confirm title={`Stop resharding ${collection.name}`} verb="Stop it" request={change({ abort_resharding: {} })} done="Everything goes back to where it was." {...shared}>
-          All points stay, or go back, where they were. Once reads use the new shards this is refused, and resharding ends by itself.
+        <Confirm title={`Abort resharding of ${collection.name}`} verb="Abort" request={change({ abort_resharding: {} })} done="Resharding aborted." {...shared}>
+          The collection returns to its previous shard layout. Once reads have switched to the new layout, the server rejects the abort and resharding runs to completion.
         </Confirm>
       )}
     </span>

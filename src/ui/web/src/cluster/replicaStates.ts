@@ -4,17 +4,17 @@ import type { Level } from '../ui/StatusIcon';
 
 export interface CopyState { level: Level; word: string; why: string }
 
-const copied = { level: 'notice' as const, word: 'gets its data', why: 'Is being copied, and answers nothing yet.' };
-const shared = { level: 'notice' as const, word: 'gets its share', why: 'Takes or gives points while the number of shards changes.' };
+const copied = { level: 'notice' as const, word: 'Recovery', why: 'The replica is receiving a shard transfer and does not serve requests yet.' };
+const shared = { level: 'notice' as const, word: 'Resharding', why: 'Points are migrating to or from this replica while the number of shards changes.' };
 
 const states: Record<string, CopyState> = {
-  Active: { level: 'ok', word: 'ready', why: 'Up to date: answers reads and takes writes.' },
-  ActiveRead: { level: 'notice', word: 'reads only', why: 'Answers reads; writes do not wait for it.' },
-  Dead: { level: 'bad', word: 'dead', why: 'Lacks writes: answers nothing until it is copied anew.' },
-  Partial: { level: 'notice', word: 'catches up', why: 'Is being copied, and takes writes already.' },
-  Initializing: { level: 'notice', word: 'begins', why: 'Has just been made.' },
-  Listener: { level: 'off', word: 'listens', why: 'Takes writes; reads prefer the others.' },
-  ManualRecovery: { level: 'warn', word: 'waits for you', why: 'Is to be recovered by hand.' },
+  Active: { level: 'ok', word: 'Active', why: 'The replica is up to date and serves reads and writes.' },
+  ActiveRead: { level: 'notice', word: 'ActiveRead', why: 'The replica serves reads, but writes do not wait for it.' },
+  Dead: { level: 'bad', word: 'Dead', why: 'The replica has missed writes and serves no requests until it is resynchronized.' },
+  Partial: { level: 'notice', word: 'Partial', why: 'The replica is receiving a shard transfer and already accepts writes.' },
+  Initializing: { level: 'notice', word: 'Initializing', why: 'The replica has just been created.' },
+  Listener: { level: 'off', word: 'Listener', why: 'The replica accepts writes, but reads prefer other replicas.' },
+  ManualRecovery: { level: 'warn', word: 'ManualRecovery', why: 'The replica must be recovered manually.' },
   Recovery: copied,
   PartialSnapshot: copied,
   Resharding: shared,
@@ -22,5 +22,5 @@ const states: Record<string, CopyState> = {
 };
 
 export function copyState(state: string): CopyState {
-  return states[state] ?? { level: 'notice', word: state, why: 'Is being copied or divided.' };
+  return states[state] ?? { level: 'notice', word: state, why: 'The replica is taking part in a shard transfer or in resharding.' };
 }

@@ -17,7 +17,7 @@ export function Advice({ collection, explain, fields, onDone }: Props) {
     <div className={`advice ${isCostly(explain) ? '' : 'calm'}`} role="note">
       {explain.advice.map((sentence) => <p key={sentence}><Sentence text={`${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`} /></p>)}
       {access !== 'read' && missingIndexes(explain).map((name) => (
-        <button key={name} type="button" className="button small" onClick={() => setAsked(name)}>Make an index on {name}</button>
+        <button key={name} type="button" className="button small" onClick={() => setAsked(name)}>Create index on {name}</button>
       ))}
       {asked !== undefined && <IndexDialog collection={collection} fields={fields} name={asked} onDone={onDone} onClose={() => setAsked(undefined)} />}
     </div>

@@ -13,16 +13,16 @@ export interface PartProps { collection: string; info: CollectionInfo; reload: (
 const parts: { title: string; address: string; View: LazyExoticComponent<ComponentType<PartProps>> }[] = [
   { title: 'Points', address: 'points', View: lazy(() => import('./points/Points')) },
   { title: 'Search', address: 'search', View: lazy(() => import('../search/CollectionSearch')) },
-  { title: 'Picture', address: 'picture', View: lazy(() => import('./visualize/Visualize')) },
+  { title: 'Visualize', address: 'picture', View: lazy(() => import('./visualize/Visualize')) },
   { title: 'Indexes and settings', address: 'settings', View: lazy(() => import('./settings/Settings')) },
   { title: 'Shards', address: 'shards', View: lazy(() => import('./shards/Shards')) },
 ];
 
 const states: Record<CollectionInfo['status'], { level: Level; word: string; why: string }> = {
-  green: { level: 'ok', word: '', why: 'All vectors that need an index have one.' },
-  yellow: { level: 'notice', word: 'Indexing', why: 'Searches work; those of new points take longer until their index is built.' },
-  grey: { level: 'notice', word: 'Waiting to be indexed', why: 'Indexes are built once something is written.' },
-  red: { level: 'bad', word: 'Failed', why: 'The last optimization has failed.' },
+  green: { level: 'ok', word: '', why: 'All vectors that need an index are indexed.' },
+  yellow: { level: 'notice', word: 'Indexing', why: 'Searches work, but new points are slower to search until they are indexed.' },
+  grey: { level: 'notice', word: 'Indexing pending', why: 'Indexing starts with the next write.' },
+  red: { level: 'bad', word: 'Optimizer error', why: 'The last optimization failed.' },
 };
 
 /** `#/collections/NAME/TAB` */
@@ -32,7 +32,7 @@ export default function Collection() {
   const { data: info, error, reload } = useInfo(name);
   const part = parts.find(({ address }) => address === open);
   if (error?.status === 404) {
-    return <Empty title={`There is no collection called “${name}”.`}><a href={link(['collections'])}>To the collections</a></Empty>;
+    return <Empty title={`Collection “${name}” does not exist`}><a href={link(['collections'])}>Go to the collections</a></Empty>;
   }
   const state = info && states[info.status];
   return (
@@ -47,10 +47,10 @@ export default function Collection() {
           </span>
         )}
       </div>
-      <Tabs label="Parts of the collection" tabs={parts.map(({ title, address }) => ({ title, href: link(['collections', name, address]), isOpen: address === open }))} />
+      <Tabs label="Collection tabs" tabs={parts.map(({ title, address }) => ({ title, href: link(['collections', name, address]), isOpen: address === open }))} />
       {info ? (
         <Suspense fallback={<Loading rows={10} />}>
-          {part ? <part.View collection={name} info={info} reload={reload} /> : <Empty title="There is no such page." />}
+          {part ? <part.View collection={name} info={info} reload={reload} /> : <Empty title="Page not found" />}
         </Suspense>
       ) : error ? <Failed error={error} retry={reload} /> : <Loading rows={10} />}
     </div>

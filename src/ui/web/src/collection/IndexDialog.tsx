@@ -24,7 +24,7 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
     setState({ busy: true });
     try {
       await send(request);
-      toast(`${form.name} has an index.`);
+      toast(`Payload index on ${form.name} created.`);
       onClose();
       onDone();
     } catch (error) {
@@ -32,10 +32,10 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
     }
   };
   return (
-    <Dialog title="New index" onClose={onClose}>
+    <Dialog title="Create payload index" onClose={onClose}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (!state.busy && form.name !== '') void run(); }}>
         <div className="fields">
-          <Field label="Field">
+          <Field label={<code>field_name</code>} hint="The payload field to index.">
             {(id) => (
               <>
                 <input id={id} className="input" value={form.name} list={`${id}-fields`} required autoComplete="off" spellCheck={false} onChange={(event) => setForm(emptyIndex(event.target.value, typeOf(event.target.value) ?? form.type))} />
@@ -43,41 +43,41 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
               </>
             )}
           </Field>
-          <Field label="Type" hint={`For ${indexTypes.find(({ value }) => value === form.type)?.serves}`}>
+          <Field label={<code>field_schema</code>} hint={indexTypes.find(({ value }) => value === form.type)?.serves}>
             {(id) => <Select id={id} value={form.type} options={indexTypes} onChange={(type) => set({ type })} />}
           </Field>
         </div>
         {(form.type === 'keyword' || form.type === 'uuid') && (
-          <Check checked={form.isTenant} onChange={(isTenant) => set({ isTenant })}>Most searches are for one value of it, such as one customer</Check>
+          <Check checked={form.isTenant} onChange={(isTenant) => set({ isTenant })}>Tenant field (<code>is_tenant</code>): most searches filter by a single value, such as one customer</Check>
         )}
         {form.type === 'text' && (
           <>
             <div className="fields">
-              <Field label="Words">
+              <Field label={<code>tokenizer</code>} hint="How the text is split into tokens.">
                 {(id) => (
                   <Select id={id} value={form.tokenizer} onChange={(tokenizer) => set({ tokenizer })} options={[
-                    { value: 'word', title: 'between signs and spaces' }, { value: 'whitespace', title: 'between spaces' }, { value: 'prefix', title: 'and their beginnings' }, { value: 'multilingual', title: 'of all scripts' },
+                    { value: 'word', title: 'word (split at punctuation and whitespace)' }, { value: 'whitespace', title: 'whitespace (split at whitespace)' }, { value: 'prefix', title: 'prefix (words and their prefixes)' }, { value: 'multilingual', title: 'multilingual (all writing systems)' },
                   ]} />
                 )}
               </Field>
-              <Field label="Language" hint="Its endings do not count">
+              <Field label={<code>stemmer</code>} hint="The language of the Snowball stemmer.">
                 {(id) => <Select id={id} value={form.language} onChange={(language) => set({ language })} options={languages.map((value) => ({ value, title: value || 'none' }))} />}
               </Field>
             </div>
-            <Check checked={form.phrases} onChange={(phrases) => set({ phrases })}>Finds phrases, too; takes more memory</Check>
+            <Check checked={form.phrases} onChange={(phrases) => set({ phrases })}>Support phrase search (<code>phrase_matching</code>), which uses more memory</Check>
           </>
         )}
         <details className="more">
-          <summary>Memory</summary>
-          <Select label="Memory" value={form.memory} onChange={(memory) => set({ memory })} options={[
-            { value: 'pinned', title: 'Kept in memory: quickest' }, { value: 'cached', title: 'On the disk, read into the cache at once' }, { value: 'cold', title: 'On the disk, read when it is needed' },
+          <summary>Memory placement (<code>memory</code>)</summary>
+          <Select label="Memory placement" value={form.memory} onChange={(memory) => set({ memory })} options={[
+            { value: 'pinned', title: 'pinned (kept in RAM, fastest)' }, { value: 'cached', title: 'cached (on disk, preloaded into the page cache)' }, { value: 'cold', title: 'cold (on disk, read on demand)' },
           ]} />
         </details>
         <RequestView request={request} />
         {state.problem && <p className="bad" role="alert">{state.problem}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
-          <button type="submit" className="button main" disabled={state.busy || form.name === ''}>{state.busy ? 'Building …' : 'Make the index'}</button>
+          <button type="submit" className="button main" disabled={state.busy || form.name === ''}>{state.busy ? 'Building …' : 'Create index'}</button>
         </footer>
       </form>
     </Dialog>

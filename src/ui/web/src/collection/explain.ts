@@ -25,39 +25,39 @@ export interface Stage { name: string; query: number; time: number; shards: Shar
 export interface Explanation { advice: string[]; stages: Stage[] }
 
 const stageTitles: Record<string, string> = {
-  prefetch: 'Searches to be merged', query: 'Search', merge: 'Merge', formula: 'Formula', sample: 'Draw by lot', points: 'Payloads of the hits', examples: 'Vectors of the examples',
-  lookup: 'Points of the groups', neighbours: 'Neighbours', count: 'Count', scroll: 'Points', delete: 'Deletion',
+  prefetch: 'Prefetch', query: 'Query', merge: 'Merge', formula: 'Formula', sample: 'Random sample', points: 'Fetch payloads', examples: 'Fetch example vectors',
+  lookup: 'Group lookup', neighbours: 'Neighbours', count: 'Count', scroll: 'Scroll', delete: 'Delete',
 };
 
 export const stageTitle = ({ name }: Stage) => stageTitles[name] ?? name;
 
 const strategyTitles: Record<Strategy, string> = {
-  graph: 'walked the graph',
-  filtered_graph: 'walked the graph, among the points that the filter leaves',
-  scan: 'compared all vectors',
-  filtered_scan: 'compared all vectors that the filter leaves',
-  inverted_lists: 'looked the words up',
-  payload_index: 'answered from payload indexes',
-  payloads: 'read payloads one after the other',
-  estimate: 'estimated, and read nothing',
-  id_order: 'took points in the order of their ids',
-  value_order: 'took points in the order of the field',
-  by_id: 'took the points by their ids',
+  graph: 'searched the HNSW index',
+  filtered_graph: 'searched the HNSW index with a filter',
+  scan: 'ran a full scan',
+  filtered_scan: 'scanned all vectors that match the filter',
+  inverted_lists: 'searched the inverted index',
+  payload_index: 'used only payload indexes',
+  payloads: 'scanned the payloads',
+  estimate: 'used a cardinality estimate',
+  id_order: 'read points in ID order',
+  value_order: 'read points in field order',
+  by_id: 'retrieved points by ID',
 };
 
-export const strategyWords = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not tell' : (strategyTitles[strategy] ?? strategy));
+export const strategyWords = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report its strategy' : (strategyTitles[strategy] ?? strategy));
 
 /** What a shard did, each thing a sentence; what it did not do is left out. */
 export function workWords(shard: ShardReport): string[] {
   const { matches, indexes = [], points_scored: scored = 0, vectors_read: vectors = 0, payloads_read: payloads = 0 } = shard;
   const words: string[] = [];
-  if (indexes.length > 0) words.push(`Index on ${indexes.map(({ field }) => `\`${field}\``).join(', ')}`);
+  if (indexes.length > 0) words.push(`Payload index on ${indexes.map(({ field }) => `\`${field}\``).join(', ')}`);
   if (matches) {
     const { estimated, found, complete } = matches;
-    const real = complete ? many(found, 'match', 'matches') : `${count(found)} seen to match`;
+    const real = complete ? many(found, 'match', 'matches') : `At least ${many(found, 'match', 'matches')}`;
     words.push(estimated === found ? real : `${real}, estimated ${count(estimated)}`);
   }
-  if (scored > 0) words.push(`${many(scored, 'vector')} compared${vectors > 0 && vectors !== scored ? `, ${count(vectors)} of them whole` : ''}`);
+  if (scored > 0) words.push(`${many(scored, 'vector')} scored${vectors > 0 && vectors !== scored ? `, ${count(vectors)} at full precision` : ''}`);
   else if (vectors > 0) words.push(`${many(vectors, 'vector')} read`);
   if (payloads > 0) words.push(`${many(payloads, 'payload')} read`);
   return words;

@@ -19,14 +19,14 @@ export interface IndexForm {
 }
 
 export const indexTypes: { value: IndexType; title: string; serves: string }[] = [
-  { value: 'keyword', title: 'keyword', serves: 'whole values: filters, counts of each value, groups' },
-  { value: 'text', title: 'text', serves: 'words and phrases in longer texts' },
-  { value: 'integer', title: 'integer', serves: 'values and ranges, order, groups' },
-  { value: 'float', title: 'float', serves: 'ranges and order' },
-  { value: 'bool', title: 'bool', serves: 'true or false' },
-  { value: 'datetime', title: 'datetime', serves: 'ranges and order of times' },
-  { value: 'geo', title: 'geo', serves: 'places: near a point, within an area' },
-  { value: 'uuid', title: 'uuid', serves: 'whole values, in a third of the memory of a keyword' },
+  { value: 'keyword', title: 'keyword', serves: 'Supports exact matches, facets and grouping.' },
+  { value: 'text', title: 'text', serves: 'Supports full-text search for words and phrases.' },
+  { value: 'integer', title: 'integer', serves: 'Supports exact matches, ranges, order_by and grouping.' },
+  { value: 'float', title: 'float', serves: 'Supports ranges and order_by.' },
+  { value: 'bool', title: 'bool', serves: 'Supports matching true or false.' },
+  { value: 'datetime', title: 'datetime', serves: 'Supports time ranges and order_by.' },
+  { value: 'geo', title: 'geo', serves: 'Supports radius, bounding box and polygon filters.' },
+  { value: 'uuid', title: 'uuid', serves: 'Supports exact matches, using a third of the memory of a keyword index.' },
 ];
 
 export const emptyIndex = (name: string, type: FieldType = 'keyword'): IndexForm => ({

@@ -51,7 +51,7 @@ export function vectorKinds(info: CollectionInfo): VectorKind[] {
   ];
 }
 
-export const vectorTitle = ({ name, size, isSparse }: VectorKind) => `${name === '' ? 'vector' : name}${isSparse ? ' (sparse)' : ` (${size})`}`;
+export const vectorTitle = ({ name, size, isSparse }: VectorKind) => `${name === '' ? 'default vector' : name}${isSparse ? ' (sparse)' : ` (${size})`}`;
 
 export function useInfo(collection: string) {
   const answer = useAnswer<CollectionInfo>({ method: 'GET', path: path('collections', collection) }, { every: 10_000 });

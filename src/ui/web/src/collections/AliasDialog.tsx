@@ -25,7 +25,7 @@ export function AliasDialog({ collection, all, onChange, onClose }: Props) {
   const run = async () => {
     try {
       await send(request);
-      toast(`${name} leads to ${collection}.`);
+      toast(`Alias ${name} now points to ${collection}.`);
       setProblem(undefined);
       setName('');
       onChange();
@@ -35,30 +35,30 @@ export function AliasDialog({ collection, all, onChange, onClose }: Props) {
   };
   return (
     <Dialog title={`Aliases of ${collection}`} onClose={onClose}>
-      <p className="soft">Clients that use an alias can be led to another collection at once, such as one with vectors of a newer model.</p>
+      <p className="soft">An alias is an alternative name for a collection. Switch it atomically to move clients to another collection, for example after re-embedding with a newer model.</p>
       {own.length > 0 && (
         <ul className="plain-list">
           {own.map(({ alias_name: alias }) => (
             <li key={alias} className="row apart">
               <span>{alias}</span>
-              <button type="button" className="button small danger" onClick={() => setRemoved(alias)}>Remove …</button>
+              <button type="button" className="button small danger" onClick={() => setRemoved(alias)}>Delete …</button>
             </li>
           ))}
         </ul>
       )}
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (name !== '') void run(); }}>
-        <Field label="New alias" problem={problem} hint={other && `It leads to ${other.collection_name} now, and will lead here.`}>
+        <Field label="New alias" problem={problem} hint={other && `This alias currently points to ${other.collection_name} and will be switched to this collection.`}>
           {(id) => <input id={id} className="input" value={name} onChange={(event) => setName(event.target.value)} autoFocus autoComplete="off" spellCheck={false} />}
         </Field>
         {name !== '' && <RequestView request={request} />}
-        <footer><button type="submit" className="button main" disabled={name === ''}>{other ? 'Lead it here' : 'Add'}</button></footer>
+        <footer><button type="submit" className="button main" disabled={name === ''}>{other ? 'Switch alias' : 'Create alias'}</button></footer>
       </form>
       {removed !== undefined && (
         <Confirm
-          title="Remove the alias" verb="Remove it" request={change({ delete_alias: { alias_name: removed } })} done={`${removed} is no alias any more.`}
+          title="Delete alias" verb="Delete" request={change({ delete_alias: { alias_name: removed } })} done={`Alias ${removed} deleted.`}
           onDone={onChange} onClose={() => setRemoved(undefined)}
         >
-          Requests that name <b>{removed}</b> fail from then on. The collection stays.
+          Requests that use the alias <b>{removed}</b> will fail. The collection is not affected.
         </Confirm>
       )}
     </Dialog>

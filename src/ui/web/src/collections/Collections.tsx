@@ -64,17 +64,17 @@ export default function Collections() {
       render: (row) => (
         <>
           <a href={link(['collections', row.name])} title={row.name}>{row.name}</a>
-          {row.aliases.length > 0 && <span className="soft aliases" title={`Aliases: ${row.aliases.join(', ')}`}> also {row.aliases.join(', ')}</span>}
+          {row.aliases.length > 0 && <span className="soft aliases" title={`Aliases: ${row.aliases.join(', ')}`}> alias: {row.aliases.join(', ')}</span>}
         </>
       ),
     },
-    { name: 'state', title: 'State', width: '116px', narrow: '54px', sortBy: (row) => row.state.order, render: ({ state }) => state.word && <span title={state.why}><Shape level={state.level} /> <span className="hide-narrow">{state.word}</span></span> },
+    { name: 'state', title: 'Status', width: '116px', narrow: '54px', sortBy: (row) => row.state.order, render: ({ state }) => state.word && <span title={state.why}><Shape level={state.level} /> <span className="hide-narrow">{state.word}</span></span> },
     { name: 'points', title: 'Points', width: '92px', narrow: '72px', align: 'right', sortBy: (row) => row.told?.points, render: (row) => <Count value={row.told?.points} /> },
-    { name: 'size', title: <span title={fleet.data?.isCluster ? 'Vectors and payloads of all copies' : 'Files on the disk'}>Size</span>, width: '92px', align: 'right', hide: 'narrow', sortBy: (row) => row.told?.bytes, render: (row) => <Bytes value={row.told?.bytes} /> },
+    { name: 'size', title: <span title={fleet.data?.isCluster ? 'Size of the vectors and payloads of all replicas' : 'Size of the files on disk'}>Size</span>, width: '92px', align: 'right', hide: 'narrow', sortBy: (row) => row.told?.bytes, render: (row) => <Bytes value={row.told?.bytes} /> },
     { name: 'vectors', title: 'Vectors', width: '22%', hide: 'narrow', sortBy: (row) => vectorWords(row.told), render: (row) => <span title={vectorWords(row.told)}>{vectorWords(row.told)}</span> },
     { name: 'shards', title: 'Shards', width: '72px', align: 'right', hide: 'medium', sortBy: (row) => row.told?.shards.length, render: (row) => <Count value={row.told?.shards.length} /> },
     ...(fleet.data?.isCluster ? [{
-      name: 'copies', title: 'Copies', width: '72px', align: 'right' as const, hide: 'medium' as const,
+      name: 'copies', title: 'Replicas', width: '84px', align: 'right' as const, hide: 'medium' as const,
       sortBy: (row: Row) => row.told?.replicationFactor, render: (row: Row) => <CopiesCell told={row.told} />,
     }] : []),
     ...(mayManage ? [{
@@ -102,14 +102,14 @@ export default function Collections() {
           {mayManage && <button type="button" className="button main" onClick={() => setNew('yes')}>New collection</button>}
         </div>
       </div>
-      {fleet.error && <Failed error={fleet.error} retry={fleet.reload}><span className="soft">The names are right; sizes and places are missing.</span></Failed>}
+      {fleet.error && <Failed error={fleet.error} retry={fleet.reload}><span className="soft">The list of collections is current, but sizes and shard placement could not be loaded.</span></Failed>}
       {rows.length === 0 ? (
         <Empty title="No collections yet">
-          <p>A collection holds points: vectors with a payload. Each application or kind of data has one.</p>
-          {mayManage && <button type="button" className="button" onClick={() => setNew('yes')}>Make the first one</button>}
+          <p>A collection is a named set of points, each with vectors and a payload. Create one for each application or kind of data.</p>
+          {mayManage && <button type="button" className="button" onClick={() => setNew('yes')}>Create the first collection</button>}
         </Empty>
       ) : shown.length === 0 ? (
-        <Empty title={`No collection is called like “${search}”`}><button type="button" className="button" onClick={() => setSearch('')}>Show all</button></Empty>
+        <Empty title={`No collections match “${search}”`}><button type="button" className="button" onClick={() => setSearch('')}>Show all</button></Empty>
       ) : (
         <Table label="Collections" columns={columns} rows={shown} rowKey={(row) => row.name} sort={sort} onSort={setSort} onOpen={(row) => go(link(['collections', row.name]))} />
       )}
@@ -117,11 +117,11 @@ export default function Collections() {
       {asked?.what === 'aliases' && <AliasDialog collection={asked.row.name} all={aliases.data?.aliases ?? []} onChange={reload} onClose={() => setAsked(undefined)} />}
       {asked?.what === 'delete' && (
         <Confirm
-          title="Delete the collection" verb="Delete it" name={asked.row.name} request={{ method: 'DELETE', path: path('collections', asked.row.name) }}
-          done={`${asked.row.name} is deleted.`} onDone={reload} onClose={() => setAsked(undefined)}
+          title="Delete collection" verb="Delete" name={asked.row.name} request={{ method: 'DELETE', path: path('collections', asked.row.name) }}
+          done={`Collection ${asked.row.name} deleted.`} onDone={reload} onClose={() => setAsked(undefined)}
         >
-          <b>{asked.row.name}</b>{asked.row.told && <> with its {many(asked.row.told.points, 'point')}</>} is removed from all peers
-          {asked.row.aliases.length > 0 && <>, and its aliases {asked.row.aliases.join(', ')} with it</>}. Its snapshots stay. There is no way back without one.
+          <b>{asked.row.name}</b>{asked.row.told && <> and its {many(asked.row.told.points, 'point')}</>} will be deleted from all peers
+          {asked.row.aliases.length > 0 && <>, together with the aliases {asked.row.aliases.join(', ')}</>}. Its snapshots are kept. Only a snapshot or a backup can restore it.
         </Confirm>
       )}
     </div>

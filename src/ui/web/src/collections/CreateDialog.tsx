@@ -23,7 +23,7 @@ interface Form {
 }
 
 const distances = [
-  { value: 'Cosine' as const, title: 'Cosine: most text models' },
+  { value: 'Cosine' as const, title: 'Cosine (most text models)' },
   { value: 'Dot' as const, title: 'Dot product' },
   { value: 'Euclid' as const, title: 'Euclidean' },
   { value: 'Manhattan' as const, title: 'Manhattan' },
@@ -46,7 +46,7 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
     setState({ busy: true });
     try {
       await send(request);
-      toast(`${form.name} is there.`);
+      toast(`Collection ${form.name} created.`);
       // Before, so that the Back button does not open this dialog again.
       onClose();
       go(link(['collections', form.name]));
@@ -57,41 +57,41 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
   return (
     <Dialog title="New collection" onClose={onClose}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (form.name !== '' && !state.busy) void create(); }}>
-        <Field label="Name">
+        <Field label="Collection name">
           {(id) => <input id={id} className="input" value={form.name} onChange={(event) => set({ name: event.target.value })} autoFocus required autoComplete="off" spellCheck={false} />}
         </Field>
         {form.vectors.map((vector, index) => (
           <div key={index} className="vector-row">
-            <Field label="Vector">
+            <Field label="Vector name">
               {(id) => (
-                <input id={id} className="input" value={vector.name} placeholder={form.vectors.length > 1 ? 'its name' : 'no name needed'} required={form.vectors.length > 1}
+                <input id={id} className="input" value={vector.name} placeholder={form.vectors.length > 1 ? 'Required' : 'Optional'} required={form.vectors.length > 1}
                   onChange={(event) => setVector(index, { name: event.target.value })} autoComplete="off" spellCheck={false} />
               )}
             </Field>
-            <Field label="Numbers in it">
+            <Field label={<>Dimensions (<code>size</code>)</>}>
               {(id) => <input id={id} className="input" type="number" min={1} max={65536} required value={vector.size} onChange={(event) => setVector(index, { size: event.target.value })} />}
             </Field>
             <Field label="Distance">{(id) => <Select id={id} value={vector.distance} options={distances} onChange={(distance) => setVector(index, { distance })} />}</Field>
-            <button type="button" className="button plain" disabled={form.vectors.length < 2} aria-label="Remove this vector"
+            <button type="button" className="button plain" disabled={form.vectors.length < 2} aria-label="Remove vector"
               onClick={() => set({ vectors: form.vectors.filter((_, place) => place !== index) })}>×</button>
           </div>
         ))}
         <div className="row apart">
-          <button type="button" className="button small" onClick={() => set({ vectors: [...form.vectors, { name: '', size: '384', distance: 'Cosine' }] })}>Another vector for each point</button>
-          <span className="soft small">A million points take about {bytes(numbers * 4 * oneMillion)}{form.quantized && `, and ${bytes(numbers * oneMillion)} of memory`}.</span>
+          <button type="button" className="button small" onClick={() => set({ vectors: [...form.vectors, { name: '', size: '384', distance: 'Cosine' }] })}>Add named vector</button>
+          <span className="soft small">One million points need about {bytes(numbers * 4 * oneMillion)}{form.quantized && `, plus ${bytes(numbers * oneMillion)} of RAM for quantized vectors`}.</span>
         </div>
-        <Check checked={form.words} onChange={(words) => set({ words })}>Search by words as well: a sparse vector <code>words</code> for BM25</Check>
+        <Check checked={form.words} onChange={(words) => set({ words })}>Add a sparse vector named <code>words</code> for BM25 and hybrid search</Check>
         <details className="more">
-          <summary>Memory, shards and copies</summary>
+          <summary>Quantization, storage, sharding and replication</summary>
           <div className="stack">
-            <Check checked={form.quantized} onChange={(quantized) => set({ quantized })}>Compare by codes of one byte a number: a quarter of the memory</Check>
-            <Check checked={form.onDisk} onChange={(onDisk) => set({ onDisk })}>Leave whole vectors on the disk</Check>
+            <Check checked={form.quantized} onChange={(quantized) => set({ quantized })}>Use int8 scalar quantization (<code>quantization_config</code>), which needs 1/4 of the memory</Check>
+            <Check checked={form.onDisk} onChange={(onDisk) => set({ onDisk })}>Keep the original vectors on disk (<code>on_disk</code>)</Check>
             <div className="fields">
-              <Field label="Shards" hint="Empty: as many as the server finds right">
+              <Field label={<code>shard_number</code>} hint="Number of shards. Leave empty for the server's default.">
                 {(id) => <input id={id} className="input" type="number" min={1} value={form.shards} onChange={(event) => set({ shards: event.target.value })} />}
               </Field>
               {peers > 1 && (
-                <Field label="Copies of each" hint="With 2, one peer can be lost">
+                <Field label={<code>replication_factor</code>} hint="Replicas per shard. With 2, the data survives the loss of one peer.">
                   {(id) => <input id={id} className="input" type="number" min={1} value={copies} onChange={(event) => set({ copies: event.target.value })} />}
                 </Field>
               )}
@@ -102,7 +102,7 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
         {state.problem && <p className="bad" role="alert">{state.problem}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
-          <button type="submit" className="button main" disabled={form.name === '' || state.busy}>{state.busy ? 'Working …' : 'Create it'}</button>
+          <button type="submit" className="button main" disabled={form.name === '' || state.busy}>{state.busy ? 'Working …' : 'Create'}</button>
         </footer>
       </form>
     </Dialog>

@@ -22,7 +22,7 @@ export function stateOf(collection: FleetCollection | undefined, finding: Findin
   }
   if (!collection) return { level: 'off', word: '', order: 9 };
   if (collection.reshardings.length > 0) return { level: 'notice', word: 'Resharding', order: 3 };
-  if (collection.transfers.length > 0) return { level: 'notice', word: 'Copying', order: 4 };
+  if (collection.transfers.length > 0) return { level: 'notice', word: 'Transferring', order: 4 };
   if (collection.shards.some(({ copies }) => copies.some((copy) => copy.isIndexing))) return { level: 'notice', word: 'Indexing', order: 5 };
   return { level: 'ok', word: 'Ready', order: 6 };
 }

@@ -19,7 +19,7 @@ const firstText = `GET /collections
 
 GET /cluster/health
 
-# Put the cursor into a request and press Ctrl+Enter.
+# Place the cursor in a request and press Ctrl+Enter.
 `;
 
 interface Shown { request: ApiRequest; answer?: Answer; error?: string }
@@ -38,7 +38,7 @@ export default function Console() {
   const run = useCallback(async () => {
     const editor = view.current;
     const block = editor && blockAt(editor.state.doc.toString(), editor.state.selection.main.head);
-    if (!block) return setProblem('Begin a line with a method and a path, such as GET /collections.');
+    if (!block) return setProblem('Start a line with a method and a path, such as GET /collections.');
     let request: ApiRequest;
     try {
       request = requestOf(block, location.origin + apiPrefix);
@@ -107,7 +107,7 @@ export default function Console() {
         <div className="row">
           <button type="button" className="button" onClick={() => setPast(sentBefore())}>History</button>
           {isBusy ? (
-            <button type="button" className="button" onClick={() => { running.current?.abort(); setBusy(false); }}>Stop</button>
+            <button type="button" className="button" onClick={() => { running.current?.abort(); setBusy(false); }}>Cancel</button>
           ) : (
             <button type="button" className="button main" onClick={() => void run()}>Send <span className="small">Ctrl+Enter</span></button>
           )}
@@ -122,15 +122,15 @@ export default function Console() {
           {shown?.answer && <AnswerView request={shown.request} answer={shown.answer} />}
           {shown?.error && <p className="bad" role="alert">{shown.error}</p>}
           {!shown && (
-            <Empty title="The answer appears here.">
-              <p className="soft">Methods, paths, names of collections and fields are offered while you type. A link to this page holds the last request that was sent, unless that has a key in it.</p>
+            <Empty title="No response yet">
+              <p className="soft">The editor completes methods, paths, collection names and fields as you type. The URL of this page includes the last request that you sent, unless that request contains a secret.</p>
             </Empty>
           )}
         </div>
       </div>
       {past && (
-        <Dialog title="Sent before" onClose={() => setPast(undefined)} wide>
-          {past.length === 0 && <Empty title="Nothing yet." />}
+        <Dialog title="Request history" onClose={() => setPast(undefined)} wide>
+          {past.length === 0 && <Empty title="No requests yet" />}
           <ol className="past">
             {past.map((text) => (
               <li key={text}>
@@ -138,7 +138,7 @@ export default function Console() {
               </li>
             ))}
           </ol>
-          {past.length > 0 && <footer><button type="button" className="button danger" onClick={() => { forget(); setPast([]); }}>Forget them</button></footer>}
+          {past.length > 0 && <footer><button type="button" className="button danger" onClick={() => { forget(); setPast([]); }}>Clear history</button></footer>}
         </Dialog>
       )}
     </div>

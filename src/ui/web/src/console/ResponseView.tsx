@@ -11,7 +11,7 @@ const longText = 200_000;
 export function AnswerView({ request, answer }: { request: ApiRequest; answer: Answer }) {
   const isFailure = answer.status >= 400;
   return (
-    <section aria-label="Answer" className="answer">
+    <section aria-label="Response" className="answer">
       <header className="row apart">
         <span className="row">
           <Shape level={isFailure ? 'bad' : 'ok'} />
@@ -22,8 +22,8 @@ export function AnswerView({ request, answer }: { request: ApiRequest; answer: A
         </span>
         <CopyButton text={answer.text} />
       </header>
-      {answer.json !== undefined ? <JsonView value={answer.json} open={4} /> : <pre className="plain-answer" tabIndex={0}>{answer.text.slice(0, longText) || 'The answer is empty.'}</pre>}
-      {answer.json === undefined && answer.text.length > longText && <p className="soft">The rest is left out here; Copy has all of it.</p>}
+      {answer.json !== undefined ? <JsonView value={answer.json} open={4} /> : <pre className="plain-answer" tabIndex={0}>{answer.text.slice(0, longText) || 'The response body is empty.'}</pre>}
+      {answer.json === undefined && answer.text.length > longText && <p className="soft">The response is truncated here. “Copy” copies the full body.</p>}
     </section>
   );
 }

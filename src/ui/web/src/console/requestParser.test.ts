@@ -25,12 +25,12 @@ test('a body may begin in the line of the path', () => {
 });
 
 test('a body that is no JSON is refused', () => {
-  expect(() => sent('POST /x\n{"a": }')).toThrow('no JSON');
+  expect(() => sent('POST /x\n{"a": }')).toThrow('not valid JSON');
 });
 
 test('what is meant for another server is not sent to this one', () => {
-  expect(() => sent('DELETE http://staging:6333/collections/books')).toThrow('alone');
-  expect(() => sent('DELETE http://localhost:63331/collections/books')).toThrow('alone');
+  expect(() => sent('DELETE http://staging:6333/collections/books')).toThrow('only sends requests to');
+  expect(() => sent('DELETE http://localhost:63331/collections/books')).toThrow('only sends requests to');
   expect(sent('GET http://localhost:6333/collections').path).toBe('/collections');
   expect(sent('GET https://all.example/vectors/collections', 0, 'https://all.example/vectors').path).toBe('/collections');
 });

@@ -38,14 +38,14 @@ export function blockAt(text: string, position: number): Block | undefined {
  */
 export function requestOf(block: Block, base: string): ApiRequest {
   const isWhole = /^https?:\/\//.test(block.path);
-  if (isWhole && !`${block.path}/`.startsWith(`${base}/`)) throw new Error(`This console speaks with ${base} alone. Leave the address out to ask it.`);
+  if (isWhole && !`${block.path}/`.startsWith(`${base}/`)) throw new Error(`The console only sends requests to ${base}. Remove the scheme and host to send this request there.`);
   const path = (isWhole ? block.path.slice(base.length) : block.path).replace(/^\/*/, '/');
   const body = block.body.replace(/^\s*(#|\/\/).*$/gm, '').trim();
   if (body === '') return { method: block.method as Method, path };
   try {
     return { method: block.method as Method, path, body: parseJson(body) };
   } catch (error) {
-    throw new Error(`The body of ${block.method} ${block.path} is no JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`The body of ${block.method} ${block.path} is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 

@@ -32,17 +32,17 @@ export function Charts() {
   return (
     <section aria-label="Charts" className="stack">
       <div className="row apart">
-        <h2>Now</h2>
+        <h2>Metrics</h2>
         <div><Select label="Time range" value={range} options={ranges} onChange={setRange} /></div>
       </div>
-      {problem !== undefined && <Failed error={problem}><span className="soft">The charts go on once the server answers.</span></Failed>}
+      {problem !== undefined && <Failed error={problem}><span className="soft">The charts resume when the server responds again.</span></Failed>}
       <div className="charts">
-        <LineChart title="Requests a second" lines={lines.requests} format={(value) => count(Number(value.toPrecision(2)))} {...shared} />
-        <LineChart title="Time of searches" lines={lines.latency} format={duration} {...shared} />
+        <LineChart title="Requests per second" lines={lines.requests} format={(value) => count(Number(value.toPrecision(2)))} {...shared} />
+        <LineChart title="Search latency" lines={lines.latency} format={duration} {...shared} />
         <LineChart title="Memory" lines={lines.memory} format={bytes} isBytes {...shared} />
-        <LineChart title="Processors in use" lines={lines.cpu} format={(value) => String(Number(value.toPrecision(2)))} {...shared} />
+        <LineChart title="CPU" lines={lines.cpu} format={(value) => String(Number(value.toPrecision(2)))} {...shared} />
       </div>
-      <p className="soft small">Of the server that sent this page, since the page was opened. Times are estimated from counts between 1 ms, 5 ms, 10 ms and so on.</p>
+      <p className="soft small">The charts show this server's metrics since the UI was opened. Latency percentiles are estimated from histogram buckets (1 ms, 5 ms, 10 ms and so on).</p>
     </section>
   );
 }
@@ -58,10 +58,10 @@ function linesOf(looks: readonly Look[]) {
       ...(failed.values.some((value) => value) ? [failed] : []),
     ],
     latency: [
-      line('half below', '--series-1', ({ look, before }) => quantile(before.took.search, look.took.search, 0.5)),
-      line('99 % below', '--series-2', ({ look, before }) => quantile(before.took.search, look.took.search, 0.99)),
+      line('p50', '--series-1', ({ look, before }) => quantile(before.took.search, look.took.search, 0.5)),
+      line('p99', '--series-2', ({ look, before }) => quantile(before.took.search, look.took.search, 0.99)),
     ],
-    memory: [line('in use', '--series-1', ({ look }) => look.memory)],
-    cpu: [line('used', '--series-1', ({ look, before, span }) => (look.cpu - before.cpu) / span)],
+    memory: [line('resident', '--series-1', ({ look }) => look.memory)],
+    cpu: [line('cores used', '--series-1', ({ look, before, span }) => (look.cpu - before.cpu) / span)],
   };
 }

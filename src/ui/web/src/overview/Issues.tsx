@@ -51,7 +51,7 @@ export function Issues({ title, collection, onDone }: Props) {
         ))}
       </ul>
       {asked && (
-        <Confirm title="Do what the server suggests" verb="Do it" request={requestOf(asked.action)} done="Done." onDone={() => { reload(); onDone?.(); }} onClose={() => setAsked(undefined)}>
+        <Confirm title="Apply the suggested fix" verb="Apply" request={requestOf(asked.action)} done="Fix applied." onDone={() => { reload(); onDone?.(); }} onClose={() => setAsked(undefined)}>
           <Sentence text={asked.message} />.
         </Confirm>
       )}

@@ -28,7 +28,7 @@ export default function Overview() {
       <div className="overview-lists">
         <Sizes />
         <div className="stack wide-gap">
-          <Issues title="What would make it faster" />
+          <Issues title="Performance issues" />
           {access === 'manage' && <SlowRequests />}
         </div>
       </div>

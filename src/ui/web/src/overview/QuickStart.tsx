@@ -29,22 +29,22 @@ export function FirstSteps() {
   return (
     <div className="first">
       <div className="first-words">
-        <h1>The server runs, and is empty.</h1>
+        <h1>The server is running and has no collections yet.</h1>
         <p>
-          A <b>collection</b> holds points: a vector each, and a payload of any JSON. Make a first one of six fruits,
-          which knows that a lemon is closer to an orange than to a potato.
+          A <b>collection</b> stores points, each with a vector and a JSON payload. The sample collection has six points, whose vectors
+          place a lemon closer to an orange than to a potato.
         </p>
         <div className="row">
           <button type="button" className="button main large" disabled={state.busy || !mayMake} onClick={() => void make()}>
-            {state.busy ? 'Working …' : 'Make a first collection'}
+            {state.busy ? 'Working …' : 'Create a sample collection'}
           </button>
-          <a className="button large" href={link(['collections'], { new: 'yes' })}>Make one of my own</a>
+          <a className="button large" href={link(['collections'], { new: 'yes' })}>Create your own collection</a>
         </div>
-        {!mayMake && <p className="soft">This key may read, but not make collections.</p>}
+        {!mayMake && <p className="soft">This API key does not have permission to create collections.</p>}
         {state.error && <p className="bad" role="alert">{state.error}</p>}
         <p className="soft">
-          There is a backup, or a snapshot of another server? <a href={link(['backups'])}>Bring it back</a>. Whoever knows the API finds
-          every endpoint in the <a href={link(['console'])}>console</a>.
+          You can also <a href={link(['backups'])}>restore a backup or a snapshot</a>, or call any endpoint of the
+          REST API from the <a href={link(['console'])}>console</a>.
         </p>
       </div>
       <div className="first-code">

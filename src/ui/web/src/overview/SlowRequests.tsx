@@ -36,13 +36,13 @@ export function SlowRequests() {
   const [opened, setOpened] = useState<Slow>();
   return (
     <section aria-label="Slow requests">
-      <h2>What was slow</h2>
+      <h2>Slow requests</h2>
       {loading && <Loading rows={3} />}
       {error && !data && <Failed error={error} retry={reload} />}
-      {data?.requests.length === 0 && <p className="soft">Nothing has kept a shard busy for 50 ms or more.</p>}
+      {data?.requests.length === 0 && <p className="soft">No request has taken 50 ms or more on a shard.</p>}
       {data && data.requests.length > 0 && (
         <table className="plain-table">
-          <thead><tr><th>Request</th><th>Collection</th><th className="right">Up to</th><th className="right">Times</th><th className="right">Last</th></tr></thead>
+          <thead><tr><th>Request</th><th>Collection</th><th className="right">Max duration</th><th className="right">Count</th><th className="right">Last seen</th></tr></thead>
           <tbody>
             {grouped(data.requests).map((slow) => (
               <tr key={`${slow.request_name} ${slow.collection_name}`}>
@@ -58,7 +58,7 @@ export function SlowRequests() {
       )}
       {opened && (
         <Dialog title={`${opened.request_name} in ${opened.collection_name}`} onClose={() => setOpened(undefined)} wide>
-          <p className="soft">It took <Duration value={opened.duration} />. Add <code>"explain": true</code> to the request to see which step does.</p>
+          <p className="soft">This request took <Duration value={opened.duration} />. Add <code>"explain": true</code> to its body to see which stage is slow.</p>
           <JsonView value={opened.request_body} open={5} />
         </Dialog>
       )}

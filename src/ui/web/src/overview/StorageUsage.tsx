@@ -20,10 +20,10 @@ export function Sizes() {
   const all = data.reduce((sum, { disk }) => sum + disk, 0);
   const most = largest[0]?.disk ?? 1;
   return (
-    <section aria-label="Size of collections">
+    <section aria-label="Storage by collection">
       <div className="row apart">
-        <h2>What takes the room</h2>
-        <span className="soft small">on this server: <Bytes value={all} /> on disk</span>
+        <h2>Storage</h2>
+        <span className="soft small"><Bytes value={all} /> on this server's disk</span>
       </div>
       <table className="plain-table">
         <thead><tr><th>Collection</th><th className="right">Points</th><th className="right">Memory</th><th className="right">Disk</th><th className="bar-column" /></tr></thead>
@@ -39,7 +39,7 @@ export function Sizes() {
           ))}
         </tbody>
       </table>
-      {data.length > shown && <p className="small"><a href={link(['collections'], { sort: '-size' })}>All {data.length} collections</a></p>}
+      {data.length > shown && <p className="small"><a href={link(['collections'], { sort: '-size' })}>Show all {data.length} collections</a></p>}
     </section>
   );
 }

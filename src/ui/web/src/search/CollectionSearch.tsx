@@ -87,7 +87,7 @@ export default function CollectionSearch({ collection, info, reload: reloadInfo 
           <QueryForm collection={collection} vectors={vectors} fields={fields} body={now.body} onChange={change}>
             <button type="button" className="button main" disabled={!canRun} onClick={() => run()}>Search</button>
           </QueryForm>
-          {isStale && <p className="soft small">Changed since the hits below were found.</p>}
+          {isStale && <p className="soft small">The query has changed. Run the search again to update the results.</p>}
         </div>
         <div className={`search-hits ${isStale ? 'is-old' : ''}`}>
           {answer.error && <Failed error={answer.error} />}
@@ -95,20 +95,20 @@ export default function CollectionSearch({ collection, info, reload: reloadInfo 
           {hits && sent && !answer.error && (
             hits.length > 0 ? (
               <Hits body={sent} hits={hits} columns={columns} fields={fields} chosen={open} onOpen={(hit) => setOpen(String(hit.id))} onFilter={addCondition} />
-            ) : <Empty title="Nothing matches">{sent.filter && <button type="button" className="button" onClick={() => run(changed(now.body, { filter: undefined }))}>Search without the filter</button>}</Empty>
+            ) : <Empty title="No results">{sent.filter && <button type="button" className="button" onClick={() => run(changed(now.body, { filter: undefined }))}>Search without the filter</button>}</Empty>
           )}
           {!sent && <Start canRun={canRun} kind={kindOf(now.body)} points={info.points_count} onSample={() => run({ query: { sample: 'random' }, limit: 10, with_payload: true })} />}
         </div>
       </div>
       <div className="search-right">
         <details className="search-json more" open={window.innerWidth > 1000}>
-          <summary>As JSON</summary>
+          <summary>Request body (JSON)</summary>
           <JsonEditor
-            label="The search as JSON" value={now.text} onChange={(text) => { if (text !== now.text) changeText(text); }} onRun={run}
+            label="Query as JSON" value={now.text} onChange={(text) => { if (text !== now.text) changeText(text); }} onRun={run}
             request={`POST /collections/${encodeURIComponent(collection)}/points/query`} fields={fields.map(({ name }) => name)}
           />
           <div className="row apart">
-            <span className={`small ${isValid ? 'soft' : 'bad'}`}>{isValid ? 'Changes here appear in the form, and the other way round.' : 'This is no JSON yet.'}</span>
+            <span className={`small ${isValid ? 'soft' : 'bad'}`}>{isValid ? 'The JSON and the form stay in sync.' : 'The request body must be a valid JSON object.'}</span>
             <CopyButton text={curlOf(searchRequest(collection, now.body))} title="Copy as curl" />
           </div>
         </details>
@@ -118,7 +118,7 @@ export default function CollectionSearch({ collection, info, reload: reloadInfo 
               <>
                 {answer.data.explain ? (
                   <ExplainView collection={collection} explain={answer.data.explain} seconds={answer.data.seconds} fields={fields} onDone={() => { answer.reload(); reloadInfo(); }} />
-                ) : <p className="soft small">The server tells how hits were found only where they are not grouped.</p>}
+                ) : <p className="soft small">The query plan is not available for grouped searches.</p>}
                 <Checks key={sentText} collection={collection} body={sent} answer={answer.data} onOpen={setOpen} />
               </>
             )
@@ -130,11 +130,11 @@ export default function CollectionSearch({ collection, info, reload: reloadInfo 
 }
 
 function Start({ canRun, kind, points, onSample }: { canRun: boolean; kind: string; points: number; onSample: () => void }) {
-  if (points === 0) return <Empty title="There is nothing to find yet"><p className="soft">Add points first.</p></Empty>;
+  if (points === 0) return <Empty title="This collection has no points"><p className="soft">Add points on the “Points” tab first.</p></Empty>;
   return (
-    <Empty title={canRun || kind !== 'similar' ? 'Ready to search' : `Search among ${many(points, 'point')}`}>
-      <p className="soft">The hits come with their scores, and beside them how they were found.</p>
-      <button type="button" className="button" onClick={onSample}>Show me some points</button>
+    <Empty title={canRun || kind !== 'similar' ? 'Ready to search' : `Search ${many(points, 'point')}`}>
+      <p className="soft">The results appear here with their scores, next to the query plan.</p>
+      <button type="button" className="button" onClick={onSample}>Show a random sample</button>
     </Empty>
   );
 }

@@ -28,18 +28,18 @@ export function Checks({ collection, body, answer, onOpen }: Props) {
   const compare = () => run(async (signal) => {
     const exact = await search(collection, exactBody(body), { signal });
     const { found, of, missed } = recall(answer.hits, exact.hits);
-    const times = `exact search took ${duration(exact.seconds)}, this one ${duration(answer.seconds)}`;
-    setCompared({ words: of === 0 ? 'An exact search finds nothing either.' : `${found} of the ${of} best were found (recall ${(found / of).toFixed(2)}); ${times}.`, missed: missed.map((hit) => String(hit.id)) });
+    const times = `Exact search took ${duration(exact.seconds)}, and this search took ${duration(answer.seconds)}`;
+    setCompared({ words: of === 0 ? 'Exact search returns no results either.' : `Recall ${(found / of).toFixed(2)}: found ${found} of the ${of} exact results. ${times}.`, missed: missed.map((hit) => String(hit.id)) });
   });
   const ask = () => run(async (signal) => {
     const wanted = readId(id);
-    setReason(wanted === undefined ? 'That is no id: digits, or a UUID.' : await whyNot(collection, body, answer, wanted, signal));
+    setReason(wanted === undefined ? 'A point ID must be an unsigned integer or a UUID.' : await whyNot(collection, body, answer, wanted, signal));
   });
   return (
     <div className="checks" aria-busy={busy}>
       {canCompare(body) && (
         <div>
-          <button type="button" className="button small" disabled={busy} onClick={() => void compare()}>Compare with an exact search</button>
+          <button type="button" className="button small" disabled={busy} onClick={() => void compare()}>Measure recall against exact search</button>
           {compared && (
             <p role="status">
               {compared.words}
@@ -50,8 +50,8 @@ export function Checks({ collection, body, answer, onOpen }: Props) {
       )}
       {body.group_by === undefined && <form onSubmit={(event) => { event.preventDefault(); if (id !== '') void ask(); }}>
         <div className="row">
-          <input className="input id-box" aria-label="Id of the point that is missing" placeholder="Id you expected" value={id} onChange={(event) => setId(event.target.value)} autoComplete="off" spellCheck={false} />
-          <button type="submit" className="button small" disabled={busy || id === ''}>Why not this one?</button>
+          <input className="input id-box" aria-label="ID of the missing point" placeholder="Expected point ID" value={id} onChange={(event) => setId(event.target.value)} autoComplete="off" spellCheck={false} />
+          <button type="submit" className="button small" disabled={busy || id === ''}>Explain missing point</button>
         </div>
         {reason !== '' && <p role="status">{reason}</p>}
       </form>}

@@ -24,7 +24,7 @@ export function ExampleInput({ label, value, onChange, vector, isMain }: Props) 
     <div className="example">
       <input
         type={isMain ? 'search' : 'text'} className="input" aria-label={label} value={text} autoComplete="off" spellCheck={false}
-        placeholder={canEmbed ? 'Words, or id of a point' : 'Id of a point, or [0.1, …]'}
+        placeholder={canEmbed ? 'Text or point ID' : 'Point ID or vector [0.1, …]'}
         onChange={(event) => {
           setTyped(event.target.value);
           onChange(readExample(event.target.value, canEmbed ? bm25 : model));
@@ -32,8 +32,8 @@ export function ExampleInput({ label, value, onChange, vector, isMain }: Props) 
       />
       {isText && !canEmbed && (
         <input
-          className="input model" aria-label="Model" placeholder="Model for these words" value={model} autoComplete="off" spellCheck={false}
-          title="The server asks its inference service for the vector of these words." onChange={(event) => onChange({ ...value, model: event.target.value })}
+          className="input model" aria-label="Model" placeholder="Embedding model" value={model} autoComplete="off" spellCheck={false}
+          title="The server embeds the text with this model through its inference service." onChange={(event) => onChange({ ...value, model: event.target.value })}
         />
       )}
       {!isText && <span className="soft small">{exampleWords(value, vector)}</span>}
@@ -62,12 +62,12 @@ export function PairList({ pairs, onChange, vector }: { pairs: readonly Pair[]; 
   const set = (index: number, change: Partial<Pair>) => onChange(pairs.map((pair, place) => (place === index ? { ...pair, ...change } : pair)));
   return (
     <div className="field">
-      <span className="label">Pairs: nearer to the first than to the second</span>
+      <span className="label">Context pairs (<code>positive</code>, <code>negative</code>)</span>
       {pairs.map((pair, index) => (
         <div key={index} className="pair">
-          <ExampleInput label={`Nearer to ${index + 1}`} value={pair.positive} vector={vector} onChange={(positive) => set(index, { positive })} />
-          <ExampleInput label={`than to ${index + 1}`} value={pair.negative} vector={vector} onChange={(negative) => set(index, { negative })} />
-          <button type="button" className="button plain" aria-label="Remove this pair" onClick={() => onChange(pairs.filter((_, place) => place !== index))}>×</button>
+          <ExampleInput label={`Positive example of pair ${index + 1}`} value={pair.positive} vector={vector} onChange={(positive) => set(index, { positive })} />
+          <ExampleInput label={`Negative example of pair ${index + 1}`} value={pair.negative} vector={vector} onChange={(negative) => set(index, { negative })} />
+          <button type="button" className="button plain" aria-label="Remove pair" onClick={() => onChange(pairs.filter((_, place) => place !== index))}>×</button>
         </div>
       ))}
       <div><button type="button" className="button small" onClick={() => onChange([...pairs, { positive: '', negative: '' }])}>+ Pair</button></div>

@@ -15,8 +15,8 @@ export function ExplainView({ collection, explain, seconds, fields, onDone }: Pr
   const hasPeers = explain.stages.some(({ shards }) => shards.some(({ peer_id: peer }) => peer !== undefined));
   const longest = Math.max(...explain.stages.map(({ time }) => time), 1e-9);
   return (
-    <section className="explain" aria-label="How they were found">
-      <h2>How they were found <span className="soft small">in <Duration value={seconds} /></span></h2>
+    <section className="explain" aria-label="Query plan">
+      <h2>Query plan <span className="soft small">executed in <Duration value={seconds} /></span></h2>
       <Advice collection={collection} explain={explain} fields={fields} onDone={onDone} />
       <ol>
         {explain.stages.slice(0, 30).map((stage, index) => (

@@ -27,7 +27,7 @@ export function FormulaInput({ formula, fields, onChange }: Props) {
           if (next !== undefined) onChange(next);
         }}
       />
-      <span className="hint"><code>"$score"</code> is the score of the search{numbers.length > 0 && <>; numbers of the payload: {numbers.slice(0, 4).map((name) => <code key={name}>"{name}" </code>)}</>}</span>
+      <span className="hint"><code>"$score"</code> is the score from the prefetch{numbers.length > 0 && <>. Numeric payload fields: {numbers.slice(0, 4).map((name) => <code key={name}>"{name}" </code>)}</>}</span>
     </div>
   );
 }

@@ -30,9 +30,9 @@ export function Hits({ body, hits, columns, fields, chosen, onOpen, onFilter }: 
       { name: '\0place', title: '', width: '34px', align: 'right', render: ({ place }) => <span className="soft">{place}</span> },
       ...(body.group_by === undefined ? [] : [group]),
       ...(hasScore ? [score] : []),
-      { name: '\0id', title: 'Id', width: hits.some(({ id }) => typeof id === 'string') ? '110px' : '84px', hide: 'narrow', render: ({ id }) => <span className="number" title={String(id)}>{String(id)}</span> },
+      { name: '\0id', title: 'ID', width: hits.some(({ id }) => typeof id === 'string') ? '110px' : '84px', hide: 'narrow', render: ({ id }) => <span className="number" title={String(id)}>{String(id)}</span> },
       ...payloadColumns<Row>(columns.filter((name) => name !== body.group_by), fields, onFilter),
     ];
   }, [body.group_by, hasScore, hits, columns, fields, onFilter]);
-  return <Table label="Hits" columns={shown} rows={rows} rowKey={({ place }) => place} onOpen={onOpen} chosen={hits.find(({ id }) => String(id) === chosen)?.place} />;
+  return <Table label="Results" columns={shown} rows={rows} rowKey={({ place }) => place} onOpen={onOpen} chosen={hits.find(({ id }) => String(id) === chosen)?.place} />;
 }

@@ -33,13 +33,13 @@ export function QueryForm(props: Props) {
     <div className="query">
       <div className="query-first">
         <Select
-          label="Kind of search" value={kind} onChange={(next) => onChange(withKind(body, next, props))}
-          options={kind === 'other' ? [...kindTitles, { value: 'other' as const, title: 'As the JSON says' }] : kindTitles}
+          label="Query type" value={kind} onChange={(next) => onChange(withKind(body, next, props))}
+          options={kind === 'other' ? [...kindTitles, { value: 'other' as const, title: 'Custom (edit the JSON)' }] : kindTitles}
         />
         {needsVector && vectors.length > 1 && (
           <Select
-            label="By which vector" value={body.using ?? ''} onChange={(name) => set({ using: name === '' ? undefined : name })}
-            options={vectors.map((one) => ({ value: one.name, title: `by ${vectorTitle(one)}` }))}
+            label="Vector (using)" value={body.using ?? ''} onChange={(name) => set({ using: name === '' ? undefined : name })}
+            options={vectors.map((one) => ({ value: one.name, title: `using ${vectorTitle(one)}` }))}
           />
         )}
         <Inputs {...props} kind={kind} set={set} />
@@ -50,19 +50,19 @@ export function QueryForm(props: Props) {
         <div className="prefetches">
           {prefetches.map((inner, index) => (
             <fieldset key={index}>
-              <legend>Search {index + 1}</legend>
+              <legend>Prefetch {index + 1}</legend>
               <QueryForm {...props} isInner body={inner} onChange={(next) => set({ prefetch: prefetches.map((old, place) => (place === index ? next : old)) })}>
-                {prefetches.length > 1 && <button type="button" className="button plain" aria-label={`Remove search ${index + 1}`} onClick={() => set({ prefetch: prefetches.filter((_, place) => place !== index) })}>×</button>}
+                {prefetches.length > 1 && <button type="button" className="button plain" aria-label={`Remove prefetch ${index + 1}`} onClick={() => set({ prefetch: prefetches.filter((_, place) => place !== index) })}>×</button>}
               </QueryForm>
             </fieldset>
           ))}
-          <div><button type="button" className="button small" onClick={() => set({ prefetch: [...prefetches, { ...prefetches.at(-1), limit: 50 }] })}>+ Search</button></div>
+          <div><button type="button" className="button small" onClick={() => set({ prefetch: [...prefetches, { ...prefetches.at(-1), limit: 50 }] })}>+ Prefetch</button></div>
         </div>
       )}
       <div className="row">
-        {prefetches.length > 0 && <span className="soft small">All together:</span>}
+        {prefetches.length > 0 && <span className="soft small">Filter for all prefetches:</span>}
         <FilterBar collection={collection} fields={fields} vectors={vectors.map(({ name }) => name)} filter={body.filter} onChange={(filter) => set({ filter })} />
-        {isInner && <label className="row small soft inner-limit">best <NumberInput min={1} value={body.limit ?? 10} onChange={(limit) => set({ limit })} /></label>}
+        {isInner && <label className="row small soft inner-limit"><code>limit</code> <NumberInput min={1} value={body.limit ?? 10} onChange={(limit) => set({ limit })} /></label>}
       </div>
       {!isInner && <Options {...props} kind={kind} set={set} />}
       {!isInner && !oneLine.includes(kind) && <div>{props.children}</div>}
@@ -79,19 +79,17 @@ function Inputs({ body, kind, set, vectors, fields, isInner }: PartProps) {
   switch (kind) {
     case 'similar': {
       const isKeyed = typeof query === 'object' && query !== null && 'nearest' in query;
-      return <ExampleInput label="Similar to" isMain={!isInner} value={isKeyed ? query.nearest : query} vector={vector} onChange={(value) => set({ query: isKeyed ? { ...query, nearest: value } : value })} />;
+      return <ExampleInput label="Query input" isMain={!isInner} value={isKeyed ? query.nearest : query} vector={vector} onChange={(value) => set({ query: isKeyed ? { ...query, nearest: value } : value })} />;
     }
     case 'recommend': {
       const examples = inner('recommend') as { positive?: unknown[]; negative?: unknown[]; strategy?: string };
       const change = (next: Json) => set({ query: { ...query, recommend: { ...examples, ...next } } });
       return (
         <div className="fields wide">
-          <ExampleList label="Like" values={examples.positive ?? []} vector={vector} onChange={(positive) => change({ positive })} />
-          <ExampleList label="Unlike" values={examples.negative ?? []} vector={vector} onChange={(negative) => change({ negative })} />
-          <Field label="How">
-            {(id) => <Select id={id} value={examples.strategy ?? 'average_vector'} onChange={(strategy) => change({ strategy })} options={[
-              { value: 'average_vector', title: 'by their average' }, { value: 'best_score', title: 'by the nearest of them' }, { value: 'sum_scores', title: 'by the sum of scores' },
-            ]} />}
+          <ExampleList label="Positive examples" values={examples.positive ?? []} vector={vector} onChange={(positive) => change({ positive })} />
+          <ExampleList label="Negative examples" values={examples.negative ?? []} vector={vector} onChange={(negative) => change({ negative })} />
+          <Field label={<code>strategy</code>} hint="How the examples are combined into one score.">
+            {(id) => <Select id={id} value={examples.strategy ?? 'average_vector'} onChange={(strategy) => change({ strategy })} options={['average_vector', 'best_score', 'sum_scores']} />}
           </Field>
         </div>
       );
@@ -116,15 +114,15 @@ function Inputs({ body, kind, set, vectors, fields, isInner }: PartProps) {
           <ExampleInput label="Target" isMain={!isInner} value={rest.target} vector={vector} onChange={(target) => change({ target })} />
           {feedback.map((one, index) => (
             <div key={index} className="pair rating">
-              <ExampleInput label={`Rated point ${index + 1}`} value={one.example} vector={vector} onChange={(example) => change({ feedback: feedback.with(index, { ...one, example }) })} />
+              <ExampleInput label={`Feedback example ${index + 1}`} value={one.example} vector={vector} onChange={(example) => change({ feedback: feedback.with(index, { ...one, example }) })} />
               <NumberInput
-                step={0.1} aria-label={`Rating ${index + 1}`} title="Rating: the higher, the better" value={one.score}
+                step={0.1} aria-label={`Feedback score ${index + 1}`} title="Feedback score. Higher means more relevant." value={one.score}
                 onChange={(score) => change({ feedback: feedback.with(index, { ...one, score: score ?? 0 }) })}
               />
-              <button type="button" className="button plain" aria-label="Remove this rating" onClick={() => change({ feedback: feedback.filter((_, place) => place !== index) })}>×</button>
+              <button type="button" className="button plain" aria-label="Remove feedback" onClick={() => change({ feedback: feedback.filter((_, place) => place !== index) })}>×</button>
             </div>
           ))}
-          <div><button type="button" className="button small" onClick={() => change({ feedback: [...feedback, { example: '', score: 1 }] })}>+ Rating</button></div>
+          <div><button type="button" className="button small" onClick={() => change({ feedback: [...feedback, { example: '', score: 1 }] })}>+ Feedback</button></div>
         </div>
       );
     }
@@ -134,11 +132,17 @@ function Inputs({ body, kind, set, vectors, fields, isInner }: PartProps) {
       const chosen = rrf ? 'weights' : String(query.fusion);
       return (
         <>
-          <Select label="How they are merged" value={chosen} onChange={(next) => set({ query: next === 'weights' ? { rrf: { k: 60, weights: prefetches.map(() => 1) } } : { fusion: next } })} options={[
-            { value: 'rrf', title: 'by place in the lists' }, { value: 'weights', title: 'by place, with weights' }, { value: 'dbsf', title: 'by score' },
+          <Select label="Fusion method" value={chosen} onChange={(next) => set({ query: next === 'weights' ? { rrf: { k: 60, weights: prefetches.map(() => 1) } } : { fusion: next } })} options={[
+            { value: 'rrf', title: 'Reciprocal rank fusion (rrf)' }, { value: 'weights', title: 'Weighted reciprocal rank fusion (rrf)' }, { value: 'dbsf', title: 'Distribution-based score fusion (dbsf)' },
           ]} />
           {rrf && prefetches.map((_, index) => (
-            <NumberOption key={index} label={`Weight ${index + 1}`} step={0.1} value={rrf.weights?.[index] ?? 1} onChange={(weight) => set({ query: { rrf: { ...rrf, weights: prefetches.map((_one, place) => (place === index ? (weight ?? 1) : (rrf.weights?.[place] ?? 1))) } } })} />
+            <label key={index} className="option">
+              <span>Weight {index + 1}</span>
+              <NumberInput
+                step={0.1} value={rrf.weights?.[index] ?? 1}
+                onChange={(weight) => set({ query: { rrf: { ...rrf, weights: prefetches.map((_one, place) => (place === index ? (weight ?? 1) : (rrf.weights?.[place] ?? 1))) } } })}
+              />
+            </label>
           ))}
         </>
       );
@@ -149,11 +153,11 @@ function Inputs({ body, kind, set, vectors, fields, isInner }: PartProps) {
       const order = query.order_by as string | { key: string; direction?: string };
       const { key, direction = 'asc' } = typeof order === 'string' ? { key: order } : order;
       const offered = orderFields(fields);
-      if (offered.length === 0) return <p className="soft small">This needs an index on a number or a date; see “Indexes and settings”.</p>;
+      if (offered.length === 0) return <p className="soft small">Ordering requires a payload index on a numeric or datetime field. Create one on the “Indexes and settings” tab.</p>;
       return (
         <>
           <Select label="Field" value={key} options={offered.map(({ name }) => name)} onChange={(next) => set({ query: { order_by: { key: next, direction } } })} />
-          <Select label="Direction" value={direction} options={[{ value: 'asc', title: 'smallest first' }, { value: 'desc', title: 'largest first' }]} onChange={(next) => set({ query: { order_by: { key, direction: next } } })} />
+          <Select label="Direction" value={direction} options={[{ value: 'asc', title: 'Ascending' }, { value: 'desc', title: 'Descending' }]} onChange={(next) => set({ query: { order_by: { key, direction: next } } })} />
         </>
       );
     }
@@ -182,43 +186,52 @@ function Options({ body, kind, set, fields }: PartProps) {
   return (
     <details className="more">
       <summary>Options: {optionWords(body)}</summary>
-      <div className="row options">
-        <NumberOption label="Hits" value={body.limit ?? 10} onChange={(limit) => set({ limit: limit ?? 10 })} />
-        {body.group_by === undefined && <NumberOption label="Skip" value={body.offset} min={0} onChange={(offset) => set({ offset })} />}
-        {hasScore && <NumberOption label="Score from" value={body.score_threshold as number | undefined} step="any" onChange={(value) => set({ score_threshold: value })} />}
-        <label className="option">
-          <span>One group for each</span>
-          <Select
-            value={body.group_by ?? ''} options={[{ value: '', title: '–' }, ...groupFields(fields).map(({ name }) => ({ value: name, title: name }))]}
-            onChange={(name) => set(name === '' ? { group_by: undefined, group_size: undefined } : { group_by: name, group_size: body.group_size ?? 3, offset: undefined })}
-          />
-        </label>
-        {body.group_by !== undefined && <NumberOption label="Hits in each" value={body.group_size ?? 3} onChange={(size) => set({ group_size: size ?? 3 })} />}
-        {withVector.includes(kind) && <NumberOption label="Width of the search (ef)" value={params.hnsw_ef as number | undefined} onChange={(ef) => setParam('hnsw_ef', ef)} />}
-        {kind === 'similar' && (
-          <Check checked={mmr !== undefined} onChange={(isWanted) => set({ query: isWanted ? { nearest: example, mmr: { diversity: 0.5, candidates_limit: 100 } } : example })}>Avoid hits that are alike</Check>
+      <div className="options">
+        <NumberParam name="limit" hint={body.group_by === undefined ? 'Maximum number of results.' : 'Maximum number of groups.'} value={body.limit ?? 10} onChange={(limit) => set({ limit: limit ?? 10 })} />
+        {body.group_by === undefined && <NumberParam name="offset" hint="Number of results to skip." value={body.offset} min={0} onChange={(offset) => set({ offset })} />}
+        {hasScore && (
+          <NumberParam name="score_threshold" hint="Omits results with a worse score." value={body.score_threshold as number | undefined} step="any" onChange={(value) => set({ score_threshold: value })} />
         )}
-        {mmr && <NumberOption label="How much (0 to 1)" step={0.1} min={0} value={mmr.diversity ?? 0.5} onChange={(diversity) => set({ query: { ...nearest, mmr: { ...mmr, diversity } } })} />}
-        {withVector.includes(kind) && <Check checked={params.exact === true} onChange={(exact) => setParam('exact', exact || undefined)}>Compare all vectors</Check>}
+        <Field label={<code>group_by</code>} hint="Groups the results by a payload field.">
+          {(id) => (
+            <Select
+              id={id} value={body.group_by ?? ''} options={[{ value: '', title: '–' }, ...groupFields(fields).map(({ name }) => ({ value: name, title: name }))]}
+              onChange={(name) => set(name === '' ? { group_by: undefined, group_size: undefined } : { group_by: name, group_size: body.group_size ?? 3, offset: undefined })}
+            />
+          )}
+        </Field>
+        {body.group_by !== undefined && <NumberParam name="group_size" hint="Maximum results per group." value={body.group_size ?? 3} onChange={(size) => set({ group_size: size ?? 3 })} />}
+        {withVector.includes(kind) && (
+          <NumberParam name="hnsw_ef" hint="Size of the candidate list. Higher values improve recall." value={params.hnsw_ef as number | undefined} onChange={(ef) => setParam('hnsw_ef', ef)} />
+        )}
+        {kind === 'similar' && (
+          <Check checked={mmr !== undefined} onChange={(isWanted) => set({ query: isWanted ? { nearest: example, mmr: { diversity: 0.5, candidates_limit: 100 } } : example })}>
+            Diversify the results (<code>mmr</code>)
+          </Check>
+        )}
+        {mmr && (
+          <NumberParam name="diversity" hint="0 favours relevance, 1 favours diversity." step={0.1} min={0} value={mmr.diversity ?? 0.5} onChange={(diversity) => set({ query: { ...nearest, mmr: { ...mmr, diversity } } })} />
+        )}
+        {withVector.includes(kind) && <Check checked={params.exact === true} onChange={(exact) => setParam('exact', exact || undefined)}>Scan all vectors (<code>exact</code>)</Check>}
       </div>
     </details>
   );
 }
 
 function optionWords({ limit = 10, offset, group_by: group, params }: Body): string {
-  const words = [`${limit} ${group === undefined ? 'hits' : `groups by ${group}`}`];
-  if (offset) words.push(`after the first ${offset}`);
+  const words = [`${limit} ${group === undefined ? 'results' : `groups by ${group}`}`];
+  if (offset) words.push(`offset ${offset}`);
   if (params && Object.keys(params).length > 0) words.push(prettyJson(params).replace(/[{}"]/g, '').trim());
   return words.join(', ');
 }
 
-interface NumberProps { label: string; value: number | undefined; onChange: (value: number | undefined) => void; step?: number | 'any'; min?: number }
+interface NumberParamProps { name: string; hint: string; value: number | undefined; onChange: (value: number | undefined) => void; step?: number | 'any'; min?: number }
 
-function NumberOption({ label, value, onChange, step = 1, min }: NumberProps) {
+/** A numeric request parameter, labelled with its API name. */
+function NumberParam({ name, hint, value, onChange, step = 1, min }: NumberParamProps) {
   return (
-    <label className="option">
-      <span>{label}</span>
-      <NumberInput step={step} min={min ?? (step === 1 ? 1 : undefined)} value={value} onChange={onChange} />
-    </label>
+    <Field label={<code>{name}</code>} hint={hint}>
+      {(id) => <NumberInput id={id} step={step} min={min ?? (step === 1 ? 1 : undefined)} value={value} onChange={onChange} />}
+    </Field>
   );
 }

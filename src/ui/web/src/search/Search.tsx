@@ -19,7 +19,7 @@ export default function Search() {
   if (loading || (chosen === '' && fleet.loading)) return <Loading />;
   if (error && !data) return <Failed error={error} retry={reload} />;
   if (name === undefined) {
-    return <Empty title="There is nothing to search yet"><p>Searches go through a collection.</p><a className="button" href={link(['collections'], { new: 'yes' })}>Make the first one</a></Empty>;
+    return <Empty title="No collections to search"><p>Create a collection and add points before you search.</p><a className="button" href={link(['collections'], { new: 'yes' })}>Create the first collection</a></Empty>;
   }
   return (
     <div className="stack">

@@ -10,24 +10,24 @@ import { search, type Answer } from './runSearch';
 
 export async function whyNot(collection: string, body: Body, answer: Answer, id: PointId, signal: AbortSignal): Promise<string> {
   const hit = answer.hits.find((one) => String(one.id) === String(id));
-  if (hit) return `It is there: place ${hit.place}.`;
+  if (hit) return `The point is in the results, at rank ${hit.place}.`;
   try {
     await send({ method: 'GET', path: path('collections', collection, 'points', String(id)) }, { signal });
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return 'There is no point with this id.';
+    if (error instanceof ApiError && error.status === 404) return 'No point has this ID.';
     throw error;
   }
   const refused = await refusedBy(collection, body.filter ?? {}, id, signal);
-  if (refused) return `The filter leaves it out: ${refused}.`;
-  if (namesPoint(body.query, id)) return 'The search names it as an example, and examples are left out.';
+  if (refused) return `The filter excludes the point: ${refused}.`;
+  if (namesPoint(body.query, id)) return 'The query uses the point as an example, and examples are excluded from the results.';
   if (prefetchesOf(body).length > 0 || kindOf(body) === 'all' || kindOf(body) === 'sample' || kindOf(body) === 'order') {
-    return 'It matches the filter, and others come first.';
+    return 'The point matches the filter, but other points rank higher.';
   }
   const alone: Body = changed(body, { filter: { must: [{ has_id: [id] }] }, limit: 1, offset: undefined, score_threshold: undefined, group_by: undefined, group_size: undefined });
   const { hits: [scored] } = await search(collection, alone, { signal });
-  if (!scored) return 'It has no vector of this name, or none that shares anything with the search.';
+  if (!scored) return 'The point does not have the queried vector, or its sparse vector has no index in common with the query.';
   const last = answer.hits.at(-1);
-  return `It scores ${scored.score.toPrecision(4)}${last ? `; the last hit has ${last.score.toPrecision(4)}` : ''}.`;
+  return `The point scores ${scored.score.toPrecision(4)}${last ? `, and the last result scores ${last.score.toPrecision(4)}` : ''}.`;
 }
 
 /** The first condition that a point does not meet, in words. */
@@ -41,14 +41,14 @@ async function refusedBy(collection: string, filter: Filter, id: PointId, signal
   for (const clause of clauses) {
     const conditions = conditionsOf(filter, clause);
     if (clause === 'should') {
-      if (conditions.length > 0 && !(await matches({ should: conditions }))) return `none of these holds: ${conditions.map(words).join(', ')}`;
+      if (conditions.length > 0 && !(await matches({ should: conditions }))) return `it matches none of the should conditions: ${conditions.map(words).join(', ')}`;
       continue;
     }
     for (const condition of conditions) {
-      if (!(await matches({ [clause]: [condition] }))) return clause === 'must' ? `it must hold that ${words(condition)}` : `it must not hold that ${words(condition)}`;
+      if (!(await matches({ [clause]: [condition] }))) return clause === 'must' ? `it fails the must condition “${words(condition)}”` : `it matches the must_not condition “${words(condition)}”`;
     }
   }
-  return 'its conditions together do not hold';
+  return 'it does not satisfy the conditions in combination';
 }
 
 function namesPoint(query: unknown, id: PointId): boolean {

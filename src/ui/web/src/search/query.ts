@@ -27,25 +27,25 @@ export interface Body extends Json {
 export type Kind = 'similar' | 'recommend' | 'discover' | 'context' | 'feedback' | 'fusion' | 'formula' | 'order' | 'sample' | 'all' | 'other';
 
 export const kindTitles: { value: Kind; title: string }[] = [
-  { value: 'similar', title: 'Similar to' },
-  { value: 'recommend', title: 'Like these, unlike those' },
-  { value: 'discover', title: 'Similar, and on one side' },
-  { value: 'context', title: 'Between pairs' },
-  { value: 'feedback', title: 'Similar, with ratings' },
-  { value: 'fusion', title: 'Several searches merged' },
-  { value: 'formula', title: 'Scored by a formula' },
-  { value: 'order', title: 'In order of a field' },
-  { value: 'sample', title: 'Drawn by lot' },
-  { value: 'all', title: 'All, by id' },
+  { value: 'similar', title: 'Nearest neighbours' },
+  { value: 'recommend', title: 'Recommend' },
+  { value: 'discover', title: 'Discover' },
+  { value: 'context', title: 'Context' },
+  { value: 'feedback', title: 'Relevance feedback' },
+  { value: 'fusion', title: 'Hybrid (fusion)' },
+  { value: 'formula', title: 'Formula (score boosting)' },
+  { value: 'order', title: 'Order by field' },
+  { value: 'sample', title: 'Random sample' },
+  { value: 'all', title: 'All points, by ID' },
 ];
 
 export const kindHints: Partial<Record<Kind, string>> = {
-  recommend: 'Points like some examples, and unlike others.',
-  discover: 'Similar to the target, and for each pair nearer to its first point than to its second.',
-  context: 'For each pair nearer to the first point than to the second; no target.',
-  feedback: 'Similar to the target, corrected by how good some hits were.',
-  fusion: 'Each search gives a list; points high in several come first.',
-  formula: 'The hits of a search, in an order that payload and score decide together.',
+  recommend: 'Finds points that are similar to the positive examples and dissimilar to the negative examples.',
+  discover: 'Finds points that are similar to the target and closer to the positive than to the negative example of each context pair.',
+  context: 'Finds points that are closer to the positive than to the negative example of each context pair, without a target.',
+  feedback: 'Finds points that are similar to the target, and adjusts the ranking with relevance scores for earlier results.',
+  fusion: 'Runs each prefetch, for example a dense and a sparse search, and fuses the result lists into one ranking.',
+  formula: 'Rescores the results of the prefetch with a formula over their scores and payload fields.',
 };
 
 const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -155,9 +155,9 @@ export function exampleText(value: unknown): string {
 
 export function exampleWords(value: unknown, vector: VectorKind | undefined): string {
   if (value === '' || value == null) return '';
-  if (Array.isArray(value)) return Array.isArray(value[0]) ? `${value.length} vectors` : `a vector of ${value.length} numbers${vector?.size !== undefined && vector.size !== value.length ? `; ${vector.size} are needed` : ''}`;
-  if (isObject(value)) return 'indices' in value ? 'a sparse vector' : 'words';
-  return `point ${value}`;
+  if (Array.isArray(value)) return Array.isArray(value[0]) ? `Multivector of ${value.length} vectors` : `Vector with ${value.length} dimensions${vector?.size !== undefined && vector.size !== value.length ? ` (expected ${vector.size})` : ''}`;
+  if (isObject(value)) return 'indices' in value ? 'Sparse vector' : 'Text';
+  return `Point ${value}`;
 }
 
 export const bm25 = 'qdrant/bm25';

@@ -5,7 +5,7 @@ import { useState } from 'react';
 export function CopyButton({ text, title = 'Copy', isSmall }: { text: string; title?: string; isSmall?: boolean }) {
   const [state, setState] = useState(title);
   const copy = async () => {
-    setState((await copied(text)) ? 'Copied' : 'Not allowed');
+    setState((await copied(text)) ? 'Copied' : 'Copy failed');
     setTimeout(() => setState(title), 1500);
   };
   if (!isSmall) return <button type="button" className="button small" onClick={() => void copy()}>{state}</button>;

@@ -45,7 +45,7 @@ export function Dialog({ title, onClose, wide, isUnsaved = false, children }: Pr
     >
       <header>
         <h2>{title}</h2>
-        {isWarned && isUnsaved && <span className="warn small" role="alert">What you wrote is not saved. Once more to drop it:</span>}
+        {isWarned && isUnsaved && <span className="warn small" role="alert">You have unsaved changes. Close again to discard them.</span>}
         <button type="button" className="button plain small" onClick={leave} aria-label="Close">Esc</button>
       </header>
       <div className="content">{children}</div>

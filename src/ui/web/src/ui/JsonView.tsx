@@ -61,7 +61,7 @@ function Branch({ value, open, name, end }: { value: object; open: number; name:
       <div>
         {name}{left}
         <button type="button" className="fold" aria-expanded={false} onClick={() => setOpen(true)}>
-          {isVector ? `${value.slice(0, 3).map((item: number) => Number(item.toPrecision(3))).join(', ')}, … ${value.length} numbers` : `… ${entries.length}`}
+          {isVector ? `${value.slice(0, 3).map((item: number) => Number(item.toPrecision(3))).join(', ')}, … ${value.length} values` : `… ${entries.length}`}
         </button>
         {right}{end}
       </div>
@@ -70,7 +70,7 @@ function Branch({ value, open, name, end }: { value: object; open: number; name:
   return (
     <div>
       {name}
-      <button type="button" className="fold" aria-expanded aria-label="Fold" onClick={() => setOpen(false)}>{left}</button>
+      <button type="button" className="fold" aria-expanded aria-label="Collapse" onClick={() => setOpen(false)}>{left}</button>
       <div className="inside">
         {entries.slice(0, shown).map(([key, item], index) => (
           <Value

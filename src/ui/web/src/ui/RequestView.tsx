@@ -8,7 +8,7 @@ export function RequestView({ request }: { request: ApiRequest }) {
   const command = curlOf(request);
   return (
     <div className="request">
-      <pre tabIndex={0} aria-label="The request as a command">{command}</pre>
+      <pre tabIndex={0} aria-label="Request as a curl command">{command}</pre>
       <CopyButton text={command} />
     </div>
   );

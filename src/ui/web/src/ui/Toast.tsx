@@ -34,7 +34,7 @@ export function Toasts() {
       {shown.map((message) => (
         <div key={message.number} className={`toast ${message.failed ? 'failed' : ''}`}>
           <span>{message.text}</span>
-          <button type="button" className="button plain small" onClick={() => remove(message.number)} aria-label="Close this message">×</button>
+          <button type="button" className="button plain small" onClick={() => remove(message.number)} aria-label="Dismiss notification">×</button>
         </div>
       ))}
     </div>

@@ -20,9 +20,9 @@ interface Props {
 }
 
 const clauseTitles = [
-  { value: 'must' as const, title: 'must hold' },
-  { value: 'must_not' as const, title: 'must not hold' },
-  { value: 'should' as const, title: 'is enough, as one of several' },
+  { value: 'must' as const, title: 'must (AND)' },
+  { value: 'must_not' as const, title: 'must_not (NOT)' },
+  { value: 'should' as const, title: 'should (OR)' },
 ];
 
 const idField = '\0id';
@@ -46,41 +46,41 @@ export function ConditionDialog({ collection, fields, vectors, condition, clause
     else setDraft(emptyDraft(name === otherField ? '' : name, fields.find((one) => one.name === name)?.type ?? 'keyword'));
   };
   return (
-    <Dialog title={condition ? 'Change the condition' : 'Filter by'} onClose={onClose}>
+    <Dialog title={condition ? 'Edit condition' : 'Add condition'} onClose={onClose}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (made) { onDone(made, clause); onClose(); } }}>
         {!draft ? (
           <JsonEditor label="Condition" value={json} onChange={setJson} />
         ) : (
           <>
-            <Field label="Field" hint={field && (field.index ? `${field.type}, with an index` : `${field.type}, no index: payloads are read one after the other`)}>
+            <Field label="Field" hint={field && (field.index ? `${field.type}, indexed` : `${field.type}, not indexed: the filter scans all payloads`)}>
               {(id) => (
                 <Select id={id} value={chosen} onChange={choose} options={[
                   ...offered.map(({ name }) => ({ value: name, title: name })),
-                  { value: idField, title: 'the id of the point' },
-                  ...(vectors.length > 0 ? [{ value: vectorField, title: 'has a vector' }] : []),
-                  { value: otherField, title: 'another field …' },
+                  { value: idField, title: 'Point ID (has_id)' },
+                  ...(vectors.length > 0 ? [{ value: vectorField, title: 'Vector is present (has_vector)' }] : []),
+                  { value: otherField, title: 'Other field …' },
                 ]} />
               )}
             </Field>
             {chosen === otherField && (
               <div className="fields">
-                <Field label="Its path" hint="Such as owner.name or parts[].weight">
+                <Field label={<code>key</code>} hint="The path of the field, such as owner.name or parts[].weight.">
                   {(id) => <input id={id} className="input" value={draft.key} onChange={(event) => set({ key: event.target.value })} required autoComplete="off" spellCheck={false} />}
                 </Field>
-                <Field label="Its type">
+                <Field label="Type">
                   {(id) => <Select id={id} value={ownType} options={['keyword', 'integer', 'float', 'bool', 'datetime', 'text', 'geo', 'uuid']} onChange={(next) => { setOwnType(next); setDraft(emptyDraft(draft.key, next)); }} />}
                 </Field>
               </div>
             )}
             {chosen !== idField && chosen !== vectorField && (
-              <Select label="What is asked" value={draft.operator} options={operatorsFor(type)} onChange={(operator) => set({ operator })} />
+              <Select label="Operator" value={draft.operator} options={operatorsFor(type)} onChange={(operator) => set({ operator })} />
             )}
             <Inputs draft={draft} set={set} type={type} collection={collection} field={field} vectors={vectors} />
           </>
         )}
         <footer>
-          <span className="grow"><Select label="How it counts" value={clause} options={clauseTitles} onChange={setClause} /></span>
-          <button type="submit" className="button main" disabled={!made}>{condition ? 'Change' : 'Filter'}</button>
+          <span className="grow"><Select label="Clause" value={clause} options={clauseTitles} onChange={setClause} /></span>
+          <button type="submit" className="button main" disabled={!made}>Apply</button>
         </footer>
       </form>
     </Dialog>
@@ -108,15 +108,15 @@ function Inputs({ draft, set, type, collection, field, vectors }: InputsProps): 
       return <ValuePicker key={`${draft.key} ${operator}`} collection={collection} field={field} name={draft.key} type={operator === 'id' ? 'integer' : type} values={draft.values} onChange={(values) => set({ values })} />;
     case 'range':
     case 'count':
-      return <div className="fields">{text(0, 'From', operator === 'range' && type === 'datetime' ? 'Such as 2024-06-30 or 2024-06-30T12:00:00Z' : undefined)}{text(1, 'To')}</div>;
+      return <div className="fields">{text(0, 'From (gte)', operator === 'range' && type === 'datetime' ? 'For example 2024-06-30 or 2024-06-30T12:00:00Z.' : undefined)}{text(1, 'To (lte)')}</div>;
     case 'near':
-      return <div className="fields">{text(0, 'Latitude')}{text(1, 'Longitude')}{text(2, 'Metres around it')}</div>;
+      return <div className="fields">{text(0, 'Latitude')}{text(1, 'Longitude')}{text(2, 'Radius in metres')}</div>;
     case 'vector':
-      return <Select label="Vector" value={draft.key} options={vectors.map((name) => ({ value: name, title: name === '' ? 'the one without a name' : name }))} onChange={(key) => set({ key })} />;
+      return <Select label="Vector" value={draft.key} options={vectors.map((name) => ({ value: name, title: name === '' ? 'Default (unnamed) vector' : name }))} onChange={(key) => set({ key })} />;
     case 'empty':
     case 'null':
       return null;
     default:
-      return text(0, 'Text', field?.index === 'text' ? undefined : 'Without a text index, letters count as they are written.');
+      return text(0, 'Text', field?.index === 'text' ? undefined : 'Without a full-text index, the match is case-sensitive.');
   }
 }

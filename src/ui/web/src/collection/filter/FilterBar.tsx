@@ -58,14 +58,14 @@ function Group({ filter, onChange, to, ...names }: GroupProps) {
       {clauses.map((clause) => conditionsOf(filter, clause).map((condition, index) => {
         const inside = groupOf(condition);
         const word = clause === 'must_not' ? 'not' : clause === 'should' && index > 0 ? 'or' : '';
-        const remove = <button type="button" className="remove" aria-label="Remove this condition" onClick={() => replace(clause, index)}>×</button>;
+        const remove = <button type="button" className="remove" aria-label="Remove condition" onClick={() => replace(clause, index)}>×</button>;
         const [name, what] = inside ? ['', ''] : conditionWords(condition);
         return (
           <Fragment key={`${clause}-${index}`}>
             {word && <span className="soft small">{word}</span>}
             {inside ? (
               <span className="condition group">
-                <span className="soft small">{inside.kind === 'nested' ? <>one of <b>{inside.key}</b>:</> : 'any of:'}</span>
+                <span className="soft small">{inside.kind === 'nested' ? <>nested <b>{inside.key}</b>:</> : 'any of:'}</span>
                 <Group
                   {...names} filter={inside.filter} to={inside.kind === 'nested' ? 'must' : 'should'}
                   fields={inside.kind === 'nested' ? within(names.fields, inside.key ?? '') : names.fields}
@@ -85,8 +85,8 @@ function Group({ filter, onChange, to, ...names }: GroupProps) {
       <button type="button" className="button small" onClick={() => setAsked({ clause: to })}>+ Filter</button>
       {to === 'must' && !isNothing(filter) && (
         <Menu label="Add a group" title="+ Group" items={[
-          { title: 'Any of several', run: () => onChange(add(filter, { should: [] })) },
-          ...[...new Set(lists)].map((key) => ({ title: `One element of ${key}`, run: () => onChange(add(filter, { nested: { key, filter: { must: [] } } })) })),
+          { title: 'Any of (should)', run: () => onChange(add(filter, { should: [] })) },
+          ...[...new Set(lists)].map((key) => ({ title: `Same element of ${key} (nested)`, run: () => onChange(add(filter, { nested: { key, filter: { must: [] } } })) })),
         ]} />
       )}
       {asked && (
@@ -124,9 +124,9 @@ function JsonDialog({ filter, fields, onChange, onClose }: { filter: Filter; fie
     <Dialog title="Filter as JSON" onClose={onClose} wide isUnsaved={text !== initial}>
       <JsonEditor label="Filter" value={text} onChange={setText} request="POST /collections/{collection_name}/points/scroll" fields={fields.map(({ name }) => name)} onRun={done} minHeight="200px" />
       <footer>
-        {!read && !isEmpty && <span className="soft grow small">This is no JSON object yet.</span>}
+        {!read && !isEmpty && <span className="soft grow small">The filter must be a valid JSON object.</span>}
         <CopyButton text={text} />
-        <button type="button" className="button main" disabled={!read && !isEmpty} onClick={done}>Use it</button>
+        <button type="button" className="button main" disabled={!read && !isEmpty} onClick={done}>Apply</button>
       </footer>
     </Dialog>
   );

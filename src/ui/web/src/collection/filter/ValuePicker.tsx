@@ -47,7 +47,7 @@ export function ValuePicker({ collection, field, name, type, values, onChange }:
   return (
     <div className="values">
       <input
-        className="input" value={typed} placeholder={shown.length > 0 ? 'Find a value, or type one and press Enter' : 'Type a value and press Enter'} aria-label="Value" autoComplete="off" spellCheck={false} autoFocus
+        className="input" value={typed} placeholder={shown.length > 0 ? 'Search the values, or type one and press Enter' : 'Type a value and press Enter'} aria-label="Value" autoComplete="off" spellCheck={false} autoFocus
         onChange={(event) => setTyped(event.target.value)}
         onBlur={() => { if (shown.length === 0) addTyped(); }}
         onKeyDown={(event) => {
@@ -67,7 +67,7 @@ export function ValuePicker({ collection, field, name, type, values, onChange }:
           </li>
         ))}
       </ul>
-      {!canCount && shown.length > 0 && <span className="soft small">Values of a few points. With an index, all are listed and counted.</span>}
+      {!canCount && shown.length > 0 && <span className="soft small">These values come from a sample of points. Create a payload index to list and count all values.</span>}
     </div>
   );
 }

@@ -17,18 +17,18 @@ export interface Draft {
 }
 
 const all: { value: Operator; title: string; types: readonly FieldType[] }[] = [
-  { value: 'is', title: 'is one of', types: ['keyword', 'uuid', 'integer', 'bool', 'text', 'object'] },
-  { value: 'except', title: 'is none of', types: ['keyword', 'uuid', 'integer'] },
-  { value: 'range', title: 'lies between', types: ['integer', 'float', 'datetime'] },
-  { value: 'text', title: 'has all these words', types: ['text', 'keyword'] },
-  { value: 'text_any', title: 'has one of these words', types: ['text', 'keyword'] },
-  { value: 'phrase', title: 'has this phrase', types: ['text', 'keyword'] },
-  { value: 'prefix', title: 'begins with', types: ['keyword'] },
-  { value: 'substring', title: 'contains', types: ['keyword', 'text'] },
-  { value: 'near', title: 'is near', types: ['geo'] },
-  { value: 'count', title: 'has so many values', types: ['keyword', 'uuid', 'integer', 'float', 'text', 'object', 'geo', 'datetime'] },
-  { value: 'empty', title: 'is empty or missing', types: ['keyword', 'uuid', 'integer', 'float', 'bool', 'text', 'object', 'geo', 'datetime'] },
-  { value: 'null', title: 'is null', types: ['keyword', 'uuid', 'integer', 'float', 'bool', 'text', 'object', 'geo', 'datetime'] },
+  { value: 'is', title: 'is one of (match any)', types: ['keyword', 'uuid', 'integer', 'bool', 'text', 'object'] },
+  { value: 'except', title: 'is none of (match except)', types: ['keyword', 'uuid', 'integer'] },
+  { value: 'range', title: 'is between (range)', types: ['integer', 'float', 'datetime'] },
+  { value: 'text', title: 'contains all words (match text)', types: ['text', 'keyword'] },
+  { value: 'text_any', title: 'contains any word (match text_any)', types: ['text', 'keyword'] },
+  { value: 'phrase', title: 'contains the phrase (match phrase)', types: ['text', 'keyword'] },
+  { value: 'prefix', title: 'starts with (match prefix)', types: ['keyword'] },
+  { value: 'substring', title: 'contains the substring (match substring)', types: ['keyword', 'text'] },
+  { value: 'near', title: 'is within a radius (geo_radius)', types: ['geo'] },
+  { value: 'count', title: 'has a number of values (values_count)', types: ['keyword', 'uuid', 'integer', 'float', 'text', 'object', 'geo', 'datetime'] },
+  { value: 'empty', title: 'is empty or missing (is_empty)', types: ['keyword', 'uuid', 'integer', 'float', 'bool', 'text', 'object', 'geo', 'datetime'] },
+  { value: 'null', title: 'is null (is_null)', types: ['keyword', 'uuid', 'integer', 'float', 'bool', 'text', 'object', 'geo', 'datetime'] },
 ];
 
 /** What can be asked of a field, the usual first. */

@@ -66,10 +66,10 @@ const matchWords: Record<string, (value: unknown) => string> = {
   value: (value) => `is ${shown(value)}`,
   any: (value) => `is ${list(value)}`,
   except: (value) => `is not ${list(value)}`,
-  text: (value) => `has all words of “${value}”`,
-  text_any: (value) => `has a word of “${value}”`,
-  phrase: (value) => `has “${value}”`,
-  prefix: (value) => `begins with ${shown(value)}`,
+  text: (value) => `contains all words of “${value}”`,
+  text_any: (value) => `contains any word of “${value}”`,
+  phrase: (value) => `contains the phrase “${value}”`,
+  prefix: (value) => `starts with ${shown(value)}`,
   substring: (value) => `contains ${shown(value)}`,
 };
 
@@ -82,15 +82,15 @@ export function conditionWords(condition: Condition): [string, string] {
     return [name, matchWords[kind]?.(match[kind]) ?? jsonText(match)];
   }
   if (range) return [name, rangeWords(range)];
-  if (radius) return [name, `within ${shown(radius.radius)} m of ${list(Object.values((radius.center ?? {}) as object))}`];
-  if (box) return [name, 'in a rectangle'];
-  if (polygon) return [name, 'in an area'];
+  if (radius) return [name, `is within ${shown(radius.radius)} m of ${list(Object.values((radius.center ?? {}) as object))}`];
+  if (box) return [name, 'is within a bounding box'];
+  if (polygon) return [name, 'is within a polygon'];
   if (count) return [name, `has ${rangeWords(count)} values`];
   if (key && condition.is_empty != null) return [name, condition.is_empty ? 'is empty' : 'is not empty'];
   if (key && condition.is_null != null) return [name, condition.is_null ? 'is null' : 'is not null'];
   if (condition.is_empty) return [(condition.is_empty as { key: string }).key, 'is empty'];
   if (condition.is_null) return [(condition.is_null as { key: string }).key, 'is null'];
   if (condition.has_id) return ['id', `is ${list(condition.has_id)}`];
-  if (condition.has_vector !== undefined) return [`vector ${shown(condition.has_vector)}`, 'is there'];
+  if (condition.has_vector !== undefined) return [`vector ${shown(condition.has_vector)}`, 'is present'];
   return ['', jsonText(condition)];
 }

@@ -19,7 +19,7 @@ export function ColumnsDialog({ fields, chosen, onChange, onClose }: Props) {
         ))}
       </div>
       <footer>
-        <button type="button" className="button" onClick={() => onChange([])}>As at first</button>
+        <button type="button" className="button" onClick={() => onChange([])}>Reset</button>
         <button type="button" className="button main" onClick={onClose}>Done</button>
       </footer>
     </Dialog>

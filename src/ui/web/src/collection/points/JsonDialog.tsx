@@ -50,7 +50,7 @@ export function JsonDialog({ title, label, text: initial, verb, done, request, r
     <Dialog title={title} onClose={onClose} wide isUnsaved={text !== initial}>
       {children}
       <div className="json-dialog-editor"><JsonEditor label={label} value={text} onChange={setText} request={route} fields={fields} onRun={() => void run()} minHeight="160px" /></div>
-      {made.request && <details className="more"><summary>The request</summary><RequestView request={made.request} /></details>}
+      {made.request && <details className="more"><summary>Request</summary><RequestView request={made.request} /></details>}
       {(state.problem ?? made.problem) && <p className="bad small" role="alert">{state.problem ?? made.problem}</p>}
       <footer>
         <button type="button" className="button" onClick={onClose}>Cancel</button>

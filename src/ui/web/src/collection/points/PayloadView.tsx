@@ -27,7 +27,7 @@ export function PayloadView({ payload, onFilter }: Props) {
             <dt title={key}>{key}</dt>
             <dd><Value name={key} value={value} onFilter={onFilter} /></dd>
             <span className="payload-tools">
-              {condition && !isLong && <button type="button" className="sign" onClick={() => onFilter?.(condition)} title="Only points with this value" aria-label={`Only points with this ${key}`}>=</button>}
+              {condition && !isLong && <button type="button" className="sign" onClick={() => onFilter?.(condition)} title="Filter by this value" aria-label={`Filter by ${key}`}>=</button>}
               <CopyButton isSmall text={typeof value === 'string' ? value : prettyJson(value)} />
             </span>
           </div>
@@ -46,13 +46,13 @@ function Value({ name, value, onFilter }: { name: string; value: unknown; onFilt
   const keys = recordKeys(value);
   if (keys) return <Records records={value as Payload[]} keys={keys} />;
   if (!isPlainList) return <JsonView value={value} open={prettyJson(value).length < 600 ? 2 : 0} />;
-  if (value.length === 0) return <span className="soft">none</span>;
+  if (value.length === 0) return <span className="soft">empty array</span>;
   return (
     <span className="items">
       {value.slice(0, isOpen ? 1000 : fewItems).map((item, index) => {
         const condition = onFilter && sameValue(quoted(name), item);
         return condition && String(item).length <= longText ? (
-          <button key={index} type="button" className="item" title="Only points with this value" onClick={() => onFilter?.(condition)}>{String(item)}</button>
+          <button key={index} type="button" className="item" title="Filter by this value" onClick={() => onFilter?.(condition)}>{String(item)}</button>
         ) : <span key={index}>{String(item).slice(0, longText)}</span>;
       })}
       {value.length > fewItems && !isOpen && <button type="button" className="button small plain" onClick={() => setOpen(true)}>… {value.length - fewItems} more</button>}
@@ -98,9 +98,9 @@ function Text({ value }: { value: string }) {
       {as === 'link' ? <a href={value} target="_blank" rel="noopener noreferrer">{text}</a> : <span className="payload-text">{value === '' ? '“”' : text}</span>}
       {as === 'image' && <img src={value} alt="" onError={() => setAs('text')} />}
       {' '}
-      {!isWhole && <button type="button" className="button small" onClick={() => setWhole(true)}>All {value.length.toLocaleString('en-GB')} characters</button>}
-      {as === 'text' && picture.test(value) && <button type="button" className="button small" onClick={() => setAs('image')}>Show the image</button>}
-      {as === 'text' && isLink && <button type="button" className="button small" onClick={() => setAs('link')} title="Makes a link of it; nothing is opened yet">As a link</button>}
+      {!isWhole && <button type="button" className="button small" onClick={() => setWhole(true)}>Show all {value.length.toLocaleString('en-GB')} characters</button>}
+      {as === 'text' && picture.test(value) && <button type="button" className="button small" onClick={() => setAs('image')}>Show image</button>}
+      {as === 'text' && isLink && <button type="button" className="button small" onClick={() => setAs('link')} title="Turns the URL into a link without opening it.">Show as link</button>}
     </>
   );
 }

@@ -51,7 +51,7 @@ export function PointPanel({ collection, id, onFilter, onClose, onChange }: Prop
   const put = (rest: string, body: object): ApiRequest => ({ method: 'PUT', path: address(rest), body: { ...body, ...key } });
   const payloadRequest = (text: string) => {
     const payload = parseJson(text);
-    if (typeof payload !== 'object' || payload === null || Array.isArray(payload)) throw new Error('A payload is an object: { "field": "value" }.');
+    if (typeof payload !== 'object' || payload === null || Array.isArray(payload)) throw new Error('The payload must be a JSON object, such as { "field": "value" }.');
     return put('payload', { payload, points: [id] });
   };
   const vectorRequest = (name: string) => (text: string) => put('vectors', { points: [{ id, vector: name === '' ? parseJson(text) : { [name]: parseJson(text) } }] });
@@ -68,10 +68,10 @@ export function PointPanel({ collection, id, onFilter, onClose, onChange }: Prop
       {point && (
         <>
           <div className="row">
-            {vectors.length > 0 && <a className="button small" href={link(['collections', collection, 'search'], { q: similarTo(id, vectors[0]?.[0] ?? '') })}>Similar to this</a>}
+            {vectors.length > 0 && <a className="button small" href={link(['collections', collection, 'search'], { q: similarTo(id, vectors[0]?.[0] ?? '') })}>Find similar</a>}
             {mayWrite && <button type="button" className="button small" onClick={() => setAsked({ what: 'payload' })}>Edit</button>}
             <CopyButton text={prettyJson(point)} title="Copy as JSON" />
-            {mayWrite && <Menu label="More" items={[{ title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete' }) }]} />}
+            {mayWrite && <Menu label="More actions" items={[{ title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete' }) }]} />}
           </div>
           <PayloadView payload={point.payload ?? {}} onFilter={onFilter} />
           {vectors.map(([name, vector]) => (
@@ -84,27 +84,27 @@ export function PointPanel({ collection, id, onFilter, onClose, onChange }: Prop
               </span>
             </div>
           ))}
-          {vectors.length === 0 && <p className="soft small">No vector.</p>}
+          {vectors.length === 0 && <p className="soft small">No vectors.</p>}
         </>
       )}
       {asked?.what === 'payload' && point && (
         <JsonDialog
-          title={`Payload of ${id}`} label="Payload" text={prettyJson(point.payload ?? {})} verb="Save" done={`The payload of ${id} is saved.`}
+          title={`Edit the payload of point ${id}`} label="Payload" text={prettyJson(point.payload ?? {})} verb="Save" done={`Payload of point ${id} saved.`}
           request={payloadRequest} onDone={changed} onClose={close}
         />
       )}
       {asked?.what === 'vector' && (
         <JsonDialog
-          title={`${asked.name === '' ? 'Vector' : asked.name} of ${id}`} label="Vector" text={prettyJson(asked.vector)} verb="Save" done={`The vector of ${id} is saved.`}
+          title={`Edit ${asked.name === '' ? 'the vector' : `vector ${asked.name}`} of point ${id}`} label="Vector" text={prettyJson(asked.vector)} verb="Save" done={`Vector of point ${id} saved.`}
           request={vectorRequest(asked.name)} onDone={changed} onClose={close}
         />
       )}
       {asked?.what === 'delete' && (
         <Confirm
-          title="Delete the point" verb="Delete it" done={`Point ${id} is deleted.`} request={{ method: 'POST', path: address('delete'), body: { points: [id], ...key } }}
+          title="Delete point" verb="Delete" done={`Point ${id} deleted.`} request={{ method: 'POST', path: address('delete'), body: { points: [id], ...key } }}
           onDone={() => { onClose(); onChange?.(); }} onClose={close}
         >
-          Point <b>{String(id)}</b> of {collection} is removed, with its payload and vectors. There is no way back without a snapshot.
+          Point <b>{String(id)}</b> will be deleted from {collection}, with its payload and vectors. Only a snapshot or a backup can restore it.
         </Confirm>
       )}
     </aside>

@@ -54,26 +54,26 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
   const shownColumns = useMemo((): Column<PointRow>[] => {
     const byName = new Map(fields.map((field) => [field.name, field]));
     return [
-      { name: '\0id', title: 'Id', width: pages.rows.some(({ id }) => typeof id === 'string') ? '124px' : '84px', render: ({ id }) => <span className="number" title={String(id)}>{String(id)}</span> },
+      { name: '\0id', title: 'ID', width: pages.rows.some(({ id }) => typeof id === 'string') ? '124px' : '84px', render: ({ id }) => <span className="number" title={String(id)}>{String(id)}</span> },
       ...payloadColumns<PointRow>(columns, fields, addCondition).map((column) => sortedByServer(column, byName.get(column.name), order)),
     ];
   }, [columns, fields, order, addCondition, pages.rows]);
 
   const addDialog = dialog === 'add' && (
     <JsonDialog
-      title="Add points" label="Points" verb="Add them" done="The points are there." route="PUT /collections/{collection_name}/points"
+      title="Add points" label="Points" verb="Upsert" done="Points upserted." route="PUT /collections/{collection_name}/points"
       text={prettyJson(examplePoint(kinds, Object.fromEntries(columns.slice(0, 3).map((name) => [name, fields.find((field) => field.name === name)?.examples[0] ?? 'text']))))}
       request={pointsRequest} onDone={reload} onClose={() => setDialog(undefined)}
     >
-      <p className="soft small">One point, a list, or one a line. A point whose id is known already is replaced.</p>
+      <p className="soft small">Enter one point, a JSON array of points, or one point per line. A point with an existing ID is overwritten.</p>
     </JsonDialog>
   );
 
   if (info.points_count === 0 && pages.rows.length === 0 && !pages.error && !filter) {
     return (
       <Empty title="No points yet">
-        <p>A point is a vector with a payload: what it stands for, and what it can be filtered by.</p>
-        {mayWrite && <button type="button" className="button main" onClick={() => setDialog('add')}>Add the first one</button>}
+        <p>A point consists of an ID, vectors, and a JSON payload that searches can filter on.</p>
+        {mayWrite && <button type="button" className="button main" onClick={() => setDialog('add')}>Add the first point</button>}
         {addDialog}
       </Empty>
     );
@@ -92,7 +92,7 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
         </div>
         <Advice collection={collection} explain={matches.explain} fields={fields} onDone={reload} />
         {from !== '' && order === '' && (
-          <p className="soft small">From id {from} on. <button type="button" className="button small" onClick={() => setFrom('')}>From the first</button></p>
+          <p className="soft small">Showing points from ID {from}. <button type="button" className="button small" onClick={() => setFrom('')}>Back to the start</button></p>
         )}
         {pages.error && <Failed error={pages.error} retry={pages.retry} />}
         {pages.rows.length > 0 ? (
@@ -104,7 +104,7 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
             <More isDone={pages.isDone} onSeen={pages.more} />
           </div>
         ) : pages.isOld ? <Loading rows={12} /> : !pages.error && (
-          <Empty title="No point matches">
+          <Empty title="No points match">
             {filter && <button type="button" className="button" onClick={() => setFilterParam('')}>Show all points</button>}
           </Empty>
         )}
@@ -151,14 +151,14 @@ function More({ isDone, onSeen }: { isDone: boolean; onSeen: () => void }) {
     };
   }, [isDone, onSeen]);
   const style: CSSProperties = { minHeight: 24 };
-  return <div ref={place} style={style} className="soft small">{isDone ? '' : 'More …'}</div>;
+  return <div ref={place} style={style} className="soft small">{isDone ? '' : 'Loading more …'}</div>;
 }
 
 function GoToId({ onGo }: { onGo: (id: string) => void }) {
   const [text, setText] = useState('');
   return (
     <form onSubmit={(event) => { event.preventDefault(); if (readId(text) !== undefined) onGo(text.trim()); }}>
-      <input type="search" className="input id-box" placeholder="Go to id  /" aria-label="Go to the point with this id" value={text} onChange={(event) => setText(event.target.value)} autoComplete="off" spellCheck={false} aria-invalid={text !== '' && readId(text) === undefined} />
+      <input type="search" className="input id-box" placeholder="Go to ID  /" aria-label="Go to point ID" value={text} onChange={(event) => setText(event.target.value)} autoComplete="off" spellCheck={false} aria-invalid={text !== '' && readId(text) === undefined} />
     </form>
   );
 }

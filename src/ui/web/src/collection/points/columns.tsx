@@ -34,7 +34,7 @@ function Cell({ name, value, onFilter }: { name: string; value: unknown; onFilte
   return (
     <span className="cell">
       <span title={text.length > 20 ? text : undefined}>{text}</span>
-      {condition && <button type="button" tabIndex={-1} title="Only points with this value" aria-label={`Only points with ${text}`} onClick={() => onFilter(condition)}>=</button>}
+      {condition && <button type="button" tabIndex={-1} title="Filter by this value" aria-label={`Filter by value ${text}`} onClick={() => onFilter(condition)}>=</button>}
     </span>
   );
 }

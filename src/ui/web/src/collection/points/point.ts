@@ -35,18 +35,18 @@ const short = (value: number) => Number(value.toPrecision(3));
 export function vectorWords(vector: Vector): string {
   if (!Array.isArray(vector)) {
     const pairs = vector.indices.slice(0, 3).map((index, place) => `${index}: ${short(vector.values[place] ?? 0)}`);
-    return `${pairs.join(', ')}${vector.indices.length > 3 ? ', …' : ''} (${vector.indices.length} of it not zero)`;
+    return `${pairs.join(', ')}${vector.indices.length > 3 ? ', …' : ''} (${vector.indices.length} non-zero values)`;
   }
-  if (Array.isArray(vector[0])) return `${vector.length} vectors of ${vector[0].length} numbers`;
+  if (Array.isArray(vector[0])) return `${vector.length} vectors of ${vector[0].length} dimensions`;
   const numbers = vector as number[];
-  return `${numbers.slice(0, 4).map(short).join(', ')}${numbers.length > 4 ? `, … (${numbers.length} numbers)` : ''}`;
+  return `${numbers.slice(0, 4).map(short).join(', ')}${numbers.length > 4 ? `, … (${numbers.length} dimensions)` : ''}`;
 }
 
 /** A point to begin with when somebody writes one by hand. */
 export function examplePoint(kinds: readonly VectorKind[], payload: Payload): Point {
   const row = (size = 1) => Array.from({ length: size }, () => Number((Math.random() * 2 - 1).toFixed(2)));
   const value = (kind: VectorKind): unknown => {
-    if (kind.isForWords) return { text: 'words that searches will find', model: 'qdrant/bm25' };
+    if (kind.isForWords) return { text: 'text to index with BM25', model: 'qdrant/bm25' };
     if (kind.isSparse) return { indices: [1, 7], values: [0.5, 1] };
     return kind.isMulti ? [row(kind.size), row(kind.size)] : row(kind.size);
   };
@@ -67,11 +67,11 @@ export function pointsBody(read: (text: string) => unknown, text: string): unkno
       try {
         return read(line.replace(/,\s*$/, ''));
       } catch {
-        throw new Error(`Line ${index + 1} is no JSON.`);
+        throw new Error(`Line ${index + 1} is not valid JSON.`);
       }
     });
   }
   if (Array.isArray(found)) return { points: found };
-  if (typeof found !== 'object' || found === null) throw new Error('A point is an object with an id, a vector and a payload.');
+  if (typeof found !== 'object' || found === null) throw new Error('A point must be a JSON object with an id, a vector and a payload.');
   return 'points' in found || 'batch' in found ? found : { points: [found] };
 }

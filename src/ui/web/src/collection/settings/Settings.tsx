@@ -46,19 +46,19 @@ export default function Settings({ collection, info, reload: reloadInfo }: PartP
   const missing = fields.filter(({ index, type, name }) => index === undefined && type !== 'object' && !(name in info.payload_schema));
   return (
     <div className="settings">
-      <Issues title="What would make it faster" collection={collection} onDone={reload} />
+      <Issues title="Performance issues" collection={collection} onDone={reload} />
       <section className="stack">
         <div className="row apart">
-          <h2>Indexes on the payload</h2>
+          <h2>Payload indexes</h2>
           {mayChange && <button type="button" className="button" onClick={() => setAsked({ what: 'index' })}>New index</button>}
         </div>
-        {rows.length > 0 ? <Table label="Indexes" columns={columns} rows={rows} rowKey={({ name }) => name} /> : (
-          <p className="soft">None yet. Filters work without, and read every payload; an index makes them quick.</p>
+        {rows.length > 0 ? <Table label="Payload indexes" columns={columns} rows={rows} rowKey={({ name }) => name} /> : (
+          <p className="soft">This collection has no payload indexes. Filters still work, but they scan every payload.</p>
         )}
         {missing.length > 0 && (
           <p className="small soft">
-            Without an index: {missing.slice(0, 12).map(({ name }) => (
-              mayChange ? <button key={name} type="button" className="button small plain" title={`Make an index on ${name}`} onClick={() => setAsked({ what: 'index', name })}>{name}</button> : <code key={name}>{name} </code>
+            Unindexed fields: {missing.slice(0, 12).map(({ name }) => (
+              mayChange ? <button key={name} type="button" className="button small plain" title={`Create index on ${name}`} onClick={() => setAsked({ what: 'index', name })}>{name}</button> : <code key={name}>{name} </code>
             ))}{missing.length > 12 && `and ${missing.length - 12} more`}
           </p>
         )}
@@ -69,24 +69,24 @@ export default function Settings({ collection, info, reload: reloadInfo }: PartP
       <section className="stack">
         <div className="row apart">
           <h2>Settings</h2>
-          {mayChange && <button type="button" className="button small" onClick={() => setAsked({ what: 'json' })}>Change by JSON</button>}
+          {mayChange && <button type="button" className="button small" onClick={() => setAsked({ what: 'json' })}>Edit as JSON</button>}
         </div>
         <SettingsForm collection={collection} info={info} mayChange={mayChange} onDone={reload} />
       </section>
       {asked?.what === 'index' && <IndexDialog collection={collection} fields={fields} name={asked.name} onDone={reload} onClose={close} />}
       {asked?.what === 'drop' && (
         <Confirm
-          title="Drop the index" verb="Drop it" request={{ method: 'DELETE', path: `${path('collections', collection, 'index', asked.name)}?wait=true` }} done={`The index on ${asked.name} is gone.`} onDone={reload} onClose={close}
+          title="Drop payload index" verb="Drop" request={{ method: 'DELETE', path: `${path('collections', collection, 'index', asked.name)}?wait=true` }} done={`Payload index on ${asked.name} dropped.`} onDone={reload} onClose={close}
         >
-          Filters by <b>{asked.name}</b> still work, and read every payload. No data is lost; the index can be made again.
+          Filters on <b>{asked.name}</b> will still work, but they will scan every payload. No data is lost, and you can create the index again.
         </Confirm>
       )}
       {asked?.what === 'json' && (
         <JsonDialog
-          title={`Settings of ${collection}`} label="Settings" verb="Change" done="The settings are changed." route="PATCH /collections/{collection_name}" text={'{\n  "optimizers_config": {  }\n}'}
+          title={`Settings of ${collection}`} label="Settings" verb="Save" done="Settings saved." route="PATCH /collections/{collection_name}" text={'{\n  "optimizers_config": {  }\n}'}
           request={(text) => ({ method: 'PATCH', path: path('collections', collection), body: parseJson(text) })} onDone={reload} onClose={close}
         >
-          <p className="soft small">Everything that can be changed, single vectors as well. Ctrl+Space offers the fields.</p>
+          <p className="soft small">This request can update any mutable setting, including those of individual named vectors. Press Ctrl+Space for completion.</p>
         </JsonDialog>
       )}
     </div>
@@ -113,8 +113,8 @@ function Optimizations({ collection, info }: { collection: string; info: Collect
     <section className="stack">
       <h2>Optimizations</h2>
       <p>
-        {many(info.segments_count, 'segment')}, {many(info.indexed_vectors_count, 'vector')} with an index.{' '}
-        {running.length === 0 && summary.queued_optimizations === 0 ? 'Nothing is being built.' : summary.queued_optimizations > 0 && `${many(summary.queued_optimizations, 'optimization')} of ${many(summary.queued_points, 'point')} to come.`}
+        {many(info.segments_count, 'segment')}, {many(info.indexed_vectors_count, 'indexed vector')}.{' '}
+        {running.length === 0 && summary.queued_optimizations === 0 ? 'No optimization is running.' : summary.queued_optimizations > 0 && `${many(summary.queued_optimizations, 'optimization')} queued, covering ${many(summary.queued_points, 'point')}.`}
       </p>
       {running.map(({ uuid, optimizer, segments }) => <p key={uuid}>Running: {optimizer}, {many(segments.reduce((sum, one) => sum + one.points_count, 0), 'point')}</p>)}
     </section>
@@ -126,9 +126,9 @@ function Memory({ report }: { report: MemoryReport }) {
   const most = Math.max(1, ...parts.map(({ use }) => Math.max(inMemory(use), use.disk_bytes)));
   return (
     <section className="stack">
-      <h2>Memory and disk <span className="soft small">on the peer that is asked: <Bytes value={inMemory(report.total)} /> in memory, <Bytes value={report.total.disk_bytes} /> on the disk</span></h2>
+      <h2>Memory and disk <span className="soft small">on this peer: <Bytes value={inMemory(report.total)} /> in memory, <Bytes value={report.total.disk_bytes} /> on disk</span></h2>
       <table className="parts">
-        <thead><tr><th scope="col">Part</th><th scope="col">Memory</th><th scope="col" title="What the system keeps of the files, and gives up when programs want the room">File cache</th><th scope="col">Disk</th><th /></tr></thead>
+        <thead><tr><th scope="col">Component</th><th scope="col">Memory</th><th scope="col" title="File data that the operating system caches and evicts under memory pressure.">Page cache</th><th scope="col">Disk</th><th /></tr></thead>
         <tbody>
           {parts.map(({ title, use }) => (
             <tr key={title}>
@@ -157,7 +157,7 @@ function Vectors({ info }: { info: CollectionInfo }) {
           const words = more.map(([key, value]) => `${key} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`);
           return (
             <li key={kind.name}>
-              <b>{kind.name === '' ? 'without a name' : kind.name}</b> {kind.isSparse ? 'sparse' : `${kind.size} numbers, ${kind.distance}`}{kind.isMulti && ', several for each point'}
+              <b>{kind.name === '' ? 'Default (unnamed) vector' : kind.name}</b> {kind.isSparse ? 'sparse' : `${kind.size} dimensions, ${kind.distance}`}{kind.isMulti && ', multivector'}
               {words.length > 0 && <span className="soft"> {words.join(', ')}</span>}
             </li>
           );

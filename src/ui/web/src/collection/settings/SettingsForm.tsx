@@ -29,8 +29,8 @@ export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
   return (
     <fieldset className="setting-form" disabled={!mayChange}>
       <section className="setting-group">
-        <div><h3>Codes for vectors</h3><p className="soft small">Searches compare short codes that stay in memory. Whole vectors stay, too.</p></div>
-        <Field label="Quantization" hint={quantizations[chosen].about}>
+        <div><h3>Quantization</h3><p className="soft small">Searches score compressed vectors that are kept in RAM. The original vectors are still stored.</p></div>
+        <Field label={<code>quantization_config</code>} hint={quantizations[chosen].about}>
           {(id) => (
             <Select
               id={id} value={chosen} options={(Object.keys(quantizations) as Quantization[]).map((value) => ({ value, title: quantizations[value].title }))}
@@ -45,7 +45,7 @@ export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
           <div className="setting-fields">
             {settings.map((setting) => (
               <div key={idOf(setting)} className={changes.has(setting) ? 'changed' : ''}>
-                <Field label={setting.title} hint={setting.hint}>
+                <Field label={<code>{setting.name}</code>} hint={setting.hint}>
                   {(id) => <Control id={id} setting={setting} value={changes.has(setting) ? changes.get(setting) : currentValue(info, setting)} onChange={(value) => set(setting, value)} />}
                 </Field>
               </div>
@@ -55,14 +55,14 @@ export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
       ))}
       {request && (
         <div className="changes" role="status">
-          <span>{count === 1 ? 'One setting' : `${count} settings`} changed</span>
-          <button type="button" className="button" onClick={forget}>Undo</button>
+          <span>{count === 1 ? '1 setting' : `${count} settings`} changed</span>
+          <button type="button" className="button" onClick={forget}>Discard</button>
           <button type="button" className="button main" onClick={() => setAsked(true)}>Review and save</button>
         </div>
       )}
       {isAsked && request && (
-        <Confirm title="Change the settings" verb="Change them" request={request} done="The settings are changed." onDone={() => { forget(); onDone(); }} onClose={() => setAsked(false)}>
-          The collection can be used all the time. Where indexes are to be built anew, that goes on in the background.
+        <Confirm title="Update collection settings" verb="Save" request={request} done="Settings saved." onDone={() => { forget(); onDone(); }} onClose={() => setAsked(false)}>
+          The collection stays available. Indexes that the change affects are rebuilt in the background.
         </Confirm>
       )}
     </fieldset>
@@ -76,7 +76,7 @@ function Control({ id, setting, value, onChange }: { id: string; setting: Settin
       <select id={id} className="input" value={text} onChange={(event) => onChange(event.target.value === '' ? undefined : event.target.value === 'true')}>
         {text === '' && <option value="">not set</option>}
         <option value="true">{setting.name === 'enabled' ? 'on' : 'allowed'}</option>
-        <option value="false">{setting.name === 'enabled' ? 'off' : 'refused'}</option>
+        <option value="false">{setting.name === 'enabled' ? 'off' : 'rejected'}</option>
       </select>
     );
   }

@@ -30,15 +30,15 @@ export function partsOf(report: MemoryReport): Part[] {
     return [
       { title: `${begin}vectors`, use: storage },
       { title: `${begin}${word}`, use: index },
-      ...(quantized ? [{ title: `${begin}codes`, use: quantized }] : []),
+      ...(quantized ? [{ title: `${begin}quantized vectors`, use: quantized }] : []),
     ];
   };
-  const vectors = [...report.vectors.flatMap(named('graph')), ...report.sparse_vectors.flatMap(named('index'))];
+  const vectors = [...report.vectors.flatMap(named('HNSW index')), ...report.sparse_vectors.flatMap(named('inverted index'))];
   return [
     ...vectors,
     { title: 'payloads', use: report.payload },
-    { title: 'indexes on the payload', use: sumOf(report.payload_index) },
-    { title: 'ids', use: report.other.id_tracker },
+    { title: 'payload indexes', use: sumOf(report.payload_index) },
+    { title: 'ID tracker', use: report.other.id_tracker },
   ]
     .filter(({ use }) => use.disk_bytes + inMemory(use) > 0)
     .sort((a, b) => inMemory(b.use) - inMemory(a.use) || b.use.disk_bytes - a.use.disk_bytes);

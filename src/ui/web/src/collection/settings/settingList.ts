@@ -9,14 +9,13 @@ export interface Setting {
   /** Its part of the request, and its name there. */
   part: 'hnsw_config' | 'optimizers_config' | 'params' | 'strict_mode_config';
   name: string;
-  title: string;
   hint: string;
   kind: 'number' | 'share' | 'switch';
 }
 
 export interface SettingGroup { title: string; about: string; settings: Setting[] }
 
-const of = (part: Setting['part']) => (name: string, title: string, hint: string, kind: Setting['kind'] = 'number'): Setting => ({ part, name, title, hint, kind });
+const of = (part: Setting['part']) => (name: string, hint: string, kind: Setting['kind'] = 'number'): Setting => ({ part, name, hint, kind });
 const graph = of('hnsw_config');
 const optimizer = of('optimizers_config');
 const general = of('params');
@@ -24,47 +23,47 @@ const limit = of('strict_mode_config');
 
 export const settingGroups: readonly SettingGroup[] = [
   {
-    title: 'Graph', about: 'What searches walk along. A change builds it anew.',
+    title: 'HNSW index', about: 'The graph index for approximate nearest neighbour search. A change rebuilds the index.',
     settings: [
-      graph('m', 'Links of each vector (m)', 'More find better, and take more memory'),
-      graph('ef_construct', 'Width while building', 'More find better, and build longer'),
-      graph('payload_m', 'payload_m', 'Does not change the index. With m = 0, strict mode requires it to be above 0'),
-      graph('full_scan_threshold', 'Compare all below (KiB)', 'What a filter leaves of vectors that is quicker to compare one by one'),
+      graph('m', 'Edges per node. Higher values improve recall and use more memory.'),
+      graph('ef_construct', 'Size of the candidate list during indexing. Higher values improve recall and slow down indexing.'),
+      graph('payload_m', 'Has no effect on the index. With m = 0, strict mode requires a value above 0.'),
+      graph('full_scan_threshold', 'In KiB. If the vectors that match a filter are smaller than this, the search scans them instead of using the index.'),
     ],
   },
   {
-    title: 'Optimizer', about: 'Builds indexes and removes deleted points in the background. Each shard is one segment.',
+    title: 'Optimizer', about: 'The optimizer builds indexes and removes deleted points in the background. Each shard is one segment.',
     settings: [
-      optimizer('indexing_threshold', 'Graph from (KiB)', 'Segments with fewer vectors have none; 0: no graphs at all'),
-      optimizer('default_segment_number', 'default_segment_number', 'No effect: each shard is one segment'),
-      optimizer('max_segment_size', 'max_segment_size (KiB)', 'No effect: a segment grows with its shard'),
-      optimizer('deleted_threshold', 'Tidy up from', 'Part of a segment that is deleted, 0 to 1', 'share'),
-      optimizer('flush_interval_sec', 'Write to the disk every (s)', 'The log holds what is younger'),
+      optimizer('indexing_threshold', 'In KiB. A segment with less vector data gets no HNSW index. 0 disables indexing.'),
+      optimizer('default_segment_number', 'Has no effect, because each shard is one segment.'),
+      optimizer('max_segment_size', 'In KiB. Has no effect, because a segment grows with its shard.'),
+      optimizer('deleted_threshold', 'Fraction of deleted points (0 to 1) at which a segment is vacuumed.', 'share'),
+      optimizer('flush_interval_sec', 'Seconds between flushes to disk. The write-ahead log holds newer writes.'),
     ],
   },
   {
-    title: 'Copies', about: 'How many peers have each point, and how many must confirm a write.',
+    title: 'Replication', about: 'How many replicas each shard has, and how many take part in a write or a read.',
     settings: [
-      general('replication_factor', 'Copies of each shard', 'For shards that are made from now on'),
-      general('write_consistency_factor', 'Confirmed by', 'Copies that must have a write before it is answered'),
-      general('read_fan_out_factor', 'Asked besides', 'Further copies that are asked at once; the first answer counts'),
+      general('replication_factor', 'Replicas per shard. Applies to shards that are created from now on.'),
+      general('write_consistency_factor', 'Replicas that must acknowledge a write before it succeeds.'),
+      general('read_fan_out_factor', 'Additional replicas that each read queries in parallel. The first response is used.'),
     ],
   },
   {
-    title: 'Strict mode', about: 'Refuses requests that could slow down everybody else.',
+    title: 'Strict mode', about: 'Strict mode rejects requests that could slow down other clients.',
     settings: [
-      limit('enabled', 'Strict mode', 'Without it, the limits below do nothing', 'switch'),
-      limit('max_query_limit', 'Hits of a search', 'At most'),
-      limit('max_timeout', 'Time of a request (s)', 'At most'),
-      limit('unindexed_filtering_retrieve', 'Search by fields without index', 'Such filters read every payload', 'switch'),
-      limit('unindexed_filtering_update', 'Change by fields without index', 'The same for changes and deletions', 'switch'),
-      limit('search_allow_exact', 'Exact searches', 'They compare all vectors', 'switch'),
-      limit('search_max_hnsw_ef', 'Width of a search (ef)', 'At most'),
-      limit('filter_max_conditions', 'Conditions in a filter', 'At most'),
-      limit('upsert_max_batchsize', 'Points in a request', 'At most'),
-      limit('read_rate_limit', 'Reads a minute', 'Of each copy of a shard'),
-      limit('write_rate_limit', 'Writes a minute', 'Of each copy of a shard'),
-      limit('max_points_count', 'Points in the collection', 'At most'),
+      limit('enabled', 'The other limits apply only while strict mode is on.', 'switch'),
+      limit('max_query_limit', 'Maximum limit of a query.'),
+      limit('max_timeout', 'Maximum timeout of a request, in seconds.'),
+      limit('unindexed_filtering_retrieve', 'Reads that filter on unindexed fields. Such filters scan every payload.', 'switch'),
+      limit('unindexed_filtering_update', 'Updates and deletions that filter on unindexed fields.', 'switch'),
+      limit('search_allow_exact', 'Exact searches, which scan all vectors.', 'switch'),
+      limit('search_max_hnsw_ef', 'Maximum hnsw_ef of a search.'),
+      limit('filter_max_conditions', 'Maximum number of conditions in a filter.'),
+      limit('upsert_max_batchsize', 'Maximum number of points in an upsert.'),
+      limit('read_rate_limit', 'Maximum reads per minute on each replica.'),
+      limit('write_rate_limit', 'Maximum writes per minute on each replica.'),
+      limit('max_points_count', 'Maximum number of points in the collection.'),
     ],
   },
 ];
@@ -77,11 +76,11 @@ export function currentValue({ config }: CollectionInfo, { part, name }: Setting
 }
 
 export const quantizations = {
-  none: { title: 'none', about: 'Whole vectors, 4 bytes a number', config: 'Disabled' },
-  scalar: { title: 'scalar: one byte a number', about: 'A quarter of the memory, nearly the same hits', config: { scalar: { type: 'int8', memory: 'pinned' } } },
-  turbo: { title: 'turbo: four bits a number', about: 'An eighth of the memory', config: { turbo: { memory: 'pinned' } } },
-  binary: { title: 'binary: one bit a number', about: 'A 32nd of the memory; for vectors of 1,000 numbers and more', config: { binary: { memory: 'pinned' } } },
-  product: { title: 'product: 16 numbers in 4 bytes', about: 'A sixteenth of the memory; slower, and less exact', config: { product: { compression: 'x16', memory: 'pinned' } } },
+  none: { title: 'None', about: 'Searches use the original vectors, at 4 bytes per dimension.', config: 'Disabled' },
+  scalar: { title: 'Scalar (int8)', about: 'Uses 1/4 of the memory, with almost the same recall.', config: { scalar: { type: 'int8', memory: 'pinned' } } },
+  turbo: { title: 'Turbo (4 bits per dimension)', about: 'Uses 1/8 of the memory.', config: { turbo: { memory: 'pinned' } } },
+  binary: { title: 'Binary (1 bit per dimension)', about: 'Uses 1/32 of the memory. Suits vectors with 1,000 or more dimensions.', config: { binary: { memory: 'pinned' } } },
+  product: { title: 'Product (x16)', about: 'Uses 1/16 of the memory, but is slower and less accurate.', config: { product: { compression: 'x16', memory: 'pinned' } } },
 } as const;
 
 export type Quantization = keyof typeof quantizations;

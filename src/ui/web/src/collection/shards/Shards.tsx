@@ -37,15 +37,15 @@ export default function Shards({ collection }: PartProps) {
     { name: 'shard', title: 'Shard', width: hasKeys ? '180px' : '72px', sortBy: ({ id }) => id, render: ({ id, key }) => <>{id}{key !== undefined && <span className="soft"> {String(key)}</span>}</> },
     { name: 'points', title: 'Points', width: '92px', align: 'right', render: (shard) => <Count value={pointsOf(shard)} /> },
     ...peers.map((peer): Column<Shard> => ({
-      name: `peer ${peer}`, title: isAlone ? 'State' : <span title={silent.has(peer) ? 'This peer does not answer.' : `Peer ${peer}`}>{silent.has(peer) && <Shape level="bad" />} {nameOf(peer)}</span>,
+      name: `peer ${peer}`, title: isAlone ? 'State' : <span title={silent.has(peer) ? 'This peer is unresponsive.' : `Peer ${peer}`}>{silent.has(peer) && <Shape level="bad" />} {nameOf(peer)}</span>,
       render: ({ copies }) => <CopyCell copy={copies.find((copy) => copy.peer === peer)} isSilent={silent.has(peer)} />,
     })),
   ];
   return (
     <div className="stack shards">
       <p className="soft">
-        {isAlone ? `${many(told.shards.length, 'shard')} on this server, which stands alone.` : (
-          <>{many(told.shards.length, 'shard')} on {many(peers.length, 'peer')}{told.replicationFactor !== undefined && `, wanted with ${many(told.replicationFactor, 'copy', 'copies')} each`}. Copies are moved under <a href={link(['cluster'])}>Cluster</a>.</>
+        {isAlone ? `${many(told.shards.length, 'shard')} on this single-node server.` : (
+          <>{many(told.shards.length, 'shard')} on {many(peers.length, 'peer')}{told.replicationFactor !== undefined && `, with replication factor ${told.replicationFactor}`}. Move or replicate shards on the <a href={link(['cluster'])}>Cluster</a> page.</>
         )}
       </p>
       <Moving transfers={told.transfers} reshardings={told.reshardings} nameOf={nameOf} />
@@ -58,24 +58,24 @@ export default function Shards({ collection }: PartProps) {
 
 function CopyCell({ copy, isSilent }: { copy: Copy | undefined; isSilent: boolean }) {
   if (!copy) return <span className="soft">–</span>;
-  const shown = isSilent ? { level: 'bad' as const, word: 'no answer', why: 'The peer does not answer.' } : copyState(copy.state);
+  const shown = isSilent ? { level: 'bad' as const, word: 'Unresponsive', why: 'The peer that holds this replica is unresponsive.' } : copyState(copy.state);
   return (
     <span title={shown.why}>
-      <Shape level={shown.level} /> {copy.isIndexing && shown.level === 'ok' ? 'indexing' : shown.word}
+      <Shape level={shown.level} /> {copy.isIndexing && shown.level === 'ok' ? 'Indexing' : shown.word}
       {copy.bytes !== undefined && <span className="soft"> <Bytes value={copy.bytes} /></span>}
     </span>
   );
 }
 
-const methods: Record<string, string> = { stream_records: 'point by point', snapshot: 'by a snapshot', wal_delta: 'by what it missed' };
+const methods: Record<string, string> = { stream_records: 'by streaming records', snapshot: 'by snapshot transfer', wal_delta: 'by WAL delta transfer' };
 
 function Moving({ transfers, reshardings, nameOf }: { transfers: readonly Transfer[]; reshardings: readonly Resharding[]; nameOf: (id: number) => string }) {
   if (transfers.length + reshardings.length === 0) return null;
   return (
-    <ul className="plain-list" aria-label="What is moving">
+    <ul className="plain-list" aria-label="Shard transfers and resharding">
       {transfers.map(({ shard_id: shard, to_shard_id: other, from, to, sync, method, comment }) => (
         <li key={`${shard} ${from} ${to}`}>
-          <Shape level="notice" /> Shard {shard} is {sync ? 'copied' : 'moved'} from {nameOf(from)} to {nameOf(to)}{other !== undefined && `, into shard ${other}`} {methods[method] ?? ''}
+          <Shape level="notice" /> Shard {shard} is being {sync ? 'replicated' : 'moved'} from {nameOf(from)} to {nameOf(to)}{other !== undefined && `, into shard ${other}`} {methods[method] ?? ''}
           {comment && <span className="soft"> {comment}</span>}
         </li>
       ))}

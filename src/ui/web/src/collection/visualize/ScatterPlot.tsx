@@ -128,9 +128,9 @@ export function Canvas({ places, colours, only, chosen, label, onHover, onChoose
         onPointerLeave={() => { setHovered(undefined); onHover(undefined, 0, 0); }}
       />
       <div className="zoom">
-        <button type="button" className="button small" aria-label="Nearer" onClick={() => zoomAt(1.5, 0, 0)}>+</button>
-        <button type="button" className="button small" aria-label="Farther" onClick={() => zoomAt(1 / 1.5, 0, 0)}>−</button>
-        {view !== start && <button type="button" className="button small" onClick={() => setView(start)}>All</button>}
+        <button type="button" className="button small" aria-label="Zoom in" onClick={() => zoomAt(1.5, 0, 0)}>+</button>
+        <button type="button" className="button small" aria-label="Zoom out" onClick={() => zoomAt(1 / 1.5, 0, 0)}>−</button>
+        {view !== start && <button type="button" className="button small" onClick={() => setView(start)}>Reset view</button>}
       </div>
     </>
   );

@@ -39,8 +39,8 @@ interface Near { point: number; x: number; y: number }
 export default function Picture({ collection, info }: PartProps) {
   const { fields, loading } = useFields(collection, info);
   const vectors = useMemo(() => vectorKinds(info), [info]);
-  if (info.points_count === 0) return <Empty title="Nothing to draw yet"><p className="soft">With points in the collection, this shows which of them lie close together.</p></Empty>;
-  if (vectors.length === 0) return <Empty title="These points have no vectors">Their payload is under “Points”.</Empty>;
+  if (info.points_count === 0) return <Empty title="No points to visualize"><p className="soft">Once the collection has points, this tab projects their vectors to 2D with PCA and UMAP.</p></Empty>;
+  if (vectors.length === 0) return <Empty title="This collection has no vectors">The “Points” tab shows the payloads.</Empty>;
   if (loading) return <Loading rows={12} />;
   return <Drawing collection={collection} fields={fields} vectors={vectors} />;
 }
@@ -75,19 +75,19 @@ function Drawing({ collection, fields, vectors }: { collection: string; fields: 
           <FilterBar collection={collection} fields={fields} vectors={vectors.map(({ name }) => name)} filter={filter} onChange={(next) => setFilterParam(filterText(next))} />
           <div className="row">
             {vectors.length > 1 && <Select label="Vector" value={using} onChange={setUsing} options={vectors.map((one) => ({ value: one.name, title: vectorTitle(one) }))} />}
-            <Select label="How many points" value={limitParam} onChange={setLimit} options={sizes.map((size) => ({ value: String(size), title: `${exactNumber(size)} points` }))} />
-            {progress ? <button type="button" className="button" onClick={stop}>Stop</button> : <button type="button" className="button" onClick={again}>Draw again</button>}
+            <Select label="Sample size" value={limitParam} onChange={setLimit} options={sizes.map((size) => ({ value: String(size), title: `${exactNumber(size)} points` }))} />
+            {progress ? <button type="button" className="button" onClick={stop}>Stop</button> : <button type="button" className="button" onClick={again}>Resample</button>}
           </div>
         </div>
         {error !== undefined && <Failed error={error} retry={again} />}
         <div className="picture-box">
           {drawn && points && points.length > 0 && (
             <Canvas
-              places={drawn.places} colours={colours.places} only={only} chosen={pinned?.point} label={`${many(points.length, 'point')} by likeness${colour === '' ? '' : `, coloured by ${colour}`}`}
+              places={drawn.places} colours={colours.places} only={only} chosen={pinned?.point} label={`${many(points.length, 'point')} projected to 2D${colour === '' ? '' : `, coloured by ${colour}`}`}
               onHover={(at, x, y) => setHovered(at === undefined ? undefined : { point: at, x, y })} onChoose={(at, x, y) => setPinned(at === undefined ? undefined : { point: at, x, y })}
             />
           )}
-          {points?.length === 0 && <Empty title="No point matches" />}
+          {points?.length === 0 && <Empty title="No points match the filter" />}
           {progress && (
             <div className="picture-progress" role="status">
               <span>{progress.words}</span>
@@ -104,7 +104,7 @@ function Drawing({ collection, fields, vectors }: { collection: string; fields: 
         </div>
         {points && points.length > 0 && (
           <div className="legend">
-            <label className="row small soft">Colour <Select value={colour} onChange={setColour} options={[...names.map((name) => ({ value: name, title: name })), { value: '-', title: 'none' }]} /></label>
+            <label className="row small soft">Colour by <Select value={colour} onChange={setColour} options={[...names.map((name) => ({ value: name, title: name })), { value: '-', title: 'none' }]} /></label>
             <Legend colours={colours} only={only} onOnly={setOnly} />
           </div>
         )}
@@ -127,9 +127,9 @@ function useDrawing(wanted: Pick<Order, 'collection' | 'filter' | 'using' | 'lim
     const worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
     running.current = worker;
     setError(undefined);
-    setProgress({ words: 'Beginning', share: 0 });
+    setProgress({ words: 'Starting', share: 0 });
     worker.onerror = (event) => {
-      setError(new Error(event.message || 'The picture cannot be computed in this browser.'));
+      setError(new Error(event.message || 'This browser cannot compute the projection.'));
       setProgress(undefined);
     };
     worker.onmessage = ({ data }: MessageEvent<Report>) => {
@@ -137,7 +137,7 @@ function useDrawing(wanted: Pick<Order, 'collection' | 'filter' | 'using' | 'lim
       else if (data.what === 'points') setDrawn(data);
       else if (data.what === 'places') {
         setDrawn((old) => old && { ...old, places: data.places });
-        setProgress({ words: 'Laying them out', share: data.share });
+        setProgress({ words: 'Running UMAP', share: data.share });
       } else {
         setProgress(undefined);
         if (data.what === 'failed') setError(new Error(data.message));
@@ -193,17 +193,17 @@ function Card({ point, at, isPinned, names, similar, onFilter, onOpen, onClose }
             return (
               <tr key={name}>
                 <th scope="row">{name}</th>
-                <td>{isPinned && !Array.isArray(value) && !text.endsWith('…') ? <button type="button" title="Only points with this value" onClick={() => onFilter(name, value)}>{text}</button> : text}</td>
+                <td>{isPinned && !Array.isArray(value) && !text.endsWith('…') ? <button type="button" title="Filter by this value" onClick={() => onFilter(name, value)}>{text}</button> : text}</td>
               </tr>
             );
           })}
-          {rows.length === 0 && <tr><td className="soft">Point {String(point.id)}, without a payload</td></tr>}
+          {rows.length === 0 && <tr><td className="soft">Point {String(point.id)} has no payload.</td></tr>}
         </tbody>
       </table>
       {isPinned && (
         <div className="row">
-          <a className="button small" href={similar}>Similar to this</a>
-          <button type="button" className="button small" onClick={onOpen}>Open</button>
+          <a className="button small" href={similar}>Find similar</a>
+          <button type="button" className="button small" onClick={onOpen}>Details</button>
           <button type="button" className="button small plain" onClick={onClose}>Close</button>
         </div>
       )}
@@ -216,13 +216,13 @@ function Legend({ colours, only, onOnly }: { colours: Colouring; only: number | 
     const mix = Array.from({ length: steps }, (_, step) => scaleColour(step)).join(', ');
     return (
       <span className="scale small number">
-        {count(colours.from)} <i style={{ background: `linear-gradient(90deg, ${mix})` }} /> {count(colours.to)} <span className="soft">half of them below {count(colours.middle)}</span>
+        {count(colours.from)} <i style={{ background: `linear-gradient(90deg, ${mix})` }} /> {count(colours.to)} <span className="soft">median {count(colours.middle)}</span>
       </span>
     );
   }
   const entries = [...colours.legend.map(({ value, count: points }, place) => ({ value, points, place })), ...(colours.legend.length > 0 && colours.others > 0 ? [{ value: 'others', points: colours.others, place: other }] : [])];
   return entries.map(({ value, points, place }) => (
-    <button key={place} type="button" aria-pressed={only === place} title="Show only these" onClick={() => onOnly(only === place ? undefined : place)}>
+    <button key={place} type="button" aria-pressed={only === place} title="Highlight these points" onClick={() => onOnly(only === place ? undefined : place)}>
       <i style={{ background: place === other ? 'var(--text-soft)' : `var(--series-${place + 1})` }} />
       {value} <span className="soft number">{count(points)}</span>
     </button>

@@ -22,14 +22,14 @@ self.addEventListener('message', ({ data }: MessageEvent<Order>) => {
 async function ask<T>({ base, headers, collection }: Order, rest: readonly string[], body: unknown): Promise<T> {
   const response = await fetch(base + path('collections', collection, ...rest), { method: 'POST', headers, body: jsonText(body) });
   const answer = parseJson(await response.text()) as { result: T; status: { error?: string } | string };
-  if (!response.ok) throw new Error(typeof answer.status === 'object' ? answer.status.error : `The server answered ${response.status}.`);
+  if (!response.ok) throw new Error(typeof answer.status === 'object' ? answer.status.error : `The server responded with status ${response.status}.`);
   return answer.result;
 }
 
 async function draw(order: Order): Promise<void> {
   const { points, vectors } = await load(order);
   if (points.length === 0) return tell({ what: 'points', points, places: new Float32Array() });
-  tell({ what: 'progress', words: 'Finding the main directions', share: 0 });
+  tell({ what: 'progress', words: 'Running PCA', share: 0 });
   const reduced = principalComponents(vectors, components);
   const first = new Float32Array(points.length * 2);
   for (let row = 0; row < points.length; row++) {
@@ -43,7 +43,7 @@ async function draw(order: Order): Promise<void> {
 
 /** Points with the vector that is wanted, in pages, so that the answers stay small and progress shows. */
 async function load(order: Order): Promise<{ points: PicturePoint[]; vectors: Matrix }> {
-  tell({ what: 'progress', words: 'Drawing points by lot', share: 0 });
+  tell({ what: 'progress', words: 'Sampling points', share: 0 });
   const drawn = await ask<{ points: { id: PointId }[] }>(order, ['points', 'query'], { query: { sample: 'random' }, filter: order.filter, limit: order.limit, with_payload: false });
   const ids = drawn.points.map(({ id }) => id);
   const points: PicturePoint[] = [];
@@ -67,7 +67,7 @@ async function load(order: Order): Promise<{ points: PicturePoint[]; vectors: Ma
       writeRow(vector, data.subarray(points.length * columns, (points.length + 1) * columns));
       points.push({ id: point.id, payload: Object.fromEntries(order.fields.map((name) => [name, shortened(valueAt(point.payload, name))])) });
     }
-    tell({ what: 'progress', words: 'Reading vectors', share: Math.min(1, (from + pointsInPage) / ids.length) });
+    tell({ what: 'progress', words: 'Fetching vectors', share: Math.min(1, (from + pointsInPage) / ids.length) });
   }
   return { points, vectors: { data: data.subarray(0, points.length * columns), rows: points.length, columns } };
 }
@@ -79,8 +79,8 @@ function shortened(value: unknown): unknown {
 }
 
 function arrange(points: Matrix, begin: Float32Array): void {
-  const near = nearestNeighbours(points, neighbours, (share) => tell({ what: 'progress', words: 'Finding neighbours', share }));
-  tell({ what: 'progress', words: 'Laying them out', share: 0 });
+  const near = nearestNeighbours(points, neighbours, (share) => tell({ what: 'progress', words: 'Building the k-NN graph', share }));
+  tell({ what: 'progress', words: 'Running UMAP', share: 0 });
   // It begins well arranged, so that a few rounds do.
   const epochs = points.rows > 4000 ? 100 : 200;
   const layout = new UMAP({ nNeighbors: neighbours, nEpochs: epochs, negativeSampleRate: 3, minDist: 0.12, random: randomNumbers(11) });
