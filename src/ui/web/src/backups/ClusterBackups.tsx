@@ -50,7 +50,8 @@ export function ClusterBackups({ mayManage }: { mayManage: boolean }) {
   const close = () => setAsked(undefined);
 
   if (loading) return <Loading />;
-  if (!data && error?.message.includes('no target')) return <NoTarget />;
+  // The request has no parameters, so the server rejects it with 400 only when no backup target is configured.
+  if (!data && error?.status === 400) return <NoTarget />;
   if (!data) return <Failed error={error} retry={reload} />;
   const make = <button type="button" className="button main" disabled={isBusy} onClick={() => setAsked({ what: 'make' })}>Back up now</button>;
   return (

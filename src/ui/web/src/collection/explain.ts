@@ -63,13 +63,19 @@ export function workWords(shard: ShardReport): string[] {
   return words;
 }
 
-/** Below it a missing index costs nothing that one notices. */
-const manyPayloads = 1000;
+/** A missing payload index has no noticeable cost until a request reads this many payloads. */
+const largePayloadScan = 1000;
+/** The server gives advice about a full scan once a stage reads this many vectors. */
+const largeVectorScan = 10_000;
 
-/** Whether the advice is worth a person's attention now. */
-export function isCostly({ advice, stages }: Explanation): boolean {
-  const read = stages.flatMap(({ shards }) => shards).reduce((sum, shard) => sum + (shard.without_index?.length ? (shard.payloads_read ?? 0) : 0), 0);
-  return read >= manyPayloads || advice.some((sentence) => !sentence.startsWith('no index on'));
+/** Returns whether the advice deserves a warning: the request scanned many payloads or vectors, or a peer could not report its work. */
+export function isCostly({ stages }: Explanation): boolean {
+  const reports = stages.flatMap(({ shards }) => shards);
+  const payloads = reports.reduce((sum, shard) => sum + (shard.without_index?.length ? (shard.payloads_read ?? 0) : 0), 0);
+  const scannedVectors = ({ shards }: Stage) => shards.reduce((sum, shard) => sum + (shard.strategy === 'scan' ? (shard.vectors_read ?? 0) : 0), 0);
+  return payloads >= largePayloadScan
+    || stages.some((stage) => scannedVectors(stage) >= largeVectorScan)
+    || reports.some((shard) => shard.strategy === null && shard.peer_id !== undefined);
 }
 
 /** Fields of the filter that payloads had to be read for. */
