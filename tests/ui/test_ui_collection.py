@@ -249,7 +249,7 @@ def test_kinds_of_searches(shared_server: ServerProcess, houses: str, open_page:
             page.get_by_role("button", name="+ Feedback").click()
             page.get_by_label("Feedback example 1").fill("21")
         page.get_by_role("button", name="Search", exact=True).click()
-        expect(page.locator(".search-hits:not(.is-old)")).to_be_visible()
+        expect(page.locator(".search-hits:not(.is-stale)")).to_be_visible()
         expect(rows(page, "Results")).to_have_count(5)
         expect(page.get_by_role("alert")).to_have_count(0)
 

@@ -39,7 +39,7 @@ def test_first_minute_by_code(new_server: Callable, open_page: Callable[..., Pag
     """What the page shows is run as it stands."""
     server = new_server().start()
     page = open_page(server)
-    code = page.locator(".first-code pre")
+    code = page.locator(".quick-start-code pre")
     page.get_by_role("tab", name="Python").click()
     expect(code).to_contain_text("from qdrant_client import QdrantClient")
     found = subprocess.run([sys.executable, "-c", code.inner_text()], capture_output=True, text=True, timeout=60, check=True)
@@ -85,7 +85,7 @@ def test_operator_at_night(new_server: Callable, open_page: Callable[..., Page],
     expect(verdict).to_contain_text(re.compile("Degraded|At risk"))
     verdict.get_by_role("link").click()
     address = lost.p2p_uri.removeprefix("http://").rstrip("/")
-    silent = page.locator(".peer.silent")
+    silent = page.locator(".peer.unresponsive")
     expect(silent).to_contain_text(address)
     expect(silent).to_contain_text("unresponsive")
     expect(page.locator(".findings li").first).to_contain_text(re.compile("docs|peer"))

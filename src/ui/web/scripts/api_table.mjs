@@ -10,7 +10,7 @@ const source = readFileSync(new URL('../../../api/rest/route_table.cpp', import.
 // What the server takes beyond the document.
 const boolean = { type: 'boolean' };
 const text = { type: 'string' };
-const own = {
+const extraBodies = {
   'POST /cluster/autopilot': { type: 'object', properties: { paused: boolean } },
   'POST /backups/{backup_name}/restore': {
     type: 'object',
@@ -18,60 +18,60 @@ const own = {
   },
   'POST /logger': { type: 'object', properties: { log_level: text } },
 };
-const explained = ['QueryRequest', 'ScrollRequest', 'CountRequest'];
-for (const name of explained) document.components.schemas[name].properties.explain = boolean;
+const explainable = ['QueryRequest', 'ScrollRequest', 'CountRequest'];
+for (const name of explainable) document.components.schemas[name].properties.explain = boolean;
 
 /** Each type: `f` fields, `m` the values of a map, `i` items of a list, `v` words that may stand there. Numbers are places in `types`. */
 const types = [];
-const known = new Map();
+const indexBySchema = new Map();
 
 /** All that a value may be, with references followed and alternatives laid side by side. */
 function alternatives(schema, seen = new Set()) {
   if (schema === undefined || schema === true || seen.has(schema)) return [];
   seen.add(schema);
   if (schema.$ref) return alternatives(document.components.schemas[schema.$ref.split('/').at(-1)], seen);
-  const several = [...(schema.anyOf ?? []), ...(schema.oneOf ?? []), ...(schema.allOf ?? [])];
-  return [schema, ...several.flatMap((one) => alternatives(one, seen))];
+  const variants = [...(schema.anyOf ?? []), ...(schema.oneOf ?? []), ...(schema.allOf ?? [])];
+  return [schema, ...variants.flatMap((variant) => alternatives(variant, seen))];
 }
 
 function typeOf(schema) {
   const all = alternatives(schema);
   const name = JSON.stringify(schema);
-  if (known.has(name)) return known.get(name);
-  const place = types.length;
-  known.set(name, place);
+  if (indexBySchema.has(name)) return indexBySchema.get(name);
+  const index = types.length;
+  indexBySchema.set(name, index);
   const type = {};
   types.push(type);
   const fields = {};
-  for (const one of all) {
-    for (const [field, inside] of Object.entries(one.properties ?? {})) (fields[field] ??= []).push(inside);
-    if (one.additionalProperties && one.additionalProperties !== true) type.m = typeOf(one.additionalProperties);
-    if (one.items) type.i = type.i === undefined ? typeOf(one.items) : typeOf({ anyOf: [one.items, ...items(all)] });
-    if (one.enum) type.v = [...new Set([...(type.v ?? []), ...one.enum])];
-    if (one.type === 'boolean') type.v = [...new Set([...(type.v ?? []), true, false])];
+  for (const variant of all) {
+    for (const [field, fieldSchema] of Object.entries(variant.properties ?? {})) (fields[field] ??= []).push(fieldSchema);
+    if (variant.additionalProperties && variant.additionalProperties !== true) type.m = typeOf(variant.additionalProperties);
+    if (variant.items) type.i = type.i === undefined ? typeOf(variant.items) : typeOf({ anyOf: [variant.items, ...items(all)] });
+    if (variant.enum) type.v = [...new Set([...(type.v ?? []), ...variant.enum])];
+    if (variant.type === 'boolean') type.v = [...new Set([...(type.v ?? []), true, false])];
   }
   if (Object.keys(fields).length > 0) {
-    type.f = Object.fromEntries(Object.entries(fields).map(([field, inside]) => [field, typeOf(inside.length === 1 ? inside[0] : { anyOf: inside })]));
+    type.f = Object.fromEntries(Object.entries(fields).map(([field, schemas]) => [field, typeOf(schemas.length === 1 ? schemas[0] : { anyOf: schemas })]));
   }
-  return place;
+  return index;
 }
 
-const items = (all) => all.flatMap((one) => (one.items ? [one.items] : []));
+const items = (all) => all.flatMap((variant) => (variant.items ? [variant.items] : []));
 
 const constants = Object.fromEntries([...source.matchAll(/#define (QD_\w+) (.*)/g)].map(([, name, value]) => [name, value]));
 const pathOf = (expression) => {
-  let whole = expression;
-  while (/QD_\w+/.test(whole)) whole = whole.replace(/QD_\w+/, (name) => constants[name]);
-  return [...whole.matchAll(/"([^"]*)"/g)].map(([, part]) => part).join('');
+  let expanded = expression;
+  while (/QD_\w+/.test(expanded)) expanded = expanded.replace(/QD_\w+/, (name) => constants[name]);
+  return [...expanded.matchAll(/"([^"]*)"/g)].map(([, part]) => part).join('');
 };
 
 const routes = [...source.matchAll(/Route\{k(\w+), ([^,]+),/g)]
   .map(([, method, expression]) => [method.toUpperCase(), pathOf(expression)])
   .filter(([method]) => method !== 'HEAD')
   .map(([method, path]) => {
-    const described = document.paths[path]?.[method.toLowerCase()];
-    const body = own[`${method} ${path}`] ?? described?.requestBody?.content?.['application/json']?.schema;
-    const query = (described?.parameters ?? []).filter((one) => one.in === 'query').map((one) => one.name);
+    const operation = document.paths[path]?.[method.toLowerCase()];
+    const body = extraBodies[`${method} ${path}`] ?? operation?.requestBody?.content?.['application/json']?.schema;
+    const query = (operation?.parameters ?? []).filter((parameter) => parameter.in === 'query').map((parameter) => parameter.name);
     return [method, path, query, ...(body ? [typeOf(body)] : [])];
   });
 

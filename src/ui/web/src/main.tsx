@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createRoot } from 'react-dom/client';
-import { Frame } from './app/Layout';
+import { Layout } from './app/Layout';
 import { applyTheme } from './app/theme';
 import './ui/tokens.css';
 import './ui/base.css';
@@ -8,4 +8,4 @@ import './ui/ui.css';
 import './app/layout.css';
 
 applyTheme();
-createRoot(document.getElementById('root') as HTMLElement).render(<Frame />);
+createRoot(document.getElementById('root') as HTMLElement).render(<Layout />);

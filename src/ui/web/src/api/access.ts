@@ -7,9 +7,9 @@ import { sendRaw } from './client';
 /** `manage`: everything; `read`: look at everything; `collections`: only what belongs to some collections. */
 export type Access = 'manage' | 'read' | 'collections';
 
-let known: { key: string; access: Promise<Access> } | undefined;
+let cached: { key: string; access: Promise<Access> } | undefined;
 
-async function ask(): Promise<Access> {
+async function probeAccess(): Promise<Access> {
   const isAllowed = async (path: string) => (await sendRaw({ method: 'GET', path }, { background: true })).status < 400;
   if (await isAllowed('/profiler/slow_requests?limit=1')) return 'manage';
   return (await isAllowed('/quotas')) ? 'read' : 'collections';
@@ -20,18 +20,18 @@ export function useAccess(): Access | undefined {
   const [access, setAccess] = useState<Access>();
   const key = apiKey();
   useEffect(() => {
-    let isWanted = true;
-    if (known?.key !== key) known = { key, access: ask() };
-    const question = known;
-    question.access.then(
-      (found) => isWanted && setAccess(found),
+    let isMounted = true;
+    if (cached?.key !== key) cached = { key, access: probeAccess() };
+    const probe = cached;
+    probe.access.then(
+      (level) => isMounted && setAccess(level),
       () => {
         // No answer: asked again by whatever needs it next.
-        if (known === question) known = undefined;
+        if (cached === probe) cached = undefined;
       },
     );
     return () => {
-      isWanted = false;
+      isMounted = false;
     };
   }, [key]);
   return access;

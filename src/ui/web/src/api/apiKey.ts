@@ -2,18 +2,18 @@
 /** The API key: kept for the tab, or in the browser where the user asks for it. One for each server behind a proxy. */
 import { apiPrefix } from './prefix';
 
-const name = `qdrantd-key:${apiPrefix}`;
+const storageKey = `qdrantd-key:${apiPrefix}`;
 
 export function apiKey(): string {
-  return sessionStorage.getItem(name) ?? localStorage.getItem(name) ?? '';
+  return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? '';
 }
 
 export function isKeyRemembered(): boolean {
-  return localStorage.getItem(name) !== null;
+  return localStorage.getItem(storageKey) !== null;
 }
 
 export function setApiKey(key: string, remember: boolean): void {
-  sessionStorage.removeItem(name);
-  localStorage.removeItem(name);
-  if (key !== '') (remember ? localStorage : sessionStorage).setItem(name, key);
+  sessionStorage.removeItem(storageKey);
+  localStorage.removeItem(storageKey);
+  if (key !== '') (remember ? localStorage : sessionStorage).setItem(storageKey, key);
 }

@@ -16,7 +16,7 @@ export class ApiError extends Error {
   }
 }
 
-export interface Answer {
+export interface ApiResponse {
   status: number;
   headers: Headers;
   /** As it came. */
@@ -31,11 +31,11 @@ export interface SendOptions {
   /** Asked by the page itself, again and again: not shown in the list of requests unless wanted. */
   background?: boolean;
   /** Gets the seconds that the server says it worked, of all requests with these options. */
-  spent?: { seconds: number };
+  serverTime?: { seconds: number };
 }
 
-export interface Sent {
-  number: number;
+export interface LoggedRequest {
+  id: number;
   at: Date;
   request: ApiRequest;
   background: boolean;
@@ -45,35 +45,35 @@ export interface Sent {
   error?: string;
 }
 
-const kept = 200;
-let sent: readonly Sent[] = [];
-let count = 0;
-const watchers = new Set<() => void>();
+const maxLogEntries = 200;
+let logEntries: readonly LoggedRequest[] = [];
+let lastId = 0;
+const listeners = new Set<() => void>();
 
 export const requestLog = {
-  get: () => sent,
+  get: () => logEntries,
   clear: () => replaceLog([]),
-  watch: (tell: () => void) => {
-    watchers.add(tell);
-    return () => watchers.delete(tell);
+  subscribe: (listener: () => void) => {
+    listeners.add(listener);
+    return () => listeners.delete(listener);
   },
 };
 
-function replaceLog(entries: readonly Sent[]): void {
-  sent = entries;
-  watchers.forEach((tell) => tell());
+function replaceLog(entries: readonly LoggedRequest[]): void {
+  logEntries = entries;
+  listeners.forEach((listener) => listener());
 }
 
-function note(request: ApiRequest, background: boolean): (end: Partial<Sent>) => void {
-  const number = ++count;
-  replaceLog([{ number, at: new Date(), request, background }, ...sent].slice(0, kept));
-  return (end) => replaceLog(sent.map((entry) => (entry.number === number ? { ...entry, ...end } : entry)));
+function logRequest(request: ApiRequest, background: boolean): (outcome: Partial<LoggedRequest>) => void {
+  const id = ++lastId;
+  replaceLog([{ id, at: new Date(), request, background }, ...logEntries].slice(0, maxLogEntries));
+  return (outcome) => replaceLog(logEntries.map((entry) => (entry.id === id ? { ...entry, ...outcome } : entry)));
 }
 
 /** Called when the server wants a key, or does not take this one. */
-let onDenied: (error: ApiError) => void = () => {};
-export function whenDenied(handler: (error: ApiError) => void): void {
-  onDenied = handler;
+let unauthorizedHandler: (error: ApiError) => void = () => {};
+export function onUnauthorized(handler: (error: ApiError) => void): void {
+  unauthorizedHandler = handler;
 }
 
 export function headersFor(request: ApiRequest): Record<string, string> {
@@ -84,9 +84,9 @@ export function headersFor(request: ApiRequest): Record<string, string> {
 }
 
 /** The answer whatever its status is; throws only where none came. */
-export async function sendRaw(request: ApiRequest, options: SendOptions = {}): Promise<Answer> {
-  const finish = note(request, options.background ?? false);
-  const begin = performance.now();
+export async function sendRaw(request: ApiRequest, options: SendOptions = {}): Promise<ApiResponse> {
+  const finish = logRequest(request, options.background ?? false);
+  const startedAt = performance.now();
   try {
     const response = await fetch(apiPrefix + request.path, {
       method: request.method,
@@ -96,51 +96,51 @@ export async function sendRaw(request: ApiRequest, options: SendOptions = {}): P
       cache: 'no-store',
     });
     const text = await response.text();
-    const milliseconds = performance.now() - begin;
+    const milliseconds = performance.now() - startedAt;
     finish({ status: response.status, milliseconds, bytes: text.length });
-    const json = parsed(text);
-    const worked = (json as { time?: unknown } | null | undefined)?.time;
-    if (options.spent && typeof worked === 'number') options.spent.seconds += worked;
+    const json = tryParseJson(text);
+    const serverSeconds = (json as { time?: unknown } | null | undefined)?.time;
+    if (options.serverTime && typeof serverSeconds === 'number') options.serverTime.seconds += serverSeconds;
     return { status: response.status, headers: response.headers, text, json, milliseconds };
   } catch (error) {
     const cancelled = options.signal?.aborted ?? false;
-    finish({ milliseconds: performance.now() - begin, error: cancelled ? 'cancelled' : 'no response' });
+    finish({ milliseconds: performance.now() - startedAt, error: cancelled ? 'cancelled' : 'no response' });
     if (cancelled) throw error;
     throw new ApiError('Cannot reach the server. Check that it is running and that the network is up.', 0);
   }
 }
 
 /** The JSON of a successful answer, whole: with `time`, `usage` and `explain` beside `result`. */
-export async function sendWhole<T>(request: ApiRequest, options: SendOptions = {}): Promise<T> {
-  const answer = await sendRaw(request, options);
-  if (answer.status >= 200 && answer.status < 300) return answer.json as T;
-  const error = new ApiError(errorWords(answer), answer.status);
+export async function sendForBody<T>(request: ApiRequest, options: SendOptions = {}): Promise<T> {
+  const response = await sendRaw(request, options);
+  if (response.status >= 200 && response.status < 300) return response.json as T;
+  const error = new ApiError(responseErrorMessage(response), response.status);
   // 403 is for a key that may do other things: the place that asked says so.
-  if (answer.status === 401) onDenied(error);
+  if (response.status === 401) unauthorizedHandler(error);
   throw error;
 }
 
 /** `result` of a successful answer. */
 export async function send<T>(request: ApiRequest, options: SendOptions = {}): Promise<T> {
-  return (await sendWhole<{ result: T }>(request, options)).result;
+  return (await sendForBody<{ result: T }>(request, options)).result;
 }
 
 export async function sendText(request: ApiRequest, options: SendOptions = {}): Promise<string> {
-  const answer = await sendRaw(request, options);
-  if (answer.status < 300) return answer.text;
-  throw new ApiError(errorWords(answer), answer.status);
+  const response = await sendRaw(request, options);
+  if (response.status < 300) return response.text;
+  throw new ApiError(responseErrorMessage(response), response.status);
 }
 
-export function curlOf(request: ApiRequest): string {
+export function curlCommand(request: ApiRequest): string {
   return asCurl(request, location.origin + apiPrefix, apiKey() !== '');
 }
 
 /** What went wrong, in the server's words where it has some. */
-export function errorWords(answer: Pick<Answer, 'status' | 'text' | 'json'>): string {
-  const status = (answer.json as { status?: { error?: unknown } } | undefined)?.status;
+export function responseErrorMessage(response: Pick<ApiResponse, 'status' | 'text' | 'json'>): string {
+  const status = (response.json as { status?: { error?: unknown } } | undefined)?.status;
   if (typeof status === 'object' && status !== null && typeof status.error === 'string') return status.error;
-  if (answer.text !== '' && answer.text.length < 500 && !answer.text.trimStart().startsWith('<')) return answer.text;
-  const known: Record<number, string> = {
+  if (response.text !== '' && response.text.length < 500 && !response.text.trimStart().startsWith('<')) return response.text;
+  const byStatus: Record<number, string> = {
     401: 'The server requires an API key.',
     403: 'The API key does not have permission for this request.',
     404: 'The requested resource does not exist.',
@@ -148,14 +148,14 @@ export function errorWords(answer: Pick<Answer, 'status' | 'text' | 'json'>): st
     502: 'The reverse proxy cannot reach the server.',
     504: 'The reverse proxy timed out waiting for the server.',
   };
-  return known[answer.status] ?? `The server responded with status ${answer.status}.`;
+  return byStatus[response.status] ?? `The server responded with status ${response.status}.`;
 }
 
-export function wordsOf(error: unknown): string {
+export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Files of the server: large, so they are neither kept in memory nor sent without a word on how far they are. */
-import { ApiError, errorWords, headersFor } from './client';
+import { ApiError, responseErrorMessage, headersFor } from './client';
 import { parseJson } from './json';
 import { apiKey } from './apiKey';
 import { apiPrefix } from './prefix';
@@ -16,16 +16,16 @@ export async function download(path: string, name: string): Promise<void> {
   if (file === null) return; // the user closed the dialog
   const request: ApiRequest = { method: 'GET', path };
   const response = await fetch(apiPrefix + path, { headers: headersFor(request) });
-  if (!response.ok || !response.body) throw new ApiError(errorWords({ status: response.status, text: await response.text(), json: undefined }), response.status);
+  if (!response.ok || !response.body) throw new ApiError(responseErrorMessage({ status: response.status, text: await response.text(), json: undefined }), response.status);
   if (file) return response.body.pipeTo(await file.createWritable());
-  const address = URL.createObjectURL(await response.blob());
-  save(address, name);
-  setTimeout(() => URL.revokeObjectURL(address), 60_000);
+  const url = URL.createObjectURL(await response.blob());
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
-function save(address: string, name: string): void {
+function save(url: string, name: string): void {
   const link = document.createElement('a');
-  link.href = address;
+  link.href = url;
   link.download = name;
   document.body.append(link);
   link.click();
@@ -33,27 +33,27 @@ function save(address: string, name: string): void {
 }
 
 /** Sends a file as part `snapshot`; `onProgress` gets the share that is sent. Resolves to the JSON of the response. */
-export function upload(path: string, file: File, onProgress: (share: number) => void, signal: AbortSignal): Promise<unknown> {
+export function upload(path: string, file: File, onProgress: (fraction: number) => void, signal: AbortSignal): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const sending = new XMLHttpRequest();
-    sending.open('POST', apiPrefix + path);
-    if (apiKey() !== '') sending.setRequestHeader('api-key', apiKey());
-    sending.upload.onprogress = (event) => event.lengthComputable && onProgress(event.loaded / event.total);
-    sending.onerror = () => reject(new ApiError('The upload failed because the connection to the server was lost.', 0));
-    sending.onabort = () => reject(new ApiError('The upload was cancelled.', 0));
-    sending.onload = () => {
-      const text = sending.responseText;
-      if (sending.status < 300) resolve(jsonOf(text));
-      else reject(new ApiError(errorWords({ status: sending.status, text, json: jsonOf(text) }), sending.status));
+    const xhr = new XMLHttpRequest();
+    xhr.open('POST', apiPrefix + path);
+    if (apiKey() !== '') xhr.setRequestHeader('api-key', apiKey());
+    xhr.upload.onprogress = (event) => event.lengthComputable && onProgress(event.loaded / event.total);
+    xhr.onerror = () => reject(new ApiError('The upload failed because the connection to the server was lost.', 0));
+    xhr.onabort = () => reject(new ApiError('The upload was cancelled.', 0));
+    xhr.onload = () => {
+      const text = xhr.responseText;
+      if (xhr.status < 300) resolve(tryParseJson(text));
+      else reject(new ApiError(responseErrorMessage({ status: xhr.status, text, json: tryParseJson(text) }), xhr.status));
     };
-    signal.addEventListener('abort', () => sending.abort());
+    signal.addEventListener('abort', () => xhr.abort());
     const form = new FormData();
     form.append('snapshot', file);
-    sending.send(form);
+    xhr.send(form);
   });
 }
 
-function jsonOf(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `GET /cluster/health`: how the cluster is, what happens by itself, and what a person can do. */
-import { useAnswer } from './useRequest';
-import type { Level } from '../ui/StatusIcon';
+import { useRequest } from './useRequest';
+import type { StatusLevel } from '../ui/StatusIcon';
 
 export type Verdict = 'ok' | 'degraded' | 'at_risk' | 'unavailable';
 
@@ -28,7 +28,7 @@ export interface Health {
   findings: Finding[];
 }
 
-export const verdictWords: Record<Verdict | 'info', string> = {
+export const verdictLabels: Record<Verdict | 'info', string> = {
   ok: 'Healthy',
   info: 'Info',
   degraded: 'Degraded',
@@ -36,8 +36,8 @@ export const verdictWords: Record<Verdict | 'info', string> = {
   unavailable: 'Unavailable',
 };
 
-export const verdictLevels: Record<Verdict | 'info', Level> = { ok: 'ok', info: 'notice', degraded: 'warn', at_risk: 'warn', unavailable: 'bad' };
+export const verdictLevels: Record<Verdict | 'info', StatusLevel> = { ok: 'ok', info: 'notice', degraded: 'warn', at_risk: 'warn', unavailable: 'bad' };
 
 export function useHealth() {
-  return useAnswer<Health>({ method: 'GET', path: '/cluster/health' }, { every: 5000 });
+  return useRequest<Health>({ method: 'GET', path: '/cluster/health' }, { refreshMs: 5000 });
 }

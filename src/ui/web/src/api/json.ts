@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON whose large integers stay what they are: ids of points have 64 bits, a number of JavaScript has 53. They become `bigint`. */
 
-const mark = '\u0001integer:';
+const bigintPrefix = '\u0001integer:';
 const largeInteger = /[[:,\s]-?\d{16,}[\s,\]}]/;
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 
 export function parseJson(text: string): unknown {
   if (!largeInteger.test(text)) return JSON.parse(text);
-  const marked = text.replace(token, (found) =>
-    /^-?\d{16,}$/.test(found) && !Number.isSafeInteger(Number(found)) ? `"\\u0001integer:${found}"` : found,
+  const escaped = text.replace(token, (match) =>
+    /^-?\d{16,}$/.test(match) && !Number.isSafeInteger(Number(match)) ? `"\\u0001integer:${match}"` : match,
   );
-  return JSON.parse(marked, (_, value: unknown) => (typeof value === 'string' && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
+  return JSON.parse(escaped, (_, value: unknown) => (typeof value === 'string' && value.startsWith(bigintPrefix) ? BigInt(value.slice(bigintPrefix.length)) : value));
 }
 
 export function jsonText(value: unknown, indent?: number): string {
-  let hasLarge = false;
+  let hasBigint = false;
   const text = JSON.stringify(
     value,
     (_, item: unknown) => {
       if (typeof item !== 'bigint') return item;
-      hasLarge = true;
-      return mark + item.toString();
+      hasBigint = true;
+      return bigintPrefix + item.toString();
     },
     indent,
   );
-  return hasLarge ? text.replace(/"\\u0001integer:(-?\d+)"/g, '$1') : text;
+  return hasBigint ? text.replace(/"\\u0001integer:(-?\d+)"/g, '$1') : text;
 }

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Peers by what tells their addresses apart: ids have sixteen digits, which nobody remembers. */
 import { useMemo } from 'react';
-import { useAnswer } from './useRequest';
+import { useRequest } from './useRequest';
 
-interface ClusterTold { status: string; peers?: Record<string, { uri: string }> }
+interface ClusterResponse { status: string; peers?: Record<string, { uri: string }> }
 
-export type NameOf = (id: number | string) => string;
+export type PeerNameLookup = (id: number | string) => string;
 
 /** `http://qdrant-0.qdrant.svc:6335/` is `qdrant-0` beside `qdrant-1`, and `10.0.0.7:6335` is whole beside `10.0.0.7:6345`. */
 export function shortNames(addresses: readonly string[]): string[] {
-  const whole = addresses.map((address) => address.replace(/^\w+:\/\//, '').replace(/\/.*$/, ''));
-  const hosts = whole.map((name) => name.replace(/:\d+$/, ''));
-  const first = hosts.map((host) => (/^[\d.]+$|[[\]]/.test(host) ? host : (host.split('.')[0] as string)));
-  return [first, hosts].find((names) => new Set(names).size === names.length) ?? whole;
+  const hostsWithPort = addresses.map((address) => address.replace(/^\w+:\/\//, '').replace(/\/.*$/, ''));
+  const hosts = hostsWithPort.map((name) => name.replace(/:\d+$/, ''));
+  const firstLabels = hosts.map((host) => (/^[\d.]+$|[[\]]/.test(host) ? host : (host.split('.')[0] as string)));
+  return [firstLabels, hosts].find((names) => new Set(names).size === names.length) ?? hostsWithPort;
 }
 
 /** Where an address is not known, the last digits of the id. */
-export function usePeerNames(): NameOf {
-  const { data } = useAnswer<ClusterTold>({ method: 'GET', path: '/cluster' }, { every: 60_000 });
+export function usePeerNames(): PeerNameLookup {
+  const { data } = useRequest<ClusterResponse>({ method: 'GET', path: '/cluster' }, { refreshMs: 60_000 });
   return useMemo(() => {
     const peers = Object.entries(data?.peers ?? {});
     const short = shortNames(peers.map(([, { uri }]) => uri));

@@ -19,24 +19,24 @@ export function path(...parts: (string | number)[]): string {
 }
 
 /** Adds parameters; those that are undefined or empty are left out. */
-export function withQuery(address: string, query: Query): string {
+export function withQuery(url: string, query: Query): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
     if (value !== undefined && value !== '') search.set(key, String(value));
   }
   const text = search.toString();
-  return text === '' ? address : `${address}${address.includes('?') ? '&' : '?'}${text}`;
+  return text === '' ? url : `${url}${url.includes('?') ? '&' : '?'}${text}`;
 }
 
-const quoted = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
+const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** The request as a command for a shell. The key stays out of it: `$QDRANT_API_KEY` stands for it. */
 export function asCurl(request: ApiRequest, base: string, withKey: boolean): string {
-  const lines = [`curl${request.method === 'GET' ? '' : ` -X ${request.method}`} ${quoted(base + request.path)}`];
+  const lines = [`curl${request.method === 'GET' ? '' : ` -X ${request.method}`} ${shellQuote(base + request.path)}`];
   if (withKey) lines.push(`-H "api-key: $QDRANT_API_KEY"`);
   if (request.body !== undefined) {
     lines.push(`-H 'Content-Type: application/json'`);
-    lines.push(`-d ${quoted(prettyJson(request.body))}`);
+    lines.push(`-d ${shellQuote(prettyJson(request.body))}`);
   }
   return lines.join(' \\\n  ');
 }

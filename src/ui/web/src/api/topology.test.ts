@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // @vitest-environment jsdom
 import { expect, test } from 'vitest';
-import { fleetOfAll } from './topology';
+import { clusterTopology } from './topology';
 
 test('each point is counted once, however many copies there are', () => {
   const replica = (peer_id: number, state: string, num_points: number) => ({ peer_id, state, num_points, vectors_size_bytes: 100, payloads_size_bytes: 10 });
-  const { collections } = fleetOfAll(
+  const { collections } = clusterTopology(
     {
       collections: {
         books: {

@@ -6,7 +6,7 @@ import { apiKey } from './apiKey';
 import { send, type ApiError, type SendOptions } from './client';
 import type { ApiRequest } from './request';
 
-export interface Loaded<T> {
+export interface RequestState<T> {
   data: T | undefined;
   error: ApiError | undefined;
   /** Nothing is there yet. */
@@ -18,108 +18,108 @@ type Fetch<T> = (request: ApiRequest, options: SendOptions) => Promise<T>;
 
 interface Options<T> {
   /** Milliseconds between two questions; ten times as long while the tab is hidden. */
-  every?: number;
+  refreshMs?: number;
   /** How to ask; otherwise `result` is taken. A function of a module, not of a component. */
   fetch?: Fetch<T>;
 }
 
 interface State { data?: unknown; error?: ApiError }
 
-const nothing: State = {};
-const fresh = 1000;
+const initialState: State = {};
+const freshForMs = 1000;
 /** What costs the server a second is not asked again for so many: an open page takes less than 0.5 % of a processor. */
-const restPerWork = 500;
+const backoffFactor = 500;
 
-class Question {
-  state = nothing;
-  private readonly watchers = new Map<() => void, number>();
+class SharedRequest {
+  state = initialState;
+  private readonly listeners = new Map<() => void, number>();
   private timer: number | undefined;
-  private running: AbortController | undefined;
-  private answeredAt = -Infinity;
-  private worked = 0;
+  private inFlight: AbortController | undefined;
+  private respondedAt = -Infinity;
+  private serverSeconds = 0;
 
   constructor(private readonly request: ApiRequest, private readonly fetch: Fetch<unknown>) {}
 
-  watch(tell: () => void, every: number): () => void {
-    this.watchers.set(tell, every);
-    if (!this.running) {
-      if (performance.now() - this.answeredAt > fresh) void this.ask();
-      else this.wait();
+  subscribe(listener: () => void, refreshMs: number): () => void {
+    this.listeners.set(listener, refreshMs);
+    if (!this.inFlight) {
+      if (performance.now() - this.respondedAt > freshForMs) void this.refresh();
+      else this.scheduleRefresh();
     }
     return () => {
-      this.watchers.delete(tell);
-      if (this.watchers.size > 0) return;
+      this.listeners.delete(listener);
+      if (this.listeners.size > 0) return;
       window.clearTimeout(this.timer);
-      this.running?.abort();
-      this.running = undefined;
+      this.inFlight?.abort();
+      this.inFlight = undefined;
     };
   }
 
   /** What was known stays on the page until the answer is there, and beside an error. */
-  async ask(): Promise<void> {
-    this.running?.abort();
+  async refresh(): Promise<void> {
+    this.inFlight?.abort();
     window.clearTimeout(this.timer);
-    const stop = (this.running = new AbortController());
-    const isFirst = this.state === nothing;
-    const spent = { seconds: 0 };
+    const controller = (this.inFlight = new AbortController());
+    const isFirst = this.state === initialState;
+    const serverTime = { seconds: 0 };
     let next: State;
     try {
-      next = { data: await this.fetch(this.request, { signal: stop.signal, background: !isFirst, spent }) };
+      next = { data: await this.fetch(this.request, { signal: controller.signal, background: !isFirst, serverTime }) };
     } catch (error) {
       next = { data: this.state.data, error: error as ApiError };
     }
-    if (stop.signal.aborted) return;
-    this.running = undefined;
-    this.answeredAt = performance.now();
-    this.worked = spent.seconds;
+    if (controller.signal.aborted) return;
+    this.inFlight = undefined;
+    this.respondedAt = performance.now();
+    this.serverSeconds = serverTime.seconds;
     this.state = next;
-    this.watchers.forEach((_, tell) => tell());
-    this.wait();
+    this.listeners.forEach((_, listener) => listener());
+    this.scheduleRefresh();
   }
 
   /** The tab is seen again: what has grown old while it was hidden is asked at once. */
-  wake(): void {
-    if (this.watchers.size === 0 || this.running) return;
-    if (performance.now() - this.answeredAt > this.rest()) void this.ask();
-    else this.wait();
+  resume(): void {
+    if (this.listeners.size === 0 || this.inFlight) return;
+    if (performance.now() - this.respondedAt > this.intervalMs()) void this.refresh();
+    else this.scheduleRefresh();
   }
 
-  private rest(): number {
-    return Math.max(Math.min(...this.watchers.values()), this.worked * 1000 * restPerWork);
+  private intervalMs(): number {
+    return Math.max(Math.min(...this.listeners.values()), this.serverSeconds * 1000 * backoffFactor);
   }
 
-  private wait(): void {
+  private scheduleRefresh(): void {
     window.clearTimeout(this.timer);
-    const every = this.rest();
-    if (every !== Infinity) this.timer = window.setTimeout(() => void this.ask(), document.hidden ? every * 10 : every);
+    const refreshMs = this.intervalMs();
+    if (refreshMs !== Infinity) this.timer = window.setTimeout(() => void this.refresh(), document.hidden ? refreshMs * 10 : refreshMs);
   }
 }
 
-const questions = new Map<string, Question>();
-const kept = 300;
-const numbers = new Map<unknown, number>();
+const cache = new Map<string, SharedRequest>();
+const maxCacheSize = 300;
+const fetcherIds = new Map<unknown, number>();
 
 document.addEventListener('visibilitychange', () => {
-  if (!document.hidden) questions.forEach((question) => question.wake());
+  if (!document.hidden) cache.forEach((shared) => shared.resume());
 });
 
-function questionOf(name: string, request: ApiRequest, fetch: Fetch<unknown>): Question {
-  if (!numbers.has(fetch)) numbers.set(fetch, numbers.size);
-  const key = `${numbers.get(fetch)} ${name}`;
-  const question = questions.get(key) ?? new Question(request, fetch);
-  questions.delete(key);
-  questions.set(key, question);
-  if (questions.size > kept) questions.delete(questions.keys().next().value as string);
-  return question;
+function sharedRequestFor(cacheKey: string, request: ApiRequest, fetch: Fetch<unknown>): SharedRequest {
+  if (!fetcherIds.has(fetch)) fetcherIds.set(fetch, fetcherIds.size);
+  const key = `${fetcherIds.get(fetch)} ${cacheKey}`;
+  const shared = cache.get(key) ?? new SharedRequest(request, fetch);
+  cache.delete(key);
+  cache.set(key, shared);
+  if (cache.size > maxCacheSize) cache.delete(cache.keys().next().value as string);
+  return shared;
 }
 
 /** With `undefined` nothing is asked. */
-export function useAnswer<T>(request: ApiRequest | undefined, { every = Infinity, fetch = send }: Options<T> = {}): Loaded<T> {
-  const name = request && `${apiKey()} ${request.method} ${request.path} ${jsonText(request.body) ?? ''}`;
+export function useRequest<T>(request: ApiRequest | undefined, { refreshMs = Infinity, fetch = send }: Options<T> = {}): RequestState<T> {
+  const cacheKey = request && `${apiKey()} ${request.method} ${request.path} ${jsonText(request.body) ?? ''}`;
   // eslint-disable-next-line react-hooks/exhaustive-deps -- the name says all of the request
-  const question = useMemo(() => (name === undefined || !request ? undefined : questionOf(name, request, fetch)), [name, fetch]);
-  const watch = useCallback((tell: () => void) => question?.watch(tell, every) ?? (() => {}), [question, every]);
-  const { data, error } = useSyncExternalStore(watch, () => question?.state ?? nothing);
-  const reload = useCallback(() => void question?.ask(), [question]);
-  return { data: data as T | undefined, error, loading: question !== undefined && data === undefined && error === undefined, reload };
+  const shared = useMemo(() => (cacheKey === undefined || !request ? undefined : sharedRequestFor(cacheKey, request, fetch)), [cacheKey, fetch]);
+  const subscribe = useCallback((listener: () => void) => shared?.subscribe(listener, refreshMs) ?? (() => {}), [shared, refreshMs]);
+  const { data, error } = useSyncExternalStore(subscribe, () => shared?.state ?? initialState);
+  const reload = useCallback(() => void shared?.refresh(), [shared]);
+  return { data: data as T | undefined, error, loading: shared !== undefined && data === undefined && error === undefined, reload };
 }

@@ -3,30 +3,30 @@ import { useState } from 'react';
 import { sendRaw } from '../api/client';
 import { apiKey, isKeyRemembered, setApiKey } from '../api/apiKey';
 import { Dialog } from '../ui/Dialog';
-import { Check, Field } from '../ui/Field';
+import { Checkbox, Field } from '../ui/Field';
 
 interface Props { reason?: string; onClose: () => void }
 
 /** Asks for a key or a token, tries it, and keeps it. */
-export function KeyDialog({ reason, onClose }: Props) {
+export function ApiKeyDialog({ reason, onClose }: Props) {
   const [key, setKey] = useState(apiKey());
   const [remember, setRemember] = useState(isKeyRemembered());
-  const [problem, setProblem] = useState<string>();
+  const [errorMessage, setErrorMessage] = useState<string>();
   const save = async () => {
-    const before = { key: apiKey(), remember: isKeyRemembered() };
+    const previous = { key: apiKey(), remember: isKeyRemembered() };
     setApiKey(key.trim(), remember);
     try {
-      const answer = await sendRaw({ method: 'GET', path: '/collections' });
-      if (answer.status < 400) {
+      const response = await sendRaw({ method: 'GET', path: '/collections' });
+      if (response.status < 400) {
         // Everything that was loaded with the old key is loaded anew.
         location.reload();
         return;
       }
-      setProblem(answer.status === 401 || answer.status === 403 ? 'The server rejected this key.' : `The server responded with status ${answer.status}.`);
+      setErrorMessage(response.status === 401 || response.status === 403 ? 'The server rejected this key.' : `The server responded with status ${response.status}.`);
     } catch {
-      setProblem('Cannot reach the server.');
+      setErrorMessage('Cannot reach the server.');
     }
-    setApiKey(before.key, before.remember);
+    setApiKey(previous.key, previous.remember);
   };
   return (
     <Dialog title="API key" onClose={onClose}>
@@ -38,10 +38,10 @@ export function KeyDialog({ reason, onClose }: Props) {
         }}
       >
         {reason && <p>{reason}</p>}
-        <Field label="API key or JWT" problem={problem} hint="You can also use a read-only key or a JWT that is scoped to collections. The UI then offers only the permitted actions.">
+        <Field label="API key or JWT" errorMessage={errorMessage} hint="You can also use a read-only key or a JWT that is scoped to collections. The UI then offers only the permitted actions.">
           {(id) => <input id={id} className="input" type="password" value={key} onChange={(event) => setKey(event.target.value)} autoFocus autoComplete="off" />}
         </Field>
-        <Check checked={remember} onChange={setRemember}>Remember the key in this browser. Otherwise it is kept until this tab is closed.</Check>
+        <Checkbox checked={remember} onChange={setRemember}>Remember the key in this browser. Otherwise it is kept until this tab is closed.</Checkbox>
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
           <button type="submit" className="button main">Save</button>

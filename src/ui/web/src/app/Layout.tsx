@@ -1,84 +1,84 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Component, Suspense, useCallback, useEffect, useState, type ReactNode } from 'react';
 import { useAccess } from '../api/access';
-import { whenDenied } from '../api/client';
+import { onUnauthorized } from '../api/client';
 import { apiKey } from '../api/apiKey';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Toasts } from '../ui/Toast';
-import { KeyDialog } from './ApiKeyDialog';
-import { KeysDialog } from './ShortcutsDialog';
-import { places, useKeyboard } from './keyboard';
-import { RequestsDialog } from './RequestLogDialog';
+import { ApiKeyDialog } from './ApiKeyDialog';
+import { ShortcutsDialog } from './ShortcutsDialog';
+import { pages, useShortcuts } from './keyboard';
+import { RequestLogDialog } from './RequestLogDialog';
 import { link, useRoute } from './route';
-import { switchTheme, useTheme } from './theme';
-import { VerdictLine } from './HealthBanner';
+import { toggleTheme, useTheme } from './theme';
+import { HealthBanner } from './HealthBanner';
 import { viewOf } from './views';
 
-const mayDo = { manage: 'full access', read: 'read-only', collections: 'scoped' };
+const accessLabels = { manage: 'full access', read: 'read-only', collections: 'scoped' };
 
-type Shown = { dialog: 'key'; reason?: string } | { dialog: 'requests' } | { dialog: 'keys' } | undefined;
+type OpenDialog = { dialog: 'key'; reason?: string } | { dialog: 'requests' } | { dialog: 'keys' } | undefined;
 
-export function Frame() {
+export function Layout() {
   const route = useRoute();
   const theme = useTheme();
   const access = useAccess();
-  const [shown, setShown] = useState<Shown>();
-  const close = useCallback(() => setShown(undefined), []);
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const close = useCallback(() => setDialog(undefined), []);
   const View = viewOf(route);
-  const place = places.find(({ path }) => path[0] === route.path[0]);
+  const page = pages.find(({ path }) => path[0] === route.path[0]);
 
-  useKeyboard(useCallback(() => setShown({ dialog: 'keys' }), []));
+  useShortcuts(useCallback(() => setDialog({ dialog: 'keys' }), []));
   useEffect(() => {
     // Once for each key: who closes the dialog has seen it.
-    let isTold = false;
-    whenDenied((error) => {
-      if (!isTold) setShown((old) => old ?? { dialog: 'key', reason: error.message });
-      isTold = true;
+    let hasPrompted = false;
+    onUnauthorized((error) => {
+      if (!hasPrompted) setDialog((old) => old ?? { dialog: 'key', reason: error.message });
+      hasPrompted = true;
     });
   }, []);
   useEffect(() => {
-    const names = route.path.length > 1 ? route.path.slice(1).reverse() : [place?.title ?? ''];
+    const names = route.path.length > 1 ? route.path.slice(1).reverse() : [page?.title ?? ''];
     // On a phone the places are a line that scrolls.
-    document.querySelector('.places [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    document.querySelector('.nav-links [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     document.title = [...names, 'qdrantd'].filter((name) => name !== '').join(' · ');
-  }, [route, place]);
+  }, [route, page]);
 
   return (
-    <div className="frame">
+    <div className="layout">
       <a className="skip" href="#main" onClick={(event) => {
         event.preventDefault();
         document.getElementById('main')?.focus();
       }}>Skip to content</a>
-      <nav className="side" aria-label="Main navigation">
+      <nav className="sidebar" aria-label="Main navigation">
         <a className="brand" href={link([])}>qdrantd</a>
-        <div className="places">
-          {places.map(({ title, path }) => <a key={title} href={link(path)} aria-current={place?.title === title ? 'page' : undefined}>{title}</a>)}
+        <div className="nav-links">
+          {pages.map(({ title, path }) => <a key={title} href={link(path)} aria-current={page?.title === title ? 'page' : undefined}>{title}</a>)}
         </div>
         <div className="tools">
-          <button type="button" onClick={() => setShown({ dialog: 'requests' })}>Request log</button>
-          <button type="button" onClick={() => setShown({ dialog: 'key' })}>{apiKey() === '' || access === undefined ? 'API key' : `API key: ${mayDo[access]}`}</button>
-          <button type="button" onClick={switchTheme} aria-label={`Switch to ${theme === 'dark' ? 'light' : 'dark'} theme`}>{theme === 'dark' ? 'Light' : 'Dark'}</button>
-          <button type="button" className="only-wide" onClick={() => setShown({ dialog: 'keys' })}>Shortcuts <kbd>?</kbd></button>
+          <button type="button" onClick={() => setDialog({ dialog: 'requests' })}>Request log</button>
+          <button type="button" onClick={() => setDialog({ dialog: 'key' })}>{apiKey() === '' || access === undefined ? 'API key' : `API key: ${accessLabels[access]}`}</button>
+          <button type="button" onClick={toggleTheme} aria-label={`Switch to ${theme === 'dark' ? 'light' : 'dark'} theme`}>{theme === 'dark' ? 'Light' : 'Dark'}</button>
+          <button type="button" className="only-wide" onClick={() => setDialog({ dialog: 'keys' })}>Shortcuts <kbd>?</kbd></button>
         </div>
       </nav>
       <main id="main" tabIndex={-1}>
-        <VerdictLine isShort={route.path[0] === 'cluster'} />
-        <Guard key={route.path.join('/')}>
+        <HealthBanner isCompact={route.path[0] === 'cluster'} />
+        <ErrorBoundary key={route.path.join('/')}>
           <Suspense fallback={<Loading />}>
             {View ? <View /> : <Empty title="Page not found"><a href={link([])}>Go to the overview</a></Empty>}
           </Suspense>
-        </Guard>
+        </ErrorBoundary>
       </main>
-      {shown?.dialog === 'key' && <KeyDialog reason={shown.reason} onClose={close} />}
-      {shown?.dialog === 'requests' && <RequestsDialog onClose={close} />}
-      {shown?.dialog === 'keys' && <KeysDialog onClose={close} />}
+      {dialog?.dialog === 'key' && <ApiKeyDialog reason={dialog.reason} onClose={close} />}
+      {dialog?.dialog === 'requests' && <RequestLogDialog onClose={close} />}
+      {dialog?.dialog === 'keys' && <ShortcutsDialog onClose={close} />}
       <Toasts />
     </div>
   );
 }
 
 /** A mistake in one view leaves the others usable. */
-class Guard extends Component<{ children: ReactNode }, { error?: unknown }> {
+class ErrorBoundary extends Component<{ children: ReactNode }, { error?: unknown }> {
   state: { error?: unknown } = {};
   static getDerivedStateFromError(error: unknown) {
     return { error };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `/` goes to the search box of the page, `g` and a letter to another page, `?` lists the keys. */
 import { useEffect } from 'react';
-import { go, link } from './route';
+import { navigate, link } from './route';
 
-export const places = [
+export const pages = [
   { title: 'Overview', path: [], key: 'o' },
   { title: 'Collections', path: ['collections'], key: 'c' },
   { title: 'Search', path: ['search'], key: 's' },
@@ -15,23 +15,23 @@ export const places = [
 const isTyping = (target: EventTarget | null) =>
   target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
 
-export function useKeyboard(showHelp: () => void): void {
+export function useShortcuts(showHelp: () => void): void {
   useEffect(() => {
-    let wasG = 0;
-    const press = (event: KeyboardEvent) => {
+    let gPressedAt = 0;
+    const onKeyDown = (event: KeyboardEvent) => {
       if (isTyping(event.target) || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return;
-      const place = event.timeStamp - wasG < 1500 ? places.find(({ key }) => key === event.key) : undefined;
-      wasG = event.key === 'g' ? event.timeStamp : 0;
-      if (place) go(link(place.path));
+      const page = event.timeStamp - gPressedAt < 1500 ? pages.find(({ key }) => key === event.key) : undefined;
+      gPressedAt = event.key === 'g' ? event.timeStamp : 0;
+      if (page) navigate(link(page.path));
       else if (event.key === '?') showHelp();
       else if (event.key === '/') {
-        const box = document.querySelector<HTMLElement>('main input[type="search"], main [data-search]');
-        if (!box) return;
-        box.focus();
+        const searchBox = document.querySelector<HTMLElement>('main input[type="search"], main [data-search]');
+        if (!searchBox) return;
+        searchBox.focus();
       } else return;
       event.preventDefault();
     };
-    window.addEventListener('keydown', press);
-    return () => window.removeEventListener('keydown', press);
+    window.addEventListener('keydown', onKeyDown);
+    return () => window.removeEventListener('keydown', onKeyDown);
   }, [showHelp]);
 }

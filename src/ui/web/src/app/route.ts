@@ -8,14 +8,14 @@ export interface Route {
 }
 
 export function parseRoute(hash: string): Route {
-  const [address = '', search = ''] = hash.replace(/^#/, '').split(/\?(.*)/s);
+  const [pathname = '', search = ''] = hash.replace(/^#/, '').split(/\?(.*)/s);
   return {
-    path: address.split('/').filter((part) => part !== '').map(decoded),
+    path: pathname.split('/').filter((part) => part !== '').map(tryDecode),
     query: Object.fromEntries(new URLSearchParams(search)),
   };
 }
 
-function decoded(part: string): string {
+function tryDecode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
@@ -32,7 +32,7 @@ export function link(path: readonly string[], query: Record<string, string | und
 }
 
 /** With `replace` the Back button skips the place that is left. */
-export function go(to: string, replace = false): void {
+export function navigate(to: string, replace = false): void {
   if (!replace) {
     location.hash = to;
     return;
@@ -41,18 +41,18 @@ export function go(to: string, replace = false): void {
   window.dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
-let known = { hash: '\0', route: parseRoute('') };
-function current(): Route {
-  if (known.hash !== location.hash) known = { hash: location.hash, route: parseRoute(location.hash) };
-  return known.route;
+let cached = { hash: '\0', route: parseRoute('') };
+function currentRoute(): Route {
+  if (cached.hash !== location.hash) cached = { hash: location.hash, route: parseRoute(location.hash) };
+  return cached.route;
 }
-function watch(tell: () => void): () => void {
-  window.addEventListener('hashchange', tell);
-  return () => window.removeEventListener('hashchange', tell);
+function subscribe(listener: () => void): () => void {
+  window.addEventListener('hashchange', listener);
+  return () => window.removeEventListener('hashchange', listener);
 }
 
 export function useRoute(): Route {
-  return useSyncExternalStore(watch, current);
+  return useSyncExternalStore(subscribe, currentRoute);
 }
 
 /** A state that is kept in the address, so that a link shows the same to a colleague. */
@@ -60,8 +60,8 @@ export function useParam(name: string, initial = ''): [string, (value: string) =
   const value = useRoute().query[name] ?? initial;
   const set = useCallback(
     (next: string) => {
-      const { path, query } = current();
-      go(link(path, { ...query, [name]: next === initial ? undefined : next }), true);
+      const { path, query } = currentRoute();
+      navigate(link(path, { ...query, [name]: next === initial ? undefined : next }), true);
     },
     [name, initial],
   );

@@ -4,34 +4,34 @@ import { useSyncExternalStore } from 'react';
 
 export type Theme = 'light' | 'dark';
 
-const name = 'qdrantd-theme';
-const system = matchMedia('(prefers-color-scheme: dark)');
-const watchers = new Set<() => void>();
+const storageKey = 'qdrantd-theme';
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
+const listeners = new Set<() => void>();
 
 function currentTheme(): Theme {
-  const chosen = localStorage.getItem(name);
-  return chosen === 'light' || chosen === 'dark' ? chosen : system.matches ? 'dark' : 'light';
+  const stored = localStorage.getItem(storageKey);
+  return stored === 'light' || stored === 'dark' ? stored : prefersDark.matches ? 'dark' : 'light';
 }
 
 export function applyTheme(): void {
   document.documentElement.dataset.theme = currentTheme();
-  watchers.forEach((tell) => tell());
+  listeners.forEach((listener) => listener());
 }
 
-export function switchTheme(): void {
+export function toggleTheme(): void {
   const next = currentTheme() === 'dark' ? 'light' : 'dark';
   // Who comes back to what the system has follows it again.
-  if (next === (system.matches ? 'dark' : 'light')) localStorage.removeItem(name);
-  else localStorage.setItem(name, next);
+  if (next === (prefersDark.matches ? 'dark' : 'light')) localStorage.removeItem(storageKey);
+  else localStorage.setItem(storageKey, next);
   applyTheme();
 }
 
-system.addEventListener('change', applyTheme);
+prefersDark.addEventListener('change', applyTheme);
 
 /** Charts draw on a canvas: they are drawn anew when this changes. */
 export function useTheme(): Theme {
-  return useSyncExternalStore((tell) => {
-    watchers.add(tell);
-    return () => watchers.delete(tell);
+  return useSyncExternalStore((listener) => {
+    listeners.add(listener);
+    return () => listeners.delete(listener);
   }, currentTheme);
 }

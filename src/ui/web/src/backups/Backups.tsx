@@ -8,16 +8,16 @@ import './backups.css';
 
 export default function Backups() {
   const [collection] = useParam('collection');
-  const [chosen] = useParam('of', collection === '' ? 'cluster' : 'collection');
+  const [activeTab] = useParam('of', collection === '' ? 'cluster' : 'collection');
   const access = useAccess();
-  const tab = (title: string, of: string) => ({ title, href: link(['backups'], { of }), isOpen: chosen === of });
+  const tab = (title: string, scope: string) => ({ title, href: link(['backups'], { of: scope }), isOpen: activeTab === scope });
   return (
     <div className="stack">
       <h1>Backups</h1>
       <Tabs label="Backups and snapshots" tabs={[tab('Backups', 'cluster'), tab('Collection snapshots', 'collection'), tab('Storage snapshots', 'server')]} />
-      {chosen === 'cluster' && <ClusterBackups mayManage={access === 'manage'} />}
-      {chosen === 'collection' && <Snapshots key="collection" ofCollection mayManage={access === 'manage'} />}
-      {chosen === 'server' && <Snapshots key="server" ofCollection={false} mayManage={access === 'manage'} />}
+      {activeTab === 'cluster' && <ClusterBackups canManage={access === 'manage'} />}
+      {activeTab === 'collection' && <Snapshots key="collection" isPerCollection canManage={access === 'manage'} />}
+      {activeTab === 'server' && <Snapshots key="server" isPerCollection={false} canManage={access === 'manage'} />}
     </div>
   );
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo, useState } from 'react';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 import { Confirm } from '../ui/Confirm';
-import { many } from '../ui/format';
+import { pluralize } from '../ui/format';
 import { Menu } from '../ui/Menu';
 import { Bytes, Time } from '../ui/Quantity';
-import { Shape, type Level } from '../ui/StatusIcon';
+import { StatusIcon, type StatusLevel } from '../ui/StatusIcon';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Table, type Column } from '../ui/Table';
 import { RestoreDialog } from './RestoreDialog';
@@ -22,86 +22,86 @@ export interface Backup {
   work: { kind: 'make' | 'verify' | 'restore'; state: 'running' | 'done' | 'failed'; done_bytes: number; all_bytes: number; error?: string } | null;
 }
 
-type Asked = { what: 'make' } | { what: 'verify' | 'restore' | 'delete'; backup: Backup } | undefined;
+type OpenDialog = { kind: 'create' } | { kind: 'verify' | 'restore' | 'delete'; backup: Backup } | undefined;
 
 /** All collections on all peers, as of one moment. */
-export function ClusterBackups({ mayManage }: { mayManage: boolean }) {
+export function ClusterBackups({ canManage }: { canManage: boolean }) {
   const [isBusy, setBusy] = useState(false);
-  const { data, error, loading, reload } = useAnswer<{ backups: Backup[] }>({ method: 'GET', path: '/backups' }, { every: isBusy ? 1500 : 15_000 });
-  const [asked, setAsked] = useState<Asked>();
-  const runs = data?.backups.some(({ work }) => work?.state === 'running') ?? false;
-  if (runs !== isBusy) setBusy(runs);
+  const { data, error, loading, reload } = useRequest<{ backups: Backup[] }>({ method: 'GET', path: '/backups' }, { refreshMs: isBusy ? 1500 : 15_000 });
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const hasRunningJob = data?.backups.some(({ work }) => work?.state === 'running') ?? false;
+  if (hasRunningJob !== isBusy) setBusy(hasRunningJob);
   const columns = useMemo((): Column<Backup>[] => [
-    { name: 'time', title: 'Created', width: '24%', render: (one) => <b><Time value={one.time} /></b> },
-    { name: 'state', title: 'Status', render: (one) => <BackupState backup={one} /> },
-    { name: 'size', title: 'Size', width: '100px', align: 'right', render: (one) => <Bytes value={one.size} /> },
-    { name: 'new', title: 'New data', width: '100px', align: 'right', hide: 'narrow', render: (one) => <Bytes value={one.new_bytes} /> },
-    ...(mayManage ? [{
+    { name: 'time', title: 'Created', width: '24%', render: (backup) => <b><Time value={backup.time} /></b> },
+    { name: 'state', title: 'Status', render: (backup) => <BackupState backup={backup} /> },
+    { name: 'size', title: 'Size', width: '100px', align: 'right', render: (backup) => <Bytes value={backup.size} /> },
+    { name: 'new', title: 'New data', width: '100px', align: 'right', hide: 'narrow', render: (backup) => <Bytes value={backup.new_bytes} /> },
+    ...(canManage ? [{
       name: 'actions', title: <span className="hidden-label">Actions</span>, width: '48px', align: 'right' as const,
       render: (backup: Backup) => (
         <Menu label={`Actions for the backup of ${backup.time}`} items={[
-          { title: 'Restore …', run: () => setAsked({ what: 'restore', backup }), disabled: backup.state !== 'complete', why: 'The backup is incomplete.' },
-          { title: 'Verify …', run: () => setAsked({ what: 'verify', backup }), disabled: backup.state !== 'complete', why: 'The backup is incomplete.' },
-          { title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete', backup }) },
+          { title: 'Restore …', run: () => setDialog({ kind: 'restore', backup }), disabled: backup.state !== 'complete', disabledReason: 'The backup is incomplete.' },
+          { title: 'Verify …', run: () => setDialog({ kind: 'verify', backup }), disabled: backup.state !== 'complete', disabledReason: 'The backup is incomplete.' },
+          { title: 'Delete …', isDanger: true, run: () => setDialog({ kind: 'delete', backup }) },
         ]} />
       ),
     }] : []),
-  ], [mayManage]);
-  const close = () => setAsked(undefined);
+  ], [canManage]);
+  const close = () => setDialog(undefined);
 
   if (loading) return <Loading />;
   // The request has no parameters, so the server rejects it with 400 only when no backup target is configured.
   if (!data && error?.status === 400) return <NoTarget />;
   if (!data) return <Failed error={error} retry={reload} />;
-  const make = <button type="button" className="button main" disabled={isBusy} onClick={() => setAsked({ what: 'make' })}>Back up now</button>;
+  const backupButton = <button type="button" className="button main" disabled={isBusy} onClick={() => setDialog({ kind: 'create' })}>Back up now</button>;
   return (
     <>
       <div className="backup-tools">
         <p className="lead">A backup is a consistent point-in-time copy of all collections on all peers. Backups are incremental: each stores only new data, and each can be restored in full.</p>
-        {mayManage && data.backups.length > 0 && make}
+        {canManage && data.backups.length > 0 && backupButton}
       </div>
       {error && <Failed error={error} retry={reload} />}
       {data.backups.length === 0 ? (
         <Empty title="No backups yet">
           <p>The first backup stores all data, and later backups store only the changes. Set <code>backups.schedule</code> to run backups automatically.</p>
-          {mayManage && make}
+          {canManage && backupButton}
         </Empty>
       ) : (
-        <Table label="Backups" columns={columns} rows={data.backups} rowKey={(one) => one.name} />
+        <Table label="Backups" columns={columns} rows={data.backups} rowKey={(backup) => backup.name} />
       )}
-      {asked?.what === 'make' && (
-        <Confirm title="Back up all collections" verb="Back up" request={{ method: 'POST', path: '/backups' }} done="Backup started." onDone={reload} onClose={close}>
+      {dialog?.kind === 'create' && (
+        <Confirm title="Back up all collections" confirmLabel="Back up" request={{ method: 'POST', path: '/backups' }} successMessage="Backup started." onDone={reload} onClose={close}>
           The cluster keeps serving requests. Writes pause briefly while the peers capture a consistent point in time.
         </Confirm>
       )}
-      {asked?.what === 'verify' && (
-        <Confirm title="Verify backup" verb="Verify" request={{ method: 'POST', path: `${path('backups', asked.backup.name)}/verify` }} done="Verification started." onDone={reload} onClose={close}>
+      {dialog?.kind === 'verify' && (
+        <Confirm title="Verify backup" confirmLabel="Verify" request={{ method: 'POST', path: `${path('backups', dialog.backup.name)}/verify` }} successMessage="Verification started." onDone={reload} onClose={close}>
           Verification reads the whole backup and compares the data with its checksums.
         </Confirm>
       )}
-      {asked?.what === 'delete' && (
-        <Confirm title="Delete backup" verb="Delete" name={asked.backup.name} request={{ method: 'DELETE', path: path('backups', asked.backup.name) }} done="Backup deleted." onDone={reload} onClose={close}>
-          You will no longer be able to restore this backup (created <b><Time value={asked.backup.time} /></b>). Other backups are not affected.
+      {dialog?.kind === 'delete' && (
+        <Confirm title="Delete backup" confirmLabel="Delete" name={dialog.backup.name} request={{ method: 'DELETE', path: path('backups', dialog.backup.name) }} successMessage="Backup deleted." onDone={reload} onClose={close}>
+          You will no longer be able to restore this backup (created <b><Time value={dialog.backup.time} /></b>). Other backups are not affected.
         </Confirm>
       )}
-      {asked?.what === 'restore' && <RestoreDialog backup={asked.backup} onDone={reload} onClose={close} />}
+      {dialog?.kind === 'restore' && <RestoreDialog backup={dialog.backup} onDone={reload} onClose={close} />}
     </>
   );
 }
 
 function BackupState({ backup }: { backup: Backup }) {
   const { work, verified } = backup;
-  const [level, words] = ((): [Level, string] => {
+  const [level, label] = ((): [StatusLevel, string] => {
     if (work?.state === 'running') {
-      const share = work.all_bytes > 0 ? ` ${Math.floor((100 * work.done_bytes) / work.all_bytes)} %` : '';
-      return ['notice', `${{ make: 'Backing up', verify: 'Verifying', restore: 'Restoring' }[work.kind]}${share}`];
+      const progress = work.all_bytes > 0 ? ` ${Math.floor((100 * work.done_bytes) / work.all_bytes)} %` : '';
+      return ['notice', `${{ make: 'Backing up', verify: 'Verifying', restore: 'Restoring' }[work.kind]}${progress}`];
     }
     if (work?.state === 'failed') return ['bad', `${{ make: 'Backup failed', verify: 'Verification failed', restore: 'Restore failed' }[work.kind]}: ${work.error ?? 'unknown error'}`];
     if (backup.state === 'failed') return ['bad', 'Failed'];
-    if (verified && !verified.intact) return ['bad', `Corrupt (${many(verified.damaged_parts, 'part')})`];
+    if (verified && !verified.intact) return ['bad', `Corrupt (${pluralize(verified.damaged_parts, 'part')})`];
     return ['ok', verified ? 'Complete, verified' : 'Complete'];
   })();
-  return <span title={words}><Shape level={level} /> {words}</span>;
+  return <span title={label}><StatusIcon level={level} /> {label}</span>;
 }
 
 function NoTarget() {

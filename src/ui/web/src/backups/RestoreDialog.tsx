@@ -1,38 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import { path, type ApiRequest } from '../api/request';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 import { Dialog } from '../ui/Dialog';
-import { Check } from '../ui/Field';
+import { Checkbox } from '../ui/Field';
 import { Bytes, Time } from '../ui/Quantity';
 import { RequestView } from '../ui/RequestView';
 import { Failed, Loading } from '../ui/State';
 import { toast } from '../ui/Toast';
 import type { Backup } from './ClusterBackups';
 
-interface Contents extends Backup { collections: { name: string; shards: number; size: number }[] }
+interface BackupDetails extends Backup { collections: { name: string; shards: number; size: number }[] }
 
 /** Brings collections back, all or some, also under other names. */
 export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onDone: () => void; onClose: () => void }) {
-  const { data, error, loading } = useAnswer<Contents>({ method: 'GET', path: path('backups', backup.name) });
-  const there = useAnswer<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' });
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set());
-  const [names, setNames] = useState<Readonly<Record<string, string>>>({});
+  const { data, error, loading } = useRequest<BackupDetails>({ method: 'GET', path: path('backups', backup.name) });
+  const current = useRequest<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' });
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set());
+  const [newNames, setNewNames] = useState<Readonly<Record<string, string>>>({});
   const [overwrite, setOverwrite] = useState(false);
-  const [problem, setProblem] = useState<string>();
-  const taken = (data?.collections ?? []).filter(({ name }) => !left.has(name));
-  const renamed = Object.fromEntries(taken.flatMap(({ name }) => (names[name] && names[name] !== name ? [[name, names[name]]] : [])));
-  const existing = new Set(there.data?.collections.map(({ name }) => name));
-  const lost = taken.map(({ name }) => renamed[name] ?? name).filter((name) => existing.has(name));
+  const [errorMessage, setErrorMessage] = useState<string>();
+  const included = (data?.collections ?? []).filter(({ name }) => !excluded.has(name));
+  const renamed = Object.fromEntries(included.flatMap(({ name }) => (newNames[name] && newNames[name] !== name ? [[name, newNames[name]]] : [])));
+  const existing = new Set(current.data?.collections.map(({ name }) => name));
+  const conflicts = included.map(({ name }) => renamed[name] ?? name).filter((name) => existing.has(name));
   // A choice that is not seen any more does not count.
-  const isReplacing = overwrite && lost.length > 0;
+  const isOverwriting = overwrite && conflicts.length > 0;
   const request: ApiRequest = {
     method: 'POST', path: `${path('backups', backup.name)}/restore`,
     body: {
-      ...(left.size > 0 ? { collections: taken.map(({ name }) => name) } : {}),
+      ...(excluded.size > 0 ? { collections: included.map(({ name }) => name) } : {}),
       ...(Object.keys(renamed).length > 0 ? { rename: renamed } : {}),
-      ...(isReplacing ? { overwrite: true } : {}),
+      ...(isOverwriting ? { overwrite: true } : {}),
     },
   };
   const run = async () => {
@@ -42,7 +42,7 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
       onDone();
       onClose();
     } catch (failure) {
-      setProblem(wordsOf(failure));
+      setErrorMessage(messageOf(failure));
     }
   };
   return (
@@ -55,25 +55,25 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
           <ul className="plain-list">
             {data.collections.map(({ name, size }) => (
               <li key={name} className="rename-row">
-                <Check checked={!left.has(name)} onChange={(isTaken) => setLeft(new Set(isTaken ? [...left].filter((one) => one !== name) : [...left, name]))}>
+                <Checkbox checked={!excluded.has(name)} onChange={(isIncluded) => setExcluded(new Set(isIncluded ? [...excluded].filter((other) => other !== name) : [...excluded, name]))}>
                   {name} <span className="soft small"><Bytes value={size} /></span>
-                </Check>
-                <input className="input" aria-label={`New name for ${name}`} placeholder="Keep the name" value={names[name] ?? ''} disabled={left.has(name)}
-                  onChange={(event) => setNames({ ...names, [name]: event.target.value })} autoComplete="off" spellCheck={false} />
+                </Checkbox>
+                <input className="input" aria-label={`New name for ${name}`} placeholder="Keep the name" value={newNames[name] ?? ''} disabled={excluded.has(name)}
+                  onChange={(event) => setNewNames({ ...newNames, [name]: event.target.value })} autoComplete="off" spellCheck={false} />
               </li>
             ))}
           </ul>
-          {lost.length > 0 && (
+          {conflicts.length > 0 && (
             <>
-              <p className="warn">{lost.join(', ')} already {lost.length === 1 ? 'exists' : 'exist'}. Restore under another name, or overwrite:</p>
-              <Check checked={overwrite} onChange={setOverwrite}>Overwrite (<code>overwrite</code>). All writes since the backup are <b>lost</b>.</Check>
+              <p className="warn">{conflicts.join(', ')} already {conflicts.length === 1 ? 'exists' : 'exist'}. Restore under another name, or overwrite:</p>
+              <Checkbox checked={overwrite} onChange={setOverwrite}>Overwrite (<code>overwrite</code>). All writes since the backup are <b>lost</b>.</Checkbox>
             </>
           )}
           <RequestView request={request} />
-          {problem && <p className="bad" role="alert">{problem}</p>}
+          {errorMessage && <p className="bad" role="alert">{errorMessage}</p>}
           <footer>
             <button type="button" className="button" onClick={onClose}>Cancel</button>
-            <button type="submit" className={`button main ${isReplacing ? 'danger' : ''}`} disabled={taken.length === 0 || (lost.length > 0 && !overwrite)}>Restore</button>
+            <button type="submit" className={`button main ${isOverwriting ? 'danger' : ''}`} disabled={included.length === 0 || (conflicts.length > 0 && !overwrite)}>Restore</button>
           </footer>
         </form>
       )}

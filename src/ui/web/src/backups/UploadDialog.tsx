@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useRef, useState } from 'react';
-import { curlOf, sendWhole, wordsOf } from '../api/client';
+import { curlCommand, sendForBody, messageOf } from '../api/client';
 import { upload } from '../api/files';
 import { path, withQuery, type ApiRequest } from '../api/request';
 import { Dialog } from '../ui/Dialog';
-import { Check, Field, Select } from '../ui/Field';
+import { Checkbox, Field, Select } from '../ui/Field';
 import { RequestView } from '../ui/RequestView';
 import { CopyButton } from '../ui/CopyButton';
 import { toast } from '../ui/Toast';
@@ -14,58 +14,58 @@ interface Props { collection: string | undefined; existing: readonly string[]; o
 /** Fills a collection from a snapshot: a file of this machine, or one at an address that the server fetches. */
 export function UploadDialog({ collection, existing, onDone, onClose }: Props) {
   const [name, setName] = useState(collection ?? '');
-  const [from, setFrom] = useState<'file' | 'address'>('file');
+  const [source, setSource] = useState<'file' | 'url'>('file');
   const [file, setFile] = useState<File>();
-  const [address, setAddress] = useState('');
-  const [isSure, setSure] = useState(false);
-  const [share, setShare] = useState<number>();
-  const [problem, setProblem] = useState<string>();
-  const sending = useRef<AbortController>(null);
-  const isThere = existing.includes(name);
-  const place = `${path('collections', name)}/snapshots`;
-  const uploadPath = withQuery(`${place}/upload`, { priority: 'snapshot' });
-  const fetchRequest: ApiRequest = { method: 'PUT', path: `${place}/recover`, body: { location: address, priority: 'snapshot' } };
-  const isReady = name !== '' && (from === 'file' ? file !== undefined : address !== '') && (!isThere || isSure) && share === undefined;
+  const [url, setUrl] = useState('');
+  const [isOverwriteConfirmed, setOverwriteConfirmed] = useState(false);
+  const [progress, setProgress] = useState<number>();
+  const [errorMessage, setErrorMessage] = useState<string>();
+  const inFlight = useRef<AbortController>(null);
+  const exists = existing.includes(name);
+  const snapshotsPath = `${path('collections', name)}/snapshots`;
+  const uploadPath = withQuery(`${snapshotsPath}/upload`, { priority: 'snapshot' });
+  const recoverRequest: ApiRequest = { method: 'PUT', path: `${snapshotsPath}/recover`, body: { location: url, priority: 'snapshot' } };
+  const isReady = name !== '' && (source === 'file' ? file !== undefined : url !== '') && (!exists || isOverwriteConfirmed) && progress === undefined;
   const run = async () => {
-    setProblem(undefined);
-    setShare(0);
-    const stop = (sending.current = new AbortController());
+    setErrorMessage(undefined);
+    setProgress(0);
+    const controller = (inFlight.current = new AbortController());
     try {
-      const response = from === 'file' && file ? await upload(uploadPath, file, setShare, stop.signal) : await sendWhole<unknown>(fetchRequest, { signal: stop.signal });
+      const response = source === 'file' && file ? await upload(uploadPath, file, setProgress, controller.signal) : await sendForBody<unknown>(recoverRequest, { signal: controller.signal });
       const warning = (response as { warnings?: { message: string }[] } | undefined)?.warnings?.[0];
       if (warning) toast(`${name} was only partially restored: ${warning.message}.`, 'failed');
       else toast(`Collection ${name} restored from the snapshot.`);
       onDone();
       onClose();
     } catch (error) {
-      setProblem(stop.signal.aborted ? 'The request was cancelled.' : wordsOf(error));
-      setShare(undefined);
+      setErrorMessage(controller.signal.aborted ? 'The request was cancelled.' : messageOf(error));
+      setProgress(undefined);
     }
   };
-  const command = `${curlOf({ method: 'POST', path: uploadPath })} \\\n  -F 'snapshot=@${(file?.name ?? 'FILE').replaceAll("'", "'\\''")}'`;
+  const command = `${curlCommand({ method: 'POST', path: uploadPath })} \\\n  -F 'snapshot=@${(file?.name ?? 'FILE').replaceAll("'", "'\\''")}'`;
   return (
-    <Dialog title="Restore from snapshot" onClose={() => { sending.current?.abort(); onClose(); }}>
+    <Dialog title="Restore from snapshot" onClose={() => { inFlight.current?.abort(); onClose(); }}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (isReady) void run(); }}>
-        <Field label="Collection" hint={isThere ? 'This collection exists. The snapshot replaces its data.' : 'The collection is created from the snapshot.'}>
-          {(id) => <input id={id} className="input" value={name} onChange={(event) => { setName(event.target.value); setSure(false); }} autoComplete="off" spellCheck={false} />}
+        <Field label="Collection" hint={exists ? 'This collection exists. The snapshot replaces its data.' : 'The collection is created from the snapshot.'}>
+          {(id) => <input id={id} className="input" value={name} onChange={(event) => { setName(event.target.value); setOverwriteConfirmed(false); }} autoComplete="off" spellCheck={false} />}
         </Field>
         <Field label="Source">
-          {(id) => <Select id={id} value={from} options={[{ value: 'file', title: 'Upload a file' }, { value: 'address', title: 'URL that the server can reach' }]} onChange={setFrom} />}
+          {(id) => <Select id={id} value={source} options={[{ value: 'file', title: 'Upload a file' }, { value: 'url', title: 'URL that the server can reach' }]} onChange={setSource} />}
         </Field>
-        {from === 'file' ? (
+        {source === 'file' ? (
           <Field label="File">{(id) => <input id={id} className="input" type="file" onChange={(event) => setFile(event.target.files?.[0])} />}</Field>
         ) : (
           <Field label={<code>location</code>} hint="An https:// URL, or a file:/// URL inside the server's snapshot directory.">
-            {(id) => <input id={id} className="input" value={address} onChange={(event) => setAddress(event.target.value)} spellCheck={false} />}
+            {(id) => <input id={id} className="input" value={url} onChange={(event) => setUrl(event.target.value)} spellCheck={false} />}
           </Field>
         )}
-        {isThere && <Check checked={isSure} onChange={setSure}>Overwrite <b>{name}</b>. Its current points are lost.</Check>}
-        {from === 'file' ? <div className="request"><pre>{command}</pre><CopyButton text={command} /></div> : <RequestView request={fetchRequest} />}
-        {share !== undefined && <div><progress value={from === 'file' && share < 1 ? share : undefined} aria-label="Progress" /><p className="soft small">{from === 'file' && share < 1 ? `${Math.floor(share * 100)} % uploaded` : 'The server is verifying and restoring the snapshot …'}</p></div>}
-        {problem && <p className="bad" role="alert">{problem}</p>}
+        {exists && <Checkbox checked={isOverwriteConfirmed} onChange={setOverwriteConfirmed}>Overwrite <b>{name}</b>. Its current points are lost.</Checkbox>}
+        {source === 'file' ? <div className="request"><pre>{command}</pre><CopyButton text={command} /></div> : <RequestView request={recoverRequest} />}
+        {progress !== undefined && <div><progress value={source === 'file' && progress < 1 ? progress : undefined} aria-label="Progress" /><p className="soft small">{source === 'file' && progress < 1 ? `${Math.floor(progress * 100)} % uploaded` : 'The server is verifying and restoring the snapshot …'}</p></div>}
+        {errorMessage && <p className="bad" role="alert">{errorMessage}</p>}
         <footer>
-          {share === undefined ? <button type="button" className="button" onClick={onClose}>Cancel</button> : <button type="button" className="button" onClick={() => sending.current?.abort()}>Abort</button>}
-          <button type="submit" className={`button main ${isThere ? 'danger' : ''}`} disabled={!isReady}>Restore</button>
+          {progress === undefined ? <button type="button" className="button" onClick={onClose}>Cancel</button> : <button type="button" className="button" onClick={() => inFlight.current?.abort()}>Abort</button>}
+          <button type="submit" className={`button main ${exists ? 'danger' : ''}`} disabled={!isReady}>Restore</button>
         </footer>
       </form>
     </Dialog>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useAccess } from '../api/access';
-import { useFleet } from '../api/topology';
+import { useTopology } from '../api/topology';
 import { useHealth } from '../api/health';
 import { usePeerNames } from '../api/peers';
 import { useParam } from '../app/route';
@@ -14,49 +14,49 @@ import './cluster.css';
 
 export default function Cluster() {
   const health = useHealth();
-  const fleet = useFleet(5000);
-  const isCluster = fleet.data?.isCluster ?? false;
+  const topology = useTopology(5000);
+  const isCluster = topology.data?.isCluster ?? false;
   const autopilot = useAutopilot(isCluster);
   const quotas = useQuotas();
-  const mayManage = useAccess() === 'manage';
-  const name = usePeerNames();
+  const canManage = useAccess() === 'manage';
+  const peerName = usePeerNames();
   const [search, setSearch] = useParam('q');
   const onChange = () => {
-    fleet.reload();
+    topology.reload();
     autopilot.reload();
     quotas.reload();
     health.reload();
   };
-  if (fleet.loading) return <Loading rows={10} />;
-  if (!fleet.data) return <Failed error={fleet.error} retry={fleet.reload} />;
+  if (topology.loading) return <Loading rows={10} />;
+  if (!topology.data) return <Failed error={topology.error} retry={topology.reload} />;
   const findings = health.data?.findings ?? [];
   return (
     <div className="cluster">
       <div className="row apart">
         <h1>Cluster</h1>
-        {isCluster && fleet.data.collections.length > 0 && (
+        {isCluster && topology.data.collections.length > 0 && (
           <input type="search" className="input search-box" placeholder="Search  /" aria-label="Search collections" value={search} onChange={(event) => setSearch(event.target.value)} />
         )}
       </div>
-      <Findings findings={findings} mayManage={mayManage} onChange={onChange} />
+      <Findings findings={findings} canManage={canManage} onChange={onChange} />
       {isCluster ? (
         <ShardMap
-          fleet={fleet.data} findings={findings} autopilot={autopilot.data} quotas={quotas.data} askedPeer={health.data?.peer_id}
-          search={search} mayManage={mayManage} onChange={onChange}
+          topology={topology.data} findings={findings} autopilot={autopilot.data} quotas={quotas.data} localPeer={health.data?.peer_id}
+          search={search} canManage={canManage} onChange={onChange}
         />
       ) : (
-        <Alone />
+        <SingleNodeNotice />
       )}
-      {isCluster && <Transfers fleet={fleet.data} name={name} mayManage={mayManage} onChange={onChange} />}
+      {isCluster && <Transfers topology={topology.data} peerName={peerName} canManage={canManage} onChange={onChange} />}
       <div className="cluster-rules">
-        {autopilot.data && <Autopilot report={autopilot.data} name={name} mayManage={mayManage} onChange={onChange} />}
-        {quotas.data && <QuotaSection quotas={quotas.data} mayManage={mayManage} onChange={onChange} />}
+        {autopilot.data && <Autopilot report={autopilot.data} peerName={peerName} canManage={canManage} onChange={onChange} />}
+        {quotas.data && <QuotaSection quotas={quotas.data} canManage={canManage} onChange={onChange} />}
       </div>
     </div>
   );
 }
 
-function Alone() {
+function SingleNodeNotice() {
   return (
     <div className="state">
       <h2>This server runs as a single node</h2>

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import { Dialog } from '../ui/Dialog';
-import { Check, Field } from '../ui/Field';
+import { Checkbox, Field } from '../ui/Field';
 import { RequestView } from '../ui/RequestView';
 import { toast } from '../ui/Toast';
 import type { QuotaConfig, Quotas } from './placement';
 
-interface Props { quotas: Quotas; mayManage: boolean; onChange: () => void }
+interface Props { quotas: Quotas; canManage: boolean; onChange: () => void }
 
 /** From which use of disk and memory on writes are refused. */
-export function QuotaSection({ quotas, mayManage, onChange }: Props) {
+export function QuotaSection({ quotas, canManage, onChange }: Props) {
   const [isOpen, setOpen] = useState(false);
   const { config, usage } = quotas;
   const limits = [
@@ -22,7 +22,7 @@ export function QuotaSection({ quotas, mayManage, onChange }: Props) {
     <section aria-label="Quotas">
       <div className="row apart">
         <h2>Quotas: {config.enabled && limits.length > 0 ? 'on' : 'off'}</h2>
-        {mayManage && <button type="button" className="button small" onClick={() => setOpen(true)}>Edit …</button>}
+        {canManage && <button type="button" className="button small" onClick={() => setOpen(true)}>Edit …</button>}
       </div>
       <p className="soft">
         {config.enabled && limits.length > 0 ? `Writes that add data are rejected at ${limits.join(' or ')}.` : 'Writes are accepted until a disk is full.'}
@@ -37,7 +37,7 @@ function QuotaDialog({ config, onChange, onClose }: { config: QuotaConfig; onCha
   const [enabled, setEnabled] = useState(config.enabled);
   const [disk, setDisk] = useState(String(config.max_disk_usage_percent ?? ''));
   const [memory, setMemory] = useState(String(config.max_resident_memory_percent ?? ''));
-  const [problem, setProblem] = useState<string>();
+  const [errorMessage, setErrorMessage] = useState<string>();
   const request: ApiRequest = {
     method: 'PUT', path: '/quotas',
     body: {
@@ -54,20 +54,20 @@ function QuotaDialog({ config, onChange, onClose }: { config: QuotaConfig; onCha
       onChange();
       onClose();
     } catch (error) {
-      setProblem(wordsOf(error));
+      setErrorMessage(messageOf(error));
     }
   };
   return (
     <Dialog title="Quotas" onClose={onClose}>
       <form className="stack" onSubmit={(event) => { event.preventDefault(); void save(); }}>
         <p className="soft">A peer that reaches a limit rejects writes that add data. It still accepts reads and deletions.</p>
-        <Check checked={enabled} onChange={setEnabled}>Enforce quotas (<code>enabled</code>)</Check>
+        <Checkbox checked={enabled} onChange={setEnabled}>Enforce quotas (<code>enabled</code>)</Checkbox>
         <div className="fields wide">
           <Field label={<code>max_disk_usage_percent</code>} hint="Disk usage limit. Leave empty for no limit.">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={disk} onChange={(event) => setDisk(event.target.value)} />}</Field>
           <Field label={<code>max_resident_memory_percent</code>} hint="Resident memory limit. Leave empty for no limit.">{(id) => <input id={id} className="input" type="number" min={1} max={100} value={memory} onChange={(event) => setMemory(event.target.value)} />}</Field>
         </div>
         <RequestView request={request} />
-        {problem && <p className="bad" role="alert">{problem}</p>}
+        {errorMessage && <p className="bad" role="alert">{errorMessage}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
           <button type="submit" className="button main">Save</button>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the cluster tells of its peers' places, of what it is about to do, and of quotas. */
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 
-export interface PeerPlace { zone: string | null; draining: boolean; silent_sec: number; replicas: number; replica_bytes: number; free_disk_bytes: number | null }
+export interface PeerPlacement { zone: string | null; draining: boolean; silent_sec: number; replicas: number; replica_bytes: number; free_disk_bytes: number | null }
 
 export interface Step {
   action: 'replicate_shard' | 'move_shard' | 'drop_replica';
@@ -23,7 +23,7 @@ export interface Autopilot {
   paused: boolean;
   grace_sec: number;
   max_transfers: number;
-  peers: Record<string, PeerPlace>;
+  peers: Record<string, PeerPlacement>;
   plan: Step[];
   obstacles: Obstacle[];
 }
@@ -35,6 +35,6 @@ export interface QuotaConfig { enabled: boolean; max_resident_memory_percent?: n
 export interface Quotas { config: QuotaConfig; usage: Usage; peers?: Record<string, Usage> }
 
 export const useAutopilot = (isCluster: boolean) =>
-  useAnswer<Autopilot>(isCluster ? { method: 'GET', path: '/cluster/autopilot' } : undefined, { every: 5000 });
+  useRequest<Autopilot>(isCluster ? { method: 'GET', path: '/cluster/autopilot' } : undefined, { refreshMs: 5000 });
 
-export const useQuotas = () => useAnswer<Quotas>({ method: 'GET', path: '/quotas' }, { every: 15_000 });
+export const useQuotas = () => useRequest<Quotas>({ method: 'GET', path: '/quotas' }, { refreshMs: 15_000 });

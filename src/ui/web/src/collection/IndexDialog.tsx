@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import { Dialog } from '../ui/Dialog';
-import { Check, Field, Select } from '../ui/Field';
+import { Checkbox, Field, Select } from '../ui/Field';
 import { RequestView } from '../ui/RequestView';
 import { toast } from '../ui/Toast';
 import type { PayloadField } from './fields';
@@ -13,11 +13,11 @@ interface Props { collection: string; fields: readonly PayloadField[]; name?: st
 const languages = ['', 'english', 'german', 'french', 'spanish', 'italian', 'dutch', 'portuguese', 'russian', 'swedish', 'danish', 'norwegian', 'finnish', 'hungarian', 'romanian', 'turkish', 'greek', 'arabic', 'tamil', 'armenian'];
 
 export function IndexDialog({ collection, fields, name, onDone, onClose }: Props) {
-  const offered = fields.filter(({ index, type }) => index === undefined && type !== 'object');
-  const typeOf = (wanted: string) => fields.find((field) => field.name === wanted)?.type;
-  const first = name ?? offered[0]?.name ?? '';
-  const [form, setForm] = useState(() => emptyIndex(first, typeOf(first)));
-  const [state, setState] = useState<{ busy: boolean; problem?: string }>({ busy: false });
+  const unindexed = fields.filter(({ index, type }) => index === undefined && type !== 'object');
+  const typeOf = (fieldName: string) => fields.find((field) => field.name === fieldName)?.type;
+  const initialName = name ?? unindexed[0]?.name ?? '';
+  const [form, setForm] = useState(() => emptyIndex(initialName, typeOf(initialName)));
+  const [state, setState] = useState<{ busy: boolean; errorMessage?: string }>({ busy: false });
   const set = (change: Partial<IndexForm>) => setForm((old) => ({ ...old, ...change }));
   const request = indexRequest(collection, form);
   const run = async () => {
@@ -28,7 +28,7 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
       onClose();
       onDone();
     } catch (error) {
-      setState({ busy: false, problem: wordsOf(error) });
+      setState({ busy: false, errorMessage: messageOf(error) });
     }
   };
   return (
@@ -39,16 +39,16 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
             {(id) => (
               <>
                 <input id={id} className="input" value={form.name} list={`${id}-fields`} required autoComplete="off" spellCheck={false} onChange={(event) => setForm(emptyIndex(event.target.value, typeOf(event.target.value) ?? form.type))} />
-                <datalist id={`${id}-fields`}>{offered.map((field) => <option key={field.name} value={field.name} />)}</datalist>
+                <datalist id={`${id}-fields`}>{unindexed.map((field) => <option key={field.name} value={field.name} />)}</datalist>
               </>
             )}
           </Field>
-          <Field label={<code>field_schema</code>} hint={indexTypes.find(({ value }) => value === form.type)?.serves}>
+          <Field label={<code>field_schema</code>} hint={indexTypes.find(({ value }) => value === form.type)?.description}>
             {(id) => <Select id={id} value={form.type} options={indexTypes} onChange={(type) => set({ type })} />}
           </Field>
         </div>
         {(form.type === 'keyword' || form.type === 'uuid') && (
-          <Check checked={form.isTenant} onChange={(isTenant) => set({ isTenant })}>Tenant field (<code>is_tenant</code>): most searches filter by a single value, such as one customer</Check>
+          <Checkbox checked={form.isTenant} onChange={(isTenant) => set({ isTenant })}>Tenant field (<code>is_tenant</code>): most searches filter by a single value, such as one customer</Checkbox>
         )}
         {form.type === 'text' && (
           <>
@@ -64,7 +64,7 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
                 {(id) => <Select id={id} value={form.language} onChange={(language) => set({ language })} options={languages.map((value) => ({ value, title: value || 'none' }))} />}
               </Field>
             </div>
-            <Check checked={form.phrases} onChange={(phrases) => set({ phrases })}>Support phrase search (<code>phrase_matching</code>), which uses more memory</Check>
+            <Checkbox checked={form.phrases} onChange={(phrases) => set({ phrases })}>Support phrase search (<code>phrase_matching</code>), which uses more memory</Checkbox>
           </>
         )}
         <details className="more">
@@ -74,7 +74,7 @@ export function IndexDialog({ collection, fields, name, onDone, onClose }: Props
           ]} />
         </details>
         <RequestView request={request} />
-        {state.problem && <p className="bad" role="alert">{state.problem}</p>}
+        {state.errorMessage && <p className="bad" role="alert">{state.errorMessage}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
           <button type="submit" className="button main" disabled={state.busy || form.name === ''}>{state.busy ? 'Building …' : 'Create index'}</button>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the server says with `"explain": true`, and the same in words. */
-import { count, many } from '../ui/format';
+import { count, pluralize } from '../ui/format';
 
 export type Strategy =
   | 'graph' | 'filtered_graph' | 'scan' | 'filtered_scan' | 'inverted_lists' | 'payload_index' | 'payloads' | 'estimate' | 'id_order' | 'value_order' | 'by_id';
@@ -31,7 +31,7 @@ const stageTitles: Record<string, string> = {
 
 export const stageTitle = ({ name }: Stage) => stageTitles[name] ?? name;
 
-const strategyTitles: Record<Strategy, string> = {
+const strategyDescriptions: Record<Strategy, string> = {
   graph: 'searched the HNSW index',
   filtered_graph: 'searched the HNSW index with a filter',
   scan: 'ran a full scan',
@@ -45,22 +45,22 @@ const strategyTitles: Record<Strategy, string> = {
   by_id: 'retrieved points by ID',
 };
 
-export const strategyWords = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report its strategy' : (strategyTitles[strategy] ?? strategy));
+export const describeStrategy = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report its strategy' : (strategyDescriptions[strategy] ?? strategy));
 
 /** What a shard did, each thing a sentence; what it did not do is left out. */
-export function workWords(shard: ShardReport): string[] {
+export function describeWork(shard: ShardReport): string[] {
   const { matches, indexes = [], points_scored: scored = 0, vectors_read: vectors = 0, payloads_read: payloads = 0 } = shard;
-  const words: string[] = [];
-  if (indexes.length > 0) words.push(`Payload index on ${indexes.map(({ field }) => `\`${field}\``).join(', ')}`);
+  const sentences: string[] = [];
+  if (indexes.length > 0) sentences.push(`Payload index on ${indexes.map(({ field }) => `\`${field}\``).join(', ')}`);
   if (matches) {
     const { estimated, found, complete } = matches;
-    const real = complete ? many(found, 'match', 'matches') : `At least ${many(found, 'match', 'matches')}`;
-    words.push(estimated === found ? real : `${real}, estimated ${count(estimated)}`);
+    const actual = complete ? pluralize(found, 'match', 'matches') : `At least ${pluralize(found, 'match', 'matches')}`;
+    sentences.push(estimated === found ? actual : `${actual}, estimated ${count(estimated)}`);
   }
-  if (scored > 0) words.push(`${many(scored, 'vector')} scored${vectors > 0 && vectors !== scored ? `, ${count(vectors)} at full precision` : ''}`);
-  else if (vectors > 0) words.push(`${many(vectors, 'vector')} read`);
-  if (payloads > 0) words.push(`${many(payloads, 'payload')} read`);
-  return words;
+  if (scored > 0) sentences.push(`${pluralize(scored, 'vector')} scored${vectors > 0 && vectors !== scored ? `, ${count(vectors)} at full precision` : ''}`);
+  else if (vectors > 0) sentences.push(`${pluralize(vectors, 'vector')} read`);
+  if (payloads > 0) sentences.push(`${pluralize(payloads, 'payload')} read`);
+  return sentences;
 }
 
 /** A missing payload index has no noticeable cost until a request reads this many payloads. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { columnsOf, fieldsOf, valueAt } from './fields';
+import { defaultColumns, inferFields, valueAt } from './fields';
 
 const payloads = [
   { name: 'zlib', size: 12, price: 1, day: '2024-01-02', parts: [{ id: 1, tags: ['a', 'b'] }], 'odd key.': true, place: { lat: 1, lon: 2 } },
@@ -8,14 +8,14 @@ const payloads = [
 ];
 
 test('fields and their types, in lists and objects as well', () => {
-  const types = Object.fromEntries(fieldsOf(payloads).map(({ name, type }) => [name, type]));
+  const types = Object.fromEntries(inferFields(payloads).map(({ name, type }) => [name, type]));
   expect(types).toEqual({
     name: 'keyword', size: 'integer', price: 'float', day: 'datetime', parts: 'object', 'parts[].id': 'integer', 'parts[].tags': 'keyword', '"odd key."': 'bool', place: 'geo', text: 'text',
   });
 });
 
 test('an index says what a field is, even where no point that was seen has it', () => {
-  const fields = fieldsOf(payloads, { name: { data_type: 'text', points: 2 }, rare: { data_type: 'integer', points: 1 } });
+  const fields = inferFields(payloads, { name: { data_type: 'text', points: 2 }, rare: { data_type: 'integer', points: 1 } });
   expect(fields.find(({ name }) => name === 'name')).toMatchObject({ type: 'text', index: 'text' });
   expect(fields.find(({ name }) => name === 'rare')).toMatchObject({ type: 'integer', index: 'integer' });
 });
@@ -29,5 +29,5 @@ test('values at paths', () => {
 });
 
 test('columns begin with what names a point', () => {
-  expect(columnsOf(fieldsOf(payloads), 3)[0]).toBe('name');
+  expect(defaultColumns(inferFields(payloads), 3)[0]).toBe('name');
 });

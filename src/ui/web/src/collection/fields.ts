@@ -17,15 +17,15 @@ export interface PayloadField {
   /** Characters that its value takes in an average point that has it. */
   size: number;
   /** The part of the points that have it, as far as is known. */
-  share: number;
+  coverage: number;
 }
 
-const longest = 80;
-const instant = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
-const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
+const maxKeywordLength = 80;
+const datetimePattern = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
+const uuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
-export function typeOf(value: unknown): FieldType | undefined {
-  if (typeof value === 'string') return instant.test(value) ? 'datetime' : uuid.test(value) ? 'uuid' : value.length > longest ? 'text' : 'keyword';
+export function inferType(value: unknown): FieldType | undefined {
+  if (typeof value === 'string') return datetimePattern.test(value) ? 'datetime' : uuidPattern.test(value) ? 'uuid' : value.length > maxKeywordLength ? 'text' : 'keyword';
   if (typeof value === 'bigint') return 'integer';
   if (typeof value === 'number') return Number.isInteger(value) ? 'integer' : 'float';
   if (typeof value === 'boolean') return 'bool';
@@ -35,7 +35,7 @@ export function typeOf(value: unknown): FieldType | undefined {
 }
 
 /** A type that takes all the values that were seen: 1 and 1.5 are numbers; a date and a word are words. */
-function common(types: ReadonlySet<FieldType>): FieldType {
+function commonType(types: ReadonlySet<FieldType>): FieldType {
   const [first] = types;
   if (types.size === 1 && first) return first;
   if ([...types].every((type) => type === 'integer' || type === 'float')) return 'float';
@@ -43,38 +43,38 @@ function common(types: ReadonlySet<FieldType>): FieldType {
   return types.has('text') ? 'text' : 'keyword';
 }
 
-interface Seen { types: Set<FieldType>; examples: Set<string | number | boolean>; size: number; points: number }
+interface FieldStats { types: Set<FieldType>; examples: Set<string | number | boolean>; size: number; points: number }
 
-export function fieldsOf(payloads: readonly Payload[], schema: CollectionInfo['payload_schema'] = {}): PayloadField[] {
-  const seen = new Map<string, Seen>();
-  const look = (name: string, value: unknown, depth: number) => {
-    const known = seen.get(name) ?? { types: new Set(), examples: new Set(), size: 0, points: 0 };
-    seen.set(name, known);
-    known.points++;
-    known.size += jsonText(value)?.length ?? 0;
+export function inferFields(payloads: readonly Payload[], schema: CollectionInfo['payload_schema'] = {}): PayloadField[] {
+  const statsByName = new Map<string, FieldStats>();
+  const visit = (name: string, value: unknown, depth: number) => {
+    const stats = statsByName.get(name) ?? { types: new Set(), examples: new Set(), size: 0, points: 0 };
+    statsByName.set(name, stats);
+    stats.points++;
+    stats.size += jsonText(value)?.length ?? 0;
     for (const item of Array.isArray(value) ? value.slice(0, 20) : [value]) {
-      const type = typeOf(item);
+      const type = inferType(item);
       if (type === undefined) continue;
-      known.types.add(type);
-      if (typeof item !== 'object' && typeof item !== 'bigint' && String(item).length <= longest && known.examples.size < 20) {
-        known.examples.add(item as string | number | boolean);
+      stats.types.add(type);
+      if (typeof item !== 'object' && typeof item !== 'bigint' && String(item).length <= maxKeywordLength && stats.examples.size < 20) {
+        stats.examples.add(item as string | number | boolean);
       }
       if (type === 'object' && !Array.isArray(item) && depth < 4) {
-        for (const [key, inner] of Object.entries(item as Payload)) look(`${name}${Array.isArray(value) ? '[]' : ''}.${quoted(key)}`, inner, depth + 1);
+        for (const [key, inner] of Object.entries(item as Payload)) visit(`${name}${Array.isArray(value) ? '[]' : ''}.${quoteKey(key)}`, inner, depth + 1);
       }
     }
   };
-  for (const payload of payloads) for (const [key, value] of Object.entries(payload)) look(quoted(key), value, 0);
-  const found = [...seen].map(([name, { types, examples, size, points }]): PayloadField => {
+  for (const payload of payloads) for (const [key, value] of Object.entries(payload)) visit(quoteKey(key), value, 0);
+  const sampled = [...statsByName].map(([name, { types, examples, size, points }]): PayloadField => {
     const index = schema[name]?.data_type as FieldType | undefined;
-    return { name, type: index ?? common(types), index, examples: [...examples], size: size / points, share: Math.min(1, points / payloads.length) };
+    return { name, type: index ?? commonType(types), index, examples: [...examples], size: size / points, coverage: Math.min(1, points / payloads.length) };
   });
-  const rest = Object.entries(schema).filter(([name]) => !seen.has(name));
-  return [...found, ...rest.map(([name, { data_type }]) => ({ name, type: data_type as FieldType, index: data_type as FieldType, examples: [], size: 0, share: 0 }))];
+  const indexedOnly = Object.entries(schema).filter(([name]) => !statsByName.has(name));
+  return [...sampled, ...indexedOnly.map(([name, { data_type }]) => ({ name, type: data_type as FieldType, index: data_type as FieldType, examples: [], size: 0, coverage: 0 }))];
 }
 
 /** A key as a path has it: other characters than these stand between quotes. */
-export function quoted(key: string): string {
+export function quoteKey(key: string): string {
   return /^[\w-]+$/.test(key) ? key : JSON.stringify(key);
 }
 
@@ -90,15 +90,15 @@ export function valueAt(payload: unknown, name: string): unknown {
 }
 
 /** Fields that fit into a column, the most telling ones first. */
-export function columnsOf(fields: readonly PayloadField[], count: number): string[] {
-  const worth = (field: PayloadField) => {
+export function defaultColumns(fields: readonly PayloadField[], count: number): string[] {
+  const score = (field: PayloadField) => {
     const isName = /^(name|title|label|headline|subject)$/i.test(field.name) ? 3 : 0;
     const isText = /^(summary|description|text|content|body|abstract)$/i.test(field.name) ? 1.5 : 0;
-    return field.share + isName + isText + (field.index ? 0.4 : 0) + (field.examples.length > 1 ? 0.3 : 0) - (field.size > 300 && !isText ? 1 : 0);
+    return field.coverage + isName + isText + (field.index ? 0.4 : 0) + (field.examples.length > 1 ? 0.3 : 0) - (field.size > 300 && !isText ? 1 : 0);
   };
   return fields
     .filter((field) => field.type !== 'object' && !field.name.includes('[]') && !field.name.includes('.'))
-    .sort((a, b) => worth(b) - worth(a))
+    .sort((a, b) => score(b) - score(a))
     .slice(0, count)
     .map((field) => field.name);
 }

@@ -18,15 +18,15 @@ export interface IndexForm {
   language: string;
 }
 
-export const indexTypes: { value: IndexType; title: string; serves: string }[] = [
-  { value: 'keyword', title: 'keyword', serves: 'Supports exact matches, facets and grouping.' },
-  { value: 'text', title: 'text', serves: 'Supports full-text search for words and phrases.' },
-  { value: 'integer', title: 'integer', serves: 'Supports exact matches, ranges, order_by and grouping.' },
-  { value: 'float', title: 'float', serves: 'Supports ranges and order_by.' },
-  { value: 'bool', title: 'bool', serves: 'Supports matching true or false.' },
-  { value: 'datetime', title: 'datetime', serves: 'Supports time ranges and order_by.' },
-  { value: 'geo', title: 'geo', serves: 'Supports radius, bounding box and polygon filters.' },
-  { value: 'uuid', title: 'uuid', serves: 'Supports exact matches, using a third of the memory of a keyword index.' },
+export const indexTypes: { value: IndexType; title: string; description: string }[] = [
+  { value: 'keyword', title: 'keyword', description: 'Supports exact matches, facets and grouping.' },
+  { value: 'text', title: 'text', description: 'Supports full-text search for words and phrases.' },
+  { value: 'integer', title: 'integer', description: 'Supports exact matches, ranges, order_by and grouping.' },
+  { value: 'float', title: 'float', description: 'Supports ranges and order_by.' },
+  { value: 'bool', title: 'bool', description: 'Supports matching true or false.' },
+  { value: 'datetime', title: 'datetime', description: 'Supports time ranges and order_by.' },
+  { value: 'geo', title: 'geo', description: 'Supports radius, bounding box and polygon filters.' },
+  { value: 'uuid', title: 'uuid', description: 'Supports exact matches, using a third of the memory of a keyword index.' },
 ];
 
 export const emptyIndex = (name: string, type: FieldType = 'keyword'): IndexForm => ({
@@ -36,7 +36,7 @@ export const emptyIndex = (name: string, type: FieldType = 'keyword'): IndexForm
 /** Only what differs from what the server does by itself. */
 export function indexRequest(collection: string, form: IndexForm): ApiRequest {
   const { name, type, memory, isTenant, tokenizer, phrases, language } = form;
-  const more = {
+  const params = {
     ...(memory === 'pinned' ? {} : { memory }),
     ...(isTenant && (type === 'keyword' || type === 'uuid') ? { is_tenant: true } : {}),
     ...(type !== 'text' ? {} : {
@@ -45,6 +45,6 @@ export function indexRequest(collection: string, form: IndexForm): ApiRequest {
       ...(language === '' ? {} : { stemmer: { type: 'snowball', language } }),
     }),
   };
-  const schema = Object.keys(more).length === 0 ? type : { type, ...more };
+  const schema = Object.keys(params).length === 0 ? type : { type, ...params };
   return { method: 'PUT', path: `${path('collections', collection, 'index')}?wait=true`, body: { field_name: name, field_schema: schema } };
 }

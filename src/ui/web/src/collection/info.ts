@@ -2,7 +2,7 @@
 /** What a collection is: its vectors, the indexes of its payload, its settings. */
 import { useMemo } from 'react';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 
 export interface IndexInfo { data_type: string; params?: Record<string, unknown>; points: number }
 
@@ -37,7 +37,7 @@ export interface VectorKind {
   isSparse: boolean;
   isMulti: boolean;
   /** Sparse, with weights by how rare a word is: made for BM25, which the server computes itself. */
-  isForWords: boolean;
+  isBm25: boolean;
 }
 
 export function vectorKinds(info: CollectionInfo): VectorKind[] {
@@ -45,16 +45,16 @@ export function vectorKinds(info: CollectionInfo): VectorKind[] {
   const dense = typeof vectors.size === 'number' ? { '': vectors as DenseParams } : (vectors as Record<string, DenseParams>);
   return [
     ...Object.entries(dense).map(([name, { size, distance, multivector_config: multi }]) => ({
-      name, size, distance, isSparse: false, isMulti: multi != null, isForWords: false,
+      name, size, distance, isSparse: false, isMulti: multi != null, isBm25: false,
     })),
-    ...Object.entries(sparse).map(([name, { modifier }]) => ({ name, isSparse: true, isMulti: false, isForWords: modifier === 'idf' })),
+    ...Object.entries(sparse).map(([name, { modifier }]) => ({ name, isSparse: true, isMulti: false, isBm25: modifier === 'idf' })),
   ];
 }
 
 export const vectorTitle = ({ name, size, isSparse }: VectorKind) => `${name === '' ? 'default vector' : name}${isSparse ? ' (sparse)' : ` (${size})`}`;
 
-export function useInfo(collection: string) {
-  const answer = useAnswer<CollectionInfo>({ method: 'GET', path: path('collections', collection) }, { every: 10_000 });
-  const vectors = useMemo(() => (answer.data ? vectorKinds(answer.data) : []), [answer.data]);
-  return { ...answer, vectors };
+export function useCollectionInfo(collection: string) {
+  const response = useRequest<CollectionInfo>({ method: 'GET', path: path('collections', collection) }, { refreshMs: 10_000 });
+  const vectors = useMemo(() => (response.data ? vectorKinds(response.data) : []), [response.data]);
+  return { ...response, vectors };
 }

@@ -2,19 +2,19 @@
 import { useMemo } from 'react';
 import { jsonText } from '../api/json';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useRequest';
-import { fieldsOf, type Payload } from './fields';
+import { useRequest } from '../api/useRequest';
+import { inferFields, type Payload } from './fields';
 import type { CollectionInfo } from './info';
 
-interface Sample { points: { payload?: Payload }[] }
+interface SampleResponse { points: { payload?: Payload }[] }
 
 /** Asked once for a collection; a few points drawn by lot tell more than the first ones. */
 export function useFields(collection: string, info: CollectionInfo | undefined) {
   const request = { method: 'POST' as const, path: path('collections', collection, 'points', 'query'), body: { query: { sample: 'random' }, limit: 12, with_payload: true } };
-  const { data, loading, reload } = useAnswer<Sample>(info && info.points_count > 0 ? request : undefined);
+  const { data, loading, reload } = useRequest<SampleResponse>(info && info.points_count > 0 ? request : undefined);
   const schema = jsonText(info?.payload_schema ?? {});
   const fields = useMemo(
-    () => fieldsOf((data?.points ?? []).map(({ payload = {} }) => payload), JSON.parse(schema) as CollectionInfo['payload_schema']),
+    () => inferFields((data?.points ?? []).map(({ payload = {} }) => payload), JSON.parse(schema) as CollectionInfo['payload_schema']),
     [data, schema],
   );
   return { fields, loading, reload };

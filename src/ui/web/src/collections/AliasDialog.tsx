@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import { Confirm } from '../ui/Confirm';
 import { Dialog } from '../ui/Dialog';
@@ -10,27 +10,27 @@ import { toast } from '../ui/Toast';
 
 export interface Alias { alias_name: string; collection_name: string }
 
-interface Props { collection: string; all: readonly Alias[]; onChange: () => void; onClose: () => void }
+interface Props { collection: string; aliases: readonly Alias[]; onChange: () => void; onClose: () => void }
 
 /** Other names of a collection. One that belongs to another collection is moved here in one step, unnoticed by clients. */
-export function AliasDialog({ collection, all, onChange, onClose }: Props) {
+export function AliasDialog({ collection, aliases, onChange, onClose }: Props) {
   const [name, setName] = useState('');
-  const [problem, setProblem] = useState<string>();
-  const [removed, setRemoved] = useState<string>();
-  const own = all.filter((alias) => alias.collection_name === collection);
-  const other = all.find((alias) => alias.alias_name === name && alias.collection_name !== collection);
-  const change = (...actions: unknown[]): ApiRequest => ({ method: 'POST', path: '/collections/aliases', body: { actions } });
+  const [errorMessage, setErrorMessage] = useState<string>();
+  const [aliasToDelete, setAliasToDelete] = useState<string>();
+  const own = aliases.filter((alias) => alias.collection_name === collection);
+  const existing = aliases.find((alias) => alias.alias_name === name && alias.collection_name !== collection);
+  const aliasRequest = (...actions: unknown[]): ApiRequest => ({ method: 'POST', path: '/collections/aliases', body: { actions } });
   const create = { create_alias: { collection_name: collection, alias_name: name } };
-  const request = other ? change({ delete_alias: { alias_name: name } }, create) : change(create);
+  const request = existing ? aliasRequest({ delete_alias: { alias_name: name } }, create) : aliasRequest(create);
   const run = async () => {
     try {
       await send(request);
       toast(`Alias ${name} now points to ${collection}.`);
-      setProblem(undefined);
+      setErrorMessage(undefined);
       setName('');
       onChange();
     } catch (error) {
-      setProblem(wordsOf(error));
+      setErrorMessage(messageOf(error));
     }
   };
   return (
@@ -41,24 +41,24 @@ export function AliasDialog({ collection, all, onChange, onClose }: Props) {
           {own.map(({ alias_name: alias }) => (
             <li key={alias} className="row apart">
               <span>{alias}</span>
-              <button type="button" className="button small danger" onClick={() => setRemoved(alias)}>Delete …</button>
+              <button type="button" className="button small danger" onClick={() => setAliasToDelete(alias)}>Delete …</button>
             </li>
           ))}
         </ul>
       )}
       <form className="stack" onSubmit={(event) => { event.preventDefault(); if (name !== '') void run(); }}>
-        <Field label="New alias" problem={problem} hint={other && `This alias currently points to ${other.collection_name} and will be switched to this collection.`}>
+        <Field label="New alias" errorMessage={errorMessage} hint={existing && `This alias currently points to ${existing.collection_name} and will be switched to this collection.`}>
           {(id) => <input id={id} className="input" value={name} onChange={(event) => setName(event.target.value)} autoFocus autoComplete="off" spellCheck={false} />}
         </Field>
         {name !== '' && <RequestView request={request} />}
-        <footer><button type="submit" className="button main" disabled={name === ''}>{other ? 'Switch alias' : 'Create alias'}</button></footer>
+        <footer><button type="submit" className="button main" disabled={name === ''}>{existing ? 'Switch alias' : 'Create alias'}</button></footer>
       </form>
-      {removed !== undefined && (
+      {aliasToDelete !== undefined && (
         <Confirm
-          title="Delete alias" verb="Delete" request={change({ delete_alias: { alias_name: removed } })} done={`Alias ${removed} deleted.`}
-          onDone={onChange} onClose={() => setRemoved(undefined)}
+          title="Delete alias" confirmLabel="Delete" request={aliasRequest({ delete_alias: { alias_name: aliasToDelete } })} successMessage={`Alias ${aliasToDelete} deleted.`}
+          onDone={onChange} onClose={() => setAliasToDelete(undefined)}
         >
-          Requests that use the alias <b>{removed}</b> will fail. The collection is not affected.
+          Requests that use the alias <b>{aliasToDelete}</b> will fail. The collection is not affected.
         </Confirm>
       )}
     </Dialog>

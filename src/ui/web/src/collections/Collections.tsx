@@ -1,61 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo, useState } from 'react';
 import { useAccess } from '../api/access';
-import { useFleet, type FleetCollection } from '../api/topology';
+import { useTopology, type CollectionTopology } from '../api/topology';
 import { useHealth } from '../api/health';
 import { path } from '../api/request';
-import { useAnswer } from '../api/useRequest';
-import { go, link, useParam } from '../app/route';
+import { useRequest } from '../api/useRequest';
+import { navigate, link, useParam } from '../app/route';
 import { Confirm } from '../ui/Confirm';
-import { many } from '../ui/format';
+import { pluralize } from '../ui/format';
 import { Menu } from '../ui/Menu';
 import { Bytes, Count } from '../ui/Quantity';
-import { Shape } from '../ui/StatusIcon';
+import { StatusIcon } from '../ui/StatusIcon';
 import { Empty, Failed, Loading } from '../ui/State';
 import { Table, type Column } from '../ui/Table';
 import { AliasDialog, type Alias } from './AliasDialog';
 import { CreateDialog } from './CreateDialog';
-import { stateOf, worstOf, type CollectionState } from './state';
+import { collectionState, worstFindings, type CollectionState } from './state';
 import './collections.css';
 
-interface Row { name: string; aliases: string[]; told?: FleetCollection; state: CollectionState }
+interface Row { name: string; aliases: string[]; details?: CollectionTopology; state: CollectionState }
 
-type Asked = { what: 'aliases' | 'delete'; row: Row } | undefined;
+type OpenDialog = { kind: 'aliases' | 'delete'; row: Row } | undefined;
 
 export default function Collections() {
-  const names = useAnswer<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' }, { every: 15_000 });
-  const aliases = useAnswer<{ aliases: Alias[] }>({ method: 'GET', path: '/aliases' }, { every: 30_000 });
-  const fleet = useFleet();
+  const names = useRequest<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' }, { refreshMs: 15_000 });
+  const aliases = useRequest<{ aliases: Alias[] }>({ method: 'GET', path: '/aliases' }, { refreshMs: 30_000 });
+  const topology = useTopology();
   const { data: health } = useHealth();
   const access = useAccess();
   const [search, setSearch] = useParam('q');
   const [sort, setSort] = useParam('sort', 'name');
   const [isNew, setNew] = useParam('new');
-  const [asked, setAsked] = useState<Asked>();
-  const mayManage = access === 'manage';
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const canManage = access === 'manage';
 
   const rows = useMemo(() => {
-    const told = new Map(fleet.data?.collections.map((one) => [one.name, one]));
-    const worst = worstOf(health?.findings ?? []);
-    const byCollection = grouped(aliases.data?.aliases ?? []);
+    const details = new Map(topology.data?.collections.map((collection) => [collection.name, collection]));
+    const worst = worstFindings(health?.findings ?? []);
+    const byCollection = groupByCollection(aliases.data?.aliases ?? []);
     return (names.data?.collections ?? []).map(({ name }): Row => ({
       name,
       aliases: (byCollection.get(name) ?? []).map((alias) => alias.alias_name),
-      told: told.get(name),
-      state: stateOf(told.get(name), worst.get(name)),
+      details: details.get(name),
+      state: collectionState(details.get(name), worst.get(name)),
     }));
-  }, [names.data, aliases.data, fleet.data, health]);
+  }, [names.data, aliases.data, topology.data, health]);
 
-  const wanted = search.trim().toLowerCase();
-  const shown = useMemo(
-    () => (wanted === '' ? rows : rows.filter((row) => [row.name, ...row.aliases].some((name) => name.toLowerCase().includes(wanted)))),
-    [rows, wanted],
+  const searchText = search.trim().toLowerCase();
+  const visible = useMemo(
+    () => (searchText === '' ? rows : rows.filter((row) => [row.name, ...row.aliases].some((name) => name.toLowerCase().includes(searchText)))),
+    [rows, searchText],
   );
 
   const reload = () => {
     names.reload();
     aliases.reload();
-    fleet.reload();
+    topology.reload();
   };
 
   const columns = useMemo((): Column<Row>[] => [
@@ -68,26 +68,26 @@ export default function Collections() {
         </>
       ),
     },
-    { name: 'state', title: 'Status', width: '116px', narrow: '54px', sortBy: (row) => row.state.order, render: ({ state }) => state.word && <span title={state.why}><Shape level={state.level} /> <span className="hide-narrow">{state.word}</span></span> },
-    { name: 'points', title: 'Points', width: '92px', narrow: '72px', align: 'right', sortBy: (row) => row.told?.points, render: (row) => <Count value={row.told?.points} /> },
-    { name: 'size', title: <span title={fleet.data?.isCluster ? 'Size of the vectors and payloads of all replicas' : 'Size of the files on disk'}>Size</span>, width: '92px', align: 'right', hide: 'narrow', sortBy: (row) => row.told?.bytes, render: (row) => <Bytes value={row.told?.bytes} /> },
-    { name: 'vectors', title: 'Vectors', width: '22%', hide: 'narrow', sortBy: (row) => vectorWords(row.told), render: (row) => <span title={vectorWords(row.told)}>{vectorWords(row.told)}</span> },
-    { name: 'shards', title: 'Shards', width: '72px', align: 'right', hide: 'medium', sortBy: (row) => row.told?.shards.length, render: (row) => <Count value={row.told?.shards.length} /> },
-    ...(fleet.data?.isCluster ? [{
+    { name: 'state', title: 'Status', width: '116px', narrow: '54px', sortBy: (row) => row.state.order, render: ({ state }) => state.label && <span title={state.description}><StatusIcon level={state.level} /> <span className="hide-narrow">{state.label}</span></span> },
+    { name: 'points', title: 'Points', width: '92px', narrow: '72px', align: 'right', sortBy: (row) => row.details?.points, render: (row) => <Count value={row.details?.points} /> },
+    { name: 'size', title: <span title={topology.data?.isCluster ? 'Size of the vectors and payloads of all replicas' : 'Size of the files on disk'}>Size</span>, width: '92px', align: 'right', hide: 'narrow', sortBy: (row) => row.details?.bytes, render: (row) => <Bytes value={row.details?.bytes} /> },
+    { name: 'vectors', title: 'Vectors', width: '22%', hide: 'narrow', sortBy: (row) => describeVectors(row.details), render: (row) => <span title={describeVectors(row.details)}>{describeVectors(row.details)}</span> },
+    { name: 'shards', title: 'Shards', width: '72px', align: 'right', hide: 'medium', sortBy: (row) => row.details?.shards.length, render: (row) => <Count value={row.details?.shards.length} /> },
+    ...(topology.data?.isCluster ? [{
       name: 'copies', title: 'Replicas', width: '84px', align: 'right' as const, hide: 'medium' as const,
-      sortBy: (row: Row) => row.told?.replicationFactor, render: (row: Row) => <CopiesCell told={row.told} />,
+      sortBy: (row: Row) => row.details?.replicationFactor, render: (row: Row) => <ReplicasCell details={row.details} />,
     }] : []),
-    ...(mayManage ? [{
+    ...(canManage ? [{
       name: 'actions', title: <span className="hidden-label">Actions</span>, width: '48px', align: 'right' as const,
       render: (row: Row) => (
         <Menu label={`Actions for ${row.name}`} items={[
-          { title: 'Aliases …', run: () => setAsked({ what: 'aliases', row }) },
-          { title: 'Snapshots', run: () => go(link(['backups'], { collection: row.name })) },
-          { title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete', row }) },
+          { title: 'Aliases …', run: () => setDialog({ kind: 'aliases', row }) },
+          { title: 'Snapshots', run: () => navigate(link(['backups'], { collection: row.name })) },
+          { title: 'Delete …', isDanger: true, run: () => setDialog({ kind: 'delete', row }) },
         ]} />
       ),
     }] : []),
-  ], [fleet.data?.isCluster, mayManage]);
+  ], [topology.data?.isCluster, canManage]);
 
   if (names.loading) return <Loading rows={10} />;
   if (!names.data) return <Failed error={names.error} retry={names.reload} />;
@@ -99,51 +99,51 @@ export default function Collections() {
           {rows.length > 0 && (
             <input type="search" className="input search-box" placeholder="Search  /" aria-label="Search collections" value={search} onChange={(event) => setSearch(event.target.value)} />
           )}
-          {mayManage && <button type="button" className="button main" onClick={() => setNew('yes')}>New collection</button>}
+          {canManage && <button type="button" className="button main" onClick={() => setNew('yes')}>New collection</button>}
         </div>
       </div>
-      {fleet.error && <Failed error={fleet.error} retry={fleet.reload}><span className="soft">The list of collections is current, but sizes and shard placement could not be loaded.</span></Failed>}
+      {topology.error && <Failed error={topology.error} retry={topology.reload}><span className="soft">The list of collections is current, but sizes and shard placement could not be loaded.</span></Failed>}
       {rows.length === 0 ? (
         <Empty title="No collections yet">
           <p>A collection is a named set of points, each with vectors and a payload. Create one for each application or kind of data.</p>
-          {mayManage && <button type="button" className="button" onClick={() => setNew('yes')}>Create the first collection</button>}
+          {canManage && <button type="button" className="button" onClick={() => setNew('yes')}>Create the first collection</button>}
         </Empty>
-      ) : shown.length === 0 ? (
+      ) : visible.length === 0 ? (
         <Empty title={`No collections match “${search}”`}><button type="button" className="button" onClick={() => setSearch('')}>Show all</button></Empty>
       ) : (
-        <Table label="Collections" columns={columns} rows={shown} rowKey={(row) => row.name} sort={sort} onSort={setSort} onOpen={(row) => go(link(['collections', row.name]))} />
+        <Table label="Collections" columns={columns} rows={visible} rowKey={(row) => row.name} sort={sort} onSort={setSort} onOpen={(row) => navigate(link(['collections', row.name]))} />
       )}
-      {isNew !== '' && <CreateDialog peers={fleet.data?.isCluster ? fleet.data.peers.length : 1} onClose={() => setNew('')} />}
-      {asked?.what === 'aliases' && <AliasDialog collection={asked.row.name} all={aliases.data?.aliases ?? []} onChange={reload} onClose={() => setAsked(undefined)} />}
-      {asked?.what === 'delete' && (
+      {isNew !== '' && <CreateDialog peers={topology.data?.isCluster ? topology.data.peers.length : 1} onClose={() => setNew('')} />}
+      {dialog?.kind === 'aliases' && <AliasDialog collection={dialog.row.name} aliases={aliases.data?.aliases ?? []} onChange={reload} onClose={() => setDialog(undefined)} />}
+      {dialog?.kind === 'delete' && (
         <Confirm
-          title="Delete collection" verb="Delete" name={asked.row.name} request={{ method: 'DELETE', path: path('collections', asked.row.name) }}
-          done={`Collection ${asked.row.name} deleted.`} onDone={reload} onClose={() => setAsked(undefined)}
+          title="Delete collection" confirmLabel="Delete" name={dialog.row.name} request={{ method: 'DELETE', path: path('collections', dialog.row.name) }}
+          successMessage={`Collection ${dialog.row.name} deleted.`} onDone={reload} onClose={() => setDialog(undefined)}
         >
-          <b>{asked.row.name}</b>{asked.row.told && <> and its {many(asked.row.told.points, 'point')}</>} will be deleted from all peers
-          {asked.row.aliases.length > 0 && <>, together with the aliases {asked.row.aliases.join(', ')}</>}. Its snapshots are kept. Only a snapshot or a backup can restore it.
+          <b>{dialog.row.name}</b>{dialog.row.details && <> and its {pluralize(dialog.row.details.points, 'point')}</>} will be deleted from all peers
+          {dialog.row.aliases.length > 0 && <>, together with the aliases {dialog.row.aliases.join(', ')}</>}. Its snapshots are kept. Only a snapshot or a backup can restore it.
         </Confirm>
       )}
     </div>
   );
 }
 
-function grouped(aliases: readonly Alias[]): Map<string, Alias[]> {
-  const found = new Map<string, Alias[]>();
-  for (const alias of aliases) found.set(alias.collection_name, [...(found.get(alias.collection_name) ?? []), alias]);
-  return found;
+function groupByCollection(aliases: readonly Alias[]): Map<string, Alias[]> {
+  const groups = new Map<string, Alias[]>();
+  for (const alias of aliases) groups.set(alias.collection_name, [...(groups.get(alias.collection_name) ?? []), alias]);
+  return groups;
 }
 
 /** `2`, or `1 of 2` where a shard has fewer than wanted. */
-function CopiesCell({ told }: { told?: FleetCollection }) {
-  if (!told || told.shards.length === 0) return <Count value={undefined} />;
-  const fewest = Math.min(...told.shards.map(({ copies }) => copies.filter(({ state }) => state === 'Active').length));
-  const wanted = told.replicationFactor ?? fewest;
-  return fewest < wanted ? <span className="warn">{fewest} of {wanted}</span> : <Count value={wanted} />;
+function ReplicasCell({ details }: { details?: CollectionTopology }) {
+  if (!details || details.shards.length === 0) return <Count value={undefined} />;
+  const fewest = Math.min(...details.shards.map(({ replicas }) => replicas.filter(({ state }) => state === 'Active').length));
+  const replicationFactor = details.replicationFactor ?? fewest;
+  return fewest < replicationFactor ? <span className="warn">{fewest} of {replicationFactor}</span> : <Count value={replicationFactor} />;
 }
 
-function vectorWords(told: FleetCollection | undefined): string {
-  if (!told) return '';
-  const dense = Object.entries(told.vectors).map(([name, { size, distance }]) => `${name === '' ? '' : `${name} `}${size} ${distance}`);
-  return [...dense, ...told.sparse.map((name) => `${name} sparse`)].join(', ') || 'none';
+function describeVectors(details: CollectionTopology | undefined): string {
+  if (!details) return '';
+  const dense = Object.entries(details.vectors).map(([name, { size, distance }]) => `${name === '' ? '' : `${name} `}${size} ${distance}`);
+  return [...dense, ...details.sparse.map((name) => `${name} sparse`)].join(', ') || 'none';
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import { path, type ApiRequest } from '../api/request';
-import { go, link } from '../app/route';
+import { navigate, link } from '../app/route';
 import { Dialog } from '../ui/Dialog';
-import { Check, Field, Select } from '../ui/Field';
+import { Checkbox, Field, Select } from '../ui/Field';
 import { bytes } from '../ui/format';
 import { RequestView } from '../ui/RequestView';
 import { toast } from '../ui/Toast';
@@ -14,12 +14,12 @@ interface Vector { name: string; size: string; distance: 'Cosine' | 'Dot' | 'Euc
 interface Form {
   name: string;
   vectors: Vector[];
-  words: boolean;
+  hasBm25: boolean;
   quantized: boolean;
   onDisk: boolean;
   shards: string;
   /** Until it is set, what suits the number of peers. */
-  copies?: string;
+  replicationFactor?: string;
 }
 
 const distances = [
@@ -33,15 +33,15 @@ const oneMillion = 1_000_000;
 
 export function CreateDialog({ peers, onClose }: { peers: number; onClose: () => void }) {
   const [form, setForm] = useState<Form>({
-    name: '', vectors: [{ name: '', size: '384', distance: 'Cosine' }], words: false, quantized: false, onDisk: false, shards: '',
+    name: '', vectors: [{ name: '', size: '384', distance: 'Cosine' }], hasBm25: false, quantized: false, onDisk: false, shards: '',
   });
-  const [state, setState] = useState<{ busy: boolean; problem?: string }>({ busy: false });
+  const [state, setState] = useState<{ busy: boolean; errorMessage?: string }>({ busy: false });
   const set = (change: Partial<Form>) => setForm((old) => ({ ...old, ...change }));
   const setVector = (index: number, change: Partial<Vector>) =>
-    set({ vectors: form.vectors.map((vector, place) => (place === index ? { ...vector, ...change } : vector)) });
-  const copies = form.copies ?? (peers > 1 ? '2' : '1');
-  const request = requestOf({ ...form, copies }, peers > 1);
-  const numbers = form.vectors.reduce((sum, { size }) => sum + (Number(size) || 0), 0);
+    set({ vectors: form.vectors.map((vector, position) => (position === index ? { ...vector, ...change } : vector)) });
+  const replicationFactor = form.replicationFactor ?? (peers > 1 ? '2' : '1');
+  const request = requestOf({ ...form, replicationFactor }, peers > 1);
+  const dimensions = form.vectors.reduce((sum, { size }) => sum + (Number(size) || 0), 0);
   const create = async () => {
     setState({ busy: true });
     try {
@@ -49,9 +49,9 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
       toast(`Collection ${form.name} created.`);
       // Before, so that the Back button does not open this dialog again.
       onClose();
-      go(link(['collections', form.name]));
+      navigate(link(['collections', form.name]));
     } catch (error) {
-      setState({ busy: false, problem: wordsOf(error) });
+      setState({ busy: false, errorMessage: messageOf(error) });
     }
   };
   return (
@@ -73,33 +73,33 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
             </Field>
             <Field label="Distance">{(id) => <Select id={id} value={vector.distance} options={distances} onChange={(distance) => setVector(index, { distance })} />}</Field>
             <button type="button" className="button plain" disabled={form.vectors.length < 2} aria-label="Remove vector"
-              onClick={() => set({ vectors: form.vectors.filter((_, place) => place !== index) })}>×</button>
+              onClick={() => set({ vectors: form.vectors.filter((_, position) => position !== index) })}>×</button>
           </div>
         ))}
         <div className="row apart">
           <button type="button" className="button small" onClick={() => set({ vectors: [...form.vectors, { name: '', size: '384', distance: 'Cosine' }] })}>Add named vector</button>
-          <span className="soft small">One million points need about {bytes(numbers * 4 * oneMillion)}{form.quantized && `, plus ${bytes(numbers * oneMillion)} of RAM for quantized vectors`}.</span>
+          <span className="soft small">One million points need about {bytes(dimensions * 4 * oneMillion)}{form.quantized && `, plus ${bytes(dimensions * oneMillion)} of RAM for quantized vectors`}.</span>
         </div>
-        <Check checked={form.words} onChange={(words) => set({ words })}>Add a sparse vector named <code>words</code> for BM25 and hybrid search</Check>
+        <Checkbox checked={form.hasBm25} onChange={(hasBm25) => set({ hasBm25 })}>Add a sparse vector named <code>words</code> for BM25 and hybrid search</Checkbox>
         <details className="more">
           <summary>Quantization, storage, sharding and replication</summary>
           <div className="stack">
-            <Check checked={form.quantized} onChange={(quantized) => set({ quantized })}>Use int8 scalar quantization (<code>quantization_config</code>), which needs 1/4 of the memory</Check>
-            <Check checked={form.onDisk} onChange={(onDisk) => set({ onDisk })}>Keep the original vectors on disk (<code>on_disk</code>)</Check>
+            <Checkbox checked={form.quantized} onChange={(quantized) => set({ quantized })}>Use int8 scalar quantization (<code>quantization_config</code>), which needs 1/4 of the memory</Checkbox>
+            <Checkbox checked={form.onDisk} onChange={(onDisk) => set({ onDisk })}>Keep the original vectors on disk (<code>on_disk</code>)</Checkbox>
             <div className="fields">
               <Field label={<code>shard_number</code>} hint="Number of shards. Leave empty for the server's default.">
                 {(id) => <input id={id} className="input" type="number" min={1} value={form.shards} onChange={(event) => set({ shards: event.target.value })} />}
               </Field>
               {peers > 1 && (
                 <Field label={<code>replication_factor</code>} hint="Replicas per shard. With 2, the data survives the loss of one peer.">
-                  {(id) => <input id={id} className="input" type="number" min={1} value={copies} onChange={(event) => set({ copies: event.target.value })} />}
+                  {(id) => <input id={id} className="input" type="number" min={1} value={replicationFactor} onChange={(event) => set({ replicationFactor: event.target.value })} />}
                 </Field>
               )}
             </div>
           </div>
         </details>
         <RequestView request={request} />
-        {state.problem && <p className="bad" role="alert">{state.problem}</p>}
+        {state.errorMessage && <p className="bad" role="alert">{state.errorMessage}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
           <button type="submit" className="button main" disabled={form.name === '' || state.busy}>{state.busy ? 'Working …' : 'Create'}</button>
@@ -118,10 +118,10 @@ function requestOf(form: Form, isCluster: boolean): ApiRequest {
     path: path('collections', form.name),
     body: {
       vectors: isPlain ? params(first) : Object.fromEntries(form.vectors.map((vector) => [vector.name, params(vector)])),
-      ...(form.words ? { sparse_vectors: { words: { modifier: 'idf' } } } : {}),
+      ...(form.hasBm25 ? { sparse_vectors: { words: { modifier: 'idf' } } } : {}),
       ...(form.quantized ? { quantization_config: { scalar: { type: 'int8', always_ram: true } } } : {}),
       ...(form.shards === '' ? {} : { shard_number: Number(form.shards) }),
-      ...(isCluster && form.copies !== '' ? { replication_factor: Number(form.copies) } : {}),
+      ...(isCluster && form.replicationFactor !== '' ? { replication_factor: Number(form.replicationFactor) } : {}),
     },
   };
 }

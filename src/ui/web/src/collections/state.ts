@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The state of a collection in a word: what the cluster's health says of it, or what is being done to it. */
-import type { FleetCollection } from '../api/topology';
+import type { CollectionTopology } from '../api/topology';
 import { verdictLevels, type Finding } from '../api/health';
-import type { Level } from '../ui/StatusIcon';
+import type { StatusLevel } from '../ui/StatusIcon';
 
-export interface CollectionState { level: Level; word: string; why?: string; order: number }
+export interface CollectionState { level: StatusLevel; label: string; description?: string; order: number }
 
 const order = { unavailable: 0, at_risk: 1, degraded: 2, info: 6, ok: 6 };
-const words = { unavailable: 'Unavailable', at_risk: 'At risk', degraded: 'Degraded' };
+const labels = { unavailable: 'Unavailable', at_risk: 'At risk', degraded: 'Degraded' };
 
-export function worstOf(findings: readonly Finding[]): Map<string, Finding> {
+export function worstFindings(findings: readonly Finding[]): Map<string, Finding> {
   const worst = new Map<string, Finding>();
   // The server lists the worst first.
   for (const finding of findings) if (finding.collection !== undefined && !worst.has(finding.collection)) worst.set(finding.collection, finding);
   return worst;
 }
 
-export function stateOf(collection: FleetCollection | undefined, finding: Finding | undefined): CollectionState {
+export function collectionState(collection: CollectionTopology | undefined, finding: Finding | undefined): CollectionState {
   if (finding && finding.severity !== 'info' && finding.severity !== 'ok') {
-    return { level: verdictLevels[finding.severity], word: words[finding.severity], why: finding.message, order: order[finding.severity] };
+    return { level: verdictLevels[finding.severity], label: labels[finding.severity], description: finding.message, order: order[finding.severity] };
   }
-  if (!collection) return { level: 'off', word: '', order: 9 };
-  if (collection.reshardings.length > 0) return { level: 'notice', word: 'Resharding', order: 3 };
-  if (collection.transfers.length > 0) return { level: 'notice', word: 'Transferring', order: 4 };
-  if (collection.shards.some(({ copies }) => copies.some((copy) => copy.isIndexing))) return { level: 'notice', word: 'Indexing', order: 5 };
-  return { level: 'ok', word: 'Ready', order: 6 };
+  if (!collection) return { level: 'off', label: '', order: 9 };
+  if (collection.reshardings.length > 0) return { level: 'notice', label: 'Resharding', order: 3 };
+  if (collection.transfers.length > 0) return { level: 'notice', label: 'Transferring', order: 4 };
+  if (collection.shards.some(({ replicas }) => replicas.some((replica) => replica.isIndexing))) return { level: 'notice', label: 'Indexing', order: 5 };
+  return { level: 'ok', label: 'Ready', order: 6 };
 }

@@ -2,76 +2,76 @@
 /** Any request to the server, typed with completion, and its answer. */
 import { useCallback, useEffect, useRef, useState } from 'react';
 import type { EditorView } from '@codemirror/view';
-import { send, sendRaw, wordsOf, type Answer } from '../api/client';
+import { send, sendRaw, messageOf, type ApiResponse } from '../api/client';
 import { path, type ApiRequest } from '../api/request';
 import { apiPrefix } from '../api/prefix';
-import { go, link, useRoute } from '../app/route';
+import { navigate, link, useRoute } from '../app/route';
 import { createEditor, completeBody, completeLine } from '../editor/editor';
 import { Dialog } from '../ui/Dialog';
 import { Empty } from '../ui/State';
-import { AnswerView } from './ResponseView';
-import { forget, remember, sentBefore } from './history';
-import { blockAt, hasSecret, requestOf } from './requestParser';
+import { ResponseView } from './ResponseView';
+import { clearHistory, addToHistory, loadHistory } from './history';
+import { blockAt, hasSecret, parseRequest } from './requestParser';
 import './console.css';
 
-const draftName = `qdrantd-draft:${apiPrefix}`;
-const firstText = `GET /collections
+const draftStorageKey = `qdrantd-draft:${apiPrefix}`;
+const initialText = `GET /collections
 
 GET /cluster/health
 
 # Place the cursor in a request and press Ctrl+Enter.
 `;
 
-interface Shown { request: ApiRequest; answer?: Answer; error?: string }
+interface Exchange { request: ApiRequest; response?: ApiResponse; error?: string }
 
 export default function Console() {
   const { query } = useRoute();
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
-  const names = useNames();
-  const [shown, setShown] = useState<Shown>();
-  const [problem, setProblem] = useState<string>();
+  const names = useCompletionNames();
+  const [exchange, setExchange] = useState<Exchange>();
+  const [errorMessage, setErrorMessage] = useState<string>();
   const [isBusy, setBusy] = useState(false);
-  const [past, setPast] = useState<string[]>();
-  const running = useRef<AbortController>(null);
+  const [historyEntries, setHistoryEntries] = useState<string[]>();
+  const inFlight = useRef<AbortController>(null);
 
   const run = useCallback(async () => {
     const editor = view.current;
     const block = editor && blockAt(editor.state.doc.toString(), editor.state.selection.main.head);
-    if (!block) return setProblem('Start a line with a method and a path, such as GET /collections.');
+    if (!block) return setErrorMessage('Start a line with a method and a path, such as GET /collections.');
     let request: ApiRequest;
     try {
-      request = requestOf(block, location.origin + apiPrefix);
+      request = parseRequest(block, location.origin + apiPrefix);
     } catch (error) {
-      return setProblem(wordsOf(error));
+      return setErrorMessage(messageOf(error));
     }
-    setProblem(undefined);
+    setErrorMessage(undefined);
     // As it stands in the editor, where a link to it is then found.
     const text = editor.state.doc.sliceString(block.from, block.to).trim();
     const isPrivate = hasSecret(text);
-    if (!isPrivate) remember(text);
-    go(link(['console'], { request: isPrivate || text.length >= 4000 ? undefined : text }), true);
-    running.current?.abort();
-    const stop = (running.current = new AbortController());
+    if (!isPrivate) addToHistory(text);
+    navigate(link(['console'], { request: isPrivate || text.length >= 4000 ? undefined : text }), true);
+    inFlight.current?.abort();
+    const controller = (inFlight.current = new AbortController());
     setBusy(true);
     try {
-      setShown({ request, answer: await sendRaw(request, { signal: stop.signal }) });
+      setExchange({ request, response: await sendRaw(request, { signal: controller.signal }) });
     } catch (error) {
-      if (!stop.signal.aborted) setShown({ request, error: wordsOf(error) });
+      if (!controller.signal.aborted) setExchange({ request, error: messageOf(error) });
     }
-    if (running.current === stop) setBusy(false);
+    if (inFlight.current === controller) setBusy(false);
   }, []);
 
   const latest = useRef({ run, names, text: query.request });
   latest.current = { run, names, text: query.request };
 
   useEffect(() => {
-    if (!box.current) return;
-    const draft = sessionStorage.getItem(draftName) ?? firstText;
-    const asked = latest.current.text;
+    if (!container.current) return;
+    const draft = sessionStorage.getItem(draftStorageKey) ?? initialText;
+    const linkedRequest = latest.current.text;
     const editor = (view.current = createEditor({
-      parent: box.current,
-      text: asked === undefined || draft.includes(asked) ? draft : `${asked}\n\n${draft}`,
+      parent: container.current,
+      text: linkedRequest === undefined || draft.includes(linkedRequest) ? draft : `${linkedRequest}\n\n${draft}`,
       label: 'Requests',
       complete: (context) => {
         const text = context.state.doc.toString();
@@ -79,11 +79,11 @@ export default function Console() {
         const isBody = block !== undefined && context.pos >= block.bodyFrom && /^\s*\{/.test(text.slice(block.bodyFrom, context.pos));
         return isBody ? completeBody(context, block.method, block.path, block.bodyFrom, latest.current.names) : completeLine(context, latest.current.names);
       },
-      onChange: (text) => sessionStorage.setItem(draftName, text),
+      onChange: (text) => sessionStorage.setItem(draftStorageKey, text),
       onRun: () => void latest.current.run(),
     }));
-    const begin = asked === undefined ? 0 : Math.max(0, editor.state.doc.toString().indexOf(asked));
-    editor.dispatch({ selection: { anchor: begin } });
+    const cursor = linkedRequest === undefined ? 0 : Math.max(0, editor.state.doc.toString().indexOf(linkedRequest));
+    editor.dispatch({ selection: { anchor: cursor } });
     editor.focus();
     return () => editor.destroy();
   }, []);
@@ -105,9 +105,9 @@ export default function Console() {
       <div className="row apart">
         <h1>Console</h1>
         <div className="row">
-          <button type="button" className="button" onClick={() => setPast(sentBefore())}>History</button>
+          <button type="button" className="button" onClick={() => setHistoryEntries(loadHistory())}>History</button>
           {isBusy ? (
-            <button type="button" className="button" onClick={() => { running.current?.abort(); setBusy(false); }}>Cancel</button>
+            <button type="button" className="button" onClick={() => { inFlight.current?.abort(); setBusy(false); }}>Cancel</button>
           ) : (
             <button type="button" className="button main" onClick={() => void run()}>Send <span className="small">Ctrl+Enter</span></button>
           )}
@@ -115,30 +115,30 @@ export default function Console() {
       </div>
       <div className="console">
         <div>
-          <div ref={box} className="editor" />
-          {problem && <p className="bad" role="alert">{problem}</p>}
+          <div ref={container} className="editor" />
+          {errorMessage && <p className="bad" role="alert">{errorMessage}</p>}
         </div>
         <div aria-busy={isBusy} aria-live="polite">
-          {shown?.answer && <AnswerView request={shown.request} answer={shown.answer} />}
-          {shown?.error && <p className="bad" role="alert">{shown.error}</p>}
-          {!shown && (
+          {exchange?.response && <ResponseView request={exchange.request} response={exchange.response} />}
+          {exchange?.error && <p className="bad" role="alert">{exchange.error}</p>}
+          {!exchange && (
             <Empty title="No response yet">
               <p className="soft">The editor completes methods, paths, collection names and fields as you type. The URL of this page includes the last request that you sent, unless that request contains a secret.</p>
             </Empty>
           )}
         </div>
       </div>
-      {past && (
-        <Dialog title="Request history" onClose={() => setPast(undefined)} wide>
-          {past.length === 0 && <Empty title="No requests yet" />}
-          <ol className="past">
-            {past.map((text) => (
+      {historyEntries && (
+        <Dialog title="Request history" onClose={() => setHistoryEntries(undefined)} wide>
+          {historyEntries.length === 0 && <Empty title="No requests yet" />}
+          <ol className="history">
+            {historyEntries.map((text) => (
               <li key={text}>
-                <button type="button" onClick={() => { insert(text); setPast(undefined); }}><code>{text.slice(0, 400)}</code></button>
+                <button type="button" onClick={() => { insert(text); setHistoryEntries(undefined); }}><code>{text.slice(0, 400)}</code></button>
               </li>
             ))}
           </ol>
-          {past.length > 0 && <footer><button type="button" className="button danger" onClick={() => { forget(); setPast([]); }}>Clear history</button></footer>}
+          {historyEntries.length > 0 && <footer><button type="button" className="button danger" onClick={() => { clearHistory(); setHistoryEntries([]); }}>Clear history</button></footer>}
         </Dialog>
       )}
     </div>
@@ -146,24 +146,24 @@ export default function Console() {
 }
 
 /** Names for the completion: collections now, fields of a collection once somebody types in a body for it. */
-function useNames() {
+function useCompletionNames() {
   const [collections, setCollections] = useState<readonly string[]>([]);
   const fields = useRef(new Map<string, readonly string[]>());
   useEffect(() => {
-    const stop = new AbortController();
-    send<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' }, { signal: stop.signal, background: true }).then(
-      (found) => setCollections(found.collections.map(({ name }) => name).sort()),
+    const controller = new AbortController();
+    send<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' }, { signal: controller.signal, background: true }).then(
+      (result) => setCollections(result.collections.map(({ name }) => name).sort()),
       () => {}, // completion goes on without names
     );
-    return () => stop.abort();
+    return () => controller.abort();
   }, []);
   const fieldsOf = useCallback((collection: string | undefined): readonly string[] => {
     if (collection === undefined) return [];
-    const known = fields.current.get(collection);
-    if (known) return known;
+    const cached = fields.current.get(collection);
+    if (cached) return cached;
     fields.current.set(collection, []);
     send<{ payload_schema: Record<string, unknown> }>({ method: 'GET', path: path('collections', decodeURIComponent(collection)) }, { background: true }).then(
-      (found) => fields.current.set(collection, Object.keys(found.payload_schema)),
+      (result) => fields.current.set(collection, Object.keys(result.payload_schema)),
       () => {}, // as above
     );
     return [];

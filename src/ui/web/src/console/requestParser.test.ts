@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { blockAt, hasSecret, requestOf, type Block } from './requestParser';
+import { blockAt, hasSecret, parseRequest, type Block } from './requestParser';
 
 const text = `GET collections
 
@@ -11,28 +11,28 @@ POST /collections/books/points/count
   "exact": true
 }
 `;
-const here = 'http://localhost:6333';
-const sent = (written: string, position = 0, base = here) => requestOf(blockAt(written, position) as Block, base);
+const localBase = 'http://localhost:6333';
+const parseAt = (source: string, position = 0, base = localBase) => parseRequest(blockAt(source, position) as Block, base);
 
 test('the request under the cursor is sent', () => {
-  expect(sent(text, 3)).toEqual({ method: 'GET', path: '/collections' });
-  expect(sent(text, text.length)).toEqual({ method: 'POST', path: '/collections/books/points/count', body: { exact: true } });
+  expect(parseAt(text, 3)).toEqual({ method: 'GET', path: '/collections' });
+  expect(parseAt(text, text.length)).toEqual({ method: 'POST', path: '/collections/books/points/count', body: { exact: true } });
 });
 
 test('a body may begin in the line of the path', () => {
-  expect(sent('POST /x {"a": 1}')).toEqual({ method: 'POST', path: '/x', body: { a: 1 } });
-  expect(sent('POST /x HTTP/1.1\n{"a": 1}')).toEqual({ method: 'POST', path: '/x', body: { a: 1 } });
+  expect(parseAt('POST /x {"a": 1}')).toEqual({ method: 'POST', path: '/x', body: { a: 1 } });
+  expect(parseAt('POST /x HTTP/1.1\n{"a": 1}')).toEqual({ method: 'POST', path: '/x', body: { a: 1 } });
 });
 
 test('a body that is no JSON is refused', () => {
-  expect(() => sent('POST /x\n{"a": }')).toThrow('not valid JSON');
+  expect(() => parseAt('POST /x\n{"a": }')).toThrow('not valid JSON');
 });
 
 test('what is meant for another server is not sent to this one', () => {
-  expect(() => sent('DELETE http://staging:6333/collections/books')).toThrow('only sends requests to');
-  expect(() => sent('DELETE http://localhost:63331/collections/books')).toThrow('only sends requests to');
-  expect(sent('GET http://localhost:6333/collections').path).toBe('/collections');
-  expect(sent('GET https://all.example/vectors/collections', 0, 'https://all.example/vectors').path).toBe('/collections');
+  expect(() => parseAt('DELETE http://staging:6333/collections/books')).toThrow('only sends requests to');
+  expect(() => parseAt('DELETE http://localhost:63331/collections/books')).toThrow('only sends requests to');
+  expect(parseAt('GET http://localhost:6333/collections').path).toBe('/collections');
+  expect(parseAt('GET https://all.example/vectors/collections', 0, 'https://all.example/vectors').path).toBe('/collections');
 });
 
 test('keys are noticed', () => {

@@ -13,22 +13,22 @@ export interface Block {
   body: string;
 }
 
-const firstLine = /^(GET|POST|PUT|PATCH|DELETE|HEAD)[ \t]+(\S+)[ \t]*(?:HTTP\/[\d.]+)?/gm;
+const requestLine = /^(GET|POST|PUT|PATCH|DELETE|HEAD)[ \t]+(\S+)[ \t]*(?:HTTP\/[\d.]+)?/gm;
 
-export function blocksIn(text: string): Block[] {
-  const found = [...text.matchAll(firstLine)];
-  return found.map((match, index) => {
+export function splitBlocks(text: string): Block[] {
+  const matches = [...text.matchAll(requestLine)];
+  return matches.map((match, index) => {
     const from = match.index;
     // The body may begin in the same line.
     const bodyFrom = from + match[0].length;
-    const to = found[index + 1]?.index ?? text.length;
+    const to = matches[index + 1]?.index ?? text.length;
     return { method: match[1] as string, path: match[2] as string, from, bodyFrom, to, body: text.slice(bodyFrom, to) };
   });
 }
 
 /** The request in which the cursor stands, or the last one before it. */
 export function blockAt(text: string, position: number): Block | undefined {
-  const blocks = blocksIn(text);
+  const blocks = splitBlocks(text);
   return blocks.findLast((block) => block.from <= position) ?? blocks[0];
 }
 
@@ -36,10 +36,10 @@ export function blockAt(text: string, position: number): Block | undefined {
  * Lines of the body that begin with `#` or `//` are comments. Throws where it is no JSON, and where the address is of another server: what was
  * meant for that one must not happen here. `base` is where the API of this one begins.
  */
-export function requestOf(block: Block, base: string): ApiRequest {
-  const isWhole = /^https?:\/\//.test(block.path);
-  if (isWhole && !`${block.path}/`.startsWith(`${base}/`)) throw new Error(`The console only sends requests to ${base}. Remove the scheme and host to send this request there.`);
-  const path = (isWhole ? block.path.slice(base.length) : block.path).replace(/^\/*/, '/');
+export function parseRequest(block: Block, base: string): ApiRequest {
+  const isAbsolute = /^https?:\/\//.test(block.path);
+  if (isAbsolute && !`${block.path}/`.startsWith(`${base}/`)) throw new Error(`The console only sends requests to ${base}. Remove the scheme and host to send this request there.`);
+  const path = (isAbsolute ? block.path.slice(base.length) : block.path).replace(/^\/*/, '/');
   const body = block.body.replace(/^\s*(#|\/\/).*$/gm, '').trim();
   if (body === '') return { method: block.method as Method, path };
   try {

@@ -19,19 +19,19 @@ interface Props {
 }
 
 export function JsonEditor(props: Props) {
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
   const latest = useRef(props);
   latest.current = props;
   const [isLoaded, setLoaded] = useState(false);
 
   useEffect(() => {
-    let isWanted = true;
+    let isMounted = true;
     void import('./editor').then(({ createEditor, completeBody }) => {
-      if (!isWanted || !box.current) return;
+      if (!isMounted || !container.current) return;
       const { value, label, hint } = latest.current;
       view.current = createEditor({
-        parent: box.current, text: value, label, hint,
+        parent: container.current, text: value, label, hint,
         onChange: (text) => latest.current.onChange(text),
         onRun: () => latest.current.onRun?.(),
         complete: (context) => {
@@ -42,7 +42,7 @@ export function JsonEditor(props: Props) {
       setLoaded(true);
     });
     return () => {
-      isWanted = false;
+      isMounted = false;
       view.current?.destroy();
       view.current = null;
     };
@@ -50,13 +50,13 @@ export function JsonEditor(props: Props) {
 
   // Set from outside, such as by an example that was chosen.
   useEffect(() => {
-    const shown = view.current;
-    if (!shown || shown.state.doc.toString() === props.value) return;
-    shown.dispatch({ changes: { from: 0, to: shown.state.doc.length, insert: props.value } });
+    const editor = view.current;
+    if (!editor || editor.state.doc.toString() === props.value) return;
+    editor.dispatch({ changes: { from: 0, to: editor.state.doc.length, insert: props.value } });
   }, [props.value, isLoaded]);
 
   return (
-    <div ref={box} className="editor" style={{ minHeight: props.minHeight }}>
+    <div ref={container} className="editor" style={{ minHeight: props.minHeight }}>
       {!isLoaded && <pre className="editor-text">{props.value}</pre>}
     </div>
   );

@@ -19,47 +19,47 @@ export const routes: readonly ApiRoute[] = (table.routes as unknown as [string, 
   method, path, query, body,
 }));
 
-const partsOf = (path: string) => path.split('/').filter((part) => part !== '');
-const fits = (template: string, part: string) => template === part || template.startsWith('{');
+const segmentsOf = (path: string) => path.split('/').filter((segment) => segment !== '');
+const matchesSegment = (template: string, segment: string) => template === segment || template.startsWith('{');
 
 /** The route of an address, written with or without the slash in front. */
-export function findRoute(method: string, address: string): ApiRoute | undefined {
-  const parts = partsOf(address.split('?')[0] ?? '');
-  const found = routes.filter((route) => {
-    const template = partsOf(route.path);
-    return route.method === method && template.length === parts.length && template.every((part, index) => fits(part, parts[index] as string));
+export function findRoute(method: string, url: string): ApiRoute | undefined {
+  const segments = segmentsOf(url.split('?')[0] ?? '');
+  const matches = routes.filter((route) => {
+    const template = segmentsOf(route.path);
+    return route.method === method && template.length === segments.length && template.every((segment, index) => matchesSegment(segment, segments[index] as string));
   });
   // `/collections/aliases` is one of its own, though `aliases` could be a name.
-  return found.sort((a, b) => a.path.split('{').length - b.path.split('{').length)[0];
+  return matches.sort((a, b) => a.path.split('{').length - b.path.split('{').length)[0];
 }
 
 /** What can follow the finished parts of a path: the rest of routes up to the next name. `{collection_name}` stands for a name. */
-export function nextParts(method: string, finished: readonly string[]): string[] {
-  const found = new Set<string>();
+export function nextSegments(method: string, finished: readonly string[]): string[] {
+  const matches = new Set<string>();
   for (const route of routes) {
-    const template = partsOf(route.path);
+    const template = segmentsOf(route.path);
     if (route.method !== method || template.length <= finished.length) continue;
-    if (!finished.every((part, index) => fits(template[index] as string, part))) continue;
+    if (!finished.every((segment, index) => matchesSegment(template[index] as string, segment))) continue;
     const rest = template.slice(finished.length);
-    const name = rest.findIndex((part) => part.startsWith('{'));
-    if (name === 0) found.add(rest[0] as string);
-    else found.add(name < 0 ? rest.join('/') : `${rest.slice(0, name).join('/')}/`);
+    const placeholder = rest.findIndex((segment) => segment.startsWith('{'));
+    if (placeholder === 0) matches.add(rest[0] as string);
+    else matches.add(placeholder < 0 ? rest.join('/') : `${rest.slice(0, placeholder).join('/')}/`);
   }
-  return [...found];
+  return [...matches];
 }
 
 export function typeAt(root: number | undefined, path: readonly (string | null)[]): Type | undefined {
-  let place = root;
+  let typeIndex = root;
   for (const key of path) {
-    const type: Type | undefined = place === undefined ? undefined : types[place];
-    place = key === null ? type?.i : (type?.f?.[key] ?? type?.m);
+    const type: Type | undefined = typeIndex === undefined ? undefined : types[typeIndex];
+    typeIndex = key === null ? type?.i : (type?.f?.[key] ?? type?.m);
   }
-  return place === undefined ? undefined : types[place];
+  return typeIndex === undefined ? undefined : types[typeIndex];
 }
 
 /** What an editor writes behind a new key: the beginning of its value. */
-export function valueShape(place: number | undefined): 'object' | 'list' | 'plain' {
-  const type = place === undefined ? undefined : types[place];
+export function valueShape(typeIndex: number | undefined): 'object' | 'list' | 'plain' {
+  const type = typeIndex === undefined ? undefined : types[typeIndex];
   if (type === undefined || type.v) return 'plain';
   if (type.i !== undefined && !type.f && type.m === undefined) return 'list';
   return (type.f || type.m !== undefined) && type.i === undefined ? 'object' : 'plain';

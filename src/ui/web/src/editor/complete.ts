@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the editors offer while one types. */
 import { snippetCompletion, type Completion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete';
-import { findRoute, nextParts, typeAt, valueShape } from './apiTable';
-import { placeIn } from './jsonCursor';
+import { findRoute, nextSegments, typeAt, valueShape } from './apiTable';
+import { cursorAtEnd } from './jsonCursor';
 
-export interface Names {
+export interface CompletionNames {
   collections: readonly string[];
   /** Fields of the payload in a collection. */
   fields: (collection: string | undefined) => readonly string[];
@@ -13,29 +13,29 @@ export interface Names {
 const fieldNames = new Set(['key', 'order_by', 'group_by', 'field_name']);
 
 /** In a body of `METHOD /path`; `begin` is where the body begins in the document. */
-export function completeBody(context: CompletionContext, method: string, path: string, begin: number, names: Names): CompletionResult | null {
-  const place = placeIn(context.state.sliceDoc(begin, context.pos));
-  if (place.expects === 'nothing' || (place.word === '' && !place.inQuotes && !context.explicit)) return null;
-  const from = begin + place.from - (place.inQuotes ? 1 : 0);
-  const isClosed = place.inQuotes && context.state.sliceDoc(context.pos, context.pos + 1) === '"';
+export function completeBody(context: CompletionContext, method: string, path: string, bodyStart: number, names: CompletionNames): CompletionResult | null {
+  const cursor = cursorAtEnd(context.state.sliceDoc(bodyStart, context.pos));
+  if (cursor.expects === 'nothing' || (cursor.word === '' && !cursor.inQuotes && !context.explicit)) return null;
+  const from = bodyStart + cursor.from - (cursor.inQuotes ? 1 : 0);
+  const isClosed = cursor.inQuotes && context.state.sliceDoc(context.pos, context.pos + 1) === '"';
   const to = context.pos + (isClosed ? 1 : 0);
-  const type = typeAt(findRoute(method, path)?.body, place.path);
+  const type = typeAt(findRoute(method, path)?.body, cursor.path);
   let options: Completion[];
-  if (place.expects === 'key') {
+  if (cursor.expects === 'key') {
     const hasValue = /^"?\s*:/.test(context.state.sliceDoc(context.pos, context.pos + 20));
     options = Object.entries(type?.f ?? {})
-      .filter(([key]) => !place.used.has(key))
-      .map(([key, inside]) => {
-        const value = { object: ': {${}}', list: ': [${}]', plain: ': ${}' }[valueShape(inside)];
+      .filter(([key]) => !cursor.used.has(key))
+      .map(([key, typeIndex]) => {
+        const value = { object: ': {${}}', list: ': [${}]', plain: ': ${}' }[valueShape(typeIndex)];
         return hasValue ? { label: `"${key}"` } : snippetCompletion(`"${key}"${value}`, { label: `"${key}"` });
       });
   } else {
-    const last = place.path.at(-1);
+    const last = cursor.path.at(-1);
     const collection = /^\/?collections\/([^/?]+)/.exec(path)?.[1];
-    const words: unknown[] = [...(type?.v ?? [])];
-    if (typeof last === 'string' && fieldNames.has(last)) words.push(...names.fields(collection));
-    if (last === 'collection' || last === 'collection_name') words.push(...names.collections);
-    options = words.map((word) => ({ label: JSON.stringify(word) }));
+    const values: unknown[] = [...(type?.v ?? [])];
+    if (typeof last === 'string' && fieldNames.has(last)) values.push(...names.fields(collection));
+    if (last === 'collection' || last === 'collection_name') values.push(...names.collections);
+    options = values.map((word) => ({ label: JSON.stringify(word) }));
   }
   return options.length === 0 ? null : { from, to, options, filter: true };
 }
@@ -43,24 +43,24 @@ export function completeBody(context: CompletionContext, method: string, path: s
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /** In the line `METHOD /path?query`. */
-export function completeLine(context: CompletionContext, names: Names): CompletionResult | null {
+export function completeLine(context: CompletionContext, names: CompletionNames): CompletionResult | null {
   const line = context.state.doc.lineAt(context.pos);
   const text = line.text.slice(0, context.pos - line.from);
   const [, method, path] = /^(\w+)\s+(\S*)$/.exec(text) ?? [];
   if (method === undefined || path === undefined) {
     return /^\w*$/.test(text) && (text !== '' || context.explicit) ? { from: line.from, options: methods.map((label) => ({ label, apply: `${label} /` })) } : null;
   }
-  const question = path.indexOf('?');
-  if (question >= 0) {
+  const queryStart = path.indexOf('?');
+  if (queryStart >= 0) {
     const options = findRoute(method, path)?.query ?? [];
-    const begin = Math.max(question, path.lastIndexOf('&')) + 1;
-    return { from: line.from + text.length - path.length + begin, options: options.map((label) => ({ label, apply: `${label}=` })) };
+    const paramStart = Math.max(queryStart, path.lastIndexOf('&')) + 1;
+    return { from: line.from + text.length - path.length + paramStart, options: options.map((label) => ({ label, apply: `${label}=` })) };
   }
-  const finished = path.split('/').slice(0, -1).filter((part) => part !== '');
+  const finished = path.split('/').slice(0, -1).filter((segment) => segment !== '');
   const from = line.from + text.length - path.length + path.lastIndexOf('/') + 1;
-  const options = nextParts(method, finished.map(decodeURIComponent)).flatMap((part): Completion[] => {
-    if (part === '{collection_name}') return names.collections.map((name) => ({ label: encodeURIComponent(name), type: 'collection', boost: 1 }));
-    return part.startsWith('{') ? [] : [{ label: part }];
+  const options = nextSegments(method, finished.map(decodeURIComponent)).flatMap((segment): Completion[] => {
+    if (segment === '{collection_name}') return names.collections.map((name) => ({ label: encodeURIComponent(name), type: 'collection', boost: 1 }));
+    return segment.startsWith('{') ? [] : [{ label: segment }];
   });
   return { from, options, validFor: /^[^/?\s]*$/ };
 }

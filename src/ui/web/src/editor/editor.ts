@@ -19,7 +19,7 @@ export interface EditorOptions {
   extensions?: Extension[];
 }
 
-const look = EditorView.theme({
+const theme = EditorView.theme({
   '&': { fontSize: '12.5px', backgroundColor: 'var(--raised)', color: 'var(--text)' },
   '&.cm-focused': { outline: 'none' },
   '.cm-content': { fontFamily: 'var(--mono)', lineHeight: '1.6', padding: '10px 0', caretColor: 'var(--text)' },
@@ -45,7 +45,7 @@ export function createEditor({ parent, text, label, hint, complete, onChange, on
     state: EditorState.create({
       doc: text,
       extensions: [
-        language, look, history(), drawSelection(), bracketMatching(), closeBrackets(), indentOnInput(), indentUnit.of('  '), EditorView.lineWrapping,
+        language, theme, history(), drawSelection(), bracketMatching(), closeBrackets(), indentOnInput(), indentUnit.of('  '), EditorView.lineWrapping,
         // A part of a path is followed by the next one.
         autocompletion({ override: [complete], icons: false, activateOnCompletion: ({ label, apply }) => /\/$/.test(typeof apply === 'string' ? apply : label) }),
         Prec.highest(keymap.of([{ key: 'Mod-Enter', run }])),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where in a JSON text somebody is typing. The text may be unfinished, as it is while one types. */
-export interface JsonPlace {
+export interface JsonCursor {
   /** Keys from the outside in; `null` stands for "in a list". */
   path: (string | null)[];
   expects: 'key' | 'value' | 'nothing';
@@ -14,32 +14,32 @@ export interface JsonPlace {
 
 interface Level { key: string | null; isObject: boolean; used: Set<string>; afterColon: boolean; done: boolean }
 
-export function placeIn(text: string): JsonPlace {
+export function cursorAtEnd(text: string): JsonCursor {
   const levels: Level[] = [];
   // Around everything: a value is expected there.
   let level: Level = { key: null, isObject: false, used: new Set(), afterColon: false, done: false };
-  const place = (word: string, from: number, inQuotes: boolean): JsonPlace => {
+  const cursor = (word: string, from: number, inQuotes: boolean): JsonCursor => {
     const expects = level.done ? 'nothing' : level.isObject && !level.afterColon ? 'key' : 'value';
     const outer = [...levels.slice(1), level].slice(0, levels.length);
-    const path = outer.map((one, index) => (one.isObject ? (index === outer.length - 1 && expects === 'key' ? undefined : one.key) : null));
+    const path = outer.map((enclosing, index) => (enclosing.isObject ? (index === outer.length - 1 && expects === 'key' ? undefined : enclosing.key) : null));
     return { path: path.filter((key) => key !== undefined), expects, word, from, inQuotes, used: level.used };
   };
-  const take = (value: string) => {
+  const consumeToken = (value: string) => {
     if (level.isObject && !level.afterColon) {
       level.key = value;
       level.used.add(value);
     }
     level.done = true;
   };
-  let at = 0;
-  while (at < text.length) {
-    const char = text[at] as string;
+  let offset = 0;
+  while (offset < text.length) {
+    const char = text[offset] as string;
     if (char === '"') {
-      const begin = ++at;
-      while (at < text.length && text[at] !== '"' && text[at] !== '\n') at += text[at] === '\\' ? 2 : 1;
-      const word = text.slice(begin, at);
-      if (at >= text.length) return place(word, begin, true);
-      take(word);
+      const begin = ++offset;
+      while (offset < text.length && text[offset] !== '"' && text[offset] !== '\n') offset += text[offset] === '\\' ? 2 : 1;
+      const word = text.slice(begin, offset);
+      if (offset >= text.length) return cursor(word, begin, true);
+      consumeToken(word);
     } else if (char === '{' || char === '[') {
       levels.push(level);
       level = { key: null, isObject: char === '{', used: new Set(), afterColon: false, done: false };
@@ -53,14 +53,14 @@ export function placeIn(text: string): JsonPlace {
       level.afterColon = false;
       level.done = false;
     } else if (/[\w.+-]/.test(char)) {
-      const begin = at;
-      while (at < text.length && /[\w.+-]/.test(text[at] as string)) at++;
-      const word = text.slice(begin, at);
-      if (at >= text.length) return place(word, begin, false);
-      take(word);
+      const begin = offset;
+      while (offset < text.length && /[\w.+-]/.test(text[offset] as string)) offset++;
+      const word = text.slice(begin, offset);
+      if (offset >= text.length) return cursor(word, begin, false);
+      consumeToken(word);
       continue;
     }
-    at++;
+    offset++;
   }
-  return place('', text.length, false);
+  return cursor('', text.length, false);
 }

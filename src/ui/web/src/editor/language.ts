@@ -5,26 +5,26 @@ import { tags } from '@lezer/highlight';
 
 interface State { depth: number; isPath: boolean }
 
-const stream = StreamLanguage.define<State>({
+const tokenizer = StreamLanguage.define<State>({
   startState: () => ({ depth: 0, isPath: false }),
-  token(at, state) {
-    if (at.sol()) {
+  token(input, state) {
+    if (input.sol()) {
       state.isPath = false;
-      if (state.depth === 0 && at.match(/^(GET|POST|PUT|PATCH|DELETE|HEAD)\b/)) {
+      if (state.depth === 0 && input.match(/^(GET|POST|PUT|PATCH|DELETE|HEAD)\b/)) {
         state.isPath = true;
         return 'keyword';
       }
     }
-    if (at.eatSpace()) return null;
+    if (input.eatSpace()) return null;
     if (state.isPath) {
-      at.skipToEnd();
+      input.skipToEnd();
       return 'url';
     }
-    if (at.match(/^(#|\/\/).*/)) return 'comment';
-    if (at.match(/^"(?:[^"\\]|\\.)*"?/)) return at.match(/^\s*:/, false) ? 'propertyName' : 'string';
-    if (at.match(/^-?\d[\d.eE+-]*/)) return 'number';
-    if (at.match(/^(true|false|null)\b/)) return 'atom';
-    const char = at.next();
+    if (input.match(/^(#|\/\/).*/)) return 'comment';
+    if (input.match(/^"(?:[^"\\]|\\.)*"?/)) return input.match(/^\s*:/, false) ? 'propertyName' : 'string';
+    if (input.match(/^-?\d[\d.eE+-]*/)) return 'number';
+    if (input.match(/^(true|false|null)\b/)) return 'atom';
+    const char = input.next();
     if (char === '{' || char === '[') state.depth++;
     if (char === '}' || char === ']') state.depth = Math.max(0, state.depth - 1);
     return null;
@@ -42,4 +42,4 @@ const colours = HighlightStyle.define([
   { tag: tags.comment, color: 'var(--text-soft)' },
 ]);
 
-export const language = [stream, syntaxHighlighting(colours)];
+export const language = [tokenizer, syntaxHighlighting(colours)];

@@ -4,10 +4,10 @@ import { useParam } from '../app/route';
 import { Select } from '../ui/Field';
 import { bytes, count, duration } from '../ui/format';
 import { LineChart, type Line } from '../ui/LineChart';
-import { kinds, quantile, useLooks, useLooksProblem, type Look } from './metrics';
+import { requestKinds, quantile, useMetrics, useMetricsError, type MetricsSnapshot } from './metrics';
 import { Failed } from '../ui/State';
 
-const shortest = 30;
+const minRangeSeconds = 30;
 const ranges = [
   { value: '5', title: 'Last 5 minutes' },
   { value: '30', title: 'Last 30 minutes' },
@@ -20,14 +20,14 @@ const colours = { search: '--series-1', read: '--series-3', write: '--series-2' 
 
 /** Requests, how long they took, memory and processor of the server that sent the page. */
 export function Charts() {
-  const looks = useLooks();
-  const problem = useLooksProblem();
+  const snapshots = useMetrics();
+  const error = useMetricsError();
   const [range, setRange] = useParam('minutes', '5');
   const minutes = Number(range) || 5;
-  const to = looks.at(-1)?.at ?? Date.now() / 1000;
+  const to = snapshots.at(-1)?.at ?? Date.now() / 1000;
   // Right after the page was opened there is less than that to show.
-  const from = Math.max(to - minutes * 60, Math.min(looks[0]?.at ?? to, to - shortest));
-  const lines = useMemo(() => linesOf(looks.filter((look, index) => look.at >= from || (looks[index + 1]?.at ?? 0) >= from)), [looks, from]);
+  const from = Math.max(to - minutes * 60, Math.min(snapshots[0]?.at ?? to, to - minRangeSeconds));
+  const lines = useMemo(() => chartLines(snapshots.filter((snapshot, index) => snapshot.at >= from || (snapshots[index + 1]?.at ?? 0) >= from)), [snapshots, from]);
   const shared = { times: lines.times, from, to, group: 'overview' };
   return (
     <section aria-label="Charts" className="stack">
@@ -35,7 +35,7 @@ export function Charts() {
         <h2>Metrics</h2>
         <div><Select label="Time range" value={range} options={ranges} onChange={setRange} /></div>
       </div>
-      {problem !== undefined && <Failed error={problem}><span className="soft">The charts resume when the server responds again.</span></Failed>}
+      {error !== undefined && <Failed error={error}><span className="soft">The charts resume when the server responds again.</span></Failed>}
       <div className="charts">
         <LineChart title="Requests per second" lines={lines.requests} format={(value) => count(Number(value.toPrecision(2)))} {...shared} />
         <LineChart title="Search latency" lines={lines.latency} format={duration} {...shared} />
@@ -47,21 +47,21 @@ export function Charts() {
   );
 }
 
-function linesOf(looks: readonly Look[]) {
-  const pairs = looks.slice(1).map((look, index) => ({ look, before: looks[index] as Look, span: look.at - (looks[index] as Look).at }));
+function chartLines(snapshots: readonly MetricsSnapshot[]) {
+  const pairs = snapshots.slice(1).map((snapshot, index) => ({ snapshot, before: snapshots[index] as MetricsSnapshot, span: snapshot.at - (snapshots[index] as MetricsSnapshot).at }));
   const line = (title: string, colour: string, value: (pair: (typeof pairs)[number]) => number | null): Line => ({ title, colour, values: pairs.map(value) });
-  const failed = line('failed', '--bad', ({ look, before, span }) => (look.failed - before.failed) / span);
+  const failed = line('failed', '--bad', ({ snapshot, before, span }) => (snapshot.failed - before.failed) / span);
   return {
-    times: pairs.map(({ look }) => look.at),
+    times: pairs.map(({ snapshot }) => snapshot.at),
     requests: [
-      ...kinds.map((kind) => line(titles[kind], colours[kind], ({ look, before, span }) => (look.requests[kind] - before.requests[kind]) / span)),
+      ...requestKinds.map((kind) => line(titles[kind], colours[kind], ({ snapshot, before, span }) => (snapshot.requests[kind] - before.requests[kind]) / span)),
       ...(failed.values.some((value) => value) ? [failed] : []),
     ],
     latency: [
-      line('p50', '--series-1', ({ look, before }) => quantile(before.took.search, look.took.search, 0.5)),
-      line('p99', '--series-2', ({ look, before }) => quantile(before.took.search, look.took.search, 0.99)),
+      line('p50', '--series-1', ({ snapshot, before }) => quantile(before.took.search, snapshot.took.search, 0.5)),
+      line('p99', '--series-2', ({ snapshot, before }) => quantile(before.took.search, snapshot.took.search, 0.99)),
     ],
-    memory: [line('resident', '--series-1', ({ look }) => look.memory)],
-    cpu: [line('cores used', '--series-1', ({ look, before, span }) => (look.cpu - before.cpu) / span)],
+    memory: [line('resident', '--series-1', ({ snapshot }) => snapshot.memory)],
+    cpu: [line('cores used', '--series-1', ({ snapshot, before, span }) => (snapshot.cpu - before.cpu) / span)],
   };
 }

@@ -2,10 +2,10 @@
 import { useState } from 'react';
 import { useAccess } from '../api/access';
 import type { ApiRequest, Method } from '../api/request';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 import { Confirm } from '../ui/Confirm';
 import { Time } from '../ui/Quantity';
-import { Sentence } from '../ui/ServerMessage';
+import { ServerMessage } from '../ui/ServerMessage';
 import './issues.css';
 
 interface Action { method: Method; uri: string; body?: unknown }
@@ -28,10 +28,10 @@ interface Props {
 
 /** What the server noticed about its use, with the request that mends it. */
 export function Issues({ title, collection, onDone }: Props) {
-  const { data, reload } = useAnswer<{ issues: Issue[] }>({ method: 'GET', path: '/issues' }, { every: 20_000 });
+  const { data, reload } = useRequest<{ issues: Issue[] }>({ method: 'GET', path: '/issues' }, { refreshMs: 20_000 });
   const access = useAccess();
-  const [asked, setAsked] = useState<Solution>();
-  const mayMend = access === 'manage' || (access === 'collections' && collection !== undefined);
+  const [pendingFix, setPendingFix] = useState<Solution>();
+  const canFix = access === 'manage' || (access === 'collections' && collection !== undefined);
   const issues = (data?.issues ?? []).filter(({ id, related_collection: related }) => collection === undefined || related === collection || id.startsWith(`UNINDEXED_FIELD/${collection}/`));
   if (issues.length === 0) return null;
   return (
@@ -40,19 +40,19 @@ export function Issues({ title, collection, onDone }: Props) {
       <ul className="issues">
         {issues.map((issue) => (
           <li key={issue.id}>
-            <p><Sentence text={issue.description} /> <span className="soft small"><Time value={issue.timestamp} /></span></p>
+            <p><ServerMessage text={issue.description} /> <span className="soft small"><Time value={issue.timestamp} /></span></p>
             {issue.solution.refactor && <p className="soft">{issue.solution.refactor}</p>}
             <div className="row">
               {solutionsOf(issue).map((solution) => (
-                <button key={solution.message} type="button" className="button small" disabled={!mayMend} onClick={() => setAsked(solution)}><Sentence text={solution.message} /></button>
+                <button key={solution.message} type="button" className="button small" disabled={!canFix} onClick={() => setPendingFix(solution)}><ServerMessage text={solution.message} /></button>
               ))}
             </div>
           </li>
         ))}
       </ul>
-      {asked && (
-        <Confirm title="Apply the suggested fix" verb="Apply" request={requestOf(asked.action)} done="Fix applied." onDone={() => { reload(); onDone?.(); }} onClose={() => setAsked(undefined)}>
-          <Sentence text={asked.message} />.
+      {pendingFix && (
+        <Confirm title="Apply the suggested fix" confirmLabel="Apply" request={requestOf(pendingFix.action)} successMessage="Fix applied." onDone={() => { reload(); onDone?.(); }} onClose={() => setPendingFix(undefined)}>
+          <ServerMessage text={pendingFix.message} />.
         </Confirm>
       )}
     </section>

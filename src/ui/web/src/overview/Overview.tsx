@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { lazy } from 'react';
 import { useAccess } from '../api/access';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 import { Failed, Loading } from '../ui/State';
 import { Charts } from './Charts';
-import { FirstSteps } from './QuickStart';
+import { QuickStart } from './QuickStart';
 import { Issues } from './Issues';
-import { Sizes } from './StorageUsage';
+import { StorageUsage } from './StorageUsage';
 import { SlowRequests } from './SlowRequests';
 import './overview.css';
 
@@ -14,11 +14,11 @@ const Collections = lazy(() => import('../collections/Collections'));
 
 /** An empty server: the first steps. Otherwise what an operator asks by day. */
 export default function Overview() {
-  const { data, error, loading, reload } = useAnswer<{ collections: unknown[] }>({ method: 'GET', path: '/collections' }, { every: 15_000 });
+  const { data, error, loading, reload } = useRequest<{ collections: unknown[] }>({ method: 'GET', path: '/collections' }, { refreshMs: 15_000 });
   const access = useAccess();
   if (loading) return <Loading rows={10} />;
   if (!data) return <Failed error={error} retry={reload} />;
-  if (data.collections.length === 0) return <FirstSteps />;
+  if (data.collections.length === 0) return <QuickStart />;
   // A key for some collections sees no figures of the server.
   if (access === 'collections') return <Collections />;
   return (
@@ -26,7 +26,7 @@ export default function Overview() {
       <h1 className="hidden-label">Overview</h1>
       <Charts />
       <div className="overview-lists">
-        <Sizes />
+        <StorageUsage />
         <div className="stack wide-gap">
           <Issues title="Performance issues" />
           {access === 'manage' && <SlowRequests />}

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
 import type { ApiRequest } from '../api/request';
-import { useAnswer } from '../api/useRequest';
+import { useRequest } from '../api/useRequest';
 import { link } from '../app/route';
 import { Dialog } from '../ui/Dialog';
 import { JsonView } from '../ui/JsonView';
 import { Duration, Time } from '../ui/Quantity';
 import { Failed, Loading } from '../ui/State';
 
-interface Slow {
+interface SlowRequest {
   collection_name: string;
   duration: number;
   datetime: string;
@@ -18,22 +18,22 @@ interface Slow {
 }
 
 const request: ApiRequest = { method: 'GET', path: '/profiler/slow_requests?limit=100' };
-const shown = 8;
+const maxRows = 8;
 
 /** The slowest of each kind in each collection stands for all of it. */
-function grouped(requests: readonly Slow[]): Slow[] {
-  const groups = new Map<string, Slow>();
+function groupRequests(requests: readonly SlowRequest[]): SlowRequest[] {
+  const groups = new Map<string, SlowRequest>();
   for (const slow of requests) {
-    const name = `${slow.request_name} ${slow.collection_name}`;
-    const known = groups.get(name);
-    groups.set(name, known ? { ...known, approx_count: known.approx_count + slow.approx_count, datetime: known.datetime > slow.datetime ? known.datetime : slow.datetime } : slow);
+    const key = `${slow.request_name} ${slow.collection_name}`;
+    const slowest = groups.get(key);
+    groups.set(key, slowest ? { ...slowest, approx_count: slowest.approx_count + slow.approx_count, datetime: slowest.datetime > slow.datetime ? slowest.datetime : slow.datetime } : slow);
   }
-  return [...groups.values()].slice(0, shown);
+  return [...groups.values()].slice(0, maxRows);
 }
 
 export function SlowRequests() {
-  const { data, error, loading, reload } = useAnswer<{ requests: Slow[] }>(request, { every: 20_000 });
-  const [opened, setOpened] = useState<Slow>();
+  const { data, error, loading, reload } = useRequest<{ requests: SlowRequest[] }>(request, { refreshMs: 20_000 });
+  const [selected, setSelected] = useState<SlowRequest>();
   return (
     <section aria-label="Slow requests">
       <h2>Slow requests</h2>
@@ -44,9 +44,9 @@ export function SlowRequests() {
         <table className="plain-table">
           <thead><tr><th>Request</th><th>Collection</th><th className="right">Max duration</th><th className="right">Count</th><th className="right">Last seen</th></tr></thead>
           <tbody>
-            {grouped(data.requests).map((slow) => (
+            {groupRequests(data.requests).map((slow) => (
               <tr key={`${slow.request_name} ${slow.collection_name}`}>
-                <td><button type="button" className="as-link" onClick={() => setOpened(slow)}>{slow.request_name}</button></td>
+                <td><button type="button" className="as-link" onClick={() => setSelected(slow)}>{slow.request_name}</button></td>
                 <td className="name"><a href={link(['collections', slow.collection_name])}>{slow.collection_name}</a></td>
                 <td className="right"><Duration value={slow.duration} /></td>
                 <td className="right number">{slow.approx_count}</td>
@@ -56,10 +56,10 @@ export function SlowRequests() {
           </tbody>
         </table>
       )}
-      {opened && (
-        <Dialog title={`${opened.request_name} in ${opened.collection_name}`} onClose={() => setOpened(undefined)} wide>
-          <p className="soft">This request took <Duration value={opened.duration} />. Add <code>"explain": true</code> to its body to see which stage is slow.</p>
-          <JsonView value={opened.request_body} open={5} />
+      {selected && (
+        <Dialog title={`${selected.request_name} in ${selected.collection_name}`} onClose={() => setSelected(undefined)} wide>
+          <p className="soft">This request took <Duration value={selected.duration} />. Add <code>"explain": true</code> to its body to see which stage is slow.</p>
+          <JsonView value={selected.request_body} open={5} />
         </Dialog>
       )}
     </section>

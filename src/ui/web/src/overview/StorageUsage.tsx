@@ -6,24 +6,24 @@ import { path } from '../api/request';
 import { link } from '../app/route';
 import { Bytes, Count } from '../ui/Quantity';
 import { Loading } from '../ui/State';
-import { useSizes, type Size } from './metrics';
+import { useCollectionSizes, type CollectionSize } from './metrics';
 
-interface Memory { total: { ram_bytes: number; cached_bytes: number } }
+interface MemoryResponse { total: { ram_bytes: number; cached_bytes: number } }
 
-const shown = 8;
+const maxRows = 8;
 
-export function Sizes() {
-  const data = useSizes();
-  const largest = useMemo(() => data?.slice(0, shown) ?? [], [data]);
+export function StorageUsage() {
+  const data = useCollectionSizes();
+  const largest = useMemo(() => data?.slice(0, maxRows) ?? [], [data]);
   const memory = useMemory(largest);
   if (!data) return <Loading />;
-  const all = data.reduce((sum, { disk }) => sum + disk, 0);
-  const most = largest[0]?.disk ?? 1;
+  const totalDisk = data.reduce((sum, { disk }) => sum + disk, 0);
+  const maxDisk = largest[0]?.disk ?? 1;
   return (
     <section aria-label="Storage by collection">
       <div className="row apart">
         <h2>Storage</h2>
-        <span className="soft small"><Bytes value={all} /> on this server's disk</span>
+        <span className="soft small"><Bytes value={totalDisk} /> on this server's disk</span>
       </div>
       <table className="plain-table">
         <thead><tr><th>Collection</th><th className="right">Points</th><th className="right">Memory</th><th className="right">Disk</th><th className="bar-column" /></tr></thead>
@@ -34,29 +34,29 @@ export function Sizes() {
               <td className="right"><Count value={points} /></td>
               <td className="right"><Bytes value={memory.get(name)} /></td>
               <td className="right"><Bytes value={disk} /></td>
-              <td className="bar-column" aria-hidden><i style={{ width: `${Math.max(1, (100 * disk) / Math.max(1, most))}%` }} /></td>
+              <td className="bar-column" aria-hidden><i style={{ width: `${Math.max(1, (100 * disk) / Math.max(1, maxDisk))}%` }} /></td>
             </tr>
           ))}
         </tbody>
       </table>
-      {data.length > shown && <p className="small"><a href={link(['collections'], { sort: '-size' })}>Show all {data.length} collections</a></p>}
+      {data.length > maxRows && <p className="small"><a href={link(['collections'], { sort: '-size' })}>Show all {data.length} collections</a></p>}
     </section>
   );
 }
 
 /** Asked for the largest collections alone. */
-function useMemory(largest: readonly Size[]): ReadonlyMap<string, number> {
+function useMemory(largest: readonly CollectionSize[]): ReadonlyMap<string, number> {
   const [memory, setMemory] = useState<ReadonlyMap<string, number>>(new Map());
   const names = JSON.stringify(largest.map(({ name }) => name));
   useEffect(() => {
-    const stop = new AbortController();
+    const controller = new AbortController();
     for (const name of JSON.parse(names) as string[]) {
-      send<Memory>({ method: 'GET', path: `${path('collections', name)}/memory` }, { signal: stop.signal, background: true }).then(
+      send<MemoryResponse>({ method: 'GET', path: `${path('collections', name)}/memory` }, { signal: controller.signal, background: true }).then(
         ({ total }) => setMemory((old) => new Map(old).set(name, total.ram_bytes)),
         () => {}, // a dash stands there
       );
     }
-    return () => stop.abort();
+    return () => controller.abort();
   }, [names]);
   return memory;
 }

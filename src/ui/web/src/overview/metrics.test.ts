@@ -2,7 +2,7 @@
 // @vitest-environment jsdom
 import { expect, test } from 'vitest';
 import { parseMetrics } from '../api/prometheus';
-import { bounds, kindOf, lookOf, quantile, sizesOf, thinned, type Look } from './metrics';
+import { latencyBuckets, requestKindOf, summarizeMetrics, quantile, collectionSizes, downsample, type MetricsSnapshot } from './metrics';
 
 const text = `# TYPE rest_responses_total counter
 rest_responses_total{method="POST",endpoint="/collections/{collection_name}/points/query",status="200"} 7
@@ -16,11 +16,11 @@ qdrantd_collection_disk_bytes{id="a \\"b\\""} 11
 `;
 
 test('a page of metrics becomes sums', () => {
-  const look = lookOf(parseMetrics(text), 1);
-  expect(look.requests).toEqual({ search: 9, read: 5, write: 3 });
-  expect(look).toMatchObject({ failed: 2, memory: 1000, disk: 11 });
-  expect(look.took.search[bounds.indexOf(0.005)]).toBe(6);
-  expect(look.took.search.at(-1)).toBe(7);
+  const snapshot = summarizeMetrics(parseMetrics(text), 1);
+  expect(snapshot.requests).toEqual({ search: 9, read: 5, write: 3 });
+  expect(snapshot).toMatchObject({ failed: 2, memory: 1000, disk: 11 });
+  expect(snapshot.took.search[latencyBuckets.indexOf(0.005)]).toBe(6);
+  expect(snapshot.took.search.at(-1)).toBe(7);
 });
 
 test('labels keep their quotes', () => {
@@ -29,26 +29,26 @@ test('labels keep their quotes', () => {
 
 test('retrieving points is a read, and writing them is not', () => {
   const endpoint = '/collections/{collection_name}/points';
-  expect(kindOf({ method: 'POST', endpoint })).toBe('read');
-  expect(kindOf({ method: 'PUT', endpoint })).toBe('write');
+  expect(requestKindOf({ method: 'POST', endpoint })).toBe('read');
+  expect(requestKindOf({ method: 'PUT', endpoint })).toBe('write');
 });
 
 test('a share of durations lies within its bounds', () => {
-  const none = bounds.map(() => 0);
+  const none = latencyBuckets.map(() => 0);
   // 100 answers between 1 and 5 ms.
-  const after = bounds.map((bound) => (bound >= 0.005 ? 100 : 0));
+  const after = latencyBuckets.map((bound) => (bound >= 0.005 ? 100 : 0));
   expect(quantile(none, after, 0.5)).toBeCloseTo(0.003);
   expect(quantile(none, none, 0.5)).toBeNull();
 });
 
 test('old looks get fewer, new ones stay', () => {
-  const all = Array.from({ length: 2000 }, (_, at) => ({ at }) as Look);
-  const left = thinned(all);
-  expect(left).toHaveLength(1500);
-  expect(left.slice(-1000)).toEqual(all.slice(-1000));
+  const all = Array.from({ length: 2000 }, (_, at) => ({ at }) as MetricsSnapshot);
+  const retained = downsample(all);
+  expect(retained).toHaveLength(1500);
+  expect(retained.slice(-1000)).toEqual(all.slice(-1000));
 });
 
 test('collections are told by what they take', () => {
   const samples = parseMetrics('collection_points{id="a"} 3\ncollection_points{id="b"} 4\nqdrantd_collection_disk_bytes{id="b"} 9\n');
-  expect(sizesOf(samples)).toEqual([{ name: 'b', points: 4, disk: 9 }, { name: 'a', points: 3, disk: 0 }]);
+  expect(collectionSizes(samples)).toEqual([{ name: 'b', points: 4, disk: 9 }, { name: 'a', points: 3, disk: 0 }]);
 });

@@ -5,29 +5,29 @@ import { sendText } from '../api/client';
 import { apiPrefix } from '../api/prefix';
 import { parseMetrics, type Sample } from '../api/prometheus';
 
-export const kinds = ['search', 'read', 'write'] as const;
-export type Kind = (typeof kinds)[number];
+export const requestKinds = ['search', 'read', 'write'] as const;
+export type RequestKind = (typeof requestKinds)[number];
 
-export interface Look {
+export interface MetricsSnapshot {
   /** Seconds since 1970. */
   at: number;
-  requests: Record<Kind, number>;
+  requests: Record<RequestKind, number>;
   failed: number;
   /** Answers by their duration: up to each of `bounds`, and all. */
-  took: Record<Kind, number[]>;
+  took: Record<RequestKind, number[]>;
   cpu: number;
   memory: number;
   memoryLimit: number;
   disk: number;
 }
 
-export const bounds = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1, 5, 10, 50, Infinity];
-const every = 5000;
-const keptLooks = 1400;
-const storedName = `qdrantd-looks:${apiPrefix}`;
+export const latencyBuckets = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 1, 5, 10, 50, Infinity];
+const scrapeIntervalMs = 5000;
+const maxSnapshots = 1400;
+const storageKey = `qdrantd-looks:${apiPrefix}`;
 
 /** By the endpoint of REST or the method of gRPC. */
-export function kindOf(labels: Record<string, string>): Kind {
+export function requestKindOf(labels: Record<string, string>): RequestKind {
   const endpoint = labels.endpoint ?? '';
   if (/query|search|recommend|discover|context/i.test(endpoint)) return 'search';
   if (/scroll|count|facet|\/points\/\{id\}|Points\/Get/i.test(endpoint)) return 'read';
@@ -35,47 +35,47 @@ export function kindOf(labels: Record<string, string>): Kind {
   return 'write';
 }
 
-export function lookOf(samples: readonly Sample[], at: number): Look {
-  const look: Look = {
+export function summarizeMetrics(samples: readonly Sample[], at: number): MetricsSnapshot {
+  const snapshot: MetricsSnapshot = {
     at, requests: { search: 0, read: 0, write: 0 }, failed: 0, cpu: 0, memory: 0, memoryLimit: 0, disk: 0,
-    took: { search: bounds.map(() => 0), read: bounds.map(() => 0), write: bounds.map(() => 0) },
+    took: { search: latencyBuckets.map(() => 0), read: latencyBuckets.map(() => 0), write: latencyBuckets.map(() => 0) },
   };
   for (const { name, labels, value } of samples) {
     if (name.endsWith('_responses_total')) {
-      look.requests[kindOf(labels)] += value;
+      snapshot.requests[requestKindOf(labels)] += value;
       const isFailure = name.includes('grpc') ? labels.status !== '0' : Number(labels.status) >= 400;
-      if (isFailure) look.failed += value;
+      if (isFailure) snapshot.failed += value;
     } else if (name.endsWith('_responses_duration_seconds_bucket')) {
-      const place = bounds.indexOf(labels.le === '+Inf' ? Infinity : Number(labels.le));
-      const counts = look.took[kindOf(labels)];
-      if (place >= 0) counts[place] = (counts[place] ?? 0) + value;
-    } else if (name.endsWith('process_cpu_seconds_total')) look.cpu = value;
-    else if (name.endsWith('memory_resident_bytes')) look.memory = value;
-    else if (name.endsWith('qdrantd_memory_limit_bytes')) look.memoryLimit = value;
-    else if (name.endsWith('qdrantd_collection_disk_bytes')) look.disk += value;
+      const bucket = latencyBuckets.indexOf(labels.le === '+Inf' ? Infinity : Number(labels.le));
+      const counts = snapshot.took[requestKindOf(labels)];
+      if (bucket >= 0) counts[bucket] = (counts[bucket] ?? 0) + value;
+    } else if (name.endsWith('process_cpu_seconds_total')) snapshot.cpu = value;
+    else if (name.endsWith('memory_resident_bytes')) snapshot.memory = value;
+    else if (name.endsWith('qdrantd_memory_limit_bytes')) snapshot.memoryLimit = value;
+    else if (name.endsWith('qdrantd_collection_disk_bytes')) snapshot.disk += value;
   }
-  return look;
+  return snapshot;
 }
 
 /** The duration that so many of the answers between two looks kept, estimated within the bounds; null where there were none. */
-export function quantile(before: readonly number[], after: readonly number[], share: number): number | null {
+export function quantile(before: readonly number[], after: readonly number[], fraction: number): number | null {
   const counts = after.map((value, index) => value - (before[index] ?? 0));
-  const all = counts.at(-1) ?? 0;
-  if (all <= 0) return null;
-  const wanted = all * share;
-  const place = counts.findIndex((count) => count >= wanted);
-  const low = place === 0 ? 0 : (bounds[place - 1] as number);
-  const high = bounds[place] as number;
+  const total = counts.at(-1) ?? 0;
+  if (total <= 0) return null;
+  const rank = total * fraction;
+  const bucket = counts.findIndex((count) => count >= rank);
+  const low = bucket === 0 ? 0 : (latencyBuckets[bucket - 1] as number);
+  const high = latencyBuckets[bucket] as number;
   if (high === Infinity) return low;
-  const below = place === 0 ? 0 : (counts[place - 1] as number);
-  return low + ((high - low) * (wanted - below)) / Math.max(1e-9, (counts[place] as number) - below);
+  const below = bucket === 0 ? 0 : (counts[bucket - 1] as number);
+  return low + ((high - low) * (rank - below)) / Math.max(1e-9, (counts[bucket] as number) - below);
 }
 
-export interface Size { name: string; points: number; disk: number }
+export interface CollectionSize { name: string; points: number; disk: number }
 
 /** What each collection takes on this server, the largest first. */
-export function sizesOf(samples: readonly Sample[]): Size[] {
-  const sizes = new Map<string, Size>();
+export function collectionSizes(samples: readonly Sample[]): CollectionSize[] {
+  const sizes = new Map<string, CollectionSize>();
   for (const { name, labels, value } of samples) {
     const isDisk = name.endsWith('qdrantd_collection_disk_bytes');
     if (labels.id === undefined || !(isDisk || name.endsWith('collection_points'))) continue;
@@ -86,98 +86,98 @@ export function sizesOf(samples: readonly Sample[]): Size[] {
   return [...sizes.values()].sort((a, b) => b.disk - a.disk || b.points - a.points);
 }
 
-let looks: readonly Look[] = stored();
-let sizes: readonly Size[] | undefined;
+let snapshots: readonly MetricsSnapshot[] = loadSnapshots();
+let sizes: readonly CollectionSize[] | undefined;
 /** Many collections make a long page, which costs the server some 50 ms a megabyte. It gets 500 times as long to rest. */
-let rest = every;
-const restPerByte = 0.025;
-let problem: unknown;
+let intervalMs = scrapeIntervalMs;
+const intervalMsPerByte = 0.025;
+let scrapeError: unknown;
 let timer: number | undefined;
-let turn = 0;
-const watchers = new Set<() => void>();
+let generation = 0;
+const listeners = new Set<() => void>();
 
-function stored(): Look[] {
+function loadSnapshots(): MetricsSnapshot[] {
   try {
-    const found = JSON.parse(sessionStorage.getItem(storedName) ?? '[]') as Look[];
+    const parsed = JSON.parse(sessionStorage.getItem(storageKey) ?? '[]') as MetricsSnapshot[];
     const oldest = Date.now() / 1000 - 6 * 3600;
-    return found.filter((look) => look.at > oldest);
+    return parsed.filter((snapshot) => snapshot.at > oldest);
   } catch {
     return [];
   }
 }
 
 /** Older looks are thinned out; nothing is lost but detail, since each holds sums. */
-export function thinned(all: readonly Look[]): readonly Look[] {
-  if (all.length <= keptLooks) return all;
+export function downsample(all: readonly MetricsSnapshot[]): readonly MetricsSnapshot[] {
+  if (all.length <= maxSnapshots) return all;
   const half = all.length >> 1;
   return all.filter((_, index) => index >= half || index % 2 === 0);
 }
 
-async function look(): Promise<void> {
+async function scrape(): Promise<void> {
   try {
     const text = await sendText({ method: 'GET', path: '/metrics' }, { background: true });
     const samples = parseMetrics(text);
-    const next = lookOf(samples, Date.now() / 1000);
-    sizes = sizesOf(samples);
-    rest = Math.max(every, text.length * restPerByte);
-    const last = looks.at(-1);
+    const next = summarizeMetrics(samples, Date.now() / 1000);
+    sizes = collectionSizes(samples);
+    intervalMs = Math.max(scrapeIntervalMs, text.length * intervalMsPerByte);
+    const last = snapshots.at(-1);
     const hasRestarted = last !== undefined && next.cpu < last.cpu;
-    looks = thinned(hasRestarted ? [next] : [...looks, next]);
-    problem = undefined;
-    if (looks.length % 6 === 0) store();
+    snapshots = downsample(hasRestarted ? [next] : [...snapshots, next]);
+    scrapeError = undefined;
+    if (snapshots.length % 6 === 0) saveSnapshots();
   } catch (error) {
-    problem = error;
+    scrapeError = error;
   }
-  watchers.forEach((tell) => tell());
+  listeners.forEach((listener) => listener());
 }
 
-function store(): void {
+function saveSnapshots(): void {
   try {
-    sessionStorage.setItem(storedName, JSON.stringify(looks));
+    sessionStorage.setItem(storageKey, JSON.stringify(snapshots));
   } catch {
-    sessionStorage.removeItem(storedName); // full: the charts begin anew after a reload
+    sessionStorage.removeItem(storageKey); // full: the charts begin anew after a reload
   }
 }
 
-function begin(): void {
+function startPolling(): void {
   window.clearTimeout(timer);
-  const mine = ++turn;
-  const again = () => {
+  const startedGeneration = ++generation;
+  const poll = () => {
     // Who comes back at once goes on with what is there.
-    const isFresh = looks.length > 2 && sizes !== undefined && Date.now() / 1000 - (looks.at(-1)?.at ?? 0) < every / 2000;
-    void (isFresh ? Promise.resolve() : look()).finally(() => {
+    const isFresh = snapshots.length > 2 && sizes !== undefined && Date.now() / 1000 - (snapshots.at(-1)?.at ?? 0) < scrapeIntervalMs / 2000;
+    void (isFresh ? Promise.resolve() : scrape()).finally(() => {
       // The first lines appear at once: it takes three looks for them.
-      const wait = looks.length < 3 ? every / 10 : document.hidden ? rest * 10 : rest;
-      if (mine === turn && watchers.size > 0) timer = window.setTimeout(again, wait);
+      const delayMs = snapshots.length < 3 ? scrapeIntervalMs / 10 : document.hidden ? intervalMs * 10 : intervalMs;
+      if (startedGeneration === generation && listeners.size > 0) timer = window.setTimeout(poll, delayMs);
     });
   };
-  again();
+  poll();
 }
 
 document.addEventListener('visibilitychange', () => {
-  if (!document.hidden && watchers.size > 0) begin();
+  if (!document.hidden && listeners.size > 0) startPolling();
 });
 
-function watch(tell: () => void): () => void {
-  watchers.add(tell);
-  if (watchers.size === 1) begin();
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  if (listeners.size === 1) startPolling();
   return () => {
-    watchers.delete(tell);
-    if (watchers.size > 0) return;
+    listeners.delete(listener);
+    if (listeners.size > 0) return;
     window.clearTimeout(timer);
-    store();
+    saveSnapshots();
   };
 }
 
-export function useLooks(): readonly Look[] {
-  return useSyncExternalStore(watch, () => looks);
+export function useMetrics(): readonly MetricsSnapshot[] {
+  return useSyncExternalStore(subscribe, () => snapshots);
 }
 
-export function useLooksProblem(): unknown {
-  return useSyncExternalStore(watch, () => problem);
+export function useMetricsError(): unknown {
+  return useSyncExternalStore(subscribe, () => scrapeError);
 }
 
 /** Undefined until the server has told. */
-export function useSizes(): readonly Size[] | undefined {
-  return useSyncExternalStore(watch, () => sizes);
+export function useCollectionSizes(): readonly CollectionSize[] | undefined {
+  return useSyncExternalStore(subscribe, () => sizes);
 }

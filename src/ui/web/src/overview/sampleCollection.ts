@@ -3,7 +3,7 @@
 import { prettyJson } from '../api/pretty';
 import { asCurl, type ApiRequest } from '../api/request';
 
-export const firstCollection = 'fruits';
+export const sampleCollection = 'fruits';
 
 // Sour, sweet, juicy, starchy.
 const fruits = [
@@ -15,41 +15,41 @@ const fruits = [
   { id: 6, vector: [0.0, 0.1, 0.1, 0.9], payload: { name: 'potato', colour: 'brown' } },
 ];
 
-export const firstRequest: ApiRequest = { method: 'PUT', path: `/collections/${firstCollection}`, body: { vectors: { size: 4, distance: 'Cosine' } } };
-export const firstPoints: ApiRequest = { method: 'PUT', path: `/collections/${firstCollection}/points?wait=true`, body: { points: fruits } };
-const firstQuery: ApiRequest = { method: 'POST', path: `/collections/${firstCollection}/points/query`, body: { query: [0.8, 0.4, 0.8, 0], limit: 3, with_payload: true } };
+export const createRequest: ApiRequest = { method: 'PUT', path: `/collections/${sampleCollection}`, body: { vectors: { size: 4, distance: 'Cosine' } } };
+export const upsertRequest: ApiRequest = { method: 'PUT', path: `/collections/${sampleCollection}/points?wait=true`, body: { points: fruits } };
+const queryRequest: ApiRequest = { method: 'POST', path: `/collections/${sampleCollection}/points/query`, body: { query: [0.8, 0.4, 0.8, 0], limit: 3, with_payload: true } };
 
 const lines = (row: (fruit: (typeof fruits)[number]) => string) => fruits.map((fruit) => `    ${row(fruit)},`).join('\n');
 const list = (vector: readonly number[]) => `[${vector.join(', ')}]`;
 
-export function examples(url: string, withKey: boolean): { name: string; title: string; text: string }[] {
+export function codeSnippets(url: string, withKey: boolean): { name: string; title: string; text: string }[] {
   // Without a port in the address the clients take 6333.
-  const plain = new URL(url);
-  const port = plain.port === '' ? (plain.protocol === 'https:' ? 443 : 80) : undefined;
-  const curl = [firstRequest, firstPoints, firstQuery].map((request) => asCurl(request, url, withKey)).join('\n\n');
+  const parsedUrl = new URL(url);
+  const port = parsedUrl.port === '' ? (parsedUrl.protocol === 'https:' ? 443 : 80) : undefined;
+  const curl = [createRequest, upsertRequest, queryRequest].map((request) => asCurl(request, url, withKey)).join('\n\n');
   const python = `# pip install qdrant-client
 ${withKey ? 'import os\n' : ''}from qdrant_client import QdrantClient
 from qdrant_client.models import Distance, PointStruct, VectorParams
 
 client = QdrantClient(url="${url}"${port ? `, port=${port}` : ''}${withKey ? ', api_key=os.environ["QDRANT_API_KEY"]' : ''})
-client.create_collection("${firstCollection}", vectors_config=VectorParams(size=4, distance=Distance.COSINE))
-client.upsert("${firstCollection}", wait=True, points=[
+client.create_collection("${sampleCollection}", vectors_config=VectorParams(size=4, distance=Distance.COSINE))
+client.upsert("${sampleCollection}", wait=True, points=[
 ${lines(({ id, vector, payload }) => `PointStruct(id=${id}, vector=${list(vector)}, payload=${prettyJson(payload)})`)}
 ])
-for hit in client.query_points("${firstCollection}", query=[0.8, 0.4, 0.8, 0.0], limit=3).points:
+for hit in client.query_points("${sampleCollection}", query=[0.8, 0.4, 0.8, 0.0], limit=3).points:
     print(hit.score, hit.payload["name"])`;
   const javascript = `// npm install @qdrant/js-client-rest
 import { QdrantClient } from "@qdrant/js-client-rest";
 
 const client = new QdrantClient({ url: "${url}"${port ? `, port: ${port}` : ''}${withKey ? ', apiKey: process.env.QDRANT_API_KEY' : ''} });
-await client.createCollection("${firstCollection}", { vectors: { size: 4, distance: "Cosine" } });
-await client.upsert("${firstCollection}", {
+await client.createCollection("${sampleCollection}", { vectors: { size: 4, distance: "Cosine" } });
+await client.upsert("${sampleCollection}", {
   wait: true,
   points: [
 ${lines(({ id, vector, payload }) => `  { id: ${id}, vector: ${list(vector)}, payload: { name: "${payload.name}", colour: "${payload.colour}" } }`)}
   ],
 });
-const found = await client.query("${firstCollection}", { query: [0.8, 0.4, 0.8, 0.0], limit: 3, with_payload: true });
+const found = await client.query("${sampleCollection}", { query: [0.8, 0.4, 0.8, 0.0], limit: 3, with_payload: true });
 console.log(found.points);`;
   return [
     { name: 'curl', title: 'curl', text: curl },

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState, type ReactNode } from 'react';
 import type { VectorKind } from '../collection/info';
-import { bm25, exampleText, exampleWords, readExample } from './query';
+import { bm25, exampleText, describeExample, parseExample } from './query';
 
 interface Props {
   label: string;
@@ -14,12 +14,12 @@ interface Props {
 
 /** An example in one box: an id, numbers, or words. Below it stands how it is understood. */
 export function ExampleInput({ label, value, onChange, vector, isMain }: Props) {
-  const model = typeof value === 'object' && value !== null && 'model' in value ? String(value.model) : vector?.isForWords ? bm25 : '';
+  const model = typeof value === 'object' && value !== null && 'model' in value ? String(value.model) : vector?.isBm25 ? bm25 : '';
   const [typed, setTyped] = useState(() => exampleText(value));
   // Changed from elsewhere, such as by the JSON beside the form.
-  const text = exampleText(readExample(typed, model)) === exampleText(value) ? typed : exampleText(value);
+  const text = exampleText(parseExample(typed, model)) === exampleText(value) ? typed : exampleText(value);
   const isText = typeof value === 'object' && value !== null && 'text' in value;
-  const canEmbed = vector?.isForWords ?? false;
+  const canEmbed = vector?.isBm25 ?? false;
   return (
     <div className="example">
       <input
@@ -27,7 +27,7 @@ export function ExampleInput({ label, value, onChange, vector, isMain }: Props) 
         placeholder={canEmbed ? 'Text or point ID' : 'Point ID or vector [0.1, …]'}
         onChange={(event) => {
           setTyped(event.target.value);
-          onChange(readExample(event.target.value, canEmbed ? bm25 : model));
+          onChange(parseExample(event.target.value, canEmbed ? bm25 : model));
         }}
       />
       {isText && !canEmbed && (
@@ -36,7 +36,7 @@ export function ExampleInput({ label, value, onChange, vector, isMain }: Props) 
           title="The server embeds the text with this model through its inference service." onChange={(event) => onChange({ ...value, model: event.target.value })}
         />
       )}
-      {!isText && <span className="soft small">{exampleWords(value, vector)}</span>}
+      {!isText && <span className="soft small">{describeExample(value, vector)}</span>}
     </div>
   );
 }
@@ -49,7 +49,7 @@ export function ExampleList({ label, values, onChange, vector }: { label: string
       {[...values, ''].map((value, index) => (
         <ExampleInput
           key={index} label={`${label} ${index + 1}`} value={value} vector={vector}
-          onChange={(next) => onChange([...values, ''].map((old, place) => (place === index ? next : old)).filter((one) => one !== ''))}
+          onChange={(next) => onChange([...values, ''].map((old, position) => (position === index ? next : old)).filter((item) => item !== ''))}
         />
       ))}
     </div>
@@ -59,7 +59,7 @@ export function ExampleList({ label, values, onChange, vector }: { label: string
 interface Pair { positive: unknown; negative: unknown }
 
 export function PairList({ pairs, onChange, vector }: { pairs: readonly Pair[]; onChange: (pairs: Pair[]) => void; vector: VectorKind | undefined }): ReactNode {
-  const set = (index: number, change: Partial<Pair>) => onChange(pairs.map((pair, place) => (place === index ? { ...pair, ...change } : pair)));
+  const set = (index: number, change: Partial<Pair>) => onChange(pairs.map((pair, position) => (position === index ? { ...pair, ...change } : pair)));
   return (
     <div className="field">
       <span className="label">Context pairs (<code>positive</code>, <code>negative</code>)</span>
@@ -67,7 +67,7 @@ export function PairList({ pairs, onChange, vector }: { pairs: readonly Pair[]; 
         <div key={index} className="pair">
           <ExampleInput label={`Positive example of pair ${index + 1}`} value={pair.positive} vector={vector} onChange={(positive) => set(index, { positive })} />
           <ExampleInput label={`Negative example of pair ${index + 1}`} value={pair.negative} vector={vector} onChange={(negative) => set(index, { negative })} />
-          <button type="button" className="button plain" aria-label="Remove pair" onClick={() => onChange(pairs.filter((_, place) => place !== index))}>×</button>
+          <button type="button" className="button plain" aria-label="Remove pair" onClick={() => onChange(pairs.filter((_, position) => position !== index))}>×</button>
         </div>
       ))}
       <div><button type="button" className="button small" onClick={() => onChange([...pairs, { positive: '', negative: '' }])}>+ Pair</button></div>

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 import { usePeerNames } from '../api/peers';
 import { Advice } from '../collection/Advice';
-import { stageTitle, strategyWords, workWords, type Explanation, type ShardReport } from '../collection/explain';
+import { stageTitle, describeStrategy, describeWork, type Explanation, type ShardReport } from '../collection/explain';
 import type { PayloadField } from '../collection/fields';
 import { Duration } from '../ui/Quantity';
-import { Sentence } from '../ui/ServerMessage';
+import { ServerMessage } from '../ui/ServerMessage';
 
 interface Props { collection: string; explain: Explanation; seconds: number; fields: readonly PayloadField[]; onDone: () => void }
 
-const fewShards = 8;
+const maxShards = 8;
 
 /** How the hits were found, in the order in which it was done. */
 export function ExplainView({ collection, explain, seconds, fields, onDone }: Props) {
   const hasPeers = explain.stages.some(({ shards }) => shards.some(({ peer_id: peer }) => peer !== undefined));
-  const longest = Math.max(...explain.stages.map(({ time }) => time), 1e-9);
+  const slowest = Math.max(...explain.stages.map(({ time }) => time), 1e-9);
   return (
     <section className="explain" aria-label="Query plan">
       <h2>Query plan <span className="soft small">executed in <Duration value={seconds} /></span></h2>
@@ -23,11 +23,11 @@ export function ExplainView({ collection, explain, seconds, fields, onDone }: Pr
           <li key={index}>
             <div className="stage">
               <b>{stageTitle(stage)}</b>
-              <i style={{ width: `${Math.max(1, (stage.time / longest) * 100)}%` }} />
+              <i style={{ width: `${Math.max(1, (stage.time / slowest) * 100)}%` }} />
               <Duration value={stage.time} />
             </div>
-            {hasPeers ? <WithPeers shards={stage.shards} /> : stage.shards.slice(0, fewShards).map((shard) => <Shard key={shard.shard_id} shard={shard} name={stage.shards.length > 1 ? `Shard ${shard.shard_id}` : ''} />)}
-            {stage.shards.length > fewShards && <p className="soft small">and {stage.shards.length - fewShards} more shards</p>}
+            {hasPeers ? <ShardsWithPeers shards={stage.shards} /> : stage.shards.slice(0, maxShards).map((shard) => <Shard key={shard.shard_id} shard={shard} name={stage.shards.length > 1 ? `Shard ${shard.shard_id}` : ''} />)}
+            {stage.shards.length > maxShards && <p className="soft small">and {stage.shards.length - maxShards} more shards</p>}
           </li>
         ))}
       </ol>
@@ -35,20 +35,20 @@ export function ExplainView({ collection, explain, seconds, fields, onDone }: Pr
   );
 }
 
-function WithPeers({ shards }: { shards: readonly ShardReport[] }) {
-  const nameOf = usePeerNames();
-  return shards.slice(0, fewShards).map((shard) => (
-    <Shard key={`${shard.shard_id} ${shard.peer_id}`} shard={shard} name={`Shard ${shard.shard_id}${shard.peer_id === undefined ? '' : ` on ${nameOf(shard.peer_id)}`}`} />
+function ShardsWithPeers({ shards }: { shards: readonly ShardReport[] }) {
+  const peerName = usePeerNames();
+  return shards.slice(0, maxShards).map((shard) => (
+    <Shard key={`${shard.shard_id} ${shard.peer_id}`} shard={shard} name={`Shard ${shard.shard_id}${shard.peer_id === undefined ? '' : ` on ${peerName(shard.peer_id)}`}`} />
   ));
 }
 
 function Shard({ shard, name }: { shard: ShardReport; name: string }) {
-  const did = strategyWords(shard);
+  const strategy = describeStrategy(shard);
   return (
     <p className="shard">
-      {name === '' ? `${did.charAt(0).toUpperCase()}${did.slice(1)}` : `${name} ${did}`}
+      {name === '' ? `${strategy.charAt(0).toUpperCase()}${strategy.slice(1)}` : `${name} ${strategy}`}
       {name !== '' && shard.time !== undefined && <> in <Duration value={shard.time} /></>}.
-      {workWords(shard).map((words) => <span key={words} className="soft"> <Sentence text={words} />.</span>)}
+      {describeWork(shard).map((sentence) => <span key={sentence} className="soft"> <ServerMessage text={sentence} />.</span>)}
     </p>
   );
 }

@@ -8,26 +8,26 @@ interface Props { formula: unknown; fields: readonly PayloadField[]; onChange: (
 
 export function FormulaInput({ formula, fields, onChange }: Props) {
   const [typed, setTyped] = useState(() => prettyJson(formula));
-  const read = (text: string): unknown => {
+  const tryParse = (text: string): unknown => {
     try {
       return parseJson(text);
     } catch {
       return undefined;
     }
   };
-  const isOwn = read(typed) === undefined || jsonText(read(typed)) === jsonText(formula);
-  const numbers = fields.filter(({ type }) => type === 'integer' || type === 'float').map(({ name }) => name);
+  const showsTypedText = tryParse(typed) === undefined || jsonText(tryParse(typed)) === jsonText(formula);
+  const numericFields = fields.filter(({ type }) => type === 'integer' || type === 'float').map(({ name }) => name);
   return (
     <div className="field grow">
       <textarea
-        className="input" aria-label="Formula" rows={3} spellCheck={false} value={isOwn ? typed : prettyJson(formula)} aria-invalid={read(typed) === undefined}
+        className="input" aria-label="Formula" rows={3} spellCheck={false} value={showsTypedText ? typed : prettyJson(formula)} aria-invalid={tryParse(typed) === undefined}
         onChange={(event) => {
           setTyped(event.target.value);
-          const next = read(event.target.value);
+          const next = tryParse(event.target.value);
           if (next !== undefined) onChange(next);
         }}
       />
-      <span className="hint"><code>"$score"</code> is the score from the prefetch{numbers.length > 0 && <>. Numeric payload fields: {numbers.slice(0, 4).map((name) => <code key={name}>"{name}" </code>)}</>}</span>
+      <span className="hint"><code>"$score"</code> is the score from the prefetch{numericFields.length > 0 && <>. Numeric payload fields: {numericFields.slice(0, 4).map((name) => <code key={name}>"{name}" </code>)}</>}</span>
     </div>
   );
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
 import type { VectorKind } from '../collection/info';
-import { exactBody, exampleText, isReady, kindOf, kindTitles, readExample, searchRequest, withKind, type Body } from './query';
+import { exactBody, exampleText, isReady, kindOf, kindTitles, parseExample, searchRequest, withKind, type QueryBody } from './query';
 import { recall } from './recall';
 
-const dense: VectorKind = { name: '', size: 4, distance: 'Cosine', isSparse: false, isMulti: false, isForWords: false };
+const dense: VectorKind = { name: '', size: 4, distance: 'Cosine', isSparse: false, isMulti: false, isBm25: false };
 const context = { vectors: [dense], fields: [] };
 
 test('each kind begins with a body that is of this kind, and keeps the rest', () => {
-  const body: Body = { query: 7, filter: { must: [] }, limit: 5 };
+  const body: QueryBody = { query: 7, filter: { must: [] }, limit: 5 };
   for (const { value } of kindTitles) {
     const next = withKind(body, value, context);
     expect(kindOf(next)).toBe(value);
@@ -20,25 +20,25 @@ test('each kind begins with a body that is of this kind, and keeps the rest', ()
 test('the example goes from one kind to the next', () => {
   const searches = withKind({ query: { recommend: { positive: [3] } } }, 'fusion', context);
   expect(searches.prefetch).toMatchObject([{ query: 3 }, { query: 3 }]);
-  expect(withKind(searches, 'similar', context)).toMatchObject({ query: 3 });
+  expect(withKind(searches, 'nearest', context)).toMatchObject({ query: 3 });
   expect(withKind({ query: { context: [{ positive: 4, negative: 5 }] } }, 'discover', context).query).toMatchObject({ discover: { target: 4 } });
 });
 
 test('kinds of queries in all their forms', () => {
   const forms: [unknown, string][] = [
-    [[0.1, 0.2], 'similar'], [{ nearest: 1, mmr: {} }, 'similar'], [{ indices: [1], values: [1] }, 'similar'], [{ text: 'x', model: 'm' }, 'similar'],
+    [[0.1, 0.2], 'nearest'], [{ nearest: 1, mmr: {} }, 'nearest'], [{ indices: [1], values: [1] }, 'nearest'], [{ text: 'x', model: 'm' }, 'nearest'],
     [{ rrf: { k: 60 } }, 'fusion'], [{ fusion: 'dbsf' }, 'fusion'], [undefined, 'all'], [{ something: 1 }, 'other'],
   ];
   for (const [query, kind] of forms) expect(kindOf({ query })).toBe(kind);
 });
 
 test('one box takes ids, vectors and words', () => {
-  expect(readExample('42', 'm')).toBe(42);
-  expect(readExample('9007199254740993', 'm')).toBe(9007199254740993n);
-  expect(readExample('[1, 2]', 'm')).toEqual([1, 2]);
-  expect(readExample('a blue car', 'm')).toEqual({ text: 'a blue car', model: 'm' });
-  expect(readExample('"42"', 'm')).toEqual({ text: '42', model: 'm' });
-  for (const typed of ['42', 'a blue car', '"42"', '[1,2]']) expect(exampleText(readExample(typed, 'm'))).toBe(typed);
+  expect(parseExample('42', 'm')).toBe(42);
+  expect(parseExample('9007199254740993', 'm')).toBe(9007199254740993n);
+  expect(parseExample('[1, 2]', 'm')).toEqual([1, 2]);
+  expect(parseExample('a blue car', 'm')).toEqual({ text: 'a blue car', model: 'm' });
+  expect(parseExample('"42"', 'm')).toEqual({ text: '42', model: 'm' });
+  for (const typed of ['42', 'a blue car', '"42"', '[1,2]']) expect(exampleText(parseExample(typed, 'm'))).toBe(typed);
 });
 
 test('nothing is sent that lacks its example', () => {
@@ -61,7 +61,7 @@ test('an exact search is exact in all its stages', () => {
 });
 
 test('recall counts equal scores as found', () => {
-  const hits = (...found: [number, number][]) => found.map(([id, score]) => ({ id, score }));
-  expect(recall(hits([1, 0.9], [3, 0.5]), hits([1, 0.9], [2, 0.5]))).toMatchObject({ found: 2, of: 2 });
+  const hits = (...scores: [number, number][]) => scores.map(([id, score]) => ({ id, score }));
+  expect(recall(hits([1, 0.9], [3, 0.5]), hits([1, 0.9], [2, 0.5]))).toMatchObject({ found: 2, total: 2 });
   expect(recall(hits([1, 0.9], [3, 0.4]), hits([1, 0.9], [2, 0.5]))).toMatchObject({ found: 1, missed: [{ id: 2 }] });
 });

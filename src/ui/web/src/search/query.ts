@@ -8,11 +8,11 @@ import { path, type ApiRequest } from '../api/request';
 import type { PayloadField } from '../collection/fields';
 import type { Filter } from '../collection/filter/filter';
 import type { VectorKind } from '../collection/info';
-import { readId } from '../collection/points/point';
+import { parsePointId } from '../collection/points/point';
 
 export type Json = Record<string, unknown>;
 
-export interface Body extends Json {
+export interface QueryBody extends Json {
   query?: unknown;
   prefetch?: unknown;
   using?: string;
@@ -24,10 +24,10 @@ export interface Body extends Json {
   group_size?: number;
 }
 
-export type Kind = 'similar' | 'recommend' | 'discover' | 'context' | 'feedback' | 'fusion' | 'formula' | 'order' | 'sample' | 'all' | 'other';
+export type QueryKind = 'nearest' | 'recommend' | 'discover' | 'context' | 'feedback' | 'fusion' | 'formula' | 'order' | 'sample' | 'all' | 'other';
 
-export const kindTitles: { value: Kind; title: string }[] = [
-  { value: 'similar', title: 'Nearest neighbours' },
+export const kindTitles: { value: QueryKind; title: string }[] = [
+  { value: 'nearest', title: 'Nearest neighbours' },
   { value: 'recommend', title: 'Recommend' },
   { value: 'discover', title: 'Discover' },
   { value: 'context', title: 'Context' },
@@ -39,7 +39,7 @@ export const kindTitles: { value: Kind; title: string }[] = [
   { value: 'all', title: 'All points, by ID' },
 ];
 
-export const kindHints: Partial<Record<Kind, string>> = {
+export const kindHints: Partial<Record<QueryKind, string>> = {
   recommend: 'Finds points that are similar to the positive examples and dissimilar to the negative examples.',
   discover: 'Finds points that are similar to the target and closer to the positive than to the negative example of each context pair.',
   context: 'Finds points that are closer to the positive than to the negative example of each context pair, without a target.',
@@ -57,31 +57,31 @@ export function isExample(value: unknown): boolean {
   return typeof value === 'number' || typeof value === 'bigint' || typeof value === 'string';
 }
 
-export function kindOf({ query }: Body): Kind {
+export function kindOf({ query }: QueryBody): QueryKind {
   if (query == null) return 'all';
-  if (isExample(query)) return 'similar';
+  if (isExample(query)) return 'nearest';
   if (!isObject(query)) return 'other';
-  const keys: [string, Kind][] = [
-    ['nearest', 'similar'], ['recommend', 'recommend'], ['discover', 'discover'], ['context', 'context'], ['relevance_feedback', 'feedback'],
+  const keys: [string, QueryKind][] = [
+    ['nearest', 'nearest'], ['recommend', 'recommend'], ['discover', 'discover'], ['context', 'context'], ['relevance_feedback', 'feedback'],
     ['fusion', 'fusion'], ['rrf', 'fusion'], ['formula', 'formula'], ['order_by', 'order'], ['sample', 'sample'],
   ];
   return keys.find(([key]) => key in query)?.[1] ?? 'other';
 }
 
 /** The field that the hits are in order of. */
-export function orderedBy(body: Body | undefined): string | undefined {
+export function orderedBy(body: QueryBody | undefined): string | undefined {
   const order = body && isObject(body.query) ? body.query.order_by : undefined;
   return isObject(order) ? String(order.key) : typeof order === 'string' ? order : undefined;
 }
 
-export const prefetchesOf = ({ prefetch }: Body): Body[] => (prefetch == null ? [] : ((Array.isArray(prefetch) ? prefetch : [prefetch]) as Body[]));
+export const prefetchesOf = ({ prefetch }: QueryBody): QueryBody[] => (prefetch == null ? [] : ((Array.isArray(prefetch) ? prefetch : [prefetch]) as QueryBody[]));
 
 /** `undefined` values are left out, so that the JSON stays short. */
-export function changed(body: Body, change: Partial<Body>): Body {
-  return Object.fromEntries(Object.entries({ ...body, ...change }).filter(([, value]) => value !== undefined)) as Body;
+export function updateBody(body: QueryBody, change: Partial<QueryBody>): QueryBody {
+  return Object.fromEntries(Object.entries({ ...body, ...change }).filter(([, value]) => value !== undefined)) as QueryBody;
 }
 
-export interface Context { vectors: readonly VectorKind[]; fields: readonly PayloadField[] }
+export interface CollectionContext { vectors: readonly VectorKind[]; fields: readonly PayloadField[] }
 
 const orderable = new Set<string | undefined>(['integer', 'float', 'datetime']);
 export const orderFields = (fields: readonly PayloadField[]) => fields.filter(({ index }) => orderable.has(index));
@@ -89,52 +89,52 @@ const groupable = new Set(['keyword', 'integer', 'uuid']);
 export const groupFields = (fields: readonly PayloadField[]) => fields.filter(({ type }) => groupable.has(type));
 
 /** The body that a kind begins with. Filter, limit and the like stay, and so does the example. */
-export function withKind(body: Body, kind: Kind, { vectors, fields }: Context): Body {
+export function withKind(body: QueryBody, kind: QueryKind, { vectors, fields }: CollectionContext): QueryBody {
   const example = firstExample(body);
   const using = body.using ?? (vectors[0]?.name || undefined);
-  const search = (vector: VectorKind | undefined): Body => ({ query: example ?? '', ...(vector && vector.name !== '' ? { using: vector.name } : {}), limit: 50 });
-  const known = prefetchesOf(body);
-  const starts: Record<Kind, Partial<Body>> = {
-    similar: { query: example ?? '', prefetch: undefined, using },
+  const prefetchFor = (vector: VectorKind | undefined): QueryBody => ({ query: example ?? '', ...(vector && vector.name !== '' ? { using: vector.name } : {}), limit: 50 });
+  const existing = prefetchesOf(body);
+  const initialBodies: Record<QueryKind, Partial<QueryBody>> = {
+    nearest: { query: example ?? '', prefetch: undefined, using },
     recommend: { query: { recommend: { positive: example === undefined ? [] : [example], negative: [] } }, prefetch: undefined, using },
     discover: { query: { discover: { target: example ?? '', context: [] } }, prefetch: undefined, using },
     context: { query: { context: [] }, prefetch: undefined, using },
     feedback: { query: { relevance_feedback: { target: example ?? '', feedback: [], strategy: { naive: { a: 1, b: 1, c: 0.5 } } } }, prefetch: undefined, using },
-    fusion: { query: { fusion: 'rrf' }, prefetch: known.length > 0 ? known : vectors.length > 1 ? vectors.slice(0, 2).map(search) : [search(vectors[0]), search(vectors[0])], using: undefined },
-    formula: { query: startFormula(fields), prefetch: known.length > 0 ? known : [search(vectors[0])], using: undefined },
+    fusion: { query: { fusion: 'rrf' }, prefetch: existing.length > 0 ? existing : vectors.length > 1 ? vectors.slice(0, 2).map(prefetchFor) : [prefetchFor(vectors[0]), prefetchFor(vectors[0])], using: undefined },
+    formula: { query: initialFormula(fields), prefetch: existing.length > 0 ? existing : [prefetchFor(vectors[0])], using: undefined },
     order: { query: { order_by: orderFields(fields)[0]?.name ?? '' }, prefetch: undefined, using: undefined },
     sample: { query: { sample: 'random' }, prefetch: undefined, using: undefined },
     all: { query: undefined, prefetch: undefined, using: undefined },
     other: {},
   };
-  return changed(body, starts[kind]);
+  return updateBody(body, initialBodies[kind]);
 }
 
-function startFormula(fields: readonly PayloadField[]): Json {
-  const number = fields.find(({ type, name }) => (type === 'integer' || type === 'float') && !name.includes('[]'));
-  if (!number) return { formula: { sum: ['$score', 0] } };
-  const largest = Math.max(1, ...number.examples.map((value) => Math.abs(Number(value)) || 0));
-  return { formula: { sum: ['$score', { mult: [Number((0.2 / largest).toPrecision(1)), number.name] }] }, defaults: { [number.name]: 0 } };
+function initialFormula(fields: readonly PayloadField[]): Json {
+  const numericField = fields.find(({ type, name }) => (type === 'integer' || type === 'float') && !name.includes('[]'));
+  if (!numericField) return { formula: { sum: ['$score', 0] } };
+  const largest = Math.max(1, ...numericField.examples.map((value) => Math.abs(Number(value)) || 0));
+  return { formula: { sum: ['$score', { mult: [Number((0.2 / largest).toPrecision(1)), numericField.name] }] }, defaults: { [numericField.name]: 0 } };
 }
 
 /** What a search is about, so that the next kind begins with it. */
-export function firstExample(body: Body): unknown {
+export function firstExample(body: QueryBody): unknown {
   const { query } = body;
   if (isExample(query)) return query === '' ? undefined : query;
   if (isObject(query)) {
     const inner = (query.recommend ?? query.discover ?? query.relevance_feedback) as Json | undefined;
     const [pair] = Array.isArray(query.context) ? (query.context as Json[]) : [];
-    const found = query.nearest ?? inner?.target ?? (inner?.positive as unknown[] | undefined)?.[0] ?? pair?.positive;
-    if (found !== undefined && found !== '') return found;
+    const example = query.nearest ?? inner?.target ?? (inner?.positive as unknown[] | undefined)?.[0] ?? pair?.positive;
+    if (example !== undefined && example !== '') return example;
   }
-  return prefetchesOf(body).map(firstExample).find((found) => found !== undefined);
+  return prefetchesOf(body).map(firstExample).find((example) => example !== undefined);
 }
 
 /** What somebody typed: an id, the numbers of a vector, or words for a model. Words between quotes are words even if they look like an id. */
-export function readExample(typed: string, model: string): unknown {
+export function parseExample(typed: string, model: string): unknown {
   const text = typed.trim();
   if (text === '') return '';
-  const id = readId(text);
+  const id = parsePointId(text);
   if (id !== undefined) return id;
   if (/^[[{]/.test(text)) {
     try {
@@ -148,12 +148,12 @@ export function readExample(typed: string, model: string): unknown {
 }
 
 export function exampleText(value: unknown): string {
-  if (isObject(value) && typeof value.text === 'string') return readId(value.text) === undefined ? value.text : `"${value.text}"`;
+  if (isObject(value) && typeof value.text === 'string') return parsePointId(value.text) === undefined ? value.text : `"${value.text}"`;
   if (typeof value === 'object' && value !== null) return JSON.stringify(value);
   return value == null ? '' : String(value);
 }
 
-export function exampleWords(value: unknown, vector: VectorKind | undefined): string {
+export function describeExample(value: unknown, vector: VectorKind | undefined): string {
   if (value === '' || value == null) return '';
   if (Array.isArray(value)) return Array.isArray(value[0]) ? `Multivector of ${value.length} vectors` : `Vector with ${value.length} dimensions${vector?.size !== undefined && vector.size !== value.length ? ` (expected ${vector.size})` : ''}`;
   if (isObject(value)) return 'indices' in value ? 'Sparse vector' : 'Text';
@@ -163,7 +163,7 @@ export function exampleWords(value: unknown, vector: VectorKind | undefined): st
 export const bm25 = 'qdrant/bm25';
 
 /** Nothing is missing that the server would refuse at once. */
-export function isReady(body: Body): boolean {
+export function isReady(body: QueryBody): boolean {
   const query = body.query;
   if (query === '') return false;
   if (!prefetchesOf(body).every(isReady)) return false;
@@ -175,19 +175,19 @@ export function isReady(body: Body): boolean {
   return !('model' in query) || query.model !== '';
 }
 
-export function searchRequest(collection: string, body: Body): ApiRequest {
-  const place = path('collections', collection, 'points', 'query');
-  return { method: 'POST', path: body.group_by === undefined ? place : `${place}/groups`, body };
+export function searchRequest(collection: string, body: QueryBody): ApiRequest {
+  const queryPath = path('collections', collection, 'points', 'query');
+  return { method: 'POST', path: body.group_by === undefined ? queryPath : `${queryPath}/groups`, body };
 }
 
 /** The same question without any index for vectors, in each of its stages. */
-export function exactBody(body: Body): Body {
+export function exactBody(body: QueryBody): QueryBody {
   const prefetch = prefetchesOf(body).map(exactBody);
   return { ...body, ...(prefetch.length > 0 ? { prefetch } : {}), params: { ...body.params, exact: true } };
 }
 
 /** Whether there is something that an exact search could find better. */
-export function canCompare(body: Body): boolean {
+export function canMeasureRecall(body: QueryBody): boolean {
   if (body.group_by !== undefined) return false;
-  return ['similar', 'recommend', 'discover', 'context', 'feedback'].includes(kindOf(body)) || prefetchesOf(body).some(canCompare);
+  return ['nearest', 'recommend', 'discover', 'context', 'feedback'].includes(kindOf(body)) || prefetchesOf(body).some(canMeasureRecall);
 }

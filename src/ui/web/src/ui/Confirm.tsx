@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState, type ReactNode } from 'react';
-import { send, wordsOf } from '../api/client';
+import { send, messageOf } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import { Dialog } from './Dialog';
 import { Field } from './Field';
@@ -15,16 +15,16 @@ interface Props {
   /** The name that is to be typed; only for what cannot be undone. */
   name?: string;
   /** The word on the button. */
-  verb: string;
+  confirmLabel: string;
   request: ApiRequest;
   /** Said when it is done. */
-  done: string;
+  successMessage: string;
   onDone?: () => void;
   onClose: () => void;
 }
 
 /** Asks before something is changed, shows the request, and sends it. */
-export function Confirm({ title, children, name, verb, request, done, onDone, onClose }: Props) {
+export function Confirm({ title, children, name, confirmLabel, request, successMessage, onDone, onClose }: Props) {
   const [typed, setTyped] = useState('');
   const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
   const isReady = (name === undefined || typed === name) && !state.busy;
@@ -32,11 +32,11 @@ export function Confirm({ title, children, name, verb, request, done, onDone, on
     setState({ busy: true });
     try {
       await send(request);
-      toast(done);
+      toast(successMessage);
       onClose();
       onDone?.();
     } catch (error) {
-      setState({ busy: false, error: wordsOf(error) });
+      setState({ busy: false, error: messageOf(error) });
     }
   };
   return (
@@ -58,7 +58,7 @@ export function Confirm({ title, children, name, verb, request, done, onDone, on
         {state.error && <p className="bad" role="alert">{state.error}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>Cancel</button>
-          <button type="submit" className={`button main ${name === undefined ? '' : 'danger'}`} disabled={!isReady}>{state.busy ? 'Working …' : verb}</button>
+          <button type="submit" className={`button main ${name === undefined ? '' : 'danger'}`} disabled={!isReady}>{state.busy ? 'Working …' : confirmLabel}</button>
         </footer>
       </form>
     </Dialog>

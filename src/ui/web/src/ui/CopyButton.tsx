@@ -5,19 +5,19 @@ import { useState } from 'react';
 export function CopyButton({ text, title = 'Copy', isSmall }: { text: string; title?: string; isSmall?: boolean }) {
   const [state, setState] = useState(title);
   const copy = async () => {
-    setState((await copied(text)) ? 'Copied' : 'Copy failed');
+    setState((await writeToClipboard(text)) ? 'Copied' : 'Copy failed');
     setTimeout(() => setState(title), 1500);
   };
   if (!isSmall) return <button type="button" className="button small" onClick={() => void copy()}>{state}</button>;
   return (
-    <button type="button" className="sign" aria-label={state} title={state} onClick={() => void copy()}>
+    <button type="button" className="icon-button" aria-label={state} title={state} onClick={() => void copy()}>
       {state === 'Copied' ? '✓' : state === title ? <svg viewBox="0 0 14 14" aria-hidden><path d="M5 4.5h6.5V12H5zM2.5 9.5V2H9" /></svg> : '×'}
     </button>
   );
 }
 
 /** Browsers offer the clipboard only to pages of https and of this machine; elsewhere the older way serves. */
-async function copied(text: string): Promise<boolean> {
+async function writeToClipboard(text: string): Promise<boolean> {
   if (navigator.clipboard) {
     try {
       await navigator.clipboard.writeText(text);
@@ -30,7 +30,7 @@ async function copied(text: string): Promise<boolean> {
   area.value = text;
   (document.querySelector('dialog[open]') ?? document.body).append(area);
   area.select();
-  const done = document.execCommand('copy');
+  const succeeded = document.execCommand('copy');
   area.remove();
-  return done;
+  return succeeded;
 }

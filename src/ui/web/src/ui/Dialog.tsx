@@ -13,20 +13,20 @@ interface Props {
 /** Shown as long as it is rendered; Esc closes it, and so does a click beside it where nothing was typed. */
 export function Dialog({ title, onClose, wide, isUnsaved = false, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const isTouched = useRef(false);
+  const isEdited = useRef(false);
   const [isWarned, setWarned] = useState(false);
   // Before the browser paints, and before the dialog goes: so the focus returns to where it was.
   useLayoutEffect(() => {
-    const shown = dialog.current;
-    if (shown && !shown.open) shown.showModal();
-    shown?.querySelector<HTMLElement>('.content :is(input, select, textarea, .button.main)')?.focus();
-    return () => shown?.close();
+    const element = dialog.current;
+    if (element && !element.open) element.showModal();
+    element?.querySelector<HTMLElement>('.content :is(input, select, textarea, .button.main)')?.focus();
+    return () => element?.close();
   }, []);
-  const leave = () => {
+  const requestClose = () => {
     if (isUnsaved && !isWarned) setWarned(true);
     else onClose();
   };
-  const isBeside = ({ clientX: x, clientY: y, currentTarget }: MouseEvent) => {
+  const isOutside = ({ clientX: x, clientY: y, currentTarget }: MouseEvent) => {
     const { left, right, top, bottom } = currentTarget.getBoundingClientRect();
     return x < left || x > right || y < top || y > bottom;
   };
@@ -35,18 +35,18 @@ export function Dialog({ title, onClose, wide, isUnsaved = false, children }: Pr
       ref={dialog} className={`dialog ${wide ? 'wide' : ''}`} aria-label={title}
       onCancel={(event) => {
         event.preventDefault();
-        leave();
+        requestClose();
       }}
       onInput={() => {
-        isTouched.current = true;
+        isEdited.current = true;
         setWarned(false);
       }}
-      onMouseDown={(event) => event.target === event.currentTarget && isBeside(event) && !isTouched.current && !isUnsaved && onClose()}
+      onMouseDown={(event) => event.target === event.currentTarget && isOutside(event) && !isEdited.current && !isUnsaved && onClose()}
     >
       <header>
         <h2>{title}</h2>
         {isWarned && isUnsaved && <span className="warn small" role="alert">You have unsaved changes. Close again to discard them.</span>}
-        <button type="button" className="button plain small" onClick={leave} aria-label="Close">Esc</button>
+        <button type="button" className="button plain small" onClick={requestClose} aria-label="Close">Esc</button>
       </header>
       <div className="content">{children}</div>
     </dialog>

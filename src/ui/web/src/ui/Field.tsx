@@ -4,18 +4,18 @@ import { useId, type ReactNode } from 'react';
 interface Props {
   label: ReactNode;
   hint?: ReactNode;
-  problem?: string;
+  errorMessage?: string;
   /** Gets the id that joins the label and the control. */
   children: (id: string) => ReactNode;
 }
 
-export function Field({ label, hint, problem, children }: Props) {
+export function Field({ label, hint, errorMessage, children }: Props) {
   const id = useId();
   return (
     <div className="field">
       <label htmlFor={id}>{label}</label>
       {children(id)}
-      {problem ? <span className="problem" role="alert">{problem}</span> : hint && <span className="hint">{hint}</span>}
+      {errorMessage ? <span className="error" role="alert">{errorMessage}</span> : hint && <span className="hint">{hint}</span>}
     </div>
   );
 }
@@ -39,7 +39,7 @@ export function Select<Value extends string>({ id, label, value, options, onChan
   );
 }
 
-export function Check({ checked, onChange, children }: { checked: boolean; onChange: (checked: boolean) => void; children: ReactNode }) {
+export function Checkbox({ checked, onChange, children }: { checked: boolean; onChange: (checked: boolean) => void; children: ReactNode }) {
   return (
     <label className="check">
       <input type="checkbox" checked={checked} onChange={(event) => onChange(event.target.checked)} />

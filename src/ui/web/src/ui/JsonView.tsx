@@ -8,9 +8,9 @@ interface Props {
   open?: number;
 }
 
-const longText = 400;
-const page = 100;
-const lineLength = 76;
+const maxTextLength = 400;
+const initialEntries = 100;
+const maxLineLength = 76;
 
 export function JsonView({ value, open = 2 }: Props) {
   return <div className="json"><Value value={value} open={open} /></div>;
@@ -24,11 +24,11 @@ function Value({ value, open, name, comma = false }: Props & { name?: ReactNode;
 }
 
 function Text({ value }: { value: string }) {
-  const [whole, setWhole] = useState(value.length <= longText);
+  const [isExpanded, setExpanded] = useState(value.length <= maxTextLength);
   return (
     <span className="string">
-      {JSON.stringify(whole ? value : value.slice(0, longText))}
-      {!whole && <button type="button" className="fold" onClick={() => setWhole(true)}>… {value.length - longText} more characters</button>}
+      {JSON.stringify(isExpanded ? value : value.slice(0, maxTextLength))}
+      {!isExpanded && <button type="button" className="fold" onClick={() => setExpanded(true)}>… {value.length - maxTextLength} more characters</button>}
     </span>
   );
 }
@@ -38,7 +38,7 @@ function Branch({ value, open, name, end }: { value: object; open: number; name:
   const entries = isList ? value.map((item, index) => [String(index), item] as const) : Object.entries(value);
   const isVector = isList && value.length > 8 && value.every((item) => typeof item === 'number');
   const [isOpen, setOpen] = useState(open > 0 && !isVector);
-  const [shown, setShown] = useState(page);
+  const [visibleCount, setVisibleCount] = useState(initialEntries);
   const [left, right] = isList ? ['[', ']'] : ['{', '}'];
   if (entries.length === 0) return <div>{name}{left}{right}{end}</div>;
   if (!isVector && fitsLine(entries, isList)) {
@@ -72,14 +72,14 @@ function Branch({ value, open, name, end }: { value: object; open: number; name:
       {name}
       <button type="button" className="fold" aria-expanded aria-label="Collapse" onClick={() => setOpen(false)}>{left}</button>
       <div className="inside">
-        {entries.slice(0, shown).map(([key, item], index) => (
+        {entries.slice(0, visibleCount).map(([key, item], index) => (
           <Value
             key={key} value={item} open={open - 1} comma={index < entries.length - 1}
             name={isList ? undefined : <span className="key">{JSON.stringify(key)}: </span>}
           />
         ))}
-        {shown < entries.length && (
-          <button type="button" className="fold" onClick={() => setShown(shown * 10)}>… {entries.length - shown} more</button>
+        {visibleCount < entries.length && (
+          <button type="button" className="fold" onClick={() => setVisibleCount(visibleCount * 10)}>… {entries.length - visibleCount} more</button>
         )}
       </div>
       {right}{end}
@@ -93,7 +93,7 @@ function fitsLine(entries: readonly (readonly [string, unknown])[], isList: bool
   for (const [key, item] of entries) {
     if (item !== null && typeof item === 'object') return false;
     length += String(item).length + (isList ? 2 : key.length + 6);
-    if (length > lineLength) return false;
+    if (length > maxLineLength) return false;
   }
   return true;
 }

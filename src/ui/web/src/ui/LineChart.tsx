@@ -29,7 +29,7 @@ const height = 150;
 const byteSteps = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
 export function LineChart({ title, times, lines, format, from, to, group, isBytes }: Props) {
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot>(null);
   const theme = useTheme();
   const [hovered, setHovered] = useState<number | null>(null);
@@ -42,14 +42,14 @@ export function LineChart({ title, times, lines, format, from, to, group, isByte
   latestData.current = data;
 
   useEffect(() => {
-    const place = box.current;
-    if (!place) return;
+    const element = container.current;
+    if (!element) return;
     const style = getComputedStyle(document.documentElement);
     const colour = (name: string) => style.getPropertyValue(name).trim();
     const axis = { stroke: colour('--text-soft'), font: `11px ${colour('--sans')}`, ticks: { show: false }, border: { show: false } };
-    const drawn = new uPlot(
+    const plot = new uPlot(
       {
-        width: place.clientWidth, height, padding: [8, 28, 0, 0] /* the last time is written to both sides of its place */,
+        width: element.clientWidth, height, padding: [8, 28, 0, 0] /* the last time is written to both sides of its place */,
         legend: { show: false },
         cursor: { sync: { key: group }, drag: { x: false, y: false }, y: false, points: { size: 6 } },
         scales: {
@@ -57,7 +57,7 @@ export function LineChart({ title, times, lines, format, from, to, group, isByte
           y: { range: (_, __, high) => [0, high > 0 ? high * 1.1 : 1] },
         },
         axes: [
-          { ...axis, grid: { show: false }, size: 24, space: 70, values: (_, ticks) => ticks.map((at) => clock(at, latest.current.to - latest.current.from)) },
+          { ...axis, grid: { show: false }, size: 24, space: 70, values: (_, ticks) => ticks.map((index) => formatTime(index, latest.current.to - latest.current.from)) },
           {
             ...axis, grid: { stroke: colour('--line'), width: 1 }, size: 58, gap: 6, space: 36,
             ...(isBytes ? { incrs: byteSteps } : {}),
@@ -73,27 +73,27 @@ export function LineChart({ title, times, lines, format, from, to, group, isByte
         hooks: { setCursor: [(self) => setHovered(self.cursor.idx ?? null)] },
       },
       latestData.current,
-      place,
+      element,
     );
-    chart.current = drawn;
-    const resized = new ResizeObserver(() => drawn.setSize({ width: place.clientWidth, height }));
-    resized.observe(place);
+    chart.current = plot;
+    const observer = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
+    observer.observe(element);
     return () => {
-      resized.disconnect();
-      drawn.destroy();
+      observer.disconnect();
+      plot.destroy();
     };
   }, [names, colours, group, isBytes, theme]);
 
   useEffect(() => chart.current?.setData(data), [data, from, to]);
 
-  const at = hovered !== null && hovered < times.length ? hovered : times.length - 1;
+  const index = hovered !== null && hovered < times.length ? hovered : times.length - 1;
   return (
     <figure className="chart">
       <figcaption>
         <h3>{title}</h3>
         <span className="chart-values">
           {lines.map((line) => {
-            const value = line.values[at];
+            const value = line.values[index];
             return (
               <span key={line.title}>
                 <i style={{ background: `var(${line.colour})` }} />
@@ -101,20 +101,20 @@ export function LineChart({ title, times, lines, format, from, to, group, isByte
               </span>
             );
           })}
-          {hovered !== null && times[at] !== undefined && <span className="soft number">{clock(times[at], 0)}</span>}
+          {hovered !== null && times[index] !== undefined && <span className="soft number">{formatTime(times[index], 0)}</span>}
         </span>
       </figcaption>
-      <div ref={box} className="chart-box" role="img" aria-label={`${title}: ${lines.map((line) => `${line.title} ${valueNow(line, format)}`).join(', ')}`} />
+      <div ref={container} className="chart-box" role="img" aria-label={`${title}: ${lines.map((line) => `${line.title} ${latestValue(line, format)}`).join(', ')}`} />
     </figure>
   );
 }
 
-function valueNow(line: Line, format: (value: number) => string): string {
+function latestValue(line: Line, format: (value: number) => string): string {
   const value = line.values.at(-1);
   return value == null ? 'unknown' : format(value);
 }
 
-function clock(at: number, span: number): string {
-  const long = span === 0 || span <= 600;
-  return new Date(at * 1000).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', ...(long ? { second: '2-digit' } : {}) });
+function formatTime(at: number, span: number): string {
+  const showsSeconds = span === 0 || span <= 600;
+  return new Date(at * 1000).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', ...(showsSeconds ? { second: '2-digit' } : {}) });
 }

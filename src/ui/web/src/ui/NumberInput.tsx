@@ -8,11 +8,11 @@ interface Props extends Omit<ComponentProps<'input'>, 'value' | 'onChange' | 'ty
 }
 
 /** A number. While somebody types, the box shows what was typed: a default that came back into an emptied box would be typed on. */
-export function NumberInput({ value, onChange, ...more }: Props) {
+export function NumberInput({ value, onChange, ...inputProps }: Props) {
   const [typed, setTyped] = useState<string>();
   return (
     <input
-      {...more} type="number" className="input" value={typed ?? value ?? ''} onBlur={() => setTyped(undefined)}
+      {...inputProps} type="number" className="input" value={typed ?? value ?? ''} onBlur={() => setTyped(undefined)}
       onChange={(event) => {
         setTyped(event.target.value);
         onChange(event.target.value === '' ? undefined : Number(event.target.value));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { curlOf } from '../api/client';
+import { curlCommand } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import { CopyButton } from './CopyButton';
 
 /** The request of an action as a command that can be copied: the page teaches the API. */
 export function RequestView({ request }: { request: ApiRequest }) {
-  const command = curlOf(request);
+  const command = curlCommand(request);
   return (
     <div className="request">
       <pre tabIndex={0} aria-label="Request as a curl command">{command}</pre>

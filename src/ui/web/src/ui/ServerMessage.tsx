@@ -2,15 +2,15 @@
 /** A sentence of the server: names stand between backquotes, and peers are told by their address. */
 import { usePeerNames } from '../api/peers';
 
-export function Sentence({ text }: { text: string }) {
-  const nameOf = usePeerNames();
+export function ServerMessage({ text }: { text: string }) {
+  const peerName = usePeerNames();
   return (
     <>
       {text.replace(/(\bPeer \d{6,}) at \w+:\/\/\S+/, '$1').split(/(`[^`]*`|\bpeers? \d{6,}|\b\d{10,}\b)/).map((part, index) => {
         if (index % 2 === 0) return part;
         if (part.startsWith('`')) return <code key={index}>{part.slice(1, -1)}</code>;
-        const [, word = '', id = ''] = /^(\D*)(\d+)$/.exec(part) ?? [];
-        return <span key={index} title={`Peer ${id}`}>{word}{nameOf(id)}</span>;
+        const [, prefix = '', id = ''] = /^(\D*)(\d+)$/.exec(part) ?? [];
+        return <span key={index} title={`Peer ${id}`}>{prefix}{peerName(id)}</span>;
       })}
     </>
   );

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a view shows when it has nothing to show. */
 import type { ReactNode } from 'react';
-import { wordsOf } from '../api/client';
+import { messageOf } from '../api/client';
 
 /** The shape of what comes, not a spinner. */
 export function Loading({ rows = 6 }: { rows?: number }) {
@@ -22,7 +22,7 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 export function Failed({ error, retry, children }: { error: unknown; retry?: () => void; children?: ReactNode }) {
   return (
     <div className="state failed" role="alert">
-      <span>{wordsOf(error)}</span>
+      <span>{messageOf(error)}</span>
       {children}
       {retry && <button type="button" className="button small" onClick={retry}>Try again</button>}
     </div>

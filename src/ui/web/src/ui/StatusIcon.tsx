@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** States by shape as well as by colour: a ring is well, a diamond asks for attention, a triangle for a person, a square is broken. */
-export type Level = 'ok' | 'notice' | 'warn' | 'bad' | 'off';
+export type StatusLevel = 'ok' | 'notice' | 'warn' | 'bad' | 'off';
 
-export function Shape({ level }: { level: Level }) {
+export function StatusIcon({ level }: { level: StatusLevel }) {
   const colour = { ok: 'var(--accent)', notice: 'var(--text-soft)', warn: 'var(--warn)', bad: 'var(--bad)', off: 'var(--text-soft)' }[level];
   return (
-    <svg className="shape" viewBox="0 0 12 12" aria-hidden>
+    <svg className="status-icon" viewBox="0 0 12 12" aria-hidden>
       {level === 'ok' && <circle cx="6" cy="6" r="4" fill={colour} />}
       {level === 'notice' && <path d="M6 1 11 6 6 11 1 6Z" fill={colour} />}
       {level === 'warn' && <path d="M6 1 11.5 11H.5Z" fill={colour} />}

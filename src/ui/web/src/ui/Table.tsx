@@ -28,40 +28,40 @@ interface Props<Row> {
   onSort?: (sort: string) => void;
   /** By click and by Enter. */
   onOpen?: (row: Row) => void;
-  chosen?: string | number;
+  selected?: string | number;
 }
 
 const rowHeight = 35; // --row and its line
 
-export function Table<Row>({ label, columns, rows, rowKey, sort = '', onSort, onOpen, chosen }: Props<Row>) {
+export function Table<Row>({ label, columns, rows, rowKey, sort = '', onSort, onOpen, selected }: Props<Row>) {
   const id = useId();
   const body = useRef<HTMLTableSectionElement>(null);
-  const [seen, setSeen] = useState({ from: 0, to: 40 });
+  const [viewport, setViewport] = useState({ from: 0, to: 40 });
   const [active, setActive] = useState(0);
   const sorted = useMemo(() => sortedRows(rows, columns, sort), [rows, columns, sort]);
   const total = sorted.length;
 
   useEffect(() => {
-    const look = () => {
+    const updateViewport = () => {
       if (!body.current) return;
       const above = -body.current.getBoundingClientRect().top;
       const from = Math.max(0, Math.floor(above / rowHeight) - 12);
       const to = Math.ceil((above + window.innerHeight) / rowHeight) + 12;
       // In steps, so that a slow scroll does not draw at each pixel.
       const next = { from: from - (from % 8), to: Math.max(to + (8 - (to % 8)), 16) };
-      setSeen((old) => (old.from === next.from && old.to === next.to ? old : next));
+      setViewport((old) => (old.from === next.from && old.to === next.to ? old : next));
     };
-    look();
-    document.addEventListener('scroll', look, { capture: true, passive: true });
-    window.addEventListener('resize', look);
+    updateViewport();
+    document.addEventListener('scroll', updateViewport, { capture: true, passive: true });
+    window.addEventListener('resize', updateViewport);
     return () => {
-      document.removeEventListener('scroll', look, { capture: true });
-      window.removeEventListener('resize', look);
+      document.removeEventListener('scroll', updateViewport, { capture: true });
+      window.removeEventListener('resize', updateViewport);
     };
   }, [total]);
 
-  const from = Math.min(seen.from, Math.max(0, total - 1));
-  const to = Math.min(seen.to, total);
+  const from = Math.min(viewport.from, Math.max(0, total - 1));
+  const to = Math.min(viewport.to, total);
 
   const move = (next: number) => {
     const row = Math.max(0, Math.min(total - 1, next));
@@ -108,14 +108,14 @@ export function Table<Row>({ label, columns, rows, rowKey, sort = '', onSort, on
         <tbody ref={body}>
           {from > 0 && <tr className="space" aria-hidden><td style={{ height: from * rowHeight }} /></tr>}
           {sorted.slice(from, to).map((row, index) => {
-            const place = from + index;
+            const position = from + index;
             const key = rowKey(row);
-            const classes = [onOpen && 'clickable', place === active && 'active', chosen === key && 'chosen'].filter(Boolean).join(' ');
+            const classes = [onOpen && 'clickable', position === active && 'active', selected === key && 'selected'].filter(Boolean).join(' ');
             return (
               <tr
-                key={key} id={`${id}-${place}`} data-row aria-rowindex={place + 2} className={classes}
+                key={key} id={`${id}-${position}`} data-row aria-rowindex={position + 2} className={classes}
                 onClick={(event) => {
-                  setActive(place);
+                  setActive(position);
                   const isControl = (event.target as Element).closest('a, button, input, select, label');
                   if (onOpen && !isControl && getSelection()?.isCollapsed !== false) onOpen(row);
                 }}
@@ -146,24 +146,24 @@ function sortState(name: string, sort: string): 'ascending' | 'descending' | und
 
 /** Numbers begin with the largest, texts with A. */
 function nextSort<Row>(column: Column<Row>, sort: string, rows: readonly Row[]): string {
-  const up = column.name;
-  const down = `-${up}`;
-  if (sort === up) return down;
-  if (sort === down) return up;
-  return rows.some((row) => typeof column.sortBy?.(row) === 'number') ? down : up;
+  const ascending = column.name;
+  const descending = `-${ascending}`;
+  if (sort === ascending) return descending;
+  if (sort === descending) return ascending;
+  return rows.some((row) => typeof column.sortBy?.(row) === 'number') ? descending : ascending;
 }
 
-const inOrder = new Intl.Collator('en', { numeric: true });
+const collator = new Intl.Collator('en', { numeric: true });
 
 export function sortedRows<Row>(rows: readonly Row[], columns: readonly Column<Row>[], sort: string): readonly Row[] {
   const value = columns.find((column) => column.name === sort.replace(/^-/, ''))?.sortBy;
   if (!value) return rows;
   const sign = sort.startsWith('-') ? -1 : 1;
   return rows
-    .map((row) => ({ row, by: value(row) }))
+    .map((row) => ({ row, sortKey: value(row) }))
     .sort((a, b) => {
-      if (a.by == null || b.by == null) return Number(a.by == null) - Number(b.by == null); // unknown ones last, either way
-      return sign * (typeof a.by === 'number' && typeof b.by === 'number' ? a.by - b.by : inOrder.compare(String(a.by), String(b.by)));
+      if (a.sortKey == null || b.sortKey == null) return Number(a.sortKey == null) - Number(b.sortKey == null); // unknown ones last, either way
+      return sign * (typeof a.sortKey === 'number' && typeof b.sortKey === 'number' ? a.sortKey - b.sortKey : collator.compare(String(a.sortKey), String(b.sortKey)));
     })
     .map(({ row }) => row);
 }

@@ -6,7 +6,7 @@ const exact = new Intl.NumberFormat('en-GB', { maximumFractionDigits: 6 });
 export function count(value: number): string {
   if (Math.abs(value) < 10_000) return exact.format(value);
   for (const [unit, size] of [['G', 1e9], ['M', 1e6], ['k', 1e3]] as const) {
-    if (Math.abs(value) >= size) return `${shortened(value / size)} ${unit}`;
+    if (Math.abs(value) >= size) return `${formatShort(value / size)} ${unit}`;
   }
   return exact.format(value);
 }
@@ -20,14 +20,14 @@ export function bytes(value: number): string {
     size /= 1024;
     unit++;
   }
-  return `${unit === 0 ? exact.format(size) : shortened(size)} ${units[unit]}`;
+  return `${unit === 0 ? exact.format(size) : formatShort(size)} ${units[unit]}`;
 }
 
 /** 0.4 ms · 12 ms · 3.1 s · 4 min */
 export function duration(seconds: number): string {
-  if (seconds < 0.001) return `${shortened(seconds * 1e6)} µs`;
-  if (seconds < 1) return `${shortened(seconds * 1e3)} ms`;
-  if (seconds < 120) return `${shortened(seconds)} s`;
+  if (seconds < 0.001) return `${formatShort(seconds * 1e6)} µs`;
+  if (seconds < 1) return `${formatShort(seconds * 1e3)} ms`;
+  if (seconds < 120) return `${formatShort(seconds)} s`;
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
   if (seconds < 172_800) return `${Math.round(seconds / 3600)} h`;
   return `${Math.round(seconds / 86_400)} days`;
@@ -46,11 +46,11 @@ export function exactNumber(value: number): string {
   return exact.format(value);
 }
 
-function shortened(value: number): string {
+function formatShort(value: number): string {
   return Math.abs(value) >= 100 ? Math.round(value).toString() : value.toPrecision(2 + (Math.abs(value) >= 10 ? 1 : 0)).replace(/\.0+$/, '');
 }
 
 /** `one(3, 'shard')` is "3 shards". */
-export function many(value: number, word: string, plural = `${word}s`): string {
-  return `${count(value)} ${value === 1 ? word : plural}`;
+export function pluralize(value: number, singular: string, plural = `${singular}s`): string {
+  return `${count(value)} ${value === 1 ? singular : plural}`;
 }

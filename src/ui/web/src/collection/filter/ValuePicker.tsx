@@ -2,10 +2,10 @@
 /** Values of a field with the number of points that have them, to be chosen or typed. */
 import { useEffect, useState } from 'react';
 import { path } from '../../api/request';
-import { useAnswer } from '../../api/useRequest';
+import { useRequest } from '../../api/useRequest';
 import { Count } from '../../ui/Quantity';
 import type { FieldType, PayloadField } from '../fields';
-import { scalarOf, type Scalar } from './draft';
+import { parseScalar, type Scalar } from './draft';
 
 interface Props {
   collection: string;
@@ -16,40 +16,40 @@ interface Props {
   onChange: (values: Scalar[]) => void;
 }
 
-interface Hit { value: Scalar; count?: number }
+interface FacetHit { value: Scalar; count?: number }
 
-const most = 60;
-const counted: readonly (FieldType | undefined)[] = ['keyword', 'integer', 'bool', 'uuid'];
+const facetLimit = 60;
+const facetableTypes: readonly (FieldType | undefined)[] = ['keyword', 'integer', 'bool', 'uuid'];
 
 export function ValuePicker({ collection, field, name, type, values, onChange }: Props) {
   const [typed, setTyped] = useState('');
-  const [asked, setAsked] = useState('');
+  const [prefix, setPrefix] = useState('');
   useEffect(() => {
-    const timer = setTimeout(() => setAsked(typed), 200);
+    const timer = setTimeout(() => setPrefix(typed), 200);
     return () => clearTimeout(timer);
   }, [typed]);
-  const canCount = counted.includes(field?.index);
+  const canFacet = facetableTypes.includes(field?.index);
   // More values than are listed: what is typed narrows them down on the server.
-  const byPrefix = type === 'keyword' && asked !== '' ? { filter: { must: [{ key: name, match: { prefix: asked } }] } } : {};
-  const facet = useAnswer<{ hits: Hit[] }>(canCount ? { method: 'POST', path: path('collections', collection, 'facet'), body: { key: name, limit: most, ...byPrefix } } : undefined);
-  const known: Hit[] = facet.data?.hits ?? (type === 'bool' ? [true, false] : (field?.examples ?? [])).map((value) => ({ value }));
+  const byPrefix = type === 'keyword' && prefix !== '' ? { filter: { must: [{ key: name, match: { prefix } }] } } : {};
+  const facet = useRequest<{ hits: FacetHit[] }>(canFacet ? { method: 'POST', path: path('collections', collection, 'facet'), body: { key: name, limit: facetLimit, ...byPrefix } } : undefined);
+  const suggestions: FacetHit[] = facet.data?.hits ?? (type === 'bool' ? [true, false] : (field?.examples ?? [])).map((value) => ({ value }));
   const isSame = (a: Scalar) => (b: Scalar) => String(a) === String(b) && typeof a === typeof b;
-  const shown = [
-    ...values.filter((value) => !known.some((hit) => isSame(value)(hit.value))).map((value): Hit => ({ value })),
-    ...known.filter(({ value }) => String(value).toLowerCase().includes(typed.toLowerCase())),
+  const visible = [
+    ...values.filter((value) => !suggestions.some((hit) => isSame(value)(hit.value))).map((value): FacetHit => ({ value })),
+    ...suggestions.filter(({ value }) => String(value).toLowerCase().includes(typed.toLowerCase())),
   ];
   const toggle = (value: Scalar) => onChange(values.some(isSame(value)) ? values.filter((other) => !isSame(value)(other)) : [...values, value]);
   const addTyped = () => {
-    const value = scalarOf(typed, type);
+    const value = parseScalar(typed, type);
     if (typed !== '' && !values.some(isSame(value))) onChange([...values, value]);
     setTyped('');
   };
   return (
     <div className="values">
       <input
-        className="input" value={typed} placeholder={shown.length > 0 ? 'Search the values, or type one and press Enter' : 'Type a value and press Enter'} aria-label="Value" autoComplete="off" spellCheck={false} autoFocus
+        className="input" value={typed} placeholder={visible.length > 0 ? 'Search the values, or type one and press Enter' : 'Type a value and press Enter'} aria-label="Value" autoComplete="off" spellCheck={false} autoFocus
         onChange={(event) => setTyped(event.target.value)}
-        onBlur={() => { if (shown.length === 0) addTyped(); }}
+        onBlur={() => { if (visible.length === 0) addTyped(); }}
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || typed === '') return;
           event.preventDefault();
@@ -57,7 +57,7 @@ export function ValuePicker({ collection, field, name, type, values, onChange }:
         }}
       />
       <ul>
-        {shown.map(({ value, count }) => (
+        {visible.map(({ value, count }) => (
           <li key={`${typeof value} ${value}`}>
             <label className="check">
               <input type="checkbox" checked={values.some(isSame(value))} onChange={() => toggle(value)} />
@@ -67,7 +67,7 @@ export function ValuePicker({ collection, field, name, type, values, onChange }:
           </li>
         ))}
       </ul>
-      {!canCount && shown.length > 0 && <span className="soft small">These values come from a sample of points. Create a payload index to list and count all values.</span>}
+      {!canFacet && visible.length > 0 && <span className="soft small">These values come from a sample of points. Create a payload index to list and count all values.</span>}
     </div>
   );
 }

@@ -16,7 +16,7 @@ export interface Draft {
   texts: [string, string, string];
 }
 
-const all: { value: Operator; title: string; types: readonly FieldType[] }[] = [
+const operators: { value: Operator; title: string; types: readonly FieldType[] }[] = [
   { value: 'is', title: 'is one of (match any)', types: ['keyword', 'uuid', 'integer', 'bool', 'text', 'object'] },
   { value: 'except', title: 'is none of (match except)', types: ['keyword', 'uuid', 'integer'] },
   { value: 'range', title: 'is between (range)', types: ['integer', 'float', 'datetime'] },
@@ -33,22 +33,22 @@ const all: { value: Operator; title: string; types: readonly FieldType[] }[] = [
 
 /** What can be asked of a field, the usual first. */
 export function operatorsFor(type: FieldType): { value: Operator; title: string }[] {
-  const fitting = all.filter(({ types }) => types.includes(type));
+  const applicable = operators.filter(({ types }) => types.includes(type));
   const first = { text: 'text', float: 'range', datetime: 'range', geo: 'near' }[type as string] ?? 'is';
-  return fitting.sort((a, b) => Number(b.value === first) - Number(a.value === first));
+  return applicable.sort((a, b) => Number(b.value === first) - Number(a.value === first));
 }
 
 export const emptyDraft = (key: string, type: FieldType): Draft => ({ key, operator: operatorsFor(type)[0]?.value ?? 'is', values: [], texts: ['', '', ''] });
 
 /** Numbers stay numbers; dates are written as they are. */
-const bound = (text: string): string | number | undefined => (text.trim() === '' ? undefined : Number.isNaN(Number(text)) ? text.trim() : Number(text));
+const parseBound = (text: string): string | number | undefined => (text.trim() === '' ? undefined : Number.isNaN(Number(text)) ? text.trim() : Number(text));
 const text = (value: unknown) => (value == null ? '' : String(value));
 
 /** `undefined` while something is missing. */
-export function conditionOf({ key, operator, values, texts }: Draft): Condition | undefined {
+export function toCondition({ key, operator, values, texts }: Draft): Condition | undefined {
   const [first, second, third] = texts;
-  const between = { ...(bound(first) === undefined ? {} : { gte: bound(first) }), ...(bound(second) === undefined ? {} : { lte: bound(second) }) };
-  const hasBound = Object.keys(between).length > 0;
+  const range = { ...(parseBound(first) === undefined ? {} : { gte: parseBound(first) }), ...(parseBound(second) === undefined ? {} : { lte: parseBound(second) }) };
+  const hasBound = Object.keys(range).length > 0;
   switch (operator) {
     case 'is':
       return values.length === 0 ? undefined : { key, match: values.length === 1 ? { value: values[0] } : { any: values } };
@@ -57,13 +57,13 @@ export function conditionOf({ key, operator, values, texts }: Draft): Condition 
     case 'id':
       return values.length === 0 ? undefined : { has_id: values };
     case 'range':
-      return hasBound ? { key, range: between } : undefined;
+      return hasBound ? { key, range } : undefined;
     case 'count':
-      return hasBound ? { key, values_count: between } : undefined;
+      return hasBound ? { key, values_count: range } : undefined;
     case 'near': {
       const [lat, lon, radius] = [first, second, third].map(Number) as [number, number, number];
-      const isWhole = texts.every((part) => part.trim() !== '' && Number.isFinite(Number(part)));
-      return isWhole ? { key, geo_radius: { center: { lat, lon }, radius } } : undefined;
+      const isComplete = texts.every((part) => part.trim() !== '' && Number.isFinite(Number(part)));
+      return isComplete ? { key, geo_radius: { center: { lat, lon }, radius } } : undefined;
     }
     case 'empty':
       return { is_empty: { key } };
@@ -77,14 +77,14 @@ export function conditionOf({ key, operator, values, texts }: Draft): Condition 
 }
 
 /** The form of a condition, or `undefined` where it says more than the form can hold. */
-export function draftOf(condition: Condition): Draft | undefined {
+export function toDraft(condition: Condition): Draft | undefined {
   const draft = (key: unknown, operator: Operator, values: Scalar[] = [], ...texts: unknown[]): Draft => ({
     key: String(key), operator, values, texts: [text(texts[0]), text(texts[1]), text(texts[2])],
   });
-  const { key, match, range, geo_radius: near, values_count: count, is_empty: empty, is_null: isNull, has_id: ids, has_vector: vector, ...more } = condition as Record<string, Record<string, unknown> | undefined>;
-  const isOne = [match, range, near, count, empty, isNull, ids, vector].filter((part) => part != null).length === 1;
-  if (!isOne || Object.keys(more).length > 0) return undefined;
-  const pair = (bounds: Record<string, unknown>, operator: Operator) =>
+  const { key, match, range, geo_radius: near, values_count: count, is_empty: empty, is_null: isNull, has_id: ids, has_vector: vector, ...unknownKeys } = condition as Record<string, Record<string, unknown> | undefined>;
+  const hasSingleTest = [match, range, near, count, empty, isNull, ids, vector].filter((part) => part != null).length === 1;
+  if (!hasSingleTest || Object.keys(unknownKeys).length > 0) return undefined;
+  const rangeDraft = (bounds: Record<string, unknown>, operator: Operator) =>
     Object.keys(bounds).every((name) => name === 'gte' || name === 'lte' || bounds[name] == null) ? draft(key, operator, [], bounds.gte, bounds.lte) : undefined;
   if (match) {
     const [kind = '', ...others] = Object.keys(match);
@@ -92,10 +92,10 @@ export function draftOf(condition: Condition): Draft | undefined {
     if (kind === 'value') return draft(key, 'is', [match.value as Scalar]);
     if (kind === 'any') return draft(key, 'is', match.any as Scalar[]);
     if (kind === 'except') return draft(key, 'except', match.except as Scalar[]);
-    return all.some(({ value }) => value === kind) ? draft(key, kind as Operator, [], match[kind]) : undefined;
+    return operators.some(({ value }) => value === kind) ? draft(key, kind as Operator, [], match[kind]) : undefined;
   }
-  if (range) return pair(range, 'range');
-  if (count) return pair(count, 'count');
+  if (range) return rangeDraft(range, 'range');
+  if (count) return rangeDraft(count, 'count');
   if (near) {
     const { lat, lon } = (near.center ?? {}) as Record<string, unknown>;
     return draft(key, 'near', [], lat, lon, near.radius);
@@ -108,7 +108,7 @@ export function draftOf(condition: Condition): Draft | undefined {
 }
 
 /** What somebody types for a field: 12 is a number there, or a word, as the field has it. */
-export function scalarOf(typed: string, type: FieldType): Scalar {
+export function parseScalar(typed: string, type: FieldType): Scalar {
   if (type === 'bool') return typed === 'true';
   if (type !== 'integer' && type !== 'float') return typed;
   if (typed.trim() === '' || Number.isNaN(Number(typed))) return typed;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { conditionOf, draftOf, scalarOf } from './draft';
-import { add, conditionsOf, conditionWords, filterText, readFilter, sameValue, withConditions, type Condition } from './filter';
+import { toCondition, toDraft, parseScalar } from './draft';
+import { addCondition, conditionsOf, describeCondition, filterText, parseFilter, equalityCondition, withConditions, type Condition } from './filter';
 
 test('what a form holds comes back as it was', () => {
   const conditions: Condition[] = [
@@ -19,28 +19,28 @@ test('what a form holds comes back as it was', () => {
     { has_vector: '' },
   ];
   for (const condition of conditions) {
-    const draft = draftOf(condition);
+    const draft = toDraft(condition);
     expect(draft, JSON.stringify(condition)).toBeDefined();
-    if (draft) expect(conditionOf(draft)).toEqual(condition);
+    if (draft) expect(toCondition(draft)).toEqual(condition);
   }
 });
 
 test('what a form cannot hold stays JSON', () => {
-  expect(draftOf({ key: 'a', range: { gt: 1 } })).toBeUndefined();
-  expect(draftOf({ key: 'a', geo_polygon: {} })).toBeUndefined();
-  expect(draftOf({ slice: { total: 2, index: 0 } })).toBeUndefined();
+  expect(toDraft({ key: 'a', range: { gt: 1 } })).toBeUndefined();
+  expect(toDraft({ key: 'a', geo_polygon: {} })).toBeUndefined();
+  expect(toDraft({ slice: { total: 2, index: 0 } })).toBeUndefined();
 });
 
 test('typed values have the type of the field', () => {
-  expect(scalarOf('12', 'integer')).toBe(12);
-  expect(scalarOf('12', 'keyword')).toBe('12');
-  expect(scalarOf('9007199254740993', 'integer')).toBe(9007199254740993n);
-  expect(scalarOf('false', 'bool')).toBe(false);
+  expect(parseScalar('12', 'integer')).toBe(12);
+  expect(parseScalar('12', 'keyword')).toBe('12');
+  expect(parseScalar('9007199254740993', 'integer')).toBe(9007199254740993n);
+  expect(parseScalar('false', 'bool')).toBe(false);
 });
 
 test('a condition is added once, and what else a filter says stays', () => {
   const condition = { key: 'a', match: { value: 1 } };
-  const filter = add(add({ min_should: { conditions: [], min_count: 1 } }, condition), condition);
+  const filter = addCondition(addCondition({ min_should: { conditions: [], min_count: 1 } }, condition), condition);
   expect(filter).toEqual({ min_should: { conditions: [], min_count: 1 }, must: [condition] });
   expect(withConditions(filter, 'must', [])).toEqual({ min_should: { conditions: [], min_count: 1 } });
   expect(conditionsOf({ must: condition }, 'must')).toEqual([condition]);
@@ -48,17 +48,17 @@ test('a condition is added once, and what else a filter says stays', () => {
 
 test('an address holds a filter, and nothing else counts as one', () => {
   const filter = { must: [{ has_id: [9007199254740993n] }] };
-  expect(readFilter(filterText(filter))).toEqual(filter);
-  for (const text of ['', '{', '[]', '{}', '7']) expect(readFilter(text)).toBeUndefined();
+  expect(parseFilter(filterText(filter))).toEqual(filter);
+  for (const text of ['', '{', '[]', '{}', '7']) expect(parseFilter(text)).toBeUndefined();
 });
 
 test('conditions in words', () => {
-  expect(conditionWords({ key: 'size', range: { gte: 1, lt: 5 } })).toEqual(['size', '≥ 1 and < 5']);
-  expect(conditionWords({ key: 'team', match: { any: ['a', 'b'] } })).toEqual(['team', 'is a, b']);
-  expect(conditionWords({ slice: { total: 2 } })).toEqual(['', '{"slice":{"total":2}}']);
+  expect(describeCondition({ key: 'size', range: { gte: 1, lt: 5 } })).toEqual(['size', '≥ 1 and < 5']);
+  expect(describeCondition({ key: 'team', match: { any: ['a', 'b'] } })).toEqual(['team', 'is a, b']);
+  expect(describeCondition({ slice: { total: 2 } })).toEqual(['', '{"slice":{"total":2}}']);
 });
 
 test('floats are asked for by a range, because they have no equality', () => {
-  expect(sameValue('a', 1.5)).toEqual({ key: 'a', range: { gte: 1.5, lte: 1.5 } });
-  expect(sameValue('a', { b: 1 })).toBeUndefined();
+  expect(equalityCondition('a', 1.5)).toEqual({ key: 'a', range: { gte: 1.5, lte: 1.5 } });
+  expect(equalityCondition('a', { b: 1 })).toBeUndefined();
 });

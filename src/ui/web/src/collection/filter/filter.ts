@@ -9,9 +9,9 @@ export type Filter = Record<string, unknown>;
 export const clauses: readonly Clause[] = ['must', 'should', 'must_not'];
 
 export function conditionsOf(filter: Filter, clause: Clause): Condition[] {
-  const found = filter[clause];
-  if (found == null) return [];
-  return (Array.isArray(found) ? found : [found]) as Condition[];
+  const value = filter[clause];
+  if (value == null) return [];
+  return (Array.isArray(value) ? value : [value]) as Condition[];
 }
 
 /** Without the clause where nothing is left of it. */
@@ -20,29 +20,29 @@ export function withConditions(filter: Filter, clause: Clause, conditions: reado
   return conditions.length === 0 ? rest : { ...rest, [clause]: conditions };
 }
 
-export const isNothing = (filter: Filter | undefined) => filter === undefined || Object.keys(filter).length === 0;
+export const isEmptyFilter = (filter: Filter | undefined) => filter === undefined || Object.keys(filter).length === 0;
 
-export function add(filter: Filter, condition: Condition, clause: Clause = 'must'): Filter {
-  const known = conditionsOf(filter, clause);
-  if (known.some((other) => jsonText(other) === jsonText(condition))) return filter;
-  return withConditions(filter, clause, [...known, condition]);
+export function addCondition(filter: Filter, condition: Condition, clause: Clause = 'must'): Filter {
+  const existing = conditionsOf(filter, clause);
+  if (existing.some((other) => jsonText(other) === jsonText(condition))) return filter;
+  return withConditions(filter, clause, [...existing, condition]);
 }
 
 /** The text of an address; `undefined` for none, and for one that is no filter. */
-export function readFilter(text: string): Filter | undefined {
+export function parseFilter(text: string): Filter | undefined {
   if (text === '') return undefined;
   try {
-    const found = parseJson(text);
-    return typeof found === 'object' && found !== null && !Array.isArray(found) && !isNothing(found as Filter) ? (found as Filter) : undefined;
+    const value = parseJson(text);
+    return typeof value === 'object' && value !== null && !Array.isArray(value) && !isEmptyFilter(value as Filter) ? (value as Filter) : undefined;
   } catch {
     return undefined;
   }
 }
 
-export const filterText = (filter: Filter | undefined) => (isNothing(filter) ? '' : jsonText(filter));
+export const filterText = (filter: Filter | undefined) => (isEmptyFilter(filter) ? '' : jsonText(filter));
 
 /** "Filter by this value", from anywhere a value is shown. `undefined` where the API has no such condition. */
-export function sameValue(key: string, value: unknown): Condition | undefined {
+export function equalityCondition(key: string, value: unknown): Condition | undefined {
   if (typeof value === 'string' || typeof value === 'boolean' || typeof value === 'bigint') return { key, match: { value } };
   if (typeof value === 'number') return Number.isInteger(value) ? { key, match: { value } } : { key, range: { gte: value, lte: value } };
   return value === null ? { is_null: { key } } : undefined;
@@ -56,41 +56,41 @@ export function groupOf(condition: Condition): { kind: GroupKind; key?: string; 
   return nested ? { kind: 'nested', key: nested.key, filter: nested.filter } : undefined;
 }
 
-const shown = (value: unknown) => (typeof value === 'string' ? (value === '' ? '“”' : value) : jsonText(value));
-const list = (values: unknown) => (Array.isArray(values) ? values.map(shown).join(', ') : shown(values));
+const formatValue = (value: unknown) => (typeof value === 'string' ? (value === '' ? '“”' : value) : jsonText(value));
+const formatList = (values: unknown) => (Array.isArray(values) ? values.map(formatValue).join(', ') : formatValue(values));
 
 const bounds = [['gte', '≥'], ['gt', '>'], ['lte', '≤'], ['lt', '<']] as const;
-const rangeWords = (range: Record<string, unknown>) => bounds.filter(([name]) => range[name] != null).map(([name, sign]) => `${sign} ${shown(range[name])}`).join(' and ');
+const describeRange = (range: Record<string, unknown>) => bounds.filter(([name]) => range[name] != null).map(([name, sign]) => `${sign} ${formatValue(range[name])}`).join(' and ');
 
-const matchWords: Record<string, (value: unknown) => string> = {
-  value: (value) => `is ${shown(value)}`,
-  any: (value) => `is ${list(value)}`,
-  except: (value) => `is not ${list(value)}`,
+const matchDescriptions: Record<string, (value: unknown) => string> = {
+  value: (value) => `is ${formatValue(value)}`,
+  any: (value) => `is ${formatList(value)}`,
+  except: (value) => `is not ${formatList(value)}`,
   text: (value) => `contains all words of “${value}”`,
   text_any: (value) => `contains any word of “${value}”`,
   phrase: (value) => `contains the phrase “${value}”`,
-  prefix: (value) => `starts with ${shown(value)}`,
-  substring: (value) => `contains ${shown(value)}`,
+  prefix: (value) => `starts with ${formatValue(value)}`,
+  substring: (value) => `contains ${formatValue(value)}`,
 };
 
 /** A condition as one would say it, in two parts: of what, and which. */
-export function conditionWords(condition: Condition): [string, string] {
+export function describeCondition(condition: Condition): [string, string] {
   const { key, match, range, geo_radius: radius, geo_bounding_box: box, geo_polygon: polygon, values_count: count } = condition as Record<string, Record<string, unknown> | undefined>;
   const name = typeof condition.key === 'string' ? condition.key : '';
   if (match) {
     const [kind = ''] = Object.keys(match);
-    return [name, matchWords[kind]?.(match[kind]) ?? jsonText(match)];
+    return [name, matchDescriptions[kind]?.(match[kind]) ?? jsonText(match)];
   }
-  if (range) return [name, rangeWords(range)];
-  if (radius) return [name, `is within ${shown(radius.radius)} m of ${list(Object.values((radius.center ?? {}) as object))}`];
+  if (range) return [name, describeRange(range)];
+  if (radius) return [name, `is within ${formatValue(radius.radius)} m of ${formatList(Object.values((radius.center ?? {}) as object))}`];
   if (box) return [name, 'is within a bounding box'];
   if (polygon) return [name, 'is within a polygon'];
-  if (count) return [name, `has ${rangeWords(count)} values`];
+  if (count) return [name, `has ${describeRange(count)} values`];
   if (key && condition.is_empty != null) return [name, condition.is_empty ? 'is empty' : 'is not empty'];
   if (key && condition.is_null != null) return [name, condition.is_null ? 'is null' : 'is not null'];
   if (condition.is_empty) return [(condition.is_empty as { key: string }).key, 'is empty'];
   if (condition.is_null) return [(condition.is_null as { key: string }).key, 'is null'];
-  if (condition.has_id) return ['id', `is ${list(condition.has_id)}`];
-  if (condition.has_vector !== undefined) return [`vector ${shown(condition.has_vector)}`, 'is present'];
+  if (condition.has_id) return ['id', `is ${formatList(condition.has_id)}`];
+  if (condition.has_vector !== undefined) return [`vector ${formatValue(condition.has_vector)}`, 'is present'];
   return ['', jsonText(condition)];
 }

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Dialog } from '../../ui/Dialog';
-import { Check } from '../../ui/Field';
+import { Checkbox } from '../../ui/Field';
 import type { PayloadField } from '../fields';
 
-interface Props { fields: readonly PayloadField[]; chosen: readonly string[]; onChange: (columns: string[]) => void; onClose: () => void }
+interface Props { fields: readonly PayloadField[]; selected: readonly string[]; onChange: (columns: string[]) => void; onClose: () => void }
 
-export function ColumnsDialog({ fields, chosen, onChange, onClose }: Props) {
+export function ColumnsDialog({ fields, selected, onChange, onClose }: Props) {
   return (
     <Dialog title="Columns" onClose={onClose}>
       <div className="column-list">
         {fields.map(({ name, type }) => (
-          <Check
-            key={name} checked={chosen.includes(name)}
-            onChange={(isWanted) => onChange(isWanted ? [...chosen, name] : chosen.filter((other) => other !== name))}
+          <Checkbox
+            key={name} checked={selected.includes(name)}
+            onChange={(isChecked) => onChange(isChecked ? [...selected, name] : selected.filter((other) => other !== name))}
           >
             {name} <span className="soft small">{type}</span>
-          </Check>
+          </Checkbox>
         ))}
       </div>
       <footer>

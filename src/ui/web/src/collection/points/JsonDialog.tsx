@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useMemo, useState, type ReactNode } from 'react';
-import { send, wordsOf } from '../../api/client';
+import { send, messageOf } from '../../api/client';
 import type { ApiRequest } from '../../api/request';
 import { JsonEditor } from '../../editor/JsonEditor';
 import { Dialog } from '../../ui/Dialog';
@@ -11,8 +11,8 @@ interface Props {
   title: string;
   label: string;
   text: string;
-  verb: string;
-  done: string;
+  confirmLabel: string;
+  successMessage: string;
   /** Throws where the text does not serve. */
   request: (text: string) => ApiRequest;
   /** Whose body the text is, for completion. */
@@ -24,37 +24,37 @@ interface Props {
 }
 
 /** Something to be written as JSON, and the request that comes of it. */
-export function JsonDialog({ title, label, text: initial, verb, done, request, route, fields, children, onDone, onClose }: Props) {
+export function JsonDialog({ title, label, text: initial, confirmLabel, successMessage, request, route, fields, children, onDone, onClose }: Props) {
   const [text, setText] = useState(initial);
-  const [state, setState] = useState<{ busy: boolean; problem?: string }>({ busy: false });
-  const made = useMemo((): { request?: ApiRequest; problem?: string } => {
+  const [state, setState] = useState<{ busy: boolean; errorMessage?: string }>({ busy: false });
+  const parsed = useMemo((): { request?: ApiRequest; errorMessage?: string } => {
     try {
       return { request: request(text) };
     } catch (error) {
-      return { problem: wordsOf(error) };
+      return { errorMessage: messageOf(error) };
     }
   }, [request, text]);
   const run = async () => {
-    if (!made.request || state.busy) return;
+    if (!parsed.request || state.busy) return;
     setState({ busy: true });
     try {
-      await send(made.request);
-      toast(done);
+      await send(parsed.request);
+      toast(successMessage);
       onClose();
       onDone();
     } catch (error) {
-      setState({ busy: false, problem: wordsOf(error) });
+      setState({ busy: false, errorMessage: messageOf(error) });
     }
   };
   return (
     <Dialog title={title} onClose={onClose} wide isUnsaved={text !== initial}>
       {children}
       <div className="json-dialog-editor"><JsonEditor label={label} value={text} onChange={setText} request={route} fields={fields} onRun={() => void run()} minHeight="160px" /></div>
-      {made.request && <details className="more"><summary>Request</summary><RequestView request={made.request} /></details>}
-      {(state.problem ?? made.problem) && <p className="bad small" role="alert">{state.problem ?? made.problem}</p>}
+      {parsed.request && <details className="more"><summary>Request</summary><RequestView request={parsed.request} /></details>}
+      {(state.errorMessage ?? parsed.errorMessage) && <p className="bad small" role="alert">{state.errorMessage ?? parsed.errorMessage}</p>}
       <footer>
         <button type="button" className="button" onClick={onClose}>Cancel</button>
-        <button type="button" className="button main" disabled={!made.request || state.busy} onClick={() => void run()}>{state.busy ? 'Working …' : verb}</button>
+        <button type="button" className="button main" disabled={!parsed.request || state.busy} onClick={() => void run()}>{state.busy ? 'Working …' : confirmLabel}</button>
       </footer>
     </Dialog>
   );

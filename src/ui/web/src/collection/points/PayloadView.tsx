@@ -4,36 +4,36 @@ import { useState } from 'react';
 import { prettyJson } from '../../api/pretty';
 import { CopyButton } from '../../ui/CopyButton';
 import { JsonView } from '../../ui/JsonView';
-import { quoted, type Payload } from '../fields';
-import { sameValue, type Condition } from '../filter/filter';
+import { quoteKey, type Payload } from '../fields';
+import { equalityCondition, type Condition } from '../filter/filter';
 
 interface Props { payload: Payload; onFilter?: (condition: Condition) => void }
 
-const longText = 400;
-const fewItems = 12;
-const manyFields = 100;
+const maxTextLength = 400;
+const initialItems = 12;
+const initialFields = 100;
 
 export function PayloadView({ payload, onFilter }: Props) {
-  const [shown, setShown] = useState(manyFields);
+  const [visibleCount, setVisibleCount] = useState(initialFields);
   const entries = Object.entries(payload);
   if (entries.length === 0) return <p className="soft small">No payload.</p>;
   return (
     <dl className="payload">
-      {entries.slice(0, shown).map(([key, value]) => {
-        const condition = onFilter && sameValue(quoted(key), value);
-        const isLong = typeof value === 'string' && value.length > longText;
+      {entries.slice(0, visibleCount).map(([key, value]) => {
+        const condition = onFilter && equalityCondition(quoteKey(key), value);
+        const isLong = typeof value === 'string' && value.length > maxTextLength;
         return (
           <div key={key}>
             <dt title={key}>{key}</dt>
             <dd><Value name={key} value={value} onFilter={onFilter} /></dd>
             <span className="payload-tools">
-              {condition && !isLong && <button type="button" className="sign" onClick={() => onFilter?.(condition)} title="Filter by this value" aria-label={`Filter by ${key}`}>=</button>}
+              {condition && !isLong && <button type="button" className="icon-button" onClick={() => onFilter?.(condition)} title="Filter by this value" aria-label={`Filter by ${key}`}>=</button>}
               <CopyButton isSmall text={typeof value === 'string' ? value : prettyJson(value)} />
             </span>
           </div>
         );
       })}
-      {entries.length > shown && <button type="button" className="button small" onClick={() => setShown(shown * 10)}>{entries.length - shown} more fields</button>}
+      {entries.length > visibleCount && <button type="button" className="button small" onClick={() => setVisibleCount(visibleCount * 10)}>{entries.length - visibleCount} more fields</button>}
     </dl>
   );
 }
@@ -49,13 +49,13 @@ function Value({ name, value, onFilter }: { name: string; value: unknown; onFilt
   if (value.length === 0) return <span className="soft">empty array</span>;
   return (
     <span className="items">
-      {value.slice(0, isOpen ? 1000 : fewItems).map((item, index) => {
-        const condition = onFilter && sameValue(quoted(name), item);
-        return condition && String(item).length <= longText ? (
+      {value.slice(0, isOpen ? 1000 : initialItems).map((item, index) => {
+        const condition = onFilter && equalityCondition(quoteKey(name), item);
+        return condition && String(item).length <= maxTextLength ? (
           <button key={index} type="button" className="item" title="Filter by this value" onClick={() => onFilter?.(condition)}>{String(item)}</button>
-        ) : <span key={index}>{String(item).slice(0, longText)}</span>;
+        ) : <span key={index}>{String(item).slice(0, maxTextLength)}</span>;
       })}
-      {value.length > fewItems && !isOpen && <button type="button" className="button small plain" onClick={() => setOpen(true)}>… {value.length - fewItems} more</button>}
+      {value.length > initialItems && !isOpen && <button type="button" className="button small plain" onClick={() => setOpen(true)}>… {value.length - initialItems} more</button>}
     </span>
   );
 }
@@ -63,7 +63,7 @@ function Value({ name, value, onFilter }: { name: string; value: unknown; onFilt
 /** Columns for a list of small objects that look alike; `undefined` where it is something else. */
 function recordKeys(value: object): string[] | undefined {
   if (!Array.isArray(value) || value.length === 0) return undefined;
-  const isSmall = (item: unknown) => typeof item === 'object' && item !== null && !Array.isArray(item) && Object.values(item).every((one) => typeof one !== 'object' && String(one).length <= 80);
+  const isSmall = (item: unknown) => typeof item === 'object' && item !== null && !Array.isArray(item) && Object.values(item).every((cell) => typeof cell !== 'object' && String(cell).length <= 80);
   if (!value.every(isSmall)) return undefined;
   const keys = [...new Set(value.flatMap((item) => Object.keys(item as Payload)))];
   return keys.length > 0 && keys.length <= 4 ? keys : undefined;
@@ -76,31 +76,31 @@ function Records({ records, keys }: { records: readonly Payload[]; keys: readonl
       <table className="records">
         <thead><tr>{keys.map((key) => <th key={key} scope="col">{key}</th>)}</tr></thead>
         <tbody>
-          {records.slice(0, isOpen ? 1000 : fewItems).map((record, index) => <tr key={index}>{keys.map((key) => <td key={key}>{record[key] === undefined ? '' : String(record[key])}</td>)}</tr>)}
+          {records.slice(0, isOpen ? 1000 : initialItems).map((record, index) => <tr key={index}>{keys.map((key) => <td key={key}>{record[key] === undefined ? '' : String(record[key])}</td>)}</tr>)}
         </tbody>
       </table>
-      {records.length > fewItems && !isOpen && <button type="button" className="button small plain" onClick={() => setOpen(true)}>… {records.length - fewItems} more</button>}
+      {records.length > initialItems && !isOpen && <button type="button" className="button small plain" onClick={() => setOpen(true)}>… {records.length - initialItems} more</button>}
     </>
   );
 }
 
-const address = /^https?:\/\/\S+$/i;
+const urlPattern = /^https?:\/\/\S+$/i;
 /** Images that are in the payload themselves; from elsewhere the server's policy lets none in, so those are links. */
-const picture = /^data:image\/(png|jpeg|gif|webp|avif);/i;
+const inlineImagePattern = /^data:image\/(png|jpeg|gif|webp|avif);/i;
 
 function Text({ value }: { value: string }) {
-  const [isWhole, setWhole] = useState(value.length <= longText);
-  const [as, setAs] = useState<'text' | 'link' | 'image'>('text');
-  const isLink = address.test(value);
-  const text = isWhole ? value : `${value.slice(0, longText)} …`;
+  const [isExpanded, setExpanded] = useState(value.length <= maxTextLength);
+  const [mode, setMode] = useState<'text' | 'link' | 'image'>('text');
+  const isLink = urlPattern.test(value);
+  const text = isExpanded ? value : `${value.slice(0, maxTextLength)} …`;
   return (
     <>
-      {as === 'link' ? <a href={value} target="_blank" rel="noopener noreferrer">{text}</a> : <span className="payload-text">{value === '' ? '“”' : text}</span>}
-      {as === 'image' && <img src={value} alt="" onError={() => setAs('text')} />}
+      {mode === 'link' ? <a href={value} target="_blank" rel="noopener noreferrer">{text}</a> : <span className="payload-text">{value === '' ? '“”' : text}</span>}
+      {mode === 'image' && <img src={value} alt="" onError={() => setMode('text')} />}
       {' '}
-      {!isWhole && <button type="button" className="button small" onClick={() => setWhole(true)}>Show all {value.length.toLocaleString('en-GB')} characters</button>}
-      {as === 'text' && picture.test(value) && <button type="button" className="button small" onClick={() => setAs('image')}>Show image</button>}
-      {as === 'text' && isLink && <button type="button" className="button small" onClick={() => setAs('link')} title="Turns the URL into a link without opening it.">Show as link</button>}
+      {!isExpanded && <button type="button" className="button small" onClick={() => setExpanded(true)}>Show all {value.length.toLocaleString('en-GB')} characters</button>}
+      {mode === 'text' && inlineImagePattern.test(value) && <button type="button" className="button small" onClick={() => setMode('image')}>Show image</button>}
+      {mode === 'text' && isLink && <button type="button" className="button small" onClick={() => setMode('link')} title="Turns the URL into a link without opening it.">Show as link</button>}
     </>
   );
 }

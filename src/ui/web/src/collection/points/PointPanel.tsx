@@ -4,7 +4,7 @@ import { useAccess } from '../../api/access';
 import { parseJson } from '../../api/json';
 import { prettyJson } from '../../api/pretty';
 import { path, type ApiRequest } from '../../api/request';
-import { useAnswer } from '../../api/useRequest';
+import { useRequest } from '../../api/useRequest';
 import { link } from '../../app/route';
 import { Confirm } from '../../ui/Confirm';
 import { CopyButton } from '../../ui/CopyButton';
@@ -13,7 +13,7 @@ import { Failed, Loading } from '../../ui/State';
 import type { Condition } from '../filter/filter';
 import { JsonDialog } from './JsonDialog';
 import { PayloadView } from './PayloadView';
-import { vectorsOf, vectorWords, type Point, type PointId, type Vector } from './point';
+import { vectorsOf, describeVector, type Point, type PointId, type Vector } from './point';
 
 interface Props {
   collection: string;
@@ -24,31 +24,31 @@ interface Props {
   onChange?: () => void;
 }
 
-type Asked = { what: 'payload' | 'delete' } | { what: 'vector'; name: string; vector: Vector } | undefined;
+type OpenDialog = { kind: 'payload' | 'delete' } | { kind: 'vector'; name: string; vector: Vector } | undefined;
 
 /** A point beside the list it was chosen from. */
 export function PointPanel({ collection, id, onFilter, onClose, onChange }: Props) {
-  const { data: point, error, reload } = useAnswer<Point>({ method: 'GET', path: path('collections', collection, 'points', String(id)) });
+  const { data: point, error, reload } = useRequest<Point>({ method: 'GET', path: path('collections', collection, 'points', String(id)) });
   const access = useAccess();
-  const [asked, setAsked] = useState<Asked>();
-  const close = useCallback(() => setAsked(undefined), []);
-  const mayWrite = access === 'manage' || access === 'collections';
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const close = useCallback(() => setDialog(undefined), []);
+  const canWrite = access === 'manage' || access === 'collections';
 
   useEffect(() => {
-    const press = (event: KeyboardEvent) => {
+    const onKeyDown = (event: KeyboardEvent) => {
       if (event.key === 'Escape' && !document.querySelector('dialog[open]') && !event.defaultPrevented) onClose();
     };
-    window.addEventListener('keydown', press);
-    return () => window.removeEventListener('keydown', press);
+    window.addEventListener('keydown', onKeyDown);
+    return () => window.removeEventListener('keydown', onKeyDown);
   }, [onClose]);
 
-  const changed = () => {
+  const afterEdit = () => {
     reload();
     onChange?.();
   };
-  const key = point?.shard_key === undefined ? {} : { shard_key: point.shard_key };
-  const address = (...more: string[]) => `${path('collections', collection, 'points', ...more)}?wait=true`;
-  const put = (rest: string, body: object): ApiRequest => ({ method: 'PUT', path: address(rest), body: { ...body, ...key } });
+  const shardKey = point?.shard_key === undefined ? {} : { shard_key: point.shard_key };
+  const writePath = (...segments: string[]) => `${path('collections', collection, 'points', ...segments)}?wait=true`;
+  const put = (rest: string, body: object): ApiRequest => ({ method: 'PUT', path: writePath(rest), body: { ...body, ...shardKey } });
   const payloadRequest = (text: string) => {
     const payload = parseJson(text);
     if (typeof payload !== 'object' || payload === null || Array.isArray(payload)) throw new Error('The payload must be a JSON object, such as { "field": "value" }.');
@@ -68,40 +68,40 @@ export function PointPanel({ collection, id, onFilter, onClose, onChange }: Prop
       {point && (
         <>
           <div className="row">
-            {vectors.length > 0 && <a className="button small" href={link(['collections', collection, 'search'], { q: similarTo(id, vectors[0]?.[0] ?? '') })}>Find similar</a>}
-            {mayWrite && <button type="button" className="button small" onClick={() => setAsked({ what: 'payload' })}>Edit</button>}
+            {vectors.length > 0 && <a className="button small" href={link(['collections', collection, 'search'], { q: nearestQuery(id, vectors[0]?.[0] ?? '') })}>Find similar</a>}
+            {canWrite && <button type="button" className="button small" onClick={() => setDialog({ kind: 'payload' })}>Edit</button>}
             <CopyButton text={prettyJson(point)} title="Copy as JSON" />
-            {mayWrite && <Menu label="More actions" items={[{ title: 'Delete …', isDanger: true, run: () => setAsked({ what: 'delete' }) }]} />}
+            {canWrite && <Menu label="More actions" items={[{ title: 'Delete …', isDanger: true, run: () => setDialog({ kind: 'delete' }) }]} />}
           </div>
           <PayloadView payload={point.payload ?? {}} onFilter={onFilter} />
           {vectors.map(([name, vector]) => (
             <div key={name} className="vector">
               <h3>{name === '' ? 'Vector' : name}</h3>
-              <span className="number soft small">{vectorWords(vector)}</span>
+              <span className="number soft small">{describeVector(vector)}</span>
               <span className="row">
                 <CopyButton text={prettyJson(vector)} />
-                {mayWrite && <button type="button" className="button small" onClick={() => setAsked({ what: 'vector', name, vector })}>Edit</button>}
+                {canWrite && <button type="button" className="button small" onClick={() => setDialog({ kind: 'vector', name, vector })}>Edit</button>}
               </span>
             </div>
           ))}
           {vectors.length === 0 && <p className="soft small">No vectors.</p>}
         </>
       )}
-      {asked?.what === 'payload' && point && (
+      {dialog?.kind === 'payload' && point && (
         <JsonDialog
-          title={`Edit the payload of point ${id}`} label="Payload" text={prettyJson(point.payload ?? {})} verb="Save" done={`Payload of point ${id} saved.`}
-          request={payloadRequest} onDone={changed} onClose={close}
+          title={`Edit the payload of point ${id}`} label="Payload" text={prettyJson(point.payload ?? {})} confirmLabel="Save" successMessage={`Payload of point ${id} saved.`}
+          request={payloadRequest} onDone={afterEdit} onClose={close}
         />
       )}
-      {asked?.what === 'vector' && (
+      {dialog?.kind === 'vector' && (
         <JsonDialog
-          title={`Edit ${asked.name === '' ? 'the vector' : `vector ${asked.name}`} of point ${id}`} label="Vector" text={prettyJson(asked.vector)} verb="Save" done={`Vector of point ${id} saved.`}
-          request={vectorRequest(asked.name)} onDone={changed} onClose={close}
+          title={`Edit ${dialog.name === '' ? 'the vector' : `vector ${dialog.name}`} of point ${id}`} label="Vector" text={prettyJson(dialog.vector)} confirmLabel="Save" successMessage={`Vector of point ${id} saved.`}
+          request={vectorRequest(dialog.name)} onDone={afterEdit} onClose={close}
         />
       )}
-      {asked?.what === 'delete' && (
+      {dialog?.kind === 'delete' && (
         <Confirm
-          title="Delete point" verb="Delete" done={`Point ${id} deleted.`} request={{ method: 'POST', path: address('delete'), body: { points: [id], ...key } }}
+          title="Delete point" confirmLabel="Delete" successMessage={`Point ${id} deleted.`} request={{ method: 'POST', path: writePath('delete'), body: { points: [id], ...shardKey } }}
           onDone={() => { onClose(); onChange?.(); }} onClose={close}
         >
           Point <b>{String(id)}</b> will be deleted from {collection}, with its payload and vectors. Only a snapshot or a backup can restore it.
@@ -111,6 +111,6 @@ export function PointPanel({ collection, id, onFilter, onClose, onChange }: Prop
   );
 }
 
-function similarTo(id: PointId, using: string): string {
+function nearestQuery(id: PointId, using: string): string {
   return prettyJson({ query: id, ...(using === '' ? {} : { using }), limit: 10, with_payload: true });
 }

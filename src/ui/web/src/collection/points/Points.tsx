@@ -5,45 +5,45 @@ import { parseJson } from '../../api/json';
 import { prettyJson } from '../../api/pretty';
 import { path } from '../../api/request';
 import { useParam } from '../../app/route';
-import { many } from '../../ui/format';
+import { pluralize } from '../../ui/format';
 import { Empty, Failed, Loading } from '../../ui/State';
 import { Table, type Column } from '../../ui/Table';
 import { Advice } from '../Advice';
-import type { PartProps } from '../Collection';
-import { columnsOf, type PayloadField } from '../fields';
+import type { TabProps } from '../Collection';
+import { defaultColumns, type PayloadField } from '../fields';
 import { FilterBar } from '../filter/FilterBar';
-import { add, filterText, readFilter, type Condition } from '../filter/filter';
+import { addCondition, filterText, parseFilter, type Condition } from '../filter/filter';
 import { vectorKinds } from '../info';
 import { useFields } from '../useFields';
-import { useMatches } from '../useMatchCount';
+import { useMatchCount } from '../useMatchCount';
 import { payloadColumns } from './columns';
 import { ColumnsDialog } from './ColumnsDialog';
 import { JsonDialog } from './JsonDialog';
-import { examplePoint, pointsBody, readId } from './point';
+import { examplePoint, pointsBody, parsePointId } from './point';
 import { PointPanel } from './PointPanel';
 import { usePages, type PointRow } from './usePages';
 import './points.css';
 
 const orderable = new Set(['integer', 'float', 'datetime']);
 
-export default function Points({ collection, info, reload: reloadInfo }: PartProps) {
-  const { fields, loading: isLooking } = useFields(collection, info);
+export default function Points({ collection, info, reload: reloadInfo }: TabProps) {
+  const { fields, loading: isLoadingFields } = useFields(collection, info);
   const access = useAccess();
   const [filterParam, setFilterParam] = useParam('filter');
   const [order, setOrder] = useParam('sort');
-  const [chosenColumns, setColumns] = useParam('columns');
-  const [open, setOpen] = useParam('point');
+  const [columnsParam, setColumns] = useParam('columns');
+  const [pointParam, setPointParam] = useParam('point');
   const [from, setFrom] = useParam('from');
   const [dialog, setDialog] = useState<'columns' | 'add'>();
-  const filter = useMemo(() => readFilter(filterParam), [filterParam]);
+  const filter = useMemo(() => parseFilter(filterParam), [filterParam]);
   const kinds = useMemo(() => vectorKinds(info), [info]);
-  const columns = useMemo(() => (chosenColumns === '' ? columnsOf(fields, 6) : chosenColumns.split('\n')), [chosenColumns, fields]);
-  const openId = readId(open);
-  const mayWrite = access === 'manage' || access === 'collections';
+  const columns = useMemo(() => (columnsParam === '' ? defaultColumns(fields, 6) : columnsParam.split('\n')), [columnsParam, fields]);
+  const openId = parsePointId(pointParam);
+  const canWrite = access === 'manage' || access === 'collections';
 
-  const pages = usePages(isLooking ? undefined : { collection, filter, columns, order, from: order === '' ? readId(from) : undefined });
-  const matches = useMatches(collection, filter);
-  const addCondition = useCallback((condition: Condition) => setFilterParam(filterText(add(filter ?? {}, condition))), [filter, setFilterParam]);
+  const pages = usePages(isLoadingFields ? undefined : { collection, filter, columns, order, from: order === '' ? parsePointId(from) : undefined });
+  const matches = useMatchCount(collection, filter);
+  const addToFilter = useCallback((condition: Condition) => setFilterParam(filterText(addCondition(filter ?? {}, condition))), [filter, setFilterParam]);
   const reload = () => {
     pages.reload();
     matches.reload();
@@ -51,17 +51,17 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
   };
   const pointsRequest = useCallback((text: string) => ({ method: 'PUT' as const, path: `${path('collections', collection, 'points')}?wait=true`, body: pointsBody(parseJson, text) }), [collection]);
 
-  const shownColumns = useMemo((): Column<PointRow>[] => {
+  const tableColumns = useMemo((): Column<PointRow>[] => {
     const byName = new Map(fields.map((field) => [field.name, field]));
     return [
       { name: '\0id', title: 'ID', width: pages.rows.some(({ id }) => typeof id === 'string') ? '124px' : '84px', render: ({ id }) => <span className="number" title={String(id)}>{String(id)}</span> },
-      ...payloadColumns<PointRow>(columns, fields, addCondition).map((column) => sortedByServer(column, byName.get(column.name), order)),
+      ...payloadColumns<PointRow>(columns, fields, addToFilter).map((column) => sortedByServer(column, byName.get(column.name), order)),
     ];
-  }, [columns, fields, order, addCondition, pages.rows]);
+  }, [columns, fields, order, addToFilter, pages.rows]);
 
   const addDialog = dialog === 'add' && (
     <JsonDialog
-      title="Add points" label="Points" verb="Upsert" done="Points upserted." route="PUT /collections/{collection_name}/points"
+      title="Add points" label="Points" confirmLabel="Upsert" successMessage="Points upserted." route="PUT /collections/{collection_name}/points"
       text={prettyJson(examplePoint(kinds, Object.fromEntries(columns.slice(0, 3).map((name) => [name, fields.find((field) => field.name === name)?.examples[0] ?? 'text']))))}
       request={pointsRequest} onDone={reload} onClose={() => setDialog(undefined)}
     >
@@ -73,7 +73,7 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
     return (
       <Empty title="No points yet">
         <p>A point consists of an ID, vectors, and a JSON payload that searches can filter on.</p>
-        {mayWrite && <button type="button" className="button main" onClick={() => setDialog('add')}>Add the first point</button>}
+        {canWrite && <button type="button" className="button main" onClick={() => setDialog('add')}>Add the first point</button>}
         {addDialog}
       </Empty>
     );
@@ -84,10 +84,10 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
         <div className="toolbar">
           <FilterBar collection={collection} fields={fields} vectors={kinds.map(({ name }) => name)} filter={filter} onChange={(next) => setFilterParam(filterText(next))} />
           <div className="row">
-            {filter && matches.count !== undefined && <span className="soft small number">{many(matches.count, 'match', 'matches')}</span>}
-            <GoToId onGo={(id) => { setOpen(id); setFrom(id); }} />
+            {filter && matches.count !== undefined && <span className="soft small number">{pluralize(matches.count, 'match', 'matches')}</span>}
+            <GoToId onGo={(id) => { setPointParam(id); setFrom(id); }} />
             <button type="button" className="button small" onClick={() => setDialog('columns')}>Columns</button>
-            {mayWrite && <button type="button" className="button small" onClick={() => setDialog('add')}>Add points</button>}
+            {canWrite && <button type="button" className="button small" onClick={() => setDialog('add')}>Add points</button>}
           </div>
         </div>
         <Advice collection={collection} explain={matches.explain} fields={fields} onDone={reload} />
@@ -96,21 +96,21 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
         )}
         {pages.error && <Failed error={pages.error} retry={pages.retry} />}
         {pages.rows.length > 0 ? (
-          <div className={pages.isOld ? 'is-old' : ''}>
+          <div className={pages.isStale ? 'is-stale' : ''}>
             <Table
-              label="Points" columns={shownColumns} rows={pages.rows} rowKey={({ place }) => place} onOpen={({ id }) => setOpen(String(id))}
-              sort={order} onSort={setOrder} chosen={pages.rows.find(({ id }) => String(id) === open)?.place}
+              label="Points" columns={tableColumns} rows={pages.rows} rowKey={({ position }) => position} onOpen={({ id }) => setPointParam(String(id))}
+              sort={order} onSort={setOrder} selected={pages.rows.find(({ id }) => String(id) === pointParam)?.position}
             />
-            <More isDone={pages.isDone} onSeen={pages.more} />
+            <LoadMore isDone={pages.isDone} onVisible={pages.loadMore} />
           </div>
-        ) : pages.isOld ? <Loading rows={12} /> : !pages.error && (
+        ) : pages.isStale ? <Loading rows={12} /> : !pages.error && (
           <Empty title="No points match">
             {filter && <button type="button" className="button" onClick={() => setFilterParam('')}>Show all points</button>}
           </Empty>
         )}
       </div>
-      {openId !== undefined && <PointPanel key={open} collection={collection} id={openId} onFilter={addCondition} onClose={() => setOpen('')} onChange={reload} />}
-      {dialog === 'columns' && <ColumnsDialog fields={fields} chosen={columns} onChange={(next) => setColumns(next.join('\n'))} onClose={() => setDialog(undefined)} />}
+      {openId !== undefined && <PointPanel key={pointParam} collection={collection} id={openId} onFilter={addToFilter} onClose={() => setPointParam('')} onChange={reload} />}
+      {dialog === 'columns' && <ColumnsDialog fields={fields} selected={columns} onChange={(next) => setColumns(next.join('\n'))} onClose={() => setDialog(undefined)} />}
       {addDialog}
     </div>
   );
@@ -119,46 +119,46 @@ export default function Points({ collection, info, reload: reloadInfo }: PartPro
 /** The server sorts; the rows stay as they came. */
 function sortedByServer(column: Column<PointRow>, field: PayloadField | undefined, order: string): Column<PointRow> {
   const sign = order.startsWith('-') ? -1 : 1;
-  return { ...column, sortBy: orderable.has(field?.index ?? '') ? ({ place }) => sign * place : undefined };
+  return { ...column, sortBy: orderable.has(field?.index ?? '') ? ({ position }) => sign * position : undefined };
 }
 
 /** Pixels below the window. */
-const nearBelow = 1200;
+const prefetchMarginPx = 1200;
 
 /** Stands below the rows; when it comes near, the next page is asked for. */
-function More({ isDone, onSeen }: { isDone: boolean; onSeen: () => void }) {
-  const place = useRef<HTMLDivElement>(null);
+function LoadMore({ isDone, onVisible }: { isDone: boolean; onVisible: () => void }) {
+  const sentinel = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    const end = place.current;
+    const end = sentinel.current;
     if (!end || isDone) return;
     let timer: number | undefined;
     // What a busy browser has told may be over: more rows have come since.
-    const askIfNear = () => {
-      if (end.getBoundingClientRect().top <= window.innerHeight + nearBelow) onSeen();
+    const loadIfNear = () => {
+      if (end.getBoundingClientRect().top <= window.innerHeight + prefetchMarginPx) onVisible();
     };
-    const seen = new IntersectionObserver((moves) => {
+    const observer = new IntersectionObserver((entries) => {
       window.clearInterval(timer);
       // A busy browser tells of several at once; only the last still holds.
-      if (!moves.at(-1)?.isIntersecting) return;
-      askIfNear();
+      if (!entries.at(-1)?.isIntersecting) return;
+      loadIfNear();
       // A page that is shorter than the window leaves this in sight.
-      timer = window.setInterval(askIfNear, 250);
-    }, { rootMargin: `${nearBelow}px` });
-    seen.observe(end);
+      timer = window.setInterval(loadIfNear, 250);
+    }, { rootMargin: `${prefetchMarginPx}px` });
+    observer.observe(end);
     return () => {
       window.clearInterval(timer);
-      seen.disconnect();
+      observer.disconnect();
     };
-  }, [isDone, onSeen]);
+  }, [isDone, onVisible]);
   const style: CSSProperties = { minHeight: 24 };
-  return <div ref={place} style={style} className="soft small">{isDone ? '' : 'Loading more …'}</div>;
+  return <div ref={sentinel} style={style} className="soft small">{isDone ? '' : 'Loading more …'}</div>;
 }
 
 function GoToId({ onGo }: { onGo: (id: string) => void }) {
   const [text, setText] = useState('');
   return (
-    <form onSubmit={(event) => { event.preventDefault(); if (readId(text) !== undefined) onGo(text.trim()); }}>
-      <input type="search" className="input id-box" placeholder="Go to ID  /" aria-label="Go to point ID" value={text} onChange={(event) => setText(event.target.value)} autoComplete="off" spellCheck={false} aria-invalid={text !== '' && readId(text) === undefined} />
+    <form onSubmit={(event) => { event.preventDefault(); if (parsePointId(text) !== undefined) onGo(text.trim()); }}>
+      <input type="search" className="input id-box" placeholder="Go to ID  /" aria-label="Go to point ID" value={text} onChange={(event) => setText(event.target.value)} autoComplete="off" spellCheck={false} aria-invalid={text !== '' && parsePointId(text) === undefined} />
     </form>
   );
 }

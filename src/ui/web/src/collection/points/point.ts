@@ -23,32 +23,32 @@ export function vectorsOf({ vector }: Point): [string, Vector][] {
 }
 
 /** What the text of an id stands for: digits are a number. */
-export function readId(text: string): PointId | undefined {
+export function parsePointId(text: string): PointId | undefined {
   const typed = text.trim();
   if (/^\d+$/.test(typed)) return Number.isSafeInteger(Number(typed)) ? Number(typed) : BigInt(typed);
   return /^[0-9a-f]{8}-?([0-9a-f]{4}-?){3}[0-9a-f]{12}$/i.test(typed) ? typed : undefined;
 }
 
-const short = (value: number) => Number(value.toPrecision(3));
+const rounded = (value: number) => Number(value.toPrecision(3));
 
 /** The first numbers of a vector, and how many there are. */
-export function vectorWords(vector: Vector): string {
+export function describeVector(vector: Vector): string {
   if (!Array.isArray(vector)) {
-    const pairs = vector.indices.slice(0, 3).map((index, place) => `${index}: ${short(vector.values[place] ?? 0)}`);
+    const pairs = vector.indices.slice(0, 3).map((index, position) => `${index}: ${rounded(vector.values[position] ?? 0)}`);
     return `${pairs.join(', ')}${vector.indices.length > 3 ? ', …' : ''} (${vector.indices.length} non-zero values)`;
   }
   if (Array.isArray(vector[0])) return `${vector.length} vectors of ${vector[0].length} dimensions`;
-  const numbers = vector as number[];
-  return `${numbers.slice(0, 4).map(short).join(', ')}${numbers.length > 4 ? `, … (${numbers.length} dimensions)` : ''}`;
+  const values = vector as number[];
+  return `${values.slice(0, 4).map(rounded).join(', ')}${values.length > 4 ? `, … (${values.length} dimensions)` : ''}`;
 }
 
 /** A point to begin with when somebody writes one by hand. */
 export function examplePoint(kinds: readonly VectorKind[], payload: Payload): Point {
-  const row = (size = 1) => Array.from({ length: size }, () => Number((Math.random() * 2 - 1).toFixed(2)));
+  const randomVector = (size = 1) => Array.from({ length: size }, () => Number((Math.random() * 2 - 1).toFixed(2)));
   const value = (kind: VectorKind): unknown => {
-    if (kind.isForWords) return { text: 'text to index with BM25', model: 'qdrant/bm25' };
+    if (kind.isBm25) return { text: 'text to index with BM25', model: 'qdrant/bm25' };
     if (kind.isSparse) return { indices: [1, 7], values: [0.5, 1] };
-    return kind.isMulti ? [row(kind.size), row(kind.size)] : row(kind.size);
+    return kind.isMulti ? [randomVector(kind.size), randomVector(kind.size)] : randomVector(kind.size);
   };
   const [only] = kinds;
   const vector = kinds.length === 1 && only?.name === '' ? value(only) : Object.fromEntries(kinds.map((kind) => [kind.name, value(kind)]));
@@ -56,22 +56,22 @@ export function examplePoint(kinds: readonly VectorKind[], payload: Payload): Po
 }
 
 /** Points as people paste them: one, a list, the body of a request, or one a line. */
-export function pointsBody(read: (text: string) => unknown, text: string): unknown {
-  let found: unknown;
+export function pointsBody(parse: (text: string) => unknown, text: string): unknown {
+  let parsed: unknown;
   try {
-    found = read(text);
+    parsed = parse(text);
   } catch (error) {
     const lines = text.split('\n').filter((line) => line.trim() !== '');
     if (lines.length < 2 || !lines.every((line) => /^\s*\{.*\}\s*,?\s*$/.test(line))) throw error;
-    found = lines.map((line, index) => {
+    parsed = lines.map((line, index) => {
       try {
-        return read(line.replace(/,\s*$/, ''));
+        return parse(line.replace(/,\s*$/, ''));
       } catch {
         throw new Error(`Line ${index + 1} is not valid JSON.`);
       }
     });
   }
-  if (Array.isArray(found)) return { points: found };
-  if (typeof found !== 'object' || found === null) throw new Error('A point must be a JSON object with an id, a vector and a payload.');
-  return 'points' in found || 'batch' in found ? found : { points: [found] };
+  if (Array.isArray(parsed)) return { points: parsed };
+  if (typeof parsed !== 'object' || parsed === null) throw new Error('A point must be a JSON object with an id, a vector and a payload.');
+  return 'points' in parsed || 'batch' in parsed ? parsed : { points: [parsed] };
 }

@@ -6,16 +6,16 @@ import { Field, Select } from '../../ui/Field';
 import { NumberInput } from '../../ui/NumberInput';
 import { currentQuantization, currentValue, idOf, quantizations, settingGroups, settingsRequest, type Quantization, type Setting } from './settingList';
 
-interface Props { collection: string; info: CollectionInfo; mayChange: boolean; onDone: () => void }
+interface Props { collection: string; info: CollectionInfo; canEdit: boolean; onDone: () => void }
 
 /** What is changed is marked; one request changes all of it. */
-export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
+export function SettingsForm({ collection, info, canEdit, onDone }: Props) {
   const [changes, setChanges] = useState<ReadonlyMap<Setting, unknown>>(new Map());
   const [quantization, setQuantization] = useState<Quantization>();
-  const [isAsked, setAsked] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const request = settingsRequest(collection, changes, quantization);
   const count = changes.size + Number(quantization !== undefined);
-  const forget = () => {
+  const discard = () => {
     setChanges(new Map());
     setQuantization(undefined);
   };
@@ -25,23 +25,23 @@ export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
     else next.set(setting, value);
     setChanges(next);
   };
-  const chosen = quantization ?? currentQuantization(info);
+  const selected = quantization ?? currentQuantization(info);
   return (
-    <fieldset className="setting-form" disabled={!mayChange}>
+    <fieldset className="setting-form" disabled={!canEdit}>
       <section className="setting-group">
         <div><h3>Quantization</h3><p className="soft small">Searches score compressed vectors that are kept in RAM. The original vectors are still stored.</p></div>
-        <Field label={<code>quantization_config</code>} hint={quantizations[chosen].about}>
+        <Field label={<code>quantization_config</code>} hint={quantizations[selected].description}>
           {(id) => (
             <Select
-              id={id} value={chosen} options={(Object.keys(quantizations) as Quantization[]).map((value) => ({ value, title: quantizations[value].title }))}
+              id={id} value={selected} options={(Object.keys(quantizations) as Quantization[]).map((value) => ({ value, title: quantizations[value].title }))}
               onChange={(next) => setQuantization(next === currentQuantization(info) ? undefined : next)}
             />
           )}
         </Field>
       </section>
-      {settingGroups.map(({ title, about, settings }) => (
+      {settingGroups.map(({ title, description, settings }) => (
         <section key={title} className="setting-group">
-          <div><h3>{title}</h3><p className="soft small">{about}</p></div>
+          <div><h3>{title}</h3><p className="soft small">{description}</p></div>
           <div className="setting-fields">
             {settings.map((setting) => (
               <div key={idOf(setting)} className={changes.has(setting) ? 'changed' : ''}>
@@ -56,12 +56,12 @@ export function SettingsForm({ collection, info, mayChange, onDone }: Props) {
       {request && (
         <div className="changes" role="status">
           <span>{count === 1 ? '1 setting' : `${count} settings`} changed</span>
-          <button type="button" className="button" onClick={forget}>Discard</button>
-          <button type="button" className="button main" onClick={() => setAsked(true)}>Review and save</button>
+          <button type="button" className="button" onClick={discard}>Discard</button>
+          <button type="button" className="button main" onClick={() => setConfirming(true)}>Review and save</button>
         </div>
       )}
-      {isAsked && request && (
-        <Confirm title="Update collection settings" verb="Save" request={request} done="Settings saved." onDone={() => { forget(); onDone(); }} onClose={() => setAsked(false)}>
+      {isConfirming && request && (
+        <Confirm title="Update collection settings" confirmLabel="Save" request={request} successMessage="Settings saved." onDone={() => { discard(); onDone(); }} onClose={() => setConfirming(false)}>
           The collection stays available. Indexes that the change affects are rebuilt in the background.
         </Confirm>
       )}
@@ -81,6 +81,6 @@ function Control({ id, setting, value, onChange }: { id: string; setting: Settin
     );
   }
   return (
-    <NumberInput id={id} min={0} step={setting.kind === 'share' ? 0.05 : 1} placeholder="not set" value={typeof value === 'number' ? value : undefined} onChange={onChange} />
+    <NumberInput id={id} min={0} step={setting.kind === 'fraction' ? 0.05 : 1} placeholder="not set" value={typeof value === 'number' ? value : undefined} onChange={onChange} />
   );
 }

@@ -1,45 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `GET /collections/NAME/memory`: what each part takes. */
-export interface Use { disk_bytes: number; ram_bytes: number; cached_bytes: number; expected_cache_bytes: number }
+export interface MemoryUsage { disk_bytes: number; ram_bytes: number; cached_bytes: number; expected_cache_bytes: number }
 
-interface VectorUse { name: string; storage: Use; index: Use; quantized?: Use }
+interface VectorUsage { name: string; storage: MemoryUsage; index: MemoryUsage; quantized?: MemoryUsage }
 
 export interface MemoryReport {
-  total: Use;
-  vectors: VectorUse[];
-  sparse_vectors: VectorUse[];
-  payload: Use;
-  payload_index: ({ name: string } & Use)[];
-  other: { id_tracker: Use };
+  total: MemoryUsage;
+  vectors: VectorUsage[];
+  sparse_vectors: VectorUsage[];
+  payload: MemoryUsage;
+  payload_index: ({ name: string } & MemoryUsage)[];
+  other: { id_tracker: MemoryUsage };
 }
 
-export interface Part { title: string; use: Use }
+export interface StorageComponent { title: string; usage: MemoryUsage }
 
 /** What the system keeps of files besides is no part of it: it gives that up when programs want the room. */
-export const inMemory = ({ ram_bytes: ram }: Use) => ram;
+export const ramBytes = ({ ram_bytes: ram }: MemoryUsage) => ram;
 
-function sumOf(uses: readonly Use[]): Use {
-  const sum = (key: keyof Use) => uses.reduce((total, use) => total + use[key], 0);
+function sumOf(usages: readonly MemoryUsage[]): MemoryUsage {
+  const sum = (key: keyof MemoryUsage) => usages.reduce((total, usage) => total + usage[key], 0);
   return { disk_bytes: sum('disk_bytes'), ram_bytes: sum('ram_bytes'), cached_bytes: sum('cached_bytes'), expected_cache_bytes: sum('expected_cache_bytes') };
 }
 
 /** By kind, the largest first. */
-export function partsOf(report: MemoryReport): Part[] {
-  const named = (word: string) => ({ name, storage, index, quantized }: VectorUse): Part[] => {
-    const begin = name === '' ? '' : `${name}: `;
+export function componentsOf(report: MemoryReport): StorageComponent[] {
+  const vectorComponents = (indexName: string) => ({ name, storage, index, quantized }: VectorUsage): StorageComponent[] => {
+    const prefix = name === '' ? '' : `${name}: `;
     return [
-      { title: `${begin}vectors`, use: storage },
-      { title: `${begin}${word}`, use: index },
-      ...(quantized ? [{ title: `${begin}quantized vectors`, use: quantized }] : []),
+      { title: `${prefix}vectors`, usage: storage },
+      { title: `${prefix}${indexName}`, usage: index },
+      ...(quantized ? [{ title: `${prefix}quantized vectors`, usage: quantized }] : []),
     ];
   };
-  const vectors = [...report.vectors.flatMap(named('HNSW index')), ...report.sparse_vectors.flatMap(named('inverted index'))];
+  const vectors = [...report.vectors.flatMap(vectorComponents('HNSW index')), ...report.sparse_vectors.flatMap(vectorComponents('inverted index'))];
   return [
     ...vectors,
-    { title: 'payloads', use: report.payload },
-    { title: 'payload indexes', use: sumOf(report.payload_index) },
-    { title: 'ID tracker', use: report.other.id_tracker },
+    { title: 'payloads', usage: report.payload },
+    { title: 'payload indexes', usage: sumOf(report.payload_index) },
+    { title: 'ID tracker', usage: report.other.id_tracker },
   ]
-    .filter(({ use }) => use.disk_bytes + inMemory(use) > 0)
-    .sort((a, b) => inMemory(b.use) - inMemory(a.use) || b.use.disk_bytes - a.use.disk_bytes);
+    .filter(({ usage }) => usage.disk_bytes + ramBytes(usage) > 0)
+    .sort((a, b) => ramBytes(b.usage) - ramBytes(a.usage) || b.usage.disk_bytes - a.usage.disk_bytes);
 }

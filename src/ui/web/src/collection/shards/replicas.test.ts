@@ -9,5 +9,5 @@ test('copies of a shard on several peers stand together', () => {
     remote_shards: [{ shard_id: 1, state: 'Dead', peer_id: 2 }],
   });
   expect(shards.map(({ id }) => id)).toEqual([0, 1]);
-  expect(shards[1]?.copies).toMatchObject([{ peer: 1, state: 'Active', points: 7 }, { peer: 2, state: 'Dead' }]);
+  expect(shards[1]?.replicas).toMatchObject([{ peer: 1, state: 'Active', points: 7 }, { peer: 2, state: 'Dead' }]);
 });

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `GET /collections/NAME/cluster`: copies and transfers for a key that sees this collection alone. It knows no sizes. */
-import type { Copy, Resharding, Shard, Transfer } from '../../api/topology';
+import type { Replica, Resharding, Shard, Transfer } from '../../api/topology';
 
-interface ToldShard { shard_id: number; shard_key?: string | number; state: string; points_count?: number; peer_id?: number }
+interface ShardInfo { shard_id: number; shard_key?: string | number; state: string; points_count?: number; peer_id?: number }
 
-export interface ToldCopies {
+export interface CollectionClusterInfo {
   peer_id: number;
-  local_shards: ToldShard[];
-  remote_shards: ToldShard[];
+  local_shards: ShardInfo[];
+  remote_shards: ShardInfo[];
   shard_transfers: Transfer[];
   resharding_operations?: Resharding[];
 }
 
-export function shardsOf({ peer_id: own, local_shards: local, remote_shards: remote }: ToldCopies): Shard[] {
-  const found = new Map<number, Shard>();
-  for (const { shard_id: id, shard_key: key, state, points_count: points, peer_id: peer = own } of [...local, ...remote]) {
-    const shard = found.get(id) ?? { id, key, copies: [] };
-    const copy: Copy = { peer, state, points, isIndexing: false };
-    found.set(id, { ...shard, copies: [...shard.copies, copy] });
+export function shardsOf({ peer_id: localPeer, local_shards: local, remote_shards: remote }: CollectionClusterInfo): Shard[] {
+  const shards = new Map<number, Shard>();
+  for (const { shard_id: id, shard_key: key, state, points_count: points, peer_id: peer = localPeer } of [...local, ...remote]) {
+    const shard = shards.get(id) ?? { id, key, replicas: [] };
+    const replica: Replica = { peer, state, points, isIndexing: false };
+    shards.set(id, { ...shard, replicas: [...shard.replicas, replica] });
   }
-  return [...found.values()].sort((a, b) => a.id - b.id);
+  return [...shards.values()].sort((a, b) => a.id - b.id);
 }

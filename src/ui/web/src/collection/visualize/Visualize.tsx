@@ -5,183 +5,183 @@ import { jsonText } from '../../api/json';
 import { apiPrefix } from '../../api/prefix';
 import { link, useParam } from '../../app/route';
 import { Select } from '../../ui/Field';
-import { count, exactNumber, many } from '../../ui/format';
+import { count, exactNumber, pluralize } from '../../ui/format';
 import { Empty, Failed, Loading } from '../../ui/State';
-import type { PartProps } from '../Collection';
+import type { TabProps } from '../Collection';
 import type { PayloadField } from '../fields';
 import { FilterBar } from '../filter/FilterBar';
-import { add, filterText, readFilter, sameValue } from '../filter/filter';
+import { addCondition, filterText, parseFilter, equalityCondition } from '../filter/filter';
 import { vectorKinds, vectorTitle, type VectorKind } from '../info';
 import { PointPanel } from '../points/PointPanel';
-import { readId } from '../points/point';
+import { parsePointId } from '../points/point';
 import { useFields } from '../useFields';
-import { Canvas, scaleColour } from './ScatterPlot';
-import { bestField, colouring, noColours, other, steps, type Colouring } from './colours';
-import type { Order, PicturePoint, Report } from './messages';
+import { ScatterPlot, scaleColour } from './ScatterPlot';
+import { bestColourField, colouring, noColours, otherColour, scaleSteps, type Colouring } from './colours';
+import type { ProjectionJob, ProjectedPoint, WorkerMessage } from './messages';
 import './visualize.css';
 
-const sizes = [1000, 2000, 5000, 10_000];
-const mostFields = 12;
-const fewNumbers = 4_000_000;
+const sampleSizes = [1000, 2000, 5000, 10_000];
+const maxFields = 12;
+const maxDefaultValues = 4_000_000;
 
 /** Short fields: they colour the points, and stand beside the pointer. */
 function shortFields(fields: readonly PayloadField[]): string[] {
   return fields
     .filter(({ type, name, size }) => type !== 'object' && type !== 'geo' && !name.includes('[]') && size <= 300)
-    .sort((a, b) => b.share - a.share)
-    .slice(0, mostFields)
+    .sort((a, b) => b.coverage - a.coverage)
+    .slice(0, maxFields)
     .map(({ name }) => name);
 }
 
-interface Drawn { points: PicturePoint[]; places: Float32Array }
-interface Near { point: number; x: number; y: number }
+interface Projection { points: ProjectedPoint[]; positions: Float32Array }
+interface PointerTarget { point: number; x: number; y: number }
 
-export default function Picture({ collection, info }: PartProps) {
+export default function Visualize({ collection, info }: TabProps) {
   const { fields, loading } = useFields(collection, info);
   const vectors = useMemo(() => vectorKinds(info), [info]);
   if (info.points_count === 0) return <Empty title="No points to visualize"><p className="soft">Once the collection has points, this tab projects their vectors to 2D with PCA and UMAP.</p></Empty>;
   if (vectors.length === 0) return <Empty title="This collection has no vectors">The “Points” tab shows the payloads.</Empty>;
   if (loading) return <Loading rows={12} />;
-  return <Drawing collection={collection} fields={fields} vectors={vectors} />;
+  return <ProjectionView collection={collection} fields={fields} vectors={vectors} />;
 }
 
-function Drawing({ collection, fields, vectors }: { collection: string; fields: readonly PayloadField[]; vectors: readonly VectorKind[] }) {
+function ProjectionView({ collection, fields, vectors }: { collection: string; fields: readonly PayloadField[]; vectors: readonly VectorKind[] }) {
   const [filterParam, setFilterParam] = useParam('filter');
   const [using, setUsing] = useParam('vector', vectors[0]?.name);
   const [colourParam, setColour] = useParam('colour');
   const vector = vectors.find(({ name }) => name === using);
-  const first = sizes.filter((size) => size <= 5000 && size * (vector?.size ?? 100) <= fewNumbers).at(-1) ?? 1000;
-  const [limitParam, setLimit] = useParam('count', String(first));
-  const [open, setOpen] = useParam('point');
-  const filter = useMemo(() => readFilter(filterParam), [filterParam]);
+  const defaultLimit = sampleSizes.filter((size) => size <= 5000 && size * (vector?.size ?? 100) <= maxDefaultValues).at(-1) ?? 1000;
+  const [limitParam, setLimit] = useParam('count', String(defaultLimit));
+  const [pointParam, setPointParam] = useParam('point');
+  const filter = useMemo(() => parseFilter(filterParam), [filterParam]);
   const names = useMemo(() => shortFields(fields), [fields]);
-  const { drawn, progress, error, stop, again } = useDrawing({ collection, filter, using, limit: Math.min(10_000, Number(limitParam) || first), fields: names });
+  const { projection, progress, error, stop, resample } = useProjection({ collection, filter, using, limit: Math.min(10_000, Number(limitParam) || defaultLimit), fields: names });
 
-  const [only, setOnly] = useState<number>();
-  const [hovered, setHovered] = useState<Near>();
-  const [pinned, setPinned] = useState<Near>();
-  const points = drawn?.points;
-  useEffect(() => { setPinned(undefined); setOnly(undefined); }, [points]);
-  const colour = useMemo(() => (colourParam !== '' ? colourParam : points ? bestField(names, (name) => points.map(({ payload }) => payload[name])) : ''), [colourParam, names, points]);
+  const [highlighted, setHighlighted] = useState<number>();
+  const [hovered, setHovered] = useState<PointerTarget>();
+  const [pinned, setPinned] = useState<PointerTarget>();
+  const points = projection?.points;
+  useEffect(() => { setPinned(undefined); setHighlighted(undefined); }, [points]);
+  const colour = useMemo(() => (colourParam !== '' ? colourParam : points ? bestColourField(names, (name) => points.map(({ payload }) => payload[name])) : ''), [colourParam, names, points]);
   const colours = useMemo((): Colouring => (points && colour !== '' && colour !== '-' ? colouring(points.map(({ payload }) => payload[colour])) : noColours(points?.length ?? 0)), [points, colour]);
-  const shown = pinned ?? hovered;
-  const point = shown && points?.[shown.point];
-  const openId = readId(open);
+  const target = pinned ?? hovered;
+  const point = target && points?.[target.point];
+  const openId = parsePointId(pointParam);
 
   return (
     <div className={`with-panel ${openId === undefined ? '' : 'is-open'}`}>
-      <div className="stack picture">
+      <div className="stack visualize">
         <div className="toolbar">
           <FilterBar collection={collection} fields={fields} vectors={vectors.map(({ name }) => name)} filter={filter} onChange={(next) => setFilterParam(filterText(next))} />
           <div className="row">
-            {vectors.length > 1 && <Select label="Vector" value={using} onChange={setUsing} options={vectors.map((one) => ({ value: one.name, title: vectorTitle(one) }))} />}
-            <Select label="Sample size" value={limitParam} onChange={setLimit} options={sizes.map((size) => ({ value: String(size), title: `${exactNumber(size)} points` }))} />
-            {progress ? <button type="button" className="button" onClick={stop}>Stop</button> : <button type="button" className="button" onClick={again}>Resample</button>}
+            {vectors.length > 1 && <Select label="Vector" value={using} onChange={setUsing} options={vectors.map((option) => ({ value: option.name, title: vectorTitle(option) }))} />}
+            <Select label="Sample size" value={limitParam} onChange={setLimit} options={sampleSizes.map((size) => ({ value: String(size), title: `${exactNumber(size)} points` }))} />
+            {progress ? <button type="button" className="button" onClick={stop}>Stop</button> : <button type="button" className="button" onClick={resample}>Resample</button>}
           </div>
         </div>
-        {error !== undefined && <Failed error={error} retry={again} />}
-        <div className="picture-box">
-          {drawn && points && points.length > 0 && (
-            <Canvas
-              places={drawn.places} colours={colours.places} only={only} chosen={pinned?.point} label={`${many(points.length, 'point')} projected to 2D${colour === '' ? '' : `, coloured by ${colour}`}`}
-              onHover={(at, x, y) => setHovered(at === undefined ? undefined : { point: at, x, y })} onChoose={(at, x, y) => setPinned(at === undefined ? undefined : { point: at, x, y })}
+        {error !== undefined && <Failed error={error} retry={resample} />}
+        <div className="plot-box">
+          {projection && points && points.length > 0 && (
+            <ScatterPlot
+              positions={projection.positions} colours={colours.colourIndexes} highlighted={highlighted} selected={pinned?.point} label={`${pluralize(points.length, 'point')} projected to 2D${colour === '' ? '' : `, coloured by ${colour}`}`}
+              onHover={(index, x, y) => setHovered(index === undefined ? undefined : { point: index, x, y })} onSelect={(index, x, y) => setPinned(index === undefined ? undefined : { point: index, x, y })}
             />
           )}
           {points?.length === 0 && <Empty title="No points match the filter" />}
           {progress && (
-            <div className="picture-progress" role="status">
-              <span>{progress.words}</span>
-              <progress value={progress.share} max={1} aria-label={progress.words} />
+            <div className="plot-progress" role="status">
+              <span>{progress.label}</span>
+              <progress value={progress.fraction} max={1} aria-label={progress.label} />
             </div>
           )}
-          {shown && point && (
-            <Card
-              point={point} at={shown} isPinned={pinned !== undefined} names={names} similar={link(['collections', collection, 'search'], { q: jsonText({ query: point.id, using: using === '' ? undefined : using, limit: 10, with_payload: true }) })}
-              onFilter={(name, value) => { const condition = sameValue(name, value); if (condition) setFilterParam(filterText(add(filter ?? {}, condition))); }}
-              onOpen={() => setOpen(String(point.id))} onClose={() => setPinned(undefined)}
+          {target && point && (
+            <PointCard
+              point={point} target={target} isPinned={pinned !== undefined} names={names} similarHref={link(['collections', collection, 'search'], { q: jsonText({ query: point.id, using: using === '' ? undefined : using, limit: 10, with_payload: true }) })}
+              onFilter={(name, value) => { const condition = equalityCondition(name, value); if (condition) setFilterParam(filterText(addCondition(filter ?? {}, condition))); }}
+              onOpen={() => setPointParam(String(point.id))} onClose={() => setPinned(undefined)}
             />
           )}
         </div>
         {points && points.length > 0 && (
           <div className="legend">
             <label className="row small soft">Colour by <Select value={colour} onChange={setColour} options={[...names.map((name) => ({ value: name, title: name })), { value: '-', title: 'none' }]} /></label>
-            <Legend colours={colours} only={only} onOnly={setOnly} />
+            <Legend colours={colours} highlighted={highlighted} onHighlight={setHighlighted} />
           </div>
         )}
       </div>
-      {openId !== undefined && <PointPanel key={open} collection={collection} id={openId} onClose={() => setOpen('')} />}
+      {openId !== undefined && <PointPanel key={pointParam} collection={collection} id={openId} onClose={() => setPointParam('')} />}
     </div>
   );
 }
 
-function useDrawing(wanted: Pick<Order, 'collection' | 'filter' | 'using' | 'limit' | 'fields'>) {
-  const [drawn, setDrawn] = useState<Drawn>();
-  const [progress, setProgress] = useState<{ words: string; share: number }>();
+function useProjection(params: Pick<ProjectionJob, 'collection' | 'filter' | 'using' | 'limit' | 'fields'>) {
+  const [projection, setProjection] = useState<Projection>();
+  const [progress, setProgress] = useState<{ label: string; fraction: number }>();
   const [error, setError] = useState<Error>();
-  const [turn, setTurn] = useState(0);
-  const running = useRef<Worker>(undefined);
-  const text = jsonText(wanted);
-  const latest = useRef(wanted);
-  latest.current = wanted;
+  const [generation, setGeneration] = useState(0);
+  const workerRef = useRef<Worker>(undefined);
+  const paramsKey = jsonText(params);
+  const latest = useRef(params);
+  latest.current = params;
   useEffect(() => {
     const worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
-    running.current = worker;
+    workerRef.current = worker;
     setError(undefined);
-    setProgress({ words: 'Starting', share: 0 });
+    setProgress({ label: 'Starting', fraction: 0 });
     worker.onerror = (event) => {
       setError(new Error(event.message || 'This browser cannot compute the projection.'));
       setProgress(undefined);
     };
-    worker.onmessage = ({ data }: MessageEvent<Report>) => {
-      if (data.what === 'progress') setProgress(data);
-      else if (data.what === 'points') setDrawn(data);
-      else if (data.what === 'places') {
-        setDrawn((old) => old && { ...old, places: data.places });
-        setProgress({ words: 'Running UMAP', share: data.share });
+    worker.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
+      if (data.kind === 'progress') setProgress(data);
+      else if (data.kind === 'points') setProjection(data);
+      else if (data.kind === 'positions') {
+        setProjection((old) => old && { ...old, positions: data.positions });
+        setProgress({ label: 'Running UMAP', fraction: data.fraction });
       } else {
         setProgress(undefined);
-        if (data.what === 'failed') setError(new Error(data.message));
+        if (data.kind === 'failed') setError(new Error(data.message));
         worker.terminate();
       }
     };
-    const order: Order = { ...latest.current, base: location.origin + apiPrefix, headers: headersFor({ method: 'POST', path: '', body: {} }) };
-    worker.postMessage(order);
+    const job: ProjectionJob = { ...latest.current, base: location.origin + apiPrefix, headers: headersFor({ method: 'POST', path: '', body: {} }) };
+    worker.postMessage(job);
     return () => worker.terminate();
-  }, [text, turn]);
+  }, [paramsKey, generation]);
   return {
-    drawn, progress, error,
+    projection, progress, error,
     stop: () => {
-      running.current?.terminate();
+      workerRef.current?.terminate();
       setProgress(undefined);
     },
-    again: () => setTurn((old) => old + 1),
+    resample: () => setGeneration((old) => old + 1),
   };
 }
 
-interface CardProps {
-  point: PicturePoint;
-  at: Near;
+interface PointCardProps {
+  point: ProjectedPoint;
+  target: PointerTarget;
   isPinned: boolean;
   names: readonly string[];
-  similar: string;
+  similarHref: string;
   onFilter: (name: string, value: unknown) => void;
   onOpen: () => void;
   onClose: () => void;
 }
 
-const rowsOfHover = 7;
+const maxHoverRows = 7;
 
 /** The payload beside the pointer, and with a click to stay. */
-function Card({ point, at, isPinned, names, similar, onFilter, onOpen, onClose }: CardProps) {
+function PointCard({ point, target, isPinned, names, similarHref, onFilter, onOpen, onClose }: PointCardProps) {
   const box = useRef<HTMLDivElement>(null);
-  const rows = names.filter((name) => point.payload[name] != null && point.payload[name] !== '').slice(0, isPinned ? undefined : rowsOfHover);
+  const rows = names.filter((name) => point.payload[name] != null && point.payload[name] !== '').slice(0, isPinned ? undefined : maxHoverRows);
   useEffect(() => {
     const card = box.current;
-    const around = card?.parentElement;
-    if (!card || !around) return;
-    const left = at.x + 14 + card.offsetWidth > around.clientWidth ? at.x - 14 - card.offsetWidth : at.x + 14;
+    const container = card?.parentElement;
+    if (!card || !container) return;
+    const left = target.x + 14 + card.offsetWidth > container.clientWidth ? target.x - 14 - card.offsetWidth : target.x + 14;
     card.style.left = `${Math.max(4, left)}px`;
-    card.style.top = `${Math.max(4, Math.min(at.y - 10, around.clientHeight - card.offsetHeight - 4))}px`;
+    card.style.top = `${Math.max(4, Math.min(target.y - 10, container.clientHeight - card.offsetHeight - 4))}px`;
   });
   return (
     <div ref={box} className={`card ${isPinned ? 'pinned' : ''}`} role={isPinned ? 'dialog' : 'tooltip'} aria-label={`Point ${point.id}`}>
@@ -189,11 +189,11 @@ function Card({ point, at, isPinned, names, similar, onFilter, onOpen, onClose }
         <tbody>
           {rows.map((name) => {
             const value = point.payload[name];
-            const text = Array.isArray(value) ? value.join(', ') : String(value);
+            const paramsKey = Array.isArray(value) ? value.join(', ') : String(value);
             return (
               <tr key={name}>
                 <th scope="row">{name}</th>
-                <td>{isPinned && !Array.isArray(value) && !text.endsWith('…') ? <button type="button" title="Filter by this value" onClick={() => onFilter(name, value)}>{text}</button> : text}</td>
+                <td>{isPinned && !Array.isArray(value) && !paramsKey.endsWith('…') ? <button type="button" title="Filter by this value" onClick={() => onFilter(name, value)}>{paramsKey}</button> : paramsKey}</td>
               </tr>
             );
           })}
@@ -202,7 +202,7 @@ function Card({ point, at, isPinned, names, similar, onFilter, onOpen, onClose }
       </table>
       {isPinned && (
         <div className="row">
-          <a className="button small" href={similar}>Find similar</a>
+          <a className="button small" href={similarHref}>Find similar</a>
           <button type="button" className="button small" onClick={onOpen}>Details</button>
           <button type="button" className="button small plain" onClick={onClose}>Close</button>
         </div>
@@ -211,19 +211,19 @@ function Card({ point, at, isPinned, names, similar, onFilter, onOpen, onClose }
   );
 }
 
-function Legend({ colours, only, onOnly }: { colours: Colouring; only: number | undefined; onOnly: (place: number | undefined) => void }) {
+function Legend({ colours, highlighted, onHighlight }: { colours: Colouring; highlighted: number | undefined; onHighlight: (colourIndex: number | undefined) => void }) {
   if (colours.kind === 'numbers') {
-    const mix = Array.from({ length: steps }, (_, step) => scaleColour(step)).join(', ');
+    const gradient = Array.from({ length: scaleSteps }, (_, step) => scaleColour(step)).join(', ');
     return (
       <span className="scale small number">
-        {count(colours.from)} <i style={{ background: `linear-gradient(90deg, ${mix})` }} /> {count(colours.to)} <span className="soft">median {count(colours.middle)}</span>
+        {count(colours.from)} <i style={{ background: `linear-gradient(90deg, ${gradient})` }} /> {count(colours.to)} <span className="soft">median {count(colours.median)}</span>
       </span>
     );
   }
-  const entries = [...colours.legend.map(({ value, count: points }, place) => ({ value, points, place })), ...(colours.legend.length > 0 && colours.others > 0 ? [{ value: 'others', points: colours.others, place: other }] : [])];
-  return entries.map(({ value, points, place }) => (
-    <button key={place} type="button" aria-pressed={only === place} title="Highlight these points" onClick={() => onOnly(only === place ? undefined : place)}>
-      <i style={{ background: place === other ? 'var(--text-soft)' : `var(--series-${place + 1})` }} />
+  const entries = [...colours.legend.map(({ value, count: points }, colourIndex) => ({ value, points, colourIndex })), ...(colours.legend.length > 0 && colours.others > 0 ? [{ value: 'others', points: colours.others, colourIndex: otherColour }] : [])];
+  return entries.map(({ value, points, colourIndex }) => (
+    <button key={colourIndex} type="button" aria-pressed={highlighted === colourIndex} title="Highlight these points" onClick={() => onHighlight(highlighted === colourIndex ? undefined : colourIndex)}>
+      <i style={{ background: colourIndex === otherColour ? 'var(--text-soft)' : `var(--series-${colourIndex + 1})` }} />
       {value} <span className="soft number">{count(points)}</span>
     </button>
   ));

@@ -4,7 +4,7 @@ import type { Payload } from '../fields';
 import type { Filter } from '../filter/filter';
 import type { PointId } from '../points/point';
 
-export interface Order {
+export interface ProjectionJob {
   /** The root of the API, with its origin. */
   base: string;
   headers: Record<string, string>;
@@ -16,11 +16,11 @@ export interface Order {
   fields: readonly string[];
 }
 
-export interface PicturePoint { id: PointId; payload: Payload }
+export interface ProjectedPoint { id: PointId; payload: Payload }
 
-export type Report =
-  | { what: 'progress'; words: string; share: number }
-  | { what: 'points'; points: PicturePoint[]; places: Float32Array }
-  | { what: 'places'; places: Float32Array; share: number }
-  | { what: 'done' }
-  | { what: 'failed'; message: string };
+export type WorkerMessage =
+  | { kind: 'progress'; label: string; fraction: number }
+  | { kind: 'points'; points: ProjectedPoint[]; positions: Float32Array }
+  | { kind: 'positions'; positions: Float32Array; fraction: number }
+  | { kind: 'done' }
+  | { kind: 'failed'; message: string };

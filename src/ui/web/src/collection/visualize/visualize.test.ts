@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, test } from 'vitest';
-import { bestField, colouring, other } from './colours';
-import { nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './projection';
+import { bestColourField, colouring, otherColour } from './colours';
+import { nearestNeighbours, principalComponents, seededRandom, writeRow, type Matrix } from './projection';
 
 /** Two clouds far apart along one direction of ten. */
-function clouds(rows: number): Matrix {
-  const random = randomNumbers(1);
-  const data = Float32Array.from({ length: rows * 10 }, (_, at) => random() + (at % 10 === 3 && Math.floor(at / 10) % 2 === 0 ? 20 : 0));
+function twoClusters(rows: number): Matrix {
+  const random = seededRandom(1);
+  const data = Float32Array.from({ length: rows * 10 }, (_, index) => random() + (index % 10 === 3 && Math.floor(index / 10) % 2 === 0 ? 20 : 0));
   return { data, rows, columns: 10 };
 }
 
 test('the first component tells two clouds apart', () => {
-  const reduced = principalComponents(clouds(100), 2);
+  const reduced = principalComponents(twoClusters(100), 2);
   expect(reduced.columns).toBe(2);
   const sides = Array.from({ length: 100 }, (_, row) => Math.sign(reduced.data[row * 2] as number));
   expect(new Set(sides.filter((_, row) => row % 2 === 0)).size).toBe(1);
@@ -37,22 +37,22 @@ test('several vectors of a point count by their mean', () => {
 });
 
 test('frequent values have colours, rare ones share one', () => {
-  const values = [...Array.from({ length: 20 }, (_, at) => `v${at}`), 'v3', 'v3', null];
-  const found = colouring(values);
-  expect(found).toMatchObject({ kind: 'categories', others: 13 });
-  expect(found.places[3]).toBe(0);
-  expect(found.places.at(-1)).toBe(other);
+  const values = [...Array.from({ length: 20 }, (_, index) => `v${index}`), 'v3', 'v3', null];
+  const result = colouring(values);
+  expect(result).toMatchObject({ kind: 'categories', others: 13 });
+  expect(result.colourIndexes[3]).toBe(0);
+  expect(result.colourIndexes.at(-1)).toBe(otherColour);
 });
 
 test('numbers have a scale', () => {
-  const found = colouring(Array.from({ length: 100 }, (_, at) => at * at));
-  expect(found).toMatchObject({ kind: 'numbers', from: 0, to: 9801 });
-  expect(found.places[0]).toBeLessThan(found.places[99] as number);
+  const result = colouring(Array.from({ length: 100 }, (_, index) => index * index));
+  expect(result).toMatchObject({ kind: 'numbers', from: 0, to: 9801 });
+  expect(result.colourIndexes[0]).toBeLessThan(result.colourIndexes[99] as number);
 });
 
 test('the field for colours is neither the same everywhere nor different everywhere', () => {
   const values: Record<string, string[]> = {
-    same: Array.from({ length: 90 }, () => 'x'), id: Array.from({ length: 90 }, (_, at) => `n${at}`), group: Array.from({ length: 90 }, (_, at) => `g${at % 5}`),
+    same: Array.from({ length: 90 }, () => 'x'), id: Array.from({ length: 90 }, (_, index) => `n${index}`), group: Array.from({ length: 90 }, (_, index) => `g${index % 5}`),
   };
-  expect(bestField(Object.keys(values), (name) => values[name] as string[])).toBe('group');
+  expect(bestColourField(Object.keys(values), (name) => values[name] as string[])).toBe('group');
 });

@@ -5,101 +5,101 @@ import { jsonText, parseJson } from '../../api/json';
 import { path } from '../../api/request';
 import { valueAt } from '../fields';
 import { vectorsOf, type Point, type PointId } from '../points/point';
-import type { Order, PicturePoint, Report } from './messages';
-import { columnsOfVector, nearestNeighbours, principalComponents, randomNumbers, writeRow, type Matrix } from './projection';
+import type { ProjectionJob, ProjectedPoint, WorkerMessage } from './messages';
+import { dimensionsOf, nearestNeighbours, principalComponents, seededRandom, writeRow, type Matrix } from './projection';
 
-const tell = (report: Report, moved: Transferable[] = []) => self.postMessage(report, { transfer: moved });
+const post = (message: WorkerMessage, transfer: Transferable[] = []) => self.postMessage(message, { transfer });
 
-const pointsInPage = 500;
+const pageSize = 500;
 const components = 20;
 const neighbours = 10;
-const longestText = 160;
+const maxTextLength = 160;
 
-self.addEventListener('message', ({ data }: MessageEvent<Order>) => {
-  draw(data).catch((error: unknown) => tell({ what: 'failed', message: error instanceof Error ? error.message : String(error) }));
+self.addEventListener('message', ({ data }: MessageEvent<ProjectionJob>) => {
+  project(data).catch((error: unknown) => post({ kind: 'failed', message: error instanceof Error ? error.message : String(error) }));
 });
 
-async function ask<T>({ base, headers, collection }: Order, rest: readonly string[], body: unknown): Promise<T> {
+async function postRequest<T>({ base, headers, collection }: ProjectionJob, rest: readonly string[], body: unknown): Promise<T> {
   const response = await fetch(base + path('collections', collection, ...rest), { method: 'POST', headers, body: jsonText(body) });
-  const answer = parseJson(await response.text()) as { result: T; status: { error?: string } | string };
-  if (!response.ok) throw new Error(typeof answer.status === 'object' ? answer.status.error : `The server responded with status ${response.status}.`);
-  return answer.result;
+  const json = parseJson(await response.text()) as { result: T; status: { error?: string } | string };
+  if (!response.ok) throw new Error(typeof json.status === 'object' ? json.status.error : `The server responded with status ${response.status}.`);
+  return json.result;
 }
 
-async function draw(order: Order): Promise<void> {
-  const { points, vectors } = await load(order);
-  if (points.length === 0) return tell({ what: 'points', points, places: new Float32Array() });
-  tell({ what: 'progress', words: 'Running PCA', share: 0 });
+async function project(job: ProjectionJob): Promise<void> {
+  const { points, vectors } = await load(job);
+  if (points.length === 0) return post({ kind: 'points', points, positions: new Float32Array() });
+  post({ kind: 'progress', label: 'Running PCA', fraction: 0 });
   const reduced = principalComponents(vectors, components);
-  const first = new Float32Array(points.length * 2);
+  const pcaPositions = new Float32Array(points.length * 2);
   for (let row = 0; row < points.length; row++) {
-    first[row * 2] = reduced.data[row * reduced.columns] ?? 0;
-    first[row * 2 + 1] = reduced.columns > 1 ? (reduced.data[row * reduced.columns + 1] as number) : 0;
+    pcaPositions[row * 2] = reduced.data[row * reduced.columns] ?? 0;
+    pcaPositions[row * 2 + 1] = reduced.columns > 1 ? (reduced.data[row * reduced.columns + 1] as number) : 0;
   }
-  tell({ what: 'points', points, places: first.slice() });
-  if (points.length > neighbours * 2) arrange(reduced, first);
-  tell({ what: 'done' });
+  post({ kind: 'points', points, positions: pcaPositions.slice() });
+  if (points.length > neighbours * 2) runUmap(reduced, pcaPositions);
+  post({ kind: 'done' });
 }
 
 /** Points with the vector that is wanted, in pages, so that the answers stay small and progress shows. */
-async function load(order: Order): Promise<{ points: PicturePoint[]; vectors: Matrix }> {
-  tell({ what: 'progress', words: 'Sampling points', share: 0 });
-  const drawn = await ask<{ points: { id: PointId }[] }>(order, ['points', 'query'], { query: { sample: 'random' }, filter: order.filter, limit: order.limit, with_payload: false });
-  const ids = drawn.points.map(({ id }) => id);
-  const points: PicturePoint[] = [];
+async function load(job: ProjectionJob): Promise<{ points: ProjectedPoint[]; vectors: Matrix }> {
+  post({ kind: 'progress', label: 'Sampling points', fraction: 0 });
+  const sampled = await postRequest<{ points: { id: PointId }[] }>(job, ['points', 'query'], { query: { sample: 'random' }, filter: job.filter, limit: job.limit, with_payload: false });
+  const ids = sampled.points.map(({ id }) => id);
+  const points: ProjectedPoint[] = [];
   let data = new Float32Array();
   let columns = 0;
-  const pageFrom = (from: number) => ask<Point[]>(order, ['points'], {
-    ids: ids.slice(from, from + pointsInPage), with_vector: [order.using], with_payload: order.fields.length > 0 ? order.fields : false,
+  const fetchPage = (from: number) => postRequest<Point[]>(job, ['points'], {
+    ids: ids.slice(from, from + pageSize), with_vector: [job.using], with_payload: job.fields.length > 0 ? job.fields : false,
   });
-  let next = pageFrom(0);
-  for (let from = 0; from < ids.length; from += pointsInPage) {
+  let next = fetchPage(0);
+  for (let from = 0; from < ids.length; from += pageSize) {
     const page = await next;
     // The server works on the next page while this one is read.
-    if (from + pointsInPage < ids.length) next = pageFrom(from + pointsInPage);
+    if (from + pageSize < ids.length) next = fetchPage(from + pageSize);
     for (const point of page) {
-      const vector = vectorsOf(point).find(([name]) => name === order.using)?.[1];
+      const vector = vectorsOf(point).find(([name]) => name === job.using)?.[1];
       if (vector === undefined) continue;
       if (columns === 0) {
-        columns = columnsOfVector(vector);
+        columns = dimensionsOf(vector);
         data = new Float32Array(ids.length * columns);
       }
       writeRow(vector, data.subarray(points.length * columns, (points.length + 1) * columns));
-      points.push({ id: point.id, payload: Object.fromEntries(order.fields.map((name) => [name, shortened(valueAt(point.payload, name))])) });
+      points.push({ id: point.id, payload: Object.fromEntries(job.fields.map((name) => [name, truncate(valueAt(point.payload, name))])) });
     }
-    tell({ what: 'progress', words: 'Fetching vectors', share: Math.min(1, (from + pointsInPage) / ids.length) });
+    post({ kind: 'progress', label: 'Fetching vectors', fraction: Math.min(1, (from + pageSize) / ids.length) });
   }
   return { points, vectors: { data: data.subarray(0, points.length * columns), rows: points.length, columns } };
 }
 
-function shortened(value: unknown): unknown {
-  if (typeof value === 'string') return value.length > longestText ? `${value.slice(0, longestText)}…` : value;
-  if (Array.isArray(value)) return value.slice(0, 8).map(shortened);
-  return typeof value === 'object' && value !== null ? shortened(jsonText(value)) : value;
+function truncate(value: unknown): unknown {
+  if (typeof value === 'string') return value.length > maxTextLength ? `${value.slice(0, maxTextLength)}…` : value;
+  if (Array.isArray(value)) return value.slice(0, 8).map(truncate);
+  return typeof value === 'object' && value !== null ? truncate(jsonText(value)) : value;
 }
 
-function arrange(points: Matrix, begin: Float32Array): void {
-  const near = nearestNeighbours(points, neighbours, (share) => tell({ what: 'progress', words: 'Building the k-NN graph', share }));
-  tell({ what: 'progress', words: 'Running UMAP', share: 0 });
+function runUmap(points: Matrix, initial: Float32Array): void {
+  const knn = nearestNeighbours(points, neighbours, (fraction) => post({ kind: 'progress', label: 'Building the k-NN graph', fraction }));
+  post({ kind: 'progress', label: 'Running UMAP', fraction: 0 });
   // It begins well arranged, so that a few rounds do.
   const epochs = points.rows > 4000 ? 100 : 200;
-  const layout = new UMAP({ nNeighbors: neighbours, nEpochs: epochs, negativeSampleRate: 3, minDist: 0.12, random: randomNumbers(11) });
-  layout.setPrecomputedKNN(near.indices, near.distances);
+  const layout = new UMAP({ nNeighbors: neighbours, nEpochs: epochs, negativeSampleRate: 3, minDist: 0.12, random: seededRandom(11) });
+  layout.setPrecomputedKNN(knn.indices, knn.distances);
   layout.initializeFit(Array.from({ length: points.rows }, (_, row) => [row]));
   // It begins with the picture that is seen already, so that points move instead of jumping.
-  const places = layout.getEmbedding();
-  const scale = 10 / Math.max(...begin.map(Math.abs), 1e-9);
-  places.forEach((place, row) => {
-    place[0] = (begin[row * 2] as number) * scale;
-    place[1] = (begin[row * 2 + 1] as number) * scale;
+  const embedding = layout.getEmbedding();
+  const scale = 10 / Math.max(...initial.map(Math.abs), 1e-9);
+  embedding.forEach((position, row) => {
+    position[0] = (initial[row * 2] as number) * scale;
+    position[1] = (initial[row * 2 + 1] as number) * scale;
   });
-  let told = 0;
+  let postedAt = 0;
   for (let epoch = 1; epoch <= epochs; epoch++) {
     layout.step();
-    if (epoch < epochs && performance.now() - told < 120) continue;
-    told = performance.now();
-    const now = new Float32Array(points.rows * 2);
-    layout.getEmbedding().forEach((place, row) => now.set(place, row * 2));
-    tell({ what: 'places', places: now, share: epoch / epochs }, [now.buffer]);
+    if (epoch < epochs && performance.now() - postedAt < 120) continue;
+    postedAt = performance.now();
+    const current = new Float32Array(points.rows * 2);
+    layout.getEmbedding().forEach((position, row) => current.set(position, row * 2));
+    post({ kind: 'positions', positions: current, fraction: epoch / epochs }, [current.buffer]);
   }
 }
