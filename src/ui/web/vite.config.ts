@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { defineConfig } from 'vite';
 
-// `npm run dev` shows the page under /dashboard/ like the server does, and passes everything else on to a running one.
+// `npm run dev` serves the UI under /dashboard/, as the server does, and proxies all other requests to a running server.
 const server = process.env.QDRANTD_URL ?? 'http://localhost:6333';
 
 export default defineConfig(({ command }) => ({

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes src/editor/api_table.json: the routes of the server, and the names of fields and values in their bodies, for the
-// console's completion. Routes come from src/api/rest/route_table.cpp, bodies from an OpenAPI document of the API:
+// Generates src/editor/api_table.json, which lists the server's routes and the fields and values of their request bodies for
+// autocompletion. The routes come from src/api/rest/route_table.cpp, and the bodies from an OpenAPI document:
 //   npm run api-table -- openapi.json
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const document = JSON.parse(readFileSync(process.argv[2], 'utf8'));
 const source = readFileSync(new URL('../../../api/rest/route_table.cpp', import.meta.url), 'utf8');
 
-// What the server takes beyond the document.
+// The server accepts these request bodies and fields in addition to those in the OpenAPI document.
 const boolean = { type: 'boolean' };
 const text = { type: 'string' };
 const extraBodies = {
@@ -21,11 +21,14 @@ const extraBodies = {
 const explainable = ['QueryRequest', 'ScrollRequest', 'CountRequest'];
 for (const name of explainable) document.components.schemas[name].properties.explain = boolean;
 
-/** Each type: `f` fields, `m` the values of a map, `i` items of a list, `v` words that may stand there. Numbers are places in `types`. */
+/**
+ * In each type, `f` holds the object fields, `m` the map value type, `i` the array item type and `v` the allowed values. Numbers are indexes into
+ * `types`.
+ */
 const types = [];
 const indexBySchema = new Map();
 
-/** All that a value may be, with references followed and alternatives laid side by side. */
+/** Returns every schema that a value can have, with `$ref` resolved and `anyOf`, `oneOf` and `allOf` flattened. */
 function alternatives(schema, seen = new Set()) {
   if (schema === undefined || schema === true || seen.has(schema)) return [];
   seen.add(schema);

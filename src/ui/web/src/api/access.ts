@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the key may do, found by reading alone, so that the page offers only what will work. */
+/** Detects the access level of the API key with read-only requests, so that the UI offers only permitted actions. */
 import { useEffect, useState } from 'react';
 import { apiKey } from './apiKey';
 import { sendRaw } from './client';
 
-/** `manage`: everything; `read`: look at everything; `collections`: only what belongs to some collections. */
+/** `manage` is full access, `read` is global read-only access, and `collections` is access to specific collections. */
 export type Access = 'manage' | 'read' | 'collections';
 
 let cached: { key: string; access: Promise<Access> } | undefined;
@@ -15,7 +15,7 @@ async function probeAccess(): Promise<Access> {
   return (await isAllowed('/quotas')) ? 'read' : 'collections';
 }
 
-/** `undefined` until it is known. */
+/** Returns `undefined` until the access level is known. */
 export function useAccess(): Access | undefined {
   const [access, setAccess] = useState<Access>();
   const key = apiKey();
@@ -26,7 +26,7 @@ export function useAccess(): Access | undefined {
     probe.access.then(
       (level) => isMounted && setAccess(level),
       () => {
-        // No answer: asked again by whatever needs it next.
+        // The probe got no response. Drop it from the cache, so that the next caller retries.
         if (cached === probe) cached = undefined;
       },
     );

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The API key: kept for the tab, or in the browser where the user asks for it. One for each server behind a proxy. */
+/**
+ * Stores the API key in sessionStorage, or in localStorage on request. The entry is specific to the path prefix, because one reverse proxy can front
+ * several servers.
+ */
 import { apiPrefix } from './prefix';
 
 const storageKey = `qdrantd-key:${apiPrefix}`;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Sends requests to the server that the page came from, and keeps the last ones so that they can be looked at and copied. */
+/** The HTTP client for the server that serves the UI. It records recent requests for the request log. */
 import { jsonText, parseJson } from './json';
 import { apiKey } from './apiKey';
 import { apiPrefix } from './prefix';
@@ -8,7 +8,7 @@ import { asCurl, type ApiRequest } from './request';
 export class ApiError extends Error {
   constructor(
     message: string,
-    /** 0: there was no answer. */
+    /** The HTTP status, or 0 if no response arrived. */
     readonly status: number,
   ) {
     super(message);
@@ -19,18 +19,18 @@ export class ApiError extends Error {
 export interface ApiResponse {
   status: number;
   headers: Headers;
-  /** As it came. */
+  /** The raw response body. */
   text: string;
-  /** The text as JSON, or undefined where it is none. */
+  /** The parsed body, or undefined if the body is not JSON. */
   json: unknown;
   milliseconds: number;
 }
 
 export interface SendOptions {
   signal?: AbortSignal;
-  /** Asked by the page itself, again and again: not shown in the list of requests unless wanted. */
+  /** Marks a request that the user did not trigger, such as a poll. The request log hides these by default. */
   background?: boolean;
-  /** Gets the seconds that the server says it worked, of all requests with these options. */
+  /** Accumulates the server-side `time` of all requests that share these options. */
   serverTime?: { seconds: number };
 }
 
@@ -70,7 +70,7 @@ function logRequest(request: ApiRequest, background: boolean): (outcome: Partial
   return (outcome) => replaceLog(logEntries.map((entry) => (entry.id === id ? { ...entry, ...outcome } : entry)));
 }
 
-/** Called when the server wants a key, or does not take this one. */
+/** Called on status 401, which means that the API key is missing or invalid. */
 let unauthorizedHandler: (error: ApiError) => void = () => {};
 export function onUnauthorized(handler: (error: ApiError) => void): void {
   unauthorizedHandler = handler;
@@ -83,7 +83,7 @@ export function headersFor(request: ApiRequest): Record<string, string> {
   return headers;
 }
 
-/** The answer whatever its status is; throws only where none came. */
+/** Returns the response regardless of its status. Throws only if no response arrives. */
 export async function sendRaw(request: ApiRequest, options: SendOptions = {}): Promise<ApiResponse> {
   const finish = logRequest(request, options.background ?? false);
   const startedAt = performance.now();
@@ -110,17 +110,17 @@ export async function sendRaw(request: ApiRequest, options: SendOptions = {}): P
   }
 }
 
-/** The JSON of a successful answer, whole: with `time`, `usage` and `explain` beside `result`. */
+/** Returns the whole JSON body of a successful response, including `time`, `usage` and `explain`. */
 export async function sendForBody<T>(request: ApiRequest, options: SendOptions = {}): Promise<T> {
   const response = await sendRaw(request, options);
   if (response.status >= 200 && response.status < 300) return response.json as T;
   const error = new ApiError(responseErrorMessage(response), response.status);
-  // 403 is for a key that may do other things: the place that asked says so.
+  // Only 401 prompts for a key. A 403 means that a valid key lacks a permission, which the caller reports.
   if (response.status === 401) unauthorizedHandler(error);
   throw error;
 }
 
-/** `result` of a successful answer. */
+/** Returns the `result` field of a successful response. */
 export async function send<T>(request: ApiRequest, options: SendOptions = {}): Promise<T> {
   return (await sendForBody<{ result: T }>(request, options)).result;
 }
@@ -135,7 +135,7 @@ export function curlCommand(request: ApiRequest): string {
   return asCurl(request, location.origin + apiPrefix, apiKey() !== '');
 }
 
-/** What went wrong, in the server's words where it has some. */
+/** Returns the server's error message, or a generic message for the status if the response has none. */
 export function responseErrorMessage(response: Pick<ApiResponse, 'status' | 'text' | 'json'>): string {
   const status = (response.json as { status?: { error?: unknown } } | undefined)?.status;
   if (typeof status === 'object' && status !== null && typeof status.error === 'string') return status.error;
@@ -159,6 +159,6 @@ function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {
-    return undefined; // plain text such as /metrics, or an empty answer
+    return undefined; // The body is empty or plain text, as for /metrics.
   }
 }

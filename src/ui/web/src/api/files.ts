@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Files of the server: large, so they are neither kept in memory nor sent without a word on how far they are. */
+/** Snapshot downloads and uploads. The files are large, so downloads are streamed where possible and uploads report progress. */
 import { ApiError, responseErrorMessage, headersFor } from './client';
 import { parseJson } from './json';
 import { apiKey } from './apiKey';
@@ -8,12 +8,15 @@ import type { ApiRequest } from './request';
 
 type SaveAs = (options: { suggestedName: string }) => Promise<{ createWritable: () => Promise<WritableStream<Uint8Array>> }>;
 
-/** Without a key the browser does it all. A link carries no key, so with one the page takes the file itself, straight to the disk where it can. */
+/**
+ * Downloads a file. Without an API key, a plain link is enough. A link cannot send the `api-key` header, so with a key the UI fetches the file and
+ * streams it to disk if the browser supports that.
+ */
 export async function download(path: string, name: string): Promise<void> {
   if (apiKey() === '') return save(apiPrefix + path, name);
   const saveAs = (window as { showSaveFilePicker?: SaveAs }).showSaveFilePicker;
   const file = saveAs && (await saveAs({ suggestedName: name }).catch(() => null));
-  if (file === null) return; // the user closed the dialog
+  if (file === null) return; // The user cancelled the file picker.
   const request: ApiRequest = { method: 'GET', path };
   const response = await fetch(apiPrefix + path, { headers: headersFor(request) });
   if (!response.ok || !response.body) throw new ApiError(responseErrorMessage({ status: response.status, text: await response.text(), json: undefined }), response.status);
@@ -32,7 +35,7 @@ function save(url: string, name: string): void {
   link.remove();
 }
 
-/** Sends a file as part `snapshot`; `onProgress` gets the share that is sent. Resolves to the JSON of the response. */
+/** Uploads a file as the multipart field `snapshot` and resolves to the JSON response. `onProgress` receives the fraction that has been sent. */
 export function upload(path: string, file: File, onProgress: (fraction: number) => void, signal: AbortSignal): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const xhr = new XMLHttpRequest();
@@ -57,6 +60,6 @@ function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {
-    return undefined; // a proxy's page
+    return undefined; // The body may be the HTML error page of a reverse proxy.
   }
 }

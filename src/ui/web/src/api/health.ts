@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `GET /cluster/health`: how the cluster is, what happens by itself, and what a person can do. */
+/** `GET /cluster/health`: the overall verdict, and findings with their automatic next step and recommended action. */
 import { useRequest } from './useRequest';
 import type { StatusLevel } from '../ui/StatusIcon';
 

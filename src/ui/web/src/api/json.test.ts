@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { jsonText, parseJson } from './json';
 
-test('ids of 64 bits come and go unchanged', () => {
+test('round-trips 64-bit point IDs', () => {
   const text = '{"id":18446744073709551615,"name":"a \\"18446744073709551615\\" b","score":0.12345678901234567,"next":[9007199254740993]}';
   const value = parseJson(text) as { id: bigint; name: string; score: number };
   expect(value.id).toBe(18446744073709551615n);
@@ -12,6 +12,6 @@ test('ids of 64 bits come and go unchanged', () => {
   expect(jsonText(value)).toContain('[9007199254740993]');
 });
 
-test('small numbers stay numbers', () => {
+test('parses safe integers as numbers', () => {
   expect(parseJson('{"id":1234567890123456}')).toEqual({ id: 1234567890123456 });
 });

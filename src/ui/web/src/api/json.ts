@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** JSON whose large integers stay what they are: ids of points have 64 bits, a number of JavaScript has 53. They become `bigint`. */
+/**
+ * JSON parsing and serialization that preserve large integers. Point IDs have 64 bits and a JavaScript number has only 53, so unsafe integers become
+ * `bigint`.
+ */
 
 const bigintPrefix = '\u0001integer:';
 const largeInteger = /[[:,\s]-?\d{16,}[\s,\]}]/;

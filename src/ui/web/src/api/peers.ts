@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Peers by what tells their addresses apart: ids have sixteen digits, which nobody remembers. */
+/** Derives display names for peers from their URIs, because 16-digit peer IDs are hard to read. */
 import { useMemo } from 'react';
 import { useRequest } from './useRequest';
 
@@ -7,7 +7,7 @@ interface ClusterResponse { status: string; peers?: Record<string, { uri: string
 
 export type PeerNameLookup = (id: number | string) => string;
 
-/** `http://qdrant-0.qdrant.svc:6335/` is `qdrant-0` beside `qdrant-1`, and `10.0.0.7:6335` is whole beside `10.0.0.7:6345`. */
+/** Returns the shortest form that keeps all names unique: the first DNS label (`qdrant-0`), the host, or the host and port. */
 export function shortNames(addresses: readonly string[]): string[] {
   const hostsWithPort = addresses.map((address) => address.replace(/^\w+:\/\//, '').replace(/\/.*$/, ''));
   const hosts = hostsWithPort.map((name) => name.replace(/:\d+$/, ''));
@@ -15,7 +15,7 @@ export function shortNames(addresses: readonly string[]): string[] {
   return [firstLabels, hosts].find((names) => new Set(names).size === names.length) ?? hostsWithPort;
 }
 
-/** Where an address is not known, the last digits of the id. */
+/** Returns a lookup from peer ID to display name. A peer with an unknown URI is shown by the last digits of its ID. */
 export function usePeerNames(): PeerNameLookup {
   const { data } = useRequest<ClusterResponse>({ method: 'GET', path: '/cluster' }, { refreshMs: 60_000 });
   return useMemo(() => {

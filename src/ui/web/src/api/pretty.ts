@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** JSON for people: what is short stands in one line, and so do the numbers of a vector, however many. */
+/** Pretty-prints JSON. Short values stay on one line, and so do vectors of any length. */
 import { jsonText } from './json';
 
-/** `width` is that of its lines, as far as values can be divided. */
+/** `width` is the target line length. Values that cannot be split may exceed it. */
 export function prettyJson(value: unknown, width = 100): string {
   return formatMultiline(value, '', width);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reads what `GET /metrics` answers. */
+/** Parses the Prometheus text format that `GET /metrics` returns. */
 export interface Sample { name: string; labels: Record<string, string>; value: number }
 
 const samplePattern = /^([A-Za-z_:][\w:]*)(?:\{(.*)\})? (\S+)/;

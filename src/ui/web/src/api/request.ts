@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is sent to the server, as data: the page can show it, copy it and send it. */
+/** Represents an API request as plain data, so that the UI can display it, copy it as a curl command and send it. */
 import { prettyJson } from './pretty';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'HEAD';
 
 export interface ApiRequest {
   method: Method;
-  /** With its query string, from the root of the API: `/collections/books?timeout=5`. Build it by `path`. */
+  /** The path and query string relative to the API root, such as `/collections/books?timeout=5`. Build it with `path()`. */
   path: string;
   body?: unknown;
 }
 
 type Query = Record<string, string | number | boolean | undefined>;
 
-/** `path('collections', name, 'points')`: each part is encoded, so that any name is safe. */
+/** Joins URL-encoded segments into a path, so that any name is safe: `path('collections', name, 'points')`. */
 export function path(...parts: (string | number)[]): string {
   return parts.map((part) => `/${encodeURIComponent(String(part))}`).join('');
 }
 
-/** Adds parameters; those that are undefined or empty are left out. */
+/** Appends query parameters, omitting those that are undefined or empty. */
 export function withQuery(url: string, query: Query): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
@@ -30,7 +30,7 @@ export function withQuery(url: string, query: Query): string {
 
 const shellQuote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** The request as a command for a shell. The key stays out of it: `$QDRANT_API_KEY` stands for it. */
+/** Formats a request as a curl command. The command refers to `$QDRANT_API_KEY` and never contains the key itself. */
 export function asCurl(request: ApiRequest, base: string, withKey: boolean): string {
   const lines = [`curl${request.method === 'GET' ? '' : ` -X ${request.method}`} ${shellQuote(base + request.path)}`];
   if (withKey) lines.push(`-H "api-key: $QDRANT_API_KEY"`);

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { clusterTopology } from './topology';
 
-test('each point is counted once, however many copies there are', () => {
+test('counts each point once, regardless of the number of replicas', () => {
   const replica = (peer_id: number, state: string, num_points: number) => ({ peer_id, state, num_points, vectors_size_bytes: 100, payloads_size_bytes: 10 });
   const { collections } = clusterTopology(
     {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/** All collections with their sizes and the places of their copies, of one server or of a whole cluster. */
+/** Loads all collections with their sizes and replica placement from telemetry, for a single node or a cluster. */
 import { send, sendRaw, type SendOptions } from './client';
 import { parseMetrics, type Sample } from './prometheus';
 import type { ApiRequest } from './request';
 import { useRequest } from './useRequest';
 
 export interface Replica {
-  /** 0 where a server stands alone. */
+  /** The peer ID, or 0 on a single node. */
   peer: number;
   state: string;
   points?: number;
   vectors?: number;
   bytes?: number;
-  /** Its index is being built. */
+  /** Whether the replica is building an index. */
   isIndexing: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface CollectionTopology {
   shards: Shard[];
   transfers: Transfer[];
   reshardings: Resharding[];
-  /** What is known only once the configurations have come, too. */
+  /** Undefined if the telemetry does not include the collection's configuration. */
   replicationFactor?: number;
   vectors: Record<string, VectorParams>;
   sparse: string[];
@@ -65,26 +65,26 @@ interface CollectionTelemetry {
 
 interface LocalTelemetry { collections: { collections?: CollectionTelemetry[] } }
 
-/** One vector without a name, or several with names. */
+/** Normalizes the `vectors` configuration to a map by name. The default vector gets the name ''. */
 export function namedVectors(vectors: CollectionConfig['params']['vectors']): Record<string, VectorParams> {
   if (!vectors) return {};
   return typeof vectors.size === 'number' ? { '': vectors as VectorParams } : (vectors as Record<string, VectorParams>);
 }
 
 async function fetchTopology(_: ApiRequest, options: SendOptions): Promise<Topology> {
-  // A server that stands alone fails to tell of a cluster, and failures that are asked for every few seconds would set off alerts.
+  // Check the mode first: /cluster/telemetry fails on a single node, and polling a failing endpoint would trigger error-rate alerts.
   const isCluster = (await send<{ status: string }>({ method: 'GET', path: '/cluster' }, options)).status !== 'disabled';
   const clusterTelemetry = isCluster ? await send<ClusterTelemetry>({ method: 'GET', path: '/cluster/telemetry?details_level=3' }, options) : undefined;
   const localTelemetry = await send<LocalTelemetry>({ method: 'GET', path: `/telemetry?details_level=${clusterTelemetry ? 2 : 3}` }, options);
   if (clusterTelemetry) return clusterTopology(clusterTelemetry, localTelemetry);
   const topology = singleNodeTopology(localTelemetry);
   const metrics = await sendRaw({ method: 'GET', path: '/metrics' }, options);
-  if (metrics.status >= 300) return topology; // a key for some collections does not see sizes
+  if (metrics.status >= 300) return topology; // A collection-scoped key cannot read /metrics.
   const sizes = diskBytes(parseMetrics(metrics.text));
   return { ...topology, collections: topology.collections.map((collection) => ({ ...collection, bytes: sizes.get(collection.name) })) };
 }
 
-/** What the files of each collection take on the server that was asked. */
+/** Returns the disk usage of each collection on the server that exported the metrics. */
 export function diskBytes(samples: readonly Sample[]): Map<string, number> {
   return new Map(samples.filter(({ name }) => name.endsWith('qdrantd_collection_disk_bytes')).map(({ labels, value }) => [labels.id ?? '', value]));
 }
@@ -150,7 +150,7 @@ export function singleNodeTopology(localTelemetry: LocalTelemetry): Topology {
 
 const topologyRequest: ApiRequest = { method: 'GET', path: '/cluster/telemetry' };
 
-/** Asked seldom: it costs the server something for each collection. */
+/** Polls infrequently by default, because the cost of telemetry grows with the number of collections. */
 export function useTopology(refreshMs = 15_000) {
   return useRequest<Topology>(topologyRequest, { refreshMs, fetch: fetchTopology });
 }

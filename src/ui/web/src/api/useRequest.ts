@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Data of the server in components. Who asks the same shares one question: shown at once from the last answer, then asked anew. */
+/** Loads server data for components with stale-while-revalidate caching. Components that make the same request share one fetch and one polling timer. */
 import { useCallback, useMemo, useSyncExternalStore } from 'react';
 import { jsonText } from './json';
 import { apiKey } from './apiKey';
@@ -9,7 +9,7 @@ import type { ApiRequest } from './request';
 export interface RequestState<T> {
   data: T | undefined;
   error: ApiError | undefined;
-  /** Nothing is there yet. */
+  /** True until the first response or error arrives. */
   loading: boolean;
   reload: () => void;
 }
@@ -17,9 +17,9 @@ export interface RequestState<T> {
 type Fetch<T> = (request: ApiRequest, options: SendOptions) => Promise<T>;
 
 interface Options<T> {
-  /** Milliseconds between two questions; ten times as long while the tab is hidden. */
+  /** The polling interval in milliseconds. It is ten times as long while the browser tab is hidden. */
   refreshMs?: number;
-  /** How to ask; otherwise `result` is taken. A function of a module, not of a component. */
+  /** A custom fetch function; the default returns `result`. Its identity is part of the cache key, so define it at module level. */
   fetch?: Fetch<T>;
 }
 
@@ -27,7 +27,7 @@ interface State { data?: unknown; error?: ApiError }
 
 const initialState: State = {};
 const freshForMs = 1000;
-/** What costs the server a second is not asked again for so many: an open page takes less than 0.5 % of a processor. */
+/** The polling interval is at least this multiple of the server time of the last request, so that an open UI uses less than 0.5 % of a core. */
 const backoffFactor = 500;
 
 class SharedRequest {
@@ -55,7 +55,7 @@ class SharedRequest {
     };
   }
 
-  /** What was known stays on the page until the answer is there, and beside an error. */
+  /** Fetches the data again. The previous data stays visible while the request is in flight, and also if it fails. */
   async refresh(): Promise<void> {
     this.inFlight?.abort();
     window.clearTimeout(this.timer);
@@ -77,7 +77,7 @@ class SharedRequest {
     this.scheduleRefresh();
   }
 
-  /** The tab is seen again: what has grown old while it was hidden is asked at once. */
+  /** Called when the browser tab becomes visible. Data that went stale while the tab was hidden is refreshed immediately. */
   resume(): void {
     if (this.listeners.size === 0 || this.inFlight) return;
     if (performance.now() - this.respondedAt > this.intervalMs()) void this.refresh();
@@ -113,10 +113,10 @@ function sharedRequestFor(cacheKey: string, request: ApiRequest, fetch: Fetch<un
   return shared;
 }
 
-/** With `undefined` nothing is asked. */
+/** Sends nothing if `request` is undefined. */
 export function useRequest<T>(request: ApiRequest | undefined, { refreshMs = Infinity, fetch = send }: Options<T> = {}): RequestState<T> {
   const cacheKey = request && `${apiKey()} ${request.method} ${request.path} ${jsonText(request.body) ?? ''}`;
-  // eslint-disable-next-line react-hooks/exhaustive-deps -- the name says all of the request
+  // eslint-disable-next-line react-hooks/exhaustive-deps -- cacheKey covers every part of the request
   const shared = useMemo(() => (cacheKey === undefined || !request ? undefined : sharedRequestFor(cacheKey, request, fetch)), [cacheKey, fetch]);
   const subscribe = useCallback((listener: () => void) => shared?.subscribe(listener, refreshMs) ?? (() => {}), [shared, refreshMs]);
   const { data, error } = useSyncExternalStore(subscribe, () => shared?.state ?? initialState);

@@ -7,7 +7,7 @@ import { Checkbox, Field } from '../ui/Field';
 
 interface Props { reason?: string; onClose: () => void }
 
-/** Asks for a key or a token, tries it, and keeps it. */
+/** Prompts for an API key or JWT, and stores it if the server accepts it. */
 export function ApiKeyDialog({ reason, onClose }: Props) {
   const [key, setKey] = useState(apiKey());
   const [remember, setRemember] = useState(isKeyRemembered());
@@ -18,7 +18,7 @@ export function ApiKeyDialog({ reason, onClose }: Props) {
     try {
       const response = await sendRaw({ method: 'GET', path: '/collections' });
       if (response.status < 400) {
-        // Everything that was loaded with the old key is loaded anew.
+        // Reload the page to discard all data that was fetched with the previous key.
         location.reload();
         return;
       }

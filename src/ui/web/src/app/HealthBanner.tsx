@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The first line of every page: how the cluster is, why, and what to do. */
+/** The banner at the top of every page. It shows the cluster's health, the cause of any problem, and the recommended action. */
 import { useHealth, verdictLevels, verdictLabels } from '../api/health';
 import { messageOf } from '../api/client';
 import { pluralize } from '../ui/format';
@@ -7,7 +7,7 @@ import { StatusIcon } from '../ui/StatusIcon';
 import { ServerMessage } from '../ui/ServerMessage';
 import { link } from './route';
 
-/** Short where the page itself lists the findings. */
+/** `isCompact` omits the details, for pages that list the findings themselves. */
 export function HealthBanner({ isCompact }: { isCompact: boolean }) {
   const { data: health, error } = useHealth();
   if (error?.status === 401) return <p className="verdict">The server requires an API key.</p>;
@@ -36,7 +36,7 @@ export function HealthBanner({ isCompact }: { isCompact: boolean }) {
   );
 }
 
-/** Parameters of a call are for the page that makes it. */
+/** Strips the API call from a recommended action, because the Cluster page offers that call as a button. */
 function withoutParameters(action: string): string {
   return action.replace(/ with `\w+`: shard_id .*$/, '.');
 }

@@ -29,7 +29,7 @@ export function Layout() {
 
   useShortcuts(useCallback(() => setDialog({ dialog: 'keys' }), []));
   useEffect(() => {
-    // Once for each key: who closes the dialog has seen it.
+    // Prompt only once per page load, so that polling does not reopen a dialog that the user has dismissed.
     let hasPrompted = false;
     onUnauthorized((error) => {
       if (!hasPrompted) setDialog((old) => old ?? { dialog: 'key', reason: error.message });
@@ -38,7 +38,7 @@ export function Layout() {
   }, []);
   useEffect(() => {
     const names = route.path.length > 1 ? route.path.slice(1).reverse() : [page?.title ?? ''];
-    // On a phone the places are a line that scrolls.
+    // On narrow screens the navigation scrolls horizontally, so bring the current link into view.
     document.querySelector('.nav-links [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     document.title = [...names, 'qdrantd'].filter((name) => name !== '').join(' · ');
   }, [route, page]);
@@ -77,7 +77,7 @@ export function Layout() {
   );
 }
 
-/** A mistake in one view leaves the others usable. */
+/** Catches a rendering error in one view, so that the other views stay usable. */
 class ErrorBoundary extends Component<{ children: ReactNode }, { error?: unknown }> {
   state: { error?: unknown } = {};
   static getDerivedStateFromError(error: unknown) {

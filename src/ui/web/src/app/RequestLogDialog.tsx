@@ -10,7 +10,7 @@ import { RequestView } from '../ui/RequestView';
 import { Empty } from '../ui/State';
 import { link } from './route';
 
-/** The last requests of the page, each to be copied as a command. */
+/** Lists the UI's recent requests. Each can be copied as a curl command or opened in the console. */
 export function RequestLogDialog({ onClose }: { onClose: () => void }) {
   const entries = useSyncExternalStore(requestLog.subscribe, requestLog.get);
   const [includePolling, setIncludePolling] = useState(false);
@@ -45,7 +45,7 @@ export function RequestLogDialog({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** As the console writes it. */
+/** Formats a request in the console's syntax. */
 function consoleText({ method, path, body }: ApiRequest): string {
   return `${method} ${path}${body === undefined ? '' : `\n${prettyJson(body)}`}`;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `/` goes to the search box of the page, `g` and a letter to another page, `?` lists the keys. */
+/** Global keyboard shortcuts: `/` focuses the search box, `g` followed by a letter opens a page, and `?` lists the shortcuts. */
 import { useEffect } from 'react';
 import { navigate, link } from './route';
 

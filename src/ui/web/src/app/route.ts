@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The place in the page, kept in the fragment of its address: `#/collections/books/points?limit=50`. */
+/** Hash-based routing. The route is stored in the URL fragment, such as `#/collections/books/points?limit=50`. */
 import { useCallback, useSyncExternalStore } from 'react';
 
 export interface Route {
@@ -19,11 +19,11 @@ function tryDecode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    return part; // typed by hand
+    return part; // A hand-edited URL may contain invalid percent-encoding.
   }
 }
 
-/** An address for `href`: `link(['collections', name, 'points'], { limit: '50' })`. Empty values are left out. */
+/** Builds an `href`, omitting empty query values: `link(['collections', name, 'points'], { limit: '50' })`. */
 export function link(path: readonly string[], query: Record<string, string | undefined> = {}): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) if (value !== undefined && value !== '') search.set(key, value);
@@ -31,7 +31,7 @@ export function link(path: readonly string[], query: Record<string, string | und
   return `#/${path.map(encodeURIComponent).join('/')}${text === '' ? '' : `?${text}`}`;
 }
 
-/** With `replace` the Back button skips the place that is left. */
+/** With `replace`, the new route replaces the current history entry. */
 export function navigate(to: string, replace = false): void {
   if (!replace) {
     location.hash = to;
@@ -55,7 +55,7 @@ export function useRoute(): Route {
   return useSyncExternalStore(subscribe, currentRoute);
 }
 
-/** A state that is kept in the address, so that a link shows the same to a colleague. */
+/** Works like `useState`, but stores the value in a query parameter, so that the URL can be shared. */
 export function useParam(name: string, initial = ''): [string, (value: string) => void] {
   const value = useRoute().query[name] ?? initial;
   const set = useCallback(

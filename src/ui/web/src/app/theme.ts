@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Light or dark by the system's choice, unless the user chose. */
+/** The light or dark theme. It follows the system preference unless the user overrides it. */
 import { useSyncExternalStore } from 'react';
 
 export type Theme = 'light' | 'dark';
@@ -20,7 +20,7 @@ export function applyTheme(): void {
 
 export function toggleTheme(): void {
   const next = currentTheme() === 'dark' ? 'light' : 'dark';
-  // Who comes back to what the system has follows it again.
+  // Switching back to the system's theme removes the override.
   if (next === (prefersDark.matches ? 'dark' : 'light')) localStorage.removeItem(storageKey);
   else localStorage.setItem(storageKey, next);
   applyTheme();
@@ -28,7 +28,7 @@ export function toggleTheme(): void {
 
 prefersDark.addEventListener('change', applyTheme);
 
-/** Charts draw on a canvas: they are drawn anew when this changes. */
+/** Returns the current theme. Canvas charts depend on it, because they must redraw when the theme changes. */
 export function useTheme(): Theme {
   return useSyncExternalStore((listener) => {
     listeners.add(listener);

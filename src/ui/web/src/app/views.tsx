@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which view belongs to which address. Each is a file of its own for the browser, loaded when it is first opened. */
+/** Maps routes to views. Each view is a separate chunk that is loaded on first use. */
 import { lazy, type ComponentType, type LazyExoticComponent } from 'react';
 import type { Route } from './route';
 

@@ -24,7 +24,7 @@ export interface Backup {
 
 type OpenDialog = { kind: 'create' } | { kind: 'verify' | 'restore' | 'delete'; backup: Backup } | undefined;
 
-/** All collections on all peers, as of one moment. */
+/** Lists and manages backups, which cover all collections on all peers at one point in time. */
 export function ClusterBackups({ canManage }: { canManage: boolean }) {
   const [isBusy, setBusy] = useState(false);
   const { data, error, loading, reload } = useRequest<{ backups: Backup[] }>({ method: 'GET', path: '/backups' }, { refreshMs: isBusy ? 1500 : 15_000 });

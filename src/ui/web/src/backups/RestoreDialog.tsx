@@ -13,7 +13,7 @@ import type { Backup } from './ClusterBackups';
 
 interface BackupDetails extends Backup { collections: { name: string; shards: number; size: number }[] }
 
-/** Brings collections back, all or some, also under other names. */
+/** Restores all or some collections from a backup, optionally under new names. */
 export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onDone: () => void; onClose: () => void }) {
   const { data, error, loading } = useRequest<BackupDetails>({ method: 'GET', path: path('backups', backup.name) });
   const current = useRequest<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' });
@@ -25,7 +25,7 @@ export function RestoreDialog({ backup, onDone, onClose }: { backup: Backup; onD
   const renamed = Object.fromEntries(included.flatMap(({ name }) => (newNames[name] && newNames[name] !== name ? [[name, newNames[name]]] : [])));
   const existing = new Set(current.data?.collections.map(({ name }) => name));
   const conflicts = included.map(({ name }) => renamed[name] ?? name).filter((name) => existing.has(name));
-  // A choice that is not seen any more does not count.
+  // Ignore the overwrite checkbox while it is hidden, which is the case when no names conflict.
   const isOverwriting = overwrite && conflicts.length > 0;
   const request: ApiRequest = {
     method: 'POST', path: `${path('backups', backup.name)}/restore`,

@@ -20,7 +20,7 @@ type OpenDialog = { kind: 'create' | 'upload' } | { kind: 'delete'; snapshot: Sn
 
 const onePeerOnlyNote = 'A snapshot holds only the shards of this peer. To save all points, take a snapshot on every peer, or use a backup.';
 
-/** Files with what this server holds of a collection, or of all. */
+/** Lists and manages this peer's collection snapshots or storage snapshots. */
 export function Snapshots({ isPerCollection, canManage }: { isPerCollection: boolean; canManage: boolean }) {
   const collections = useRequest<{ collections: { name: string }[] }>(isPerCollection ? { method: 'GET', path: '/collections' } : undefined);
   const names = useMemo(() => (collections.data?.collections ?? []).map(({ name }) => name).sort(), [collections.data]);

@@ -11,7 +11,7 @@ import { toast } from '../ui/Toast';
 
 interface Props { collection: string | undefined; existing: readonly string[]; onDone: () => void; onClose: () => void }
 
-/** Fills a collection from a snapshot: a file of this machine, or one at an address that the server fetches. */
+/** Restores a collection from an uploaded snapshot file, or from a URL that the server downloads. */
 export function UploadDialog({ collection, existing, onDone, onClose }: Props) {
   const [name, setName] = useState(collection ?? '');
   const [source, setSource] = useState<'file' | 'url'>('file');

@@ -10,7 +10,7 @@ import { Time } from '../ui/Quantity';
 import { ServerMessage } from '../ui/ServerMessage';
 import { StatusIcon } from '../ui/StatusIcon';
 
-/** What is wrong, what happens next by itself, and what a person can do; the worst first, and the same kind once. */
+/** Lists the health findings, most severe first. Findings of the same kind and severity are collapsed into a group. */
 export function Findings({ findings, canManage, onChange }: { findings: readonly Finding[]; canManage: boolean; onChange: () => void }) {
   const groups = useMemo(() => groupFindings(findings), [findings]);
   if (groups.length === 0) return null;
@@ -83,7 +83,10 @@ function FindingItem({ finding, canManage, onChange }: { finding: Finding; canMa
 
 interface SuggestedReplication { text: string; request: ApiRequest; from: string; to: string }
 
-/** Where the server names the call with all its parameters, the page offers it as a button. */
+/**
+ * Extracts the `replicate_shard` call from a finding's recommended action, so that the UI can offer it as a button. The finding has no structured
+ * field for the peers, so this depends on the wording of `action`. If the text does not match, the UI shows it without a button.
+ */
 function parseSuggestedReplication({ action, collection }: Finding): SuggestedReplication | undefined {
   const match = /^(.*) with `replicate_shard`: shard_id (\d+), from_peer_id (\d+), to_peer_id (\d+)\.$/.exec(action ?? '');
   if (!match || collection === undefined) return undefined;

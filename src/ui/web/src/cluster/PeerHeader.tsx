@@ -13,7 +13,7 @@ import type { PeerPlacement, Usage } from './placement';
 
 interface Props { peer: Peer; placement?: PeerPlacement; usage?: Usage; isLocal: boolean; canManage: boolean; onChange: () => void }
 
-/** The head of a peer's column in the map: who it is, how it is, what it carries. */
+/** The header of a peer's column in the shard map. It shows the peer's name, state, replicas and resource usage. */
 export function PeerHeader({ peer, placement, usage, isLocal, canManage, onChange }: Props) {
   const [dialog, setDialog] = useState<'drain' | 'cancelDrain' | 'remove'>();
   const [isForced, setForced] = useState(false);

@@ -10,7 +10,7 @@ import type { QuotaConfig, Quotas } from './placement';
 
 interface Props { quotas: Quotas; canManage: boolean; onChange: () => void }
 
-/** From which use of disk and memory on writes are refused. */
+/** Shows and edits the disk and memory usage limits at which peers reject writes. */
 export function QuotaSection({ quotas, canManage, onChange }: Props) {
   const [isOpen, setOpen] = useState(false);
   const { config, usage } = quotas;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What moves now, and what the cluster is about to do by itself. */
+/** The running shard transfers and the autopilot's plan. */
 import { useState } from 'react';
 import type { Topology, Transfer } from '../api/topology';
 import type { PeerNameLookup } from '../api/peers';
@@ -90,7 +90,7 @@ function groupSteps(steps: readonly Step[]): Step[][] {
 
 const statusLabels = { running: 'Running', next: 'Next', later: 'Queued', waiting: '', suggested: 'Suggested' };
 
-/** Steps with one reason, in a line that opens. */
+/** An expandable group of plan steps that have the same reason and status. */
 function StepGroup({ steps, isOn, peerName }: { steps: readonly Step[]; isOn: boolean; peerName: PeerNameLookup }) {
   const [first] = steps;
   if (!first) return null;

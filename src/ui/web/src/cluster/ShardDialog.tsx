@@ -17,7 +17,7 @@ interface Props { collection: CollectionTopology; shard: Shard; peer: number; pe
 
 type Operation = 'move_shard' | 'replicate_shard' | 'drop_replica';
 
-/** A shard with its copies, and what can be done with the one that was chosen. */
+/** Lists the replicas of a shard, and lets the user replicate, move or drop the selected one. */
 export function ShardDialog({ collection, shard, peer, peers, onChange, onClose }: Props) {
   const access = useAccess();
   const [from, setFrom] = useState(String(peer));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Peers are columns, collections rows; each copy of a shard stands where it is, and trouble stands first. */
+/** A grid of shard replicas with a column per peer and a row per collection. Unhealthy collections are listed first. */
 import { useMemo, useState } from 'react';
 import type { Topology, CollectionTopology, Shard } from '../api/topology';
 import { verdictLabels, type Finding } from '../api/health';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the cluster tells of its peers' places, of what it is about to do, and of quotas. */
+/** Response types and hooks for `GET /cluster/autopilot` (replica placement and the plan) and `GET /quotas`. */
 import { useRequest } from '../api/useRequest';
 
 export interface PeerPlacement { zone: string | null; draining: boolean; silent_sec: number; replicas: number; replica_bytes: number; free_disk_bytes: number | null }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** States of a shard's copy, in the same words wherever one is shown. */
+/** The labels and descriptions of replica states, shared by all views. */
 import type { StatusLevel } from '../ui/StatusIcon';
 
 export interface ReplicaState { level: StatusLevel; label: string; description: string }

@@ -8,7 +8,7 @@ import { IndexDialog } from './IndexDialog';
 
 interface Props { collection: string; explain: Explanation | undefined; fields: readonly PayloadField[]; onDone: () => void }
 
-/** What would make a request quicker, with the button that does it. */
+/** Shows the advice from an explain report, with a button to create each missing payload index. */
 export function Advice({ collection, explain, fields, onDone }: Props) {
   const [fieldToIndex, setFieldToIndex] = useState<string>();
   const access = useAccess();

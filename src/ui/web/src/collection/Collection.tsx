@@ -25,7 +25,7 @@ const states: Record<CollectionInfo['status'], { level: StatusLevel; label: stri
   red: { level: 'bad', label: 'Optimizer error', description: 'The last optimization failed.' },
 };
 
-/** `#/collections/NAME/TAB` */
+/** The page of one collection, at `#/collections/NAME/TAB`. */
 export default function Collection() {
   const { path } = useRoute();
   const [, name = '', activeSlug = 'points'] = path;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the server says with `"explain": true`, and the same in words. */
+/** The report that the server returns for `"explain": true`, and functions that describe it in English. */
 import { count, pluralize } from '../ui/format';
 
 export type Strategy =
@@ -8,7 +8,7 @@ export type Strategy =
 export interface ShardReport {
   peer_id?: number;
   shard_id: number;
-  /** `null` where the peer runs an older version. */
+  /** `null` if the peer runs an older version. */
   strategy: Strategy | null;
   points?: number;
   matches?: { estimated: number; found: number; complete: boolean };
@@ -47,7 +47,7 @@ const strategyDescriptions: Record<Strategy, string> = {
 
 export const describeStrategy = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report its strategy' : (strategyDescriptions[strategy] ?? strategy));
 
-/** What a shard did, each thing a sentence; what it did not do is left out. */
+/** Describes the work of a shard, with one sentence per non-zero counter. */
 export function describeWork(shard: ShardReport): string[] {
   const { matches, indexes = [], points_scored: scored = 0, vectors_read: vectors = 0, payloads_read: payloads = 0 } = shard;
   const sentences: string[] = [];
@@ -78,7 +78,7 @@ export function isCostly({ stages }: Explanation): boolean {
     || reports.some((shard) => shard.strategy === null && shard.peer_id !== undefined);
 }
 
-/** Fields of the filter that payloads had to be read for. */
+/** Returns the filtered fields that have no payload index. */
 export function missingIndexes(explain: Explanation): string[] {
   return [...new Set(explain.stages.flatMap(({ shards }) => shards.flatMap(({ without_index: missing = [] }) => missing)))];
 }

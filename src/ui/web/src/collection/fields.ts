@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The fields of a payload, as far as indexes and a few points tell. */
+/** Infers the payload fields of a collection from its payload indexes and a sample of points. */
 import { jsonText } from '../api/json';
 import type { CollectionInfo } from './info';
 
@@ -8,15 +8,15 @@ export type FieldType = 'keyword' | 'text' | 'integer' | 'float' | 'bool' | 'geo
 export type Payload = Record<string, unknown>;
 
 export interface PayloadField {
-  /** A path as filters write it, such as `depends[].name`. */
+  /** The key path in filter syntax, such as `depends[].name`. */
   name: string;
   type: FieldType;
   index?: FieldType;
-  /** Some of its values; short ones only. */
+  /** A few short sample values. */
   examples: (string | number | boolean)[];
-  /** Characters that its value takes in an average point that has it. */
+  /** The average length of the value in JSON characters, over the points that have the field. */
   size: number;
-  /** The part of the points that have it, as far as is known. */
+  /** The fraction of sampled points that have the field. */
   coverage: number;
 }
 
@@ -34,7 +34,7 @@ export function inferType(value: unknown): FieldType | undefined {
   return typeof lon === 'number' && typeof lat === 'number' ? 'geo' : 'object';
 }
 
-/** A type that takes all the values that were seen: 1 and 1.5 are numbers; a date and a word are words. */
+/** Returns a type that covers all observed types. For example, integer and float give float, and datetime and keyword give keyword. */
 function commonType(types: ReadonlySet<FieldType>): FieldType {
   const [first] = types;
   if (types.size === 1 && first) return first;
@@ -73,12 +73,12 @@ export function inferFields(payloads: readonly Payload[], schema: CollectionInfo
   return [...sampled, ...indexedOnly.map(([name, { data_type }]) => ({ name, type: data_type as FieldType, index: data_type as FieldType, examples: [], size: 0, coverage: 0 }))];
 }
 
-/** A key as a path has it: other characters than these stand between quotes. */
+/** Formats a key for use in a path, quoting it if it contains special characters. */
 export function quoteKey(key: string): string {
   return /^[\w-]+$/.test(key) ? key : JSON.stringify(key);
 }
 
-/** What stands in a payload at a path. Lists on the way are gone through. */
+/** Returns the value at a key path. A `[]` segment maps the rest of the path over the array. */
 export function valueAt(payload: unknown, name: string): unknown {
   if (typeof payload !== 'object' || payload === null) return undefined;
   if (Object.hasOwn(payload, name)) return (payload as Payload)[name];
@@ -89,7 +89,7 @@ export function valueAt(payload: unknown, name: string): unknown {
   return list && Array.isArray(value) ? value.map((item) => valueAt(item, rest)).filter((item) => item !== undefined) : valueAt(value, rest);
 }
 
-/** Fields that fit into a column, the most telling ones first. */
+/** Picks the top-level fields to show as table columns by default, the most informative first. */
 export function defaultColumns(fields: readonly PayloadField[], count: number): string[] {
   const score = (field: PayloadField) => {
     const isName = /^(name|title|label|headline|subject)$/i.test(field.name) ? 3 : 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The request that makes a payload index. */
+/** Builds the request that creates a payload index. */
 import { path, type ApiRequest } from '../api/request';
 import type { FieldType } from './fields';
 
@@ -9,12 +9,12 @@ export interface IndexForm {
   name: string;
   type: IndexType;
   memory: 'pinned' | 'cached' | 'cold';
-  /** Of `keyword` and `uuid`: most searches are for one value. */
+  /** Sets `is_tenant`. Applies to `keyword` and `uuid` indexes. */
   isTenant: boolean;
-  /** Of `text`. */
+  /** Applies to `text` indexes, as do `phrases` and `language`. */
   tokenizer: 'word' | 'whitespace' | 'prefix' | 'multilingual';
   phrases: boolean;
-  /** The language whose endings are cut off; none where empty. */
+  /** The language of the Snowball stemmer, or '' for no stemming. */
   language: string;
 }
 
@@ -33,7 +33,7 @@ export const emptyIndex = (name: string, type: FieldType = 'keyword'): IndexForm
   name, type: type === 'object' ? 'keyword' : type, memory: 'pinned', isTenant: false, tokenizer: 'word', phrases: false, language: '',
 });
 
-/** Only what differs from what the server does by itself. */
+/** The request includes only the parameters that differ from the server's defaults. */
 export function indexRequest(collection: string, form: IndexForm): ApiRequest {
   const { name, type, memory, isTenant, tokenizer, phrases, language } = form;
   const params = {

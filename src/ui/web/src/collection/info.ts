@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a collection is: its vectors, the indexes of its payload, its settings. */
+/** `GET /collections/NAME`: the status, vectors, payload schema and configuration of a collection. */
 import { useMemo } from 'react';
 import { path } from '../api/request';
 import { useRequest } from '../api/useRequest';
@@ -28,7 +28,7 @@ export interface CollectionInfo {
   };
 }
 
-/** A kind of vector that the points have. The one without a name is called ''. */
+/** Describes one dense or sparse vector of a collection. The default vector has the name ''. */
 export interface VectorKind {
   name: string;
   /** Absent for sparse vectors. */
@@ -36,7 +36,7 @@ export interface VectorKind {
   distance?: string;
   isSparse: boolean;
   isMulti: boolean;
-  /** Sparse, with weights by how rare a word is: made for BM25, which the server computes itself. */
+  /** True for a sparse vector with the `idf` modifier. The UI assumes that it holds BM25 vectors, which the server computes from text. */
   isBm25: boolean;
 }
 

@@ -8,7 +8,7 @@ import type { CollectionInfo } from './info';
 
 interface SampleResponse { points: { payload?: Payload }[] }
 
-/** Asked once for a collection; a few points drawn by lot tell more than the first ones. */
+/** Infers the payload fields from one random sample, which is more representative than the first points by ID. */
 export function useFields(collection: string, info: CollectionInfo | undefined) {
   const request = { method: 'POST' as const, path: path('collections', collection, 'points', 'query'), body: { query: { sample: 'random' }, limit: 12, with_payload: true } };
   const { data, loading, reload } = useRequest<SampleResponse>(info && info.points_count > 0 ? request : undefined);

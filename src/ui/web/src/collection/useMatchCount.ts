@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How many points a filter leaves, and what it cost to find out. */
+/** Counts the points that match a filter, and returns the explain report of that count. */
 import { sendForBody } from '../api/client';
 import { path } from '../api/request';
 import { useRequest } from '../api/useRequest';

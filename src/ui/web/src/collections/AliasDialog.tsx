@@ -12,7 +12,7 @@ export interface Alias { alias_name: string; collection_name: string }
 
 interface Props { collection: string; aliases: readonly Alias[]; onChange: () => void; onClose: () => void }
 
-/** Other names of a collection. One that belongs to another collection is moved here in one step, unnoticed by clients. */
+/** Manages the aliases of a collection. An alias that points to another collection is switched atomically, in one request. */
 export function AliasDialog({ collection, aliases, onChange, onClose }: Props) {
   const [name, setName] = useState('');
   const [errorMessage, setErrorMessage] = useState<string>();

@@ -134,7 +134,7 @@ function groupByCollection(aliases: readonly Alias[]): Map<string, Alias[]> {
   return groups;
 }
 
-/** `2`, or `1 of 2` where a shard has fewer than wanted. */
+/** Shows the replication factor, or for example "1 of 2" if a shard has fewer active replicas than that. */
 function ReplicasCell({ details }: { details?: CollectionTopology }) {
   if (!details || details.shards.length === 0) return <Count value={undefined} />;
   const fewest = Math.min(...details.shards.map(({ replicas }) => replicas.filter(({ state }) => state === 'Active').length));

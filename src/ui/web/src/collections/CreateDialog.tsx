@@ -18,7 +18,7 @@ interface Form {
   quantized: boolean;
   onDisk: boolean;
   shards: string;
-  /** Until it is set, what suits the number of peers. */
+  /** Undefined until the user edits it. The default depends on the number of peers. */
   replicationFactor?: string;
 }
 
@@ -47,7 +47,7 @@ export function CreateDialog({ peers, onClose }: { peers: number; onClose: () =>
     try {
       await send(request);
       toast(`Collection ${form.name} created.`);
-      // Before, so that the Back button does not open this dialog again.
+      // Close the dialog before navigating, so that the Back button does not reopen it.
       onClose();
       navigate(link(['collections', form.name]));
     } catch (error) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The state of a collection in a word: what the cluster's health says of it, or what is being done to it. */
+/** Summarizes the status of a collection from its most severe health finding, or else from the operation in progress. */
 import type { CollectionTopology } from '../api/topology';
 import { verdictLevels, type Finding } from '../api/health';
 import type { StatusLevel } from '../ui/StatusIcon';
@@ -11,7 +11,7 @@ const labels = { unavailable: 'Unavailable', at_risk: 'At risk', degraded: 'Degr
 
 export function worstFindings(findings: readonly Finding[]): Map<string, Finding> {
   const worst = new Map<string, Finding>();
-  // The server lists the worst first.
+  // The server lists the most severe findings first.
   for (const finding of findings) if (finding.collection !== undefined && !worst.has(finding.collection)) worst.set(finding.collection, finding);
   return worst;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Any request to the server, typed with completion, and its answer. */
+/** The REST console: a request editor with autocompletion, and the response. */
 import { useCallback, useEffect, useRef, useState } from 'react';
 import type { EditorView } from '@codemirror/view';
 import { send, sendRaw, messageOf, type ApiResponse } from '../api/client';
@@ -46,7 +46,7 @@ export default function Console() {
       return setErrorMessage(messageOf(error));
     }
     setErrorMessage(undefined);
-    // As it stands in the editor, where a link to it is then found.
+    // Use the editor's exact text, so that the request in the URL can be found in the editor again.
     const text = editor.state.doc.sliceString(block.from, block.to).trim();
     const isPrivate = hasSecret(text);
     if (!isPrivate) addToHistory(text);
@@ -95,7 +95,7 @@ export default function Console() {
     editor.focus();
   }, []);
 
-  // A link to another request while the console is open.
+  // Handle a link to another request while the console is already open.
   useEffect(() => {
     if (query.request !== undefined && !view.current?.state.doc.toString().includes(query.request)) insert(query.request);
   }, [query.request, insert]);
@@ -145,7 +145,7 @@ export default function Console() {
   );
 }
 
-/** Names for the completion: collections now, fields of a collection once somebody types in a body for it. */
+/** Provides names for autocompletion. Collections are loaded immediately, and a collection's indexed fields on first use. */
 function useCompletionNames() {
   const [collections, setCollections] = useState<readonly string[]>([]);
   const fields = useRef(new Map<string, readonly string[]>());
@@ -153,7 +153,7 @@ function useCompletionNames() {
     const controller = new AbortController();
     send<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' }, { signal: controller.signal, background: true }).then(
       (result) => setCollections(result.collections.map(({ name }) => name).sort()),
-      () => {}, // completion goes on without names
+      () => {}, // Autocompletion still works without collection names.
     );
     return () => controller.abort();
   }, []);
@@ -164,7 +164,7 @@ function useCompletionNames() {
     fields.current.set(collection, []);
     send<{ payload_schema: Record<string, unknown> }>({ method: 'GET', path: path('collections', decodeURIComponent(collection)) }, { background: true }).then(
       (result) => fields.current.set(collection, Object.keys(result.payload_schema)),
-      () => {}, // as above
+      () => {}, // Autocompletion still works without field names.
     );
     return [];
   }, []);

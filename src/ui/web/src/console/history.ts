@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Requests that were sent from the console, the newest first, kept in this browser. */
+/** The console's request history, stored newest first in localStorage. */
 import { apiPrefix } from '../api/prefix';
 
 const storageKey = `qdrantd-console:${apiPrefix}`;
@@ -11,7 +11,7 @@ export function loadHistory(): string[] {
     const stored: unknown = JSON.parse(localStorage.getItem(storageKey) ?? '[]');
     return Array.isArray(stored) ? stored.filter((text) => typeof text === 'string') : [];
   } catch {
-    return []; // written by hand
+    return []; // The stored value is not valid JSON.
   }
 }
 

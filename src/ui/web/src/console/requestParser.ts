@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The text of the console: requests one after the other, each a line `METHOD /path` and then, maybe, a body. */
+/** Parses the console's text, which is a sequence of requests. Each is a `METHOD /path` line followed by an optional JSON body. */
 import { parseJson } from '../api/json';
 import type { ApiRequest, Method } from '../api/request';
 
 export interface Block {
   method: string;
   path: string;
-  /** Places in the text. */
+  /** `from`, `bodyFrom` and `to` are offsets into the text. */
   from: number;
   bodyFrom: number;
   to: number;
@@ -19,22 +19,22 @@ export function splitBlocks(text: string): Block[] {
   const matches = [...text.matchAll(requestLine)];
   return matches.map((match, index) => {
     const from = match.index;
-    // The body may begin in the same line.
+    // The body may start on the same line as the path.
     const bodyFrom = from + match[0].length;
     const to = matches[index + 1]?.index ?? text.length;
     return { method: match[1] as string, path: match[2] as string, from, bodyFrom, to, body: text.slice(bodyFrom, to) };
   });
 }
 
-/** The request in which the cursor stands, or the last one before it. */
+/** Returns the request at the cursor, or the last one before the cursor. */
 export function blockAt(text: string, position: number): Block | undefined {
   const blocks = splitBlocks(text);
   return blocks.findLast((block) => block.from <= position) ?? blocks[0];
 }
 
 /**
- * Lines of the body that begin with `#` or `//` are comments. Throws where it is no JSON, and where the address is of another server: what was
- * meant for that one must not happen here. `base` is where the API of this one begins.
+ * Converts a block to a request. Body lines that start with `#` or `//` are comments. Throws if the body is not valid JSON, or if the URL is outside
+ * `base` (this server's API root), so that a request meant for another server never runs on this one.
  */
 export function parseRequest(block: Block, base: string): ApiRequest {
   const isAbsolute = /^https?:\/\//.test(block.path);
@@ -49,7 +49,7 @@ export function parseRequest(block: Block, base: string): ApiRequest {
   }
 }
 
-/** Whether a request names a key or a password, which belongs neither into the address of the page nor into what the browser keeps. */
+/** Returns whether a request appears to contain a credential. Such requests are kept out of the URL and the history. */
 export function hasSecret(text: string): boolean {
   return /(api[-_]?key|token|secret|password|authorization|signature)["']?\s*[:=]/i.test(text);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** An editor for JSON with completion for the body of a request. The editor itself is loaded when it is first shown. */
+/** A JSON editor with autocompletion for request bodies. CodeMirror is loaded on first use. */
 import { useEffect, useRef, useState } from 'react';
 import type { EditorView } from '@codemirror/view';
 
@@ -7,14 +7,14 @@ interface Props {
   label: string;
   value: string;
   onChange: (text: string) => void;
-  /** Whose body it is, such as `POST /collections/books/points/query`; fields are offered by it. */
+  /** The route whose body schema drives autocompletion, such as `POST /collections/books/points/query`. */
   request?: string;
-  /** Fields of the payload, offered where a filter names one. */
+  /** The payload fields to suggest wherever the body expects a field name. */
   fields?: readonly string[];
   hint?: string;
-  /** By Ctrl+Enter. */
+  /** Called on Ctrl+Enter. */
   onRun?: () => void;
-  /** A CSS height; by default it grows with its text. */
+  /** The minimum height as a CSS length. The editor grows with its text. */
   minHeight?: string;
 }
 
@@ -48,7 +48,7 @@ export function JsonEditor(props: Props) {
     };
   }, []);
 
-  // Set from outside, such as by an example that was chosen.
+  // Apply changes to `value` that did not come from the editor, such as edits in the query form.
   useEffect(() => {
     const editor = view.current;
     if (!editor || editor.state.doc.toString() === props.value) return;

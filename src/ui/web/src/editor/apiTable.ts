@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Routes of the server and the shape of their bodies; made by `npm run api-table`. */
+/** Looks up the server's routes and request body schemas in `api_table.json`, which `npm run api-table` generates. */
 import table from './api_table.json';
 
 interface Type {
-  /** Fields, values of a map, items of a list: places in `types`. */
+  /** `f` (object fields), `m` (map values) and `i` (array items) hold indexes into `types`. */
   f?: Record<string, number>;
   m?: number;
   i?: number;
-  /** Words that may stand there. */
+  /** The allowed values of an enum or a boolean. */
   v?: (string | boolean | null)[];
 }
 
@@ -22,18 +22,21 @@ export const routes: readonly ApiRoute[] = (table.routes as unknown as [string, 
 const segmentsOf = (path: string) => path.split('/').filter((segment) => segment !== '');
 const matchesSegment = (template: string, segment: string) => template === segment || template.startsWith('{');
 
-/** The route of an address, written with or without the slash in front. */
+/** Finds the route that matches a URL path. The leading slash is optional. */
 export function findRoute(method: string, url: string): ApiRoute | undefined {
   const segments = segmentsOf(url.split('?')[0] ?? '');
   const matches = routes.filter((route) => {
     const template = segmentsOf(route.path);
     return route.method === method && template.length === segments.length && template.every((segment, index) => matchesSegment(segment, segments[index] as string));
   });
-  // `/collections/aliases` is one of its own, though `aliases` could be a name.
+  // Prefer the route with the fewest placeholders, so that `/collections/aliases` is not read as a collection name.
   return matches.sort((a, b) => a.path.split('{').length - b.path.split('{').length)[0];
 }
 
-/** What can follow the finished parts of a path: the rest of routes up to the next name. `{collection_name}` stands for a name. */
+/**
+ * Returns the possible continuations of a path, each up to the next placeholder. If a placeholder such as `{collection_name}` comes next, it is
+ * returned itself.
+ */
 export function nextSegments(method: string, finished: readonly string[]): string[] {
   const matches = new Set<string>();
   for (const route of routes) {
@@ -57,7 +60,7 @@ export function typeAt(root: number | undefined, path: readonly (string | null)[
   return typeIndex === undefined ? undefined : types[typeIndex];
 }
 
-/** What an editor writes behind a new key: the beginning of its value. */
+/** Returns the shape of a value, which determines the brackets that the editor inserts after a completed key. */
 export function valueShape(typeIndex: number | undefined): 'object' | 'list' | 'plain' {
   const type = typeIndex === undefined ? undefined : types[typeIndex];
   if (type === undefined || type.v) return 'plain';

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the editors offer while one types. */
+/** The autocompletion sources for the console and the JSON editors. */
 import { snippetCompletion, type Completion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete';
 import { findRoute, nextSegments, typeAt, valueShape } from './apiTable';
 import { cursorAtEnd } from './jsonCursor';
 
 export interface CompletionNames {
   collections: readonly string[];
-  /** Fields of the payload in a collection. */
+  /** Returns the payload fields of a collection. */
   fields: (collection: string | undefined) => readonly string[];
 }
 
 const fieldNames = new Set(['key', 'order_by', 'group_by', 'field_name']);
 
-/** In a body of `METHOD /path`; `begin` is where the body begins in the document. */
+/** Completes keys and values in the body of `METHOD /path`. `bodyStart` is the offset of the body in the document. */
 export function completeBody(context: CompletionContext, method: string, path: string, bodyStart: number, names: CompletionNames): CompletionResult | null {
   const cursor = cursorAtEnd(context.state.sliceDoc(bodyStart, context.pos));
   if (cursor.expects === 'nothing' || (cursor.word === '' && !cursor.inQuotes && !context.explicit)) return null;
@@ -42,7 +42,7 @@ export function completeBody(context: CompletionContext, method: string, path: s
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
-/** In the line `METHOD /path?query`. */
+/** Completes the method, path and query parameters in a `METHOD /path?query` line. */
 export function completeLine(context: CompletionContext, names: CompletionNames): CompletionResult | null {
   const line = context.state.doc.lineAt(context.pos);
   const text = line.text.slice(0, context.pos - line.from);

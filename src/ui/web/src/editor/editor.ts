@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** CodeMirror as this page uses it. Loaded when an editor is first shown. */
+/** The CodeMirror configuration. This module is loaded when an editor is first shown. */
 import { autocompletion, closeBrackets, closeBracketsKeymap, closeCompletion, completionKeymap, startCompletion, type CompletionSource } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
 import { bracketMatching, indentOnInput, indentUnit } from '@codemirror/language';
@@ -14,7 +14,7 @@ export interface EditorOptions {
   hint?: string;
   complete: CompletionSource;
   onChange: (text: string) => void;
-  /** By Ctrl+Enter. */
+  /** Called on Ctrl+Enter. */
   onRun?: () => void;
   extensions?: Extension[];
 }
@@ -46,7 +46,7 @@ export function createEditor({ parent, text, label, hint, complete, onChange, on
       doc: text,
       extensions: [
         language, theme, history(), drawSelection(), bracketMatching(), closeBrackets(), indentOnInput(), indentUnit.of('  '), EditorView.lineWrapping,
-        // A part of a path is followed by the next one.
+        // After a completion that ends in a slash, immediately suggest the next path segment.
         autocompletion({ override: [complete], icons: false, activateOnCompletion: ({ label, apply }) => /\/$/.test(typeof apply === 'string' ? apply : label) }),
         Prec.highest(keymap.of([{ key: 'Mod-Enter', run }])),
         keymap.of([...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap, ...completionKeymap, { key: 'Ctrl-Space', run: startCompletion }, indentWithTab]),

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Where in a JSON text somebody is typing. The text may be unfinished, as it is while one types. */
+/** The syntactic position of the cursor in a JSON text, which may be incomplete. */
 export interface JsonCursor {
-  /** Keys from the outside in; `null` stands for "in a list". */
+  /** The keys from the root to the cursor. `null` stands for an array element. */
   path: (string | null)[];
   expects: 'key' | 'value' | 'nothing';
-  /** What is typed already, without its quote, and where it begins. */
+  /** The partial token before the cursor, without its opening quote. `from` is its offset. */
   word: string;
   from: number;
   inQuotes: boolean;
-  /** Keys that the object has already. */
+  /** The keys that the current object already has. */
   used: ReadonlySet<string>;
 }
 
@@ -16,7 +16,7 @@ interface Level { key: string | null; isObject: boolean; used: Set<string>; afte
 
 export function cursorAtEnd(text: string): JsonCursor {
   const levels: Level[] = [];
-  // Around everything: a value is expected there.
+  // The root level, which expects a single value.
   let level: Level = { key: null, isObject: false, used: new Set(), afterColon: false, done: false };
   const cursor = (word: string, from: number, inQuotes: boolean): JsonCursor => {
     const expects = level.done ? 'nothing' : level.isObject && !level.afterColon ? 'key' : 'value';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Colours and indents for JSON, and for requests: a line `METHOD /path`, then a body. */
+/** Syntax highlighting and indentation for JSON and for console requests (a `METHOD /path` line followed by a body). */
 import { HighlightStyle, StreamLanguage, syntaxHighlighting } from '@codemirror/language';
 import { tags } from '@lezer/highlight';
 

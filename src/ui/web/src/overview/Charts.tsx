@@ -18,14 +18,14 @@ const ranges = [
 const titles = { search: 'searches', read: 'reads', write: 'writes' };
 const colours = { search: '--series-1', read: '--series-3', write: '--series-2' };
 
-/** Requests, how long they took, memory and processor of the server that sent the page. */
+/** Charts the request rate, search latency, memory and CPU usage of the server that serves the UI. */
 export function Charts() {
   const snapshots = useMetrics();
   const error = useMetricsError();
   const [range, setRange] = useParam('minutes', '5');
   const minutes = Number(range) || 5;
   const to = snapshots.at(-1)?.at ?? Date.now() / 1000;
-  // Right after the page was opened there is less than that to show.
+  // Shortly after the UI is opened, the data covers less than the selected range, so narrow the axis to the data.
   const from = Math.max(to - minutes * 60, Math.min(snapshots[0]?.at ?? to, to - minRangeSeconds));
   const lines = useMemo(() => chartLines(snapshots.filter((snapshot, index) => snapshot.at >= from || (snapshots[index + 1]?.at ?? 0) >= from)), [snapshots, from]);
   const shared = { times: lines.times, from, to, group: 'overview' };

@@ -20,13 +20,13 @@ interface Issue {
 
 interface Props {
   title: string;
-  /** Only what is about this one. */
+  /** If set, only the issues of this collection are listed. */
   collection?: string;
-  /** After something was mended. */
+  /** Called after a fix has been applied. */
   onDone?: () => void;
 }
 
-/** What the server noticed about its use, with the request that mends it. */
+/** Lists the performance issues from `GET /issues`, with a button for each suggested fix. */
 export function Issues({ title, collection, onDone }: Props) {
   const { data, reload } = useRequest<{ issues: Issue[] }>({ method: 'GET', path: '/issues' }, { refreshMs: 20_000 });
   const access = useAccess();

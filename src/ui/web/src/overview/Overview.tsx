@@ -12,14 +12,14 @@ import './overview.css';
 
 const Collections = lazy(() => import('../collections/Collections'));
 
-/** An empty server: the first steps. Otherwise what an operator asks by day. */
+/** Shows the quick start on an empty server, and otherwise metrics, storage usage, issues and slow requests. */
 export default function Overview() {
   const { data, error, loading, reload } = useRequest<{ collections: unknown[] }>({ method: 'GET', path: '/collections' }, { refreshMs: 15_000 });
   const access = useAccess();
   if (loading) return <Loading rows={10} />;
   if (!data) return <Failed error={error} retry={reload} />;
   if (data.collections.length === 0) return <QuickStart />;
-  // A key for some collections sees no figures of the server.
+  // A collection-scoped key cannot read server-wide metrics.
   if (access === 'collections') return <Collections />;
   return (
     <div className="overview">

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The start page of an empty server: a first collection by one button, and the same as code. */
+/** The start page of an empty server. It creates a sample collection with one click, and shows the equivalent client code. */
 import { useState } from 'react';
 import { send, messageOf } from '../api/client';
 import { apiPrefix } from '../api/prefix';

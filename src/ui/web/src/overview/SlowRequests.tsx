@@ -20,7 +20,7 @@ interface SlowRequest {
 const request: ApiRequest = { method: 'GET', path: '/profiler/slow_requests?limit=100' };
 const maxRows = 8;
 
-/** The slowest of each kind in each collection stands for all of it. */
+/** Groups requests by type and collection. The slowest request represents its group. */
 function groupRequests(requests: readonly SlowRequest[]): SlowRequest[] {
   const groups = new Map<string, SlowRequest>();
   for (const slow of requests) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which collections take the disk and the memory of this server. */
+/** Lists the collections that use the most disk space on this server, with their memory usage. */
 import { useEffect, useMemo, useState } from 'react';
 import { send } from '../api/client';
 import { path } from '../api/request';
@@ -44,7 +44,7 @@ export function StorageUsage() {
   );
 }
 
-/** Asked for the largest collections alone. */
+/** Fetches memory usage for the listed collections only, because it takes one request per collection. */
 function useMemory(largest: readonly CollectionSize[]): ReadonlyMap<string, number> {
   const [memory, setMemory] = useState<ReadonlyMap<string, number>>(new Map());
   const names = JSON.stringify(largest.map(({ name }) => name));
@@ -53,7 +53,7 @@ function useMemory(largest: readonly CollectionSize[]): ReadonlyMap<string, numb
     for (const name of JSON.parse(names) as string[]) {
       send<MemoryResponse>({ method: 'GET', path: `${path('collections', name)}/memory` }, { signal: controller.signal, background: true }).then(
         ({ total }) => setMemory((old) => new Map(old).set(name, total.ram_bytes)),
-        () => {}, // a dash stands there
+        () => {}, // On failure the cell shows a dash.
       );
     }
     return () => controller.abort();

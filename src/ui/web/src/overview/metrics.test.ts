@@ -15,7 +15,7 @@ memory_resident_bytes 1000
 qdrantd_collection_disk_bytes{id="a \\"b\\""} 11
 `;
 
-test('a page of metrics becomes sums', () => {
+test('sums metric samples by request kind', () => {
   const snapshot = summarizeMetrics(parseMetrics(text), 1);
   expect(snapshot.requests).toEqual({ search: 9, read: 5, write: 3 });
   expect(snapshot).toMatchObject({ failed: 2, memory: 1000, disk: 11 });
@@ -23,32 +23,32 @@ test('a page of metrics becomes sums', () => {
   expect(snapshot.took.search.at(-1)).toBe(7);
 });
 
-test('labels keep their quotes', () => {
+test('unescapes quotes in label values', () => {
   expect(parseMetrics(text).at(-1)?.labels.id).toBe('a "b"');
 });
 
-test('retrieving points is a read, and writing them is not', () => {
+test('classifies retrieving points as a read and upserting them as a write', () => {
   const endpoint = '/collections/{collection_name}/points';
   expect(requestKindOf({ method: 'POST', endpoint })).toBe('read');
   expect(requestKindOf({ method: 'PUT', endpoint })).toBe('write');
 });
 
-test('a share of durations lies within its bounds', () => {
+test('interpolates a quantile within its bucket', () => {
   const none = latencyBuckets.map(() => 0);
-  // 100 answers between 1 and 5 ms.
+  // The histogram holds 100 requests between 1 and 5 ms.
   const after = latencyBuckets.map((bound) => (bound >= 0.005 ? 100 : 0));
   expect(quantile(none, after, 0.5)).toBeCloseTo(0.003);
   expect(quantile(none, none, 0.5)).toBeNull();
 });
 
-test('old looks get fewer, new ones stay', () => {
+test('downsamples old snapshots and keeps recent ones', () => {
   const all = Array.from({ length: 2000 }, (_, at) => ({ at }) as MetricsSnapshot);
   const retained = downsample(all);
   expect(retained).toHaveLength(1500);
   expect(retained.slice(-1000)).toEqual(all.slice(-1000));
 });
 
-test('collections are told by what they take', () => {
+test('sorts collections by disk usage', () => {
   const samples = parseMetrics('collection_points{id="a"} 3\ncollection_points{id="b"} 4\nqdrantd_collection_disk_bytes{id="b"} 9\n');
   expect(collectionSizes(samples)).toEqual([{ name: 'b', points: 4, disk: 9 }, { name: 'a', points: 3, disk: 0 }]);
 });

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What `/metrics` told while the page was open: sums since the server's start, from which rates are made for any span. */
+/**
+ * Scrapes `/metrics` while the UI is open. Each snapshot holds cumulative counters, so any two snapshots give a rate. Snapshots are saved in
+ * sessionStorage.
+ */
 import { useSyncExternalStore } from 'react';
 import { sendText } from '../api/client';
 import { apiPrefix } from '../api/prefix';
@@ -9,11 +12,11 @@ export const requestKinds = ['search', 'read', 'write'] as const;
 export type RequestKind = (typeof requestKinds)[number];
 
 export interface MetricsSnapshot {
-  /** Seconds since 1970. */
+  /** The Unix time in seconds. */
   at: number;
   requests: Record<RequestKind, number>;
   failed: number;
-  /** Answers by their duration: up to each of `bounds`, and all. */
+  /** Cumulative latency histograms, with one count for each of `latencyBuckets`. */
   took: Record<RequestKind, number[]>;
   cpu: number;
   memory: number;
@@ -26,7 +29,7 @@ const scrapeIntervalMs = 5000;
 const maxSnapshots = 1400;
 const storageKey = `qdrantd-looks:${apiPrefix}`;
 
-/** By the endpoint of REST or the method of gRPC. */
+/** Classifies a request by its REST endpoint or gRPC method. */
 export function requestKindOf(labels: Record<string, string>): RequestKind {
   const endpoint = labels.endpoint ?? '';
   if (/query|search|recommend|discover|context/i.test(endpoint)) return 'search';
@@ -57,7 +60,7 @@ export function summarizeMetrics(samples: readonly Sample[], at: number): Metric
   return snapshot;
 }
 
-/** The duration that so many of the answers between two looks kept, estimated within the bounds; null where there were none. */
+/** Estimates a latency quantile between two histograms by interpolating within the bucket. Returns null if there were no requests. */
 export function quantile(before: readonly number[], after: readonly number[], fraction: number): number | null {
   const counts = after.map((value, index) => value - (before[index] ?? 0));
   const total = counts.at(-1) ?? 0;
@@ -73,7 +76,7 @@ export function quantile(before: readonly number[], after: readonly number[], fr
 
 export interface CollectionSize { name: string; points: number; disk: number }
 
-/** What each collection takes on this server, the largest first. */
+/** Returns the point count and disk usage of each collection on this server, largest first. */
 export function collectionSizes(samples: readonly Sample[]): CollectionSize[] {
   const sizes = new Map<string, CollectionSize>();
   for (const { name, labels, value } of samples) {
@@ -88,7 +91,7 @@ export function collectionSizes(samples: readonly Sample[]): CollectionSize[] {
 
 let snapshots: readonly MetricsSnapshot[] = loadSnapshots();
 let sizes: readonly CollectionSize[] | undefined;
-/** Many collections make a long page, which costs the server some 50 ms a megabyte. It gets 500 times as long to rest. */
+/** With many collections the response is large and costs the server about 50 ms per megabyte. The interval grows to 500 times that cost. */
 let intervalMs = scrapeIntervalMs;
 const intervalMsPerByte = 0.025;
 let scrapeError: unknown;
@@ -106,7 +109,7 @@ function loadSnapshots(): MetricsSnapshot[] {
   }
 }
 
-/** Older looks are thinned out; nothing is lost but detail, since each holds sums. */
+/** Drops every other snapshot in the older half. This loses only resolution, because the counters are cumulative. */
 export function downsample(all: readonly MetricsSnapshot[]): readonly MetricsSnapshot[] {
   if (all.length <= maxSnapshots) return all;
   const half = all.length >> 1;
@@ -135,7 +138,7 @@ function saveSnapshots(): void {
   try {
     sessionStorage.setItem(storageKey, JSON.stringify(snapshots));
   } catch {
-    sessionStorage.removeItem(storageKey); // full: the charts begin anew after a reload
+    sessionStorage.removeItem(storageKey); // The storage quota is exhausted, so the charts start empty after a reload.
   }
 }
 
@@ -143,10 +146,10 @@ function startPolling(): void {
   window.clearTimeout(timer);
   const startedGeneration = ++generation;
   const poll = () => {
-    // Who comes back at once goes on with what is there.
+    // Skip the scrape if the last snapshot is recent, as it is when the user returns to the page quickly.
     const isFresh = snapshots.length > 2 && sizes !== undefined && Date.now() / 1000 - (snapshots.at(-1)?.at ?? 0) < scrapeIntervalMs / 2000;
     void (isFresh ? Promise.resolve() : scrape()).finally(() => {
-      // The first lines appear at once: it takes three looks for them.
+      // A line needs three snapshots, so take the first ones in quick succession.
       const delayMs = snapshots.length < 3 ? scrapeIntervalMs / 10 : document.hidden ? intervalMs * 10 : intervalMs;
       if (startedGeneration === generation && listeners.size > 0) timer = window.setTimeout(poll, delayMs);
     });
@@ -177,7 +180,7 @@ export function useMetricsError(): unknown {
   return useSyncExternalStore(subscribe, () => scrapeError);
 }
 
-/** Undefined until the server has told. */
+/** Returns undefined until the first scrape succeeds. */
 export function useCollectionSizes(): readonly CollectionSize[] | undefined {
   return useSyncExternalStore(subscribe, () => sizes);
 }

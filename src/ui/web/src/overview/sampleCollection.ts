@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The first collection, as requests of the button and as code: the same data in each. */
+/** The sample collection of the quick start, both as requests for its button and as code snippets with the same data. */
 import { prettyJson } from '../api/pretty';
 import { asCurl, type ApiRequest } from '../api/request';
 
 export const sampleCollection = 'fruits';
 
-// Sour, sweet, juicy, starchy.
+// The four dimensions are sour, sweet, juicy and starchy.
 const fruits = [
   { id: 1, vector: [0.9, 0.3, 0.8, 0.0], payload: { name: 'lemon', colour: 'yellow' } },
   { id: 2, vector: [0.5, 0.7, 0.9, 0.0], payload: { name: 'orange', colour: 'orange' } },
@@ -23,7 +23,7 @@ const lines = (row: (fruit: (typeof fruits)[number]) => string) => fruits.map((f
 const list = (vector: readonly number[]) => `[${vector.join(', ')}]`;
 
 export function codeSnippets(url: string, withKey: boolean): { name: string; title: string; text: string }[] {
-  // Without a port in the address the clients take 6333.
+  // The client libraries default to port 6333 if the URL has no port, so pass the port explicitly.
   const parsedUrl = new URL(url);
   const port = parsedUrl.port === '' ? (parsedUrl.protocol === 'https:' ? 443 : 80) : undefined;
   const curl = [createRequest, upsertRequest, queryRequest].map((request) => asCurl(request, url, withKey)).join('\n\n');

@@ -25,7 +25,7 @@ import { fetchSearch, type SearchResult } from './runSearch';
 import '../collection/points/points.css';
 import './search.css';
 
-/** The editor is narrow. */
+/** The line width for the request body, chosen to fit the narrow editor. */
 const bodyWidth = 46;
 
 function parseBody(text: string): QueryBody | undefined {
@@ -37,14 +37,14 @@ function parseBody(text: string): QueryBody | undefined {
   }
 }
 
-/** A search in one collection: the form, the same as JSON, the hits, and how they were found. */
+/** Searches one collection. It shows the query form, the equivalent JSON, the results and the query plan. */
 export default function CollectionSearch({ collection, info, reload: reloadInfo }: TabProps) {
   const vectors = useMemo(() => vectorKinds(info), [info]);
   const { fields } = useFields(collection, info);
   const [submittedText, setSubmittedText] = useParam('q');
   const [pointParam, setPointParam] = useParam('point');
   const [draft, setDraft] = useState<{ body: QueryBody; text: string; from: string }>(() => initialDraft(submittedText));
-  // Another link to this page, such as "similar to this" of a hit.
+  // Discard the draft if the URL has changed, for example through "Find similar" on a result.
   const current = draft.from === submittedText ? draft : initialDraft(submittedText);
   const change = (body: QueryBody) => setDraft({ body, text: prettyJson(body, bodyWidth), from: submittedText });
   const changeText = (text: string) => setDraft({ body: parseBody(text) ?? current.body, text, from: submittedText });
@@ -76,7 +76,7 @@ export default function CollectionSearch({ collection, info, reload: reloadInfo 
   const addToFilter = (condition: Condition) => run(updateBody(current.body, { filter: addCondition(current.body.filter ?? {}, condition) }));
   const isStale = submitted !== undefined && jsonText(current.body) !== submittedText;
   const hits = result.data?.hits;
-  // Not a form element: the dialogs of the filter are forms of their own.
+  // Handle Enter manually. A <form> is not possible here, because the filter dialogs contain forms and forms cannot nest.
   const onEnter = (event: KeyboardEvent) => {
     if (event.key === 'Enter' && event.target instanceof HTMLInputElement && !event.target.closest('dialog')) run();
   };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Two questions about hits: are they the best ones, and where is the one that I expected? */
+/** Search diagnostics: measures recall against exact search, and explains why an expected point is missing from the results. */
 import { useState } from 'react';
 import { messageOf } from '../api/client';
 import { parsePointId } from '../collection/points/point';

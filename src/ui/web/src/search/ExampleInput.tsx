@@ -7,16 +7,16 @@ interface Props {
   label: string;
   value: unknown;
   onChange: (value: unknown) => void;
-  /** What the examples are compared by. */
+  /** The vector that the query uses. */
   vector: VectorKind | undefined;
   isMain?: boolean;
 }
 
-/** An example in one box: an id, numbers, or words. Below it stands how it is understood. */
+/** One input that accepts a point ID, a vector or text. A caption below it shows how the input was interpreted. */
 export function ExampleInput({ label, value, onChange, vector, isMain }: Props) {
   const model = typeof value === 'object' && value !== null && 'model' in value ? String(value.model) : vector?.isBm25 ? bm25 : '';
   const [typed, setTyped] = useState(() => exampleText(value));
-  // Changed from elsewhere, such as by the JSON beside the form.
+  // Show `value` instead of the typed text if it was changed elsewhere, such as in the JSON editor.
   const text = exampleText(parseExample(typed, model)) === exampleText(value) ? typed : exampleText(value);
   const isText = typeof value === 'object' && value !== null && 'text' in value;
   const canEmbed = vector?.isBm25 ?? false;
@@ -41,7 +41,7 @@ export function ExampleInput({ label, value, onChange, vector, isMain }: Props) 
   );
 }
 
-/** Examples below each other, with an empty box at the end for the next one. */
+/** A list of example inputs that always ends with an empty one. */
 export function ExampleList({ label, values, onChange, vector }: { label: string; values: readonly unknown[]; onChange: (values: unknown[]) => void; vector: VectorKind | undefined }) {
   return (
     <div className="field">

@@ -10,7 +10,7 @@ interface Props { collection: string; explain: Explanation; seconds: number; fie
 
 const maxShards = 8;
 
-/** How the hits were found, in the order in which it was done. */
+/** Shows the query plan: the stages of the explain report in execution order, with the work of each shard. */
 export function ExplainView({ collection, explain, seconds, fields, onDone }: Props) {
   const hasPeers = explain.stages.some(({ shards }) => shards.some(({ peer_id: peer }) => peer !== undefined));
   const slowest = Math.max(...explain.stages.map(({ time }) => time), 1e-9);

@@ -13,13 +13,13 @@ interface Props extends CollectionContext {
   collection: string;
   body: QueryBody;
   onChange: (body: QueryBody) => void;
-  /** A search within another one, whose hits that one merges. */
+  /** True if this form edits a prefetch of another query. */
   isPrefetch?: boolean;
-  /** The button that sends it. */
+  /** The action button, which submits the query or removes the prefetch. */
   children?: ReactNode;
 }
 
-/** Kinds with so short a form that the button stands beside it. */
+/** The query types whose form is short enough to share a line with the action button. */
 const singleLineKinds: readonly QueryKind[] = ['nearest', 'order', 'sample', 'all', 'other'];
 const vectorKinds: readonly QueryKind[] = ['nearest', 'recommend', 'discover', 'context', 'feedback'];
 
@@ -171,7 +171,7 @@ function pairsOf(context: unknown): { positive: unknown; negative: unknown }[] {
   return (Array.isArray(context) ? context : [context]) as { positive: unknown; negative: unknown }[];
 }
 
-/** What most searches do without. */
+/** The optional search parameters, collapsed by default. */
 function Options({ body, kind, set, fields }: SectionProps) {
   const query = body.query;
   const nearest = typeof query === 'object' && query !== null && 'nearest' in query ? (query as Json) : undefined;

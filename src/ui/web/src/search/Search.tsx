@@ -7,12 +7,12 @@ import { Select } from '../ui/Field';
 import { Empty, Failed, Loading } from '../ui/State';
 import CollectionSearch from './CollectionSearch';
 
-/** `#/search?collection=NAME`: a search that begins with the choice of a collection. */
+/** The top-level Search page at `#/search?collection=NAME`, which adds a collection picker to the collection's Search tab. */
 export default function Search() {
   const { data, error, loading, reload } = useRequest<{ collections: { name: string }[] }>({ method: 'GET', path: '/collections' });
   const [selected] = useParam('collection');
   const names = (data?.collections ?? []).map(({ name }) => name).sort();
-  // The largest, because an empty one has nothing to find.
+  // Default to the largest collection, because an empty one returns no results.
   const topology = useTopology();
   const largest = topology.data?.collections.reduce((best, collection) => (collection.points > best.points ? collection : best), { name: '', points: 0 }).name;
   const name = selected || largest || names[0];
@@ -25,7 +25,7 @@ export default function Search() {
     <div className="stack">
       <div className="row search-title">
         <h1>Search</h1>
-        {/* Another collection has other vectors and fields: the search begins anew. */}
+        {/* Switching collections resets the query, because their vectors and fields differ. */}
         <Select label="Collection" value={name} options={names.includes(name) ? names : [name, ...names]} onChange={(collection) => navigate(link(['search'], { collection }))} />
       </div>
       <CollectionLoader key={name} name={name} />

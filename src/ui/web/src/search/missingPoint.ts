@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Why a point that somebody expected is not among the hits. */
+/** Explains why an expected point is missing from the search results. */
 import { ApiError, send } from '../api/client';
 import { jsonText } from '../api/json';
 import { path } from '../api/request';
@@ -30,7 +30,7 @@ export async function explainMissingPoint(collection: string, body: QueryBody, r
   return `The point scores ${scored.score.toPrecision(4)}${last ? `, and the last result scores ${last.score.toPrecision(4)}` : ''}.`;
 }
 
-/** The first condition that a point does not meet, in words. */
+/** Describes the first condition that excludes the point. Returns `undefined` if the point matches the filter. */
 async function failedCondition(collection: string, filter: Filter, id: PointId, signal: AbortSignal): Promise<string | undefined> {
   const matches = async (item: Filter) => {
     const body = { filter: { must: [{ has_id: [id] }, item] }, exact: true };
@@ -53,6 +53,6 @@ async function failedCondition(collection: string, filter: Filter, id: PointId, 
 
 function usesAsExample(query: unknown, id: PointId): boolean {
   if (typeof query !== 'object' || query === null) return query !== undefined && String(query) === String(id);
-  if (Array.isArray(query) && query.length > 40) return false; // a vector
+  if (Array.isArray(query) && query.length > 40) return false; // A long array is a vector, not a list of IDs.
   return jsonText(query).split(/[\s,:[\]{}"]+/).includes(String(id));
 }

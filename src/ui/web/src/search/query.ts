@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The body of `points/query` as a form sees it. The body itself is the state: the form reads it and changes single places of it, so that what
- * only the JSON says stays as it is.
+ * Functions that read and edit the body of `points/query`. The body itself is the form's state, and the form changes only individual fields, so
+ * parameters that it has no control for are preserved.
  */
 import { parseJson } from '../api/json';
 import { path, type ApiRequest } from '../api/request';
@@ -50,7 +50,7 @@ export const kindHints: Partial<Record<QueryKind, string>> = {
 
 const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** An id, numbers, or something to be embedded. */
+/** Returns whether a value is a vector input: a point ID, a vector, or an inference object that the server embeds. */
 export function isExample(value: unknown): boolean {
   if (Array.isArray(value)) return true;
   if (isObject(value)) return 'indices' in value || 'model' in value;
@@ -68,7 +68,7 @@ export function kindOf({ query }: QueryBody): QueryKind {
   return keys.find(([key]) => key in query)?.[1] ?? 'other';
 }
 
-/** The field that the hits are in order of. */
+/** Returns the `order_by` key of a query, if it has one. */
 export function orderedBy(body: QueryBody | undefined): string | undefined {
   const order = body && isObject(body.query) ? body.query.order_by : undefined;
   return isObject(order) ? String(order.key) : typeof order === 'string' ? order : undefined;
@@ -76,7 +76,7 @@ export function orderedBy(body: QueryBody | undefined): string | undefined {
 
 export const prefetchesOf = ({ prefetch }: QueryBody): QueryBody[] => (prefetch == null ? [] : ((Array.isArray(prefetch) ? prefetch : [prefetch]) as QueryBody[]));
 
-/** `undefined` values are left out, so that the JSON stays short. */
+/** Merges changes into a body. A field that is set to `undefined` is removed. */
 export function updateBody(body: QueryBody, change: Partial<QueryBody>): QueryBody {
   return Object.fromEntries(Object.entries({ ...body, ...change }).filter(([, value]) => value !== undefined)) as QueryBody;
 }
@@ -88,7 +88,7 @@ export const orderFields = (fields: readonly PayloadField[]) => fields.filter(({
 const groupable = new Set(['keyword', 'integer', 'uuid']);
 export const groupFields = (fields: readonly PayloadField[]) => fields.filter(({ type }) => groupable.has(type));
 
-/** The body that a kind begins with. Filter, limit and the like stay, and so does the example. */
+/** Switches a body to another query type. The example, the filter, the limit and the other options carry over. */
 export function withKind(body: QueryBody, kind: QueryKind, { vectors, fields }: CollectionContext): QueryBody {
   const example = firstExample(body);
   const using = body.using ?? (vectors[0]?.name || undefined);
@@ -117,7 +117,7 @@ function initialFormula(fields: readonly PayloadField[]): Json {
   return { formula: { sum: ['$score', { mult: [Number((0.2 / largest).toPrecision(1)), numericField.name] }] }, defaults: { [numericField.name]: 0 } };
 }
 
-/** What a search is about, so that the next kind begins with it. */
+/** Returns the main example of a query, so that it can carry over to another query type. */
 export function firstExample(body: QueryBody): unknown {
   const { query } = body;
   if (isExample(query)) return query === '' ? undefined : query;
@@ -130,7 +130,7 @@ export function firstExample(body: QueryBody): unknown {
   return prefetchesOf(body).map(firstExample).find((example) => example !== undefined);
 }
 
-/** What somebody typed: an id, the numbers of a vector, or words for a model. Words between quotes are words even if they look like an id. */
+/** Parses typed input as a point ID, a JSON vector, or text for `model`. Quoted input is always text, even if it looks like an ID. */
 export function parseExample(typed: string, model: string): unknown {
   const text = typed.trim();
   if (text === '') return '';
@@ -162,7 +162,7 @@ export function describeExample(value: unknown, vector: VectorKind | undefined):
 
 export const bm25 = 'qdrant/bm25';
 
-/** Nothing is missing that the server would refuse at once. */
+/** Returns whether all required inputs are filled in, including those of the prefetches. */
 export function isReady(body: QueryBody): boolean {
   const query = body.query;
   if (query === '') return false;
@@ -180,13 +180,13 @@ export function searchRequest(collection: string, body: QueryBody): ApiRequest {
   return { method: 'POST', path: body.group_by === undefined ? queryPath : `${queryPath}/groups`, body };
 }
 
-/** The same question without any index for vectors, in each of its stages. */
+/** Returns the same query with `exact: true` in every stage. */
 export function exactBody(body: QueryBody): QueryBody {
   const prefetch = prefetchesOf(body).map(exactBody);
   return { ...body, ...(prefetch.length > 0 ? { prefetch } : {}), params: { ...body.params, exact: true } };
 }
 
-/** Whether there is something that an exact search could find better. */
+/** Returns whether recall can be measured, which requires an ungrouped query with at least one vector search. */
 export function canMeasureRecall(body: QueryBody): boolean {
   if (body.group_by !== undefined) return false;
   return ['nearest', 'recommend', 'discover', 'context', 'feedback'].includes(kindOf(body)) || prefetchesOf(body).some(canMeasureRecall);

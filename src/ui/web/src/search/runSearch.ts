@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Sends a search, and makes rows of its answer. */
+/** Sends a query and flattens its response into ranked rows. */
 import { sendForBody, type SendOptions } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import type { Explanation } from '../collection/explain';
@@ -11,7 +11,7 @@ export interface ScoredPoint { id: PointId; score: number; payload?: Payload; or
 
 export interface Hit extends ScoredPoint {
   rank: number;
-  /** The value that its group has in common. */
+  /** The `group_by` value of the hit's group. */
   group?: string | number;
 }
 
@@ -23,7 +23,7 @@ interface QueryResponse {
   explain?: Explanation;
 }
 
-/** The request is that of `searchRequest`; the explanation is asked for besides. */
+/** Sends a request that `searchRequest` built, with `explain: true` added. */
 export async function fetchSearch(request: ApiRequest, options: SendOptions): Promise<SearchResult> {
   const { result, time, explain } = await sendForBody<QueryResponse>({ ...request, body: { ...(request.body as QueryBody), explain: true } }, options);
   const points = 'points' in result ? result.points : result.groups.flatMap(({ id, hits }) => hits.map((hit) => ({ ...hit, group: id })));

@@ -8,22 +8,22 @@ import { RequestView } from './RequestView';
 import { toast } from './Toast';
 
 interface Props {
-  /** What is done, such as "Delete the collection". */
+  /** The action, such as "Delete collection". */
   title: string;
-  /** What will be lost, or what happens then. */
+  /** An explanation of the consequences. */
   children: ReactNode;
-  /** The name that is to be typed; only for what cannot be undone. */
+  /** A name that the user must type to confirm. Use it only for irreversible actions. */
   name?: string;
-  /** The word on the button. */
+  /** The label of the submit button. */
   confirmLabel: string;
   request: ApiRequest;
-  /** Said when it is done. */
+  /** The toast that is shown on success. */
   successMessage: string;
   onDone?: () => void;
   onClose: () => void;
 }
 
-/** Asks before something is changed, shows the request, and sends it. */
+/** A confirmation dialog that shows a request and sends it when the user confirms. */
 export function Confirm({ title, children, name, confirmLabel, request, successMessage, onDone, onClose }: Props) {
   const [typed, setTyped] = useState('');
   const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });

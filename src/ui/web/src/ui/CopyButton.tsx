@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from 'react';
 
-/** With `isSmall` a sign instead of words, for places beside each of many values. */
+/** Copies text to the clipboard. With `isSmall` the button shows an icon instead of a label, for use in dense lists. */
 export function CopyButton({ text, title = 'Copy', isSmall }: { text: string; title?: string; isSmall?: boolean }) {
   const [state, setState] = useState(title);
   const copy = async () => {
@@ -16,7 +16,7 @@ export function CopyButton({ text, title = 'Copy', isSmall }: { text: string; ti
   );
 }
 
-/** Browsers offer the clipboard only to pages of https and of this machine; elsewhere the older way serves. */
+/** The Clipboard API is available only in secure contexts (HTTPS and localhost), so fall back to `execCommand` elsewhere. */
 async function writeToClipboard(text: string): Promise<boolean> {
   if (navigator.clipboard) {
     try {

@@ -5,17 +5,17 @@ interface Props {
   title: string;
   onClose: () => void;
   wide?: boolean;
-  /** It holds a text that somebody wrote, which would be lost: it takes Esc twice. */
+  /** True if closing would discard the user's edits. The user must then close the dialog twice. */
   isUnsaved?: boolean;
   children: ReactNode;
 }
 
-/** Shown as long as it is rendered; Esc closes it, and so does a click beside it where nothing was typed. */
+/** A modal dialog that is open while it is mounted. Esc closes it, and so does a click outside unless the user has typed something. */
 export function Dialog({ title, onClose, wide, isUnsaved = false, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const isEdited = useRef(false);
   const [isWarned, setWarned] = useState(false);
-  // Before the browser paints, and before the dialog goes: so the focus returns to where it was.
+  // A layout effect opens the dialog before the first paint and closes it before it is removed, which lets the browser restore the focus.
   useLayoutEffect(() => {
     const element = dialog.current;
     if (element && !element.open) element.showModal();

@@ -5,7 +5,7 @@ interface Props {
   label: ReactNode;
   hint?: ReactNode;
   errorMessage?: string;
-  /** Gets the id that joins the label and the control. */
+  /** Renders the control, given the ID that associates it with the label. */
   children: (id: string) => ReactNode;
 }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** JSON as a tree of text. What is long is folded, and drawn only when it is opened. */
+/** Shows JSON as a collapsible tree. Long values start collapsed and are rendered only when expanded. */
 import { useState, type ReactNode } from 'react';
 
 interface Props {
   value: unknown;
-  /** Levels that are open at first. */
+  /** The number of levels that are initially expanded. */
   open?: number;
 }
 
@@ -87,7 +87,7 @@ function Branch({ value, open, name, end }: { value: object; open: number; name:
   );
 }
 
-/** Short ones without anything inside stand in a line. */
+/** Returns whether an array or object is flat and short enough for one line. */
 function fitsLine(entries: readonly (readonly [string, unknown])[], isList: boolean): boolean {
   let length = 0;
   for (const [key, item] of entries) {

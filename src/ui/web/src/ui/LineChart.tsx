@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Lines over time. Charts with the same `group` share the place of the pointer. */
+/** A time series chart. Charts with the same `group` share a synchronized cursor. */
 import { useEffect, useMemo, useRef, useState } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
@@ -8,20 +8,20 @@ import { useTheme } from '../app/theme';
 export interface Line {
   title: string;
   values: (number | null)[];
-  /** A variable of `tokens.css`, such as `--series-1`. */
+  /** A CSS variable from `tokens.css`, such as `--series-1`. */
   colour: string;
 }
 
 interface Props {
   title: string;
-  /** Seconds since 1970. */
+  /** Unix times in seconds. */
   times: number[];
   lines: readonly Line[];
   format: (value: number) => string;
   from: number;
   to: number;
   group: string;
-  /** Bytes have steps of their own, on the axis. */
+  /** Places the y-axis ticks at powers of two. */
   isBytes?: boolean;
 }
 
@@ -49,7 +49,7 @@ export function LineChart({ title, times, lines, format, from, to, group, isByte
     const axis = { stroke: colour('--text-soft'), font: `11px ${colour('--sans')}`, ticks: { show: false }, border: { show: false } };
     const plot = new uPlot(
       {
-        width: element.clientWidth, height, padding: [8, 28, 0, 0] /* the last time is written to both sides of its place */,
+        width: element.clientWidth, height, padding: [8, 28, 0, 0] /* The right padding fits the last time label, which is centred on its tick. */,
         legend: { show: false },
         cursor: { sync: { key: group }, drag: { x: false, y: false }, y: false, points: { size: 6 } },
         scales: {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A button that opens a list of actions above everything else. */
+/** A button that opens a popover menu of actions. */
 import { useId, useRef, type KeyboardEvent } from 'react';
 
 export interface MenuItem { title: string; run: () => void; isDanger?: boolean; disabled?: boolean; disabledReason?: string }

@@ -3,11 +3,14 @@ import { useState, type ComponentProps } from 'react';
 
 interface Props extends Omit<ComponentProps<'input'>, 'value' | 'onChange' | 'type'> {
   value: number | undefined;
-  /** `undefined` while it is empty. */
+  /** Receives `undefined` when the input is empty. */
   onChange: (value: number | undefined) => void;
 }
 
-/** A number. While somebody types, the box shows what was typed: a default that came back into an emptied box would be typed on. */
+/**
+ * A number input that shows the raw text while it is being edited. Otherwise clearing it would restore the default, and the user's digits would be
+ * appended to that.
+ */
 export function NumberInput({ value, onChange, ...inputProps }: Props) {
   const [typed, setTyped] = useState<string>();
   return (

@@ -20,7 +20,7 @@ export function Duration({ value }: Props) {
   return <span className="number" title={`${exactNumber(value)} s`}>{duration(value)}</span>;
 }
 
-/** A time as the server writes it, shown as how long ago. */
+/** Shows a server timestamp as a relative time. A timestamp without a time zone is read as UTC. */
 export function Time({ value }: { value: string | null | undefined }) {
   if (!value) return missing;
   const time = new Date(/[zZ]|[+-]\d\d:?\d\d$/.test(value) ? value : `${value}Z`);

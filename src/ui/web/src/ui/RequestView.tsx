@@ -3,7 +3,7 @@ import { curlCommand } from '../api/client';
 import type { ApiRequest } from '../api/request';
 import { CopyButton } from './CopyButton';
 
-/** The request of an action as a command that can be copied: the page teaches the API. */
+/** Shows the request behind an action as a curl command, so that users can learn the API and script the action. */
 export function RequestView({ request }: { request: ApiRequest }) {
   const command = curlCommand(request);
   return (

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A sentence of the server: names stand between backquotes, and peers are told by their address. */
+/** Renders a message from the server. Text in backticks becomes code, and peer IDs are replaced with peer names. */
 import { usePeerNames } from '../api/peers';
 
 export function ServerMessage({ text }: { text: string }) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a view shows when it has nothing to show. */
+/** The loading, empty and error states of a view. */
 import type { ReactNode } from 'react';
 import { messageOf } from '../api/client';
 
-/** The shape of what comes, not a spinner. */
+/** A skeleton placeholder that is shown while data loads. */
 export function Loading({ rows = 6 }: { rows?: number }) {
   const widths = [62, 84, 45, 73, 58, 90, 50, 78];
   return (
@@ -13,12 +13,12 @@ export function Loading({ rows = 6 }: { rows?: number }) {
   );
 }
 
-/** What this place is for, and the first step as a button or link below it. */
+/** An empty state. `children` should explain the view and offer the first step. */
 export function Empty({ title, children }: { title: string; children?: ReactNode }) {
   return <div className="state"><h2>{title}</h2>{children}</div>;
 }
 
-/** What failed; `children` say what still works. */
+/** An error state. `children` can say what still works. */
 export function Failed({ error, retry, children }: { error: unknown; retry?: () => void; children?: ReactNode }) {
   return (
     <div className="state failed" role="alert">

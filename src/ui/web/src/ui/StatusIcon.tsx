@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** States by shape as well as by colour: a ring is well, a diamond asks for attention, a triangle for a person, a square is broken. */
+/** Each level has its own shape as well as a colour, for colour-blind users: ok is a dot, notice a diamond, warn a triangle, bad a square and off a ring. */
 export type StatusLevel = 'ok' | 'notice' | 'warn' | 'bad' | 'off';
 
 export function StatusIcon({ level }: { level: StatusLevel }) {

@@ -1,37 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A table that draws only the rows that are seen, so that a million of them are as quick as ten. */
+/** A virtualized table. It renders only the visible rows, so rendering cost does not grow with the row count. */
 import { useEffect, useId, useMemo, useRef, useState, type CSSProperties, type KeyboardEvent, type ReactNode } from 'react';
 
 export interface Column<Row> {
   name: string;
   title: ReactNode;
   render: (row: Row) => ReactNode;
-  /** What the column is sorted by; without it the column cannot be sorted. */
+  /** Returns the sort key of a row. A column without it is not sortable. */
   sortBy?: (row: Row) => string | number | null | undefined;
   align?: 'right';
-  /** A CSS width; the columns without one share what is left. */
+  /** A CSS width. Columns without one share the remaining space. */
   width?: string;
-  /** Another one below 700 pixels. */
+  /** The width on screens narrower than 700 pixels. */
   narrow?: string;
-  /** Left out on screens below 700 or 1,100 pixels. */
+  /** Hides the column on screens narrower than 700 (`narrow`) or 1,100 (`medium`) pixels. */
   hide?: 'narrow' | 'medium';
 }
 
 interface Props<Row> {
-  /** Said by screen readers. */
+  /** The accessible name of the table. */
   label: string;
   columns: readonly Column<Row>[];
   rows: readonly Row[];
   rowKey: (row: Row) => string | number;
-  /** `name` or `-name`, such as of `useParam('sort')`. */
+  /** The name of the sorted column, prefixed with `-` for descending order. */
   sort?: string;
   onSort?: (sort: string) => void;
-  /** By click and by Enter. */
+  /** Called when the user clicks a row or presses Enter on it. */
   onOpen?: (row: Row) => void;
   selected?: string | number;
 }
 
-const rowHeight = 35; // --row and its line
+const rowHeight = 35; // This must equal --row plus the 1px border.
 
 export function Table<Row>({ label, columns, rows, rowKey, sort = '', onSort, onOpen, selected }: Props<Row>) {
   const id = useId();
@@ -47,7 +47,7 @@ export function Table<Row>({ label, columns, rows, rowKey, sort = '', onSort, on
       const above = -body.current.getBoundingClientRect().top;
       const from = Math.max(0, Math.floor(above / rowHeight) - 12);
       const to = Math.ceil((above + window.innerHeight) / rowHeight) + 12;
-      // In steps, so that a slow scroll does not draw at each pixel.
+      // Round to multiples of 8 rows, so that slow scrolling does not render on every pixel.
       const next = { from: from - (from % 8), to: Math.max(to + (8 - (to % 8)), 16) };
       setViewport((old) => (old.from === next.from && old.to === next.to ? old : next));
     };
@@ -144,7 +144,7 @@ function sortState(name: string, sort: string): 'ascending' | 'descending' | und
   return sort === `-${name}` ? 'descending' : undefined;
 }
 
-/** Numbers begin with the largest, texts with A. */
+/** The first click sorts numbers in descending order and text in ascending order. Further clicks reverse the order. */
 function nextSort<Row>(column: Column<Row>, sort: string, rows: readonly Row[]): string {
   const ascending = column.name;
   const descending = `-${ascending}`;
@@ -162,7 +162,7 @@ export function sortedRows<Row>(rows: readonly Row[], columns: readonly Column<R
   return rows
     .map((row) => ({ row, sortKey: value(row) }))
     .sort((a, b) => {
-      if (a.sortKey == null || b.sortKey == null) return Number(a.sortKey == null) - Number(b.sortKey == null); // unknown ones last, either way
+      if (a.sortKey == null || b.sortKey == null) return Number(a.sortKey == null) - Number(b.sortKey == null); // Missing values sort last in both directions.
       return sign * (typeof a.sortKey === 'number' && typeof b.sortKey === 'number' ? a.sortKey - b.sortKey : collator.compare(String(a.sortKey), String(b.sortKey)));
     })
     .map(({ row }) => row);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tabs are links: what is open stands in the address. */
+/** Tabs are links, so the URL records which tab is open. */
 export interface Tab { title: string; href: string; isOpen: boolean }
 
 export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `toast('Deleted.')` from anywhere; `<Toasts />` is in the frame. */
+/** Toast notifications. Call `toast('Deleted.')` from anywhere; the layout renders `<Toasts />`. */
 import { useSyncExternalStore } from 'react';
 
 interface Message { id: number; text: string; failed: boolean }
@@ -15,7 +15,7 @@ function replace(next: readonly Message[]): void {
 
 const remove = (id: number) => replace(messages.filter((message) => message.id !== id));
 
-/** Failures stay until they are closed. */
+/** Success messages disappear after five seconds, and failures stay until they are dismissed. */
 export function toast(text: string, kind: 'done' | 'failed' = 'done'): void {
   const id = ++lastId;
   replace([...messages, { id, text, failed: kind === 'failed' }].slice(-4));

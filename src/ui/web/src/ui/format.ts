@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Quantities as people say them. The exact value belongs into a `title`; see `Quantity.tsx`. */
+/** Formats numbers for display. The components in `Quantity.tsx` add the exact value as a tooltip. */
 const exact = new Intl.NumberFormat('en-GB', { maximumFractionDigits: 6 });
 
-/** 1,234 · 63.7 k · 1.2 M. Up to four digits nothing is rounded. */
+/** Formats a count, such as "1,234", "63.7 k" or "1.2 M". Values below 10,000 are not rounded. */
 export function count(value: number): string {
   if (Math.abs(value) < 10_000) return exact.format(value);
   for (const [unit, size] of [['G', 1e9], ['M', 1e6], ['k', 1e3]] as const) {
@@ -11,7 +11,7 @@ export function count(value: number): string {
   return exact.format(value);
 }
 
-/** 812 B · 3.4 GiB */
+/** Formats a size, such as "812 B" or "3.4 GiB". */
 export function bytes(value: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let size = value;
@@ -23,7 +23,7 @@ export function bytes(value: number): string {
   return `${unit === 0 ? exact.format(size) : formatShort(size)} ${units[unit]}`;
 }
 
-/** 0.4 ms · 12 ms · 3.1 s · 4 min */
+/** Formats a duration, such as "400 µs", "12 ms", "3.1 s" or "4 min". */
 export function duration(seconds: number): string {
   if (seconds < 0.001) return `${formatShort(seconds * 1e6)} µs`;
   if (seconds < 1) return `${formatShort(seconds * 1e3)} ms`;
@@ -33,7 +33,7 @@ export function duration(seconds: number): string {
   return `${Math.round(seconds / 86_400)} days`;
 }
 
-/** How long ago, or the date where that is more than a month. */
+/** Formats a relative time, or the date if the time is more than 30 days ago. */
 export function ago(time: Date, now = new Date()): string {
   const seconds = (now.getTime() - time.getTime()) / 1000;
   if (Number.isNaN(seconds)) return '–';
@@ -50,7 +50,7 @@ function formatShort(value: number): string {
   return Math.abs(value) >= 100 ? Math.round(value).toString() : value.toPrecision(2 + (Math.abs(value) >= 10 ? 1 : 0)).replace(/\.0+$/, '');
 }
 
-/** `one(3, 'shard')` is "3 shards". */
+/** `pluralize(3, 'shard')` returns "3 shards". */
 export function pluralize(value: number, singular: string, plural = `${singular}s`): string {
   return `${count(value)} ${value === 1 ? singular : plural}`;
 }

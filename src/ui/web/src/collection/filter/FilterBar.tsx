@@ -13,13 +13,13 @@ import './filter.css';
 interface Props {
   collection: string;
   fields: readonly PayloadField[];
-  /** Names of vectors; a condition can ask for one. */
+  /** The vector names that a `has_vector` condition can refer to. */
   vectors: readonly string[];
   filter: Filter | undefined;
   onChange: (filter: Filter | undefined) => void;
 }
 
-/** The conditions of a filter beside each other. Each opens to be changed; groups hold conditions of their own. */
+/** Shows the conditions of a filter as a row of editable chips. Groups contain their own conditions. */
 export function FilterBar(props: Props) {
   const { filter = {}, onChange, fields } = props;
   const [isJson, setJson] = useState(false);
@@ -39,7 +39,7 @@ export function FilterBar(props: Props) {
 interface GroupProps extends Omit<Props, 'filter' | 'onChange'> {
   filter: Filter;
   onChange: (filter: Filter) => void;
-  /** Where a new condition goes. */
+  /** The clause that new conditions are added to by default. */
   defaultClause: Clause;
 }
 
@@ -104,7 +104,7 @@ function Group({ filter, onChange, defaultClause, ...context }: GroupProps) {
   );
 }
 
-/** The fields of the objects in a list, as a nested filter names them. */
+/** Returns the fields of the objects in an array, with paths relative to the array, as a `nested` filter expects. */
 function nestedFields(fields: readonly PayloadField[], key: string): PayloadField[] {
   const prefix = `${key.replace(/\[\]$/, '')}[].`;
   return fields.filter(({ name }) => name.startsWith(prefix)).map((field) => ({ ...field, name: field.name.slice(prefix.length), index: undefined }));

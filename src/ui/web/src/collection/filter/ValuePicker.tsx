@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Values of a field with the number of points that have them, to be chosen or typed. */
+/** Lets the user select or type the values of a field. Indexed fields show facet counts. */
 import { useEffect, useState } from 'react';
 import { path } from '../../api/request';
 import { useRequest } from '../../api/useRequest';
@@ -29,7 +29,7 @@ export function ValuePicker({ collection, field, name, type, values, onChange }:
     return () => clearTimeout(timer);
   }, [typed]);
   const canFacet = facetableTypes.includes(field?.index);
-  // More values than are listed: what is typed narrows them down on the server.
+  // The field may have more values than the facet limit, so the typed prefix is also applied on the server.
   const byPrefix = type === 'keyword' && prefix !== '' ? { filter: { must: [{ key: name, match: { prefix } }] } } : {};
   const facet = useRequest<{ hits: FacetHit[] }>(canFacet ? { method: 'POST', path: path('collections', collection, 'facet'), body: { key: name, limit: facetLimit, ...byPrefix } } : undefined);
   const suggestions: FacetHit[] = facet.data?.hits ?? (type === 'bool' ? [true, false] : (field?.examples ?? [])).map((value) => ({ value }));

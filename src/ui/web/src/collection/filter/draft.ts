@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A condition as a form holds it: a field, what is asked of it, and values as they are typed. */
+/** Converts between a filter condition and its form state (the draft), which holds a key, an operator and the typed values. */
 import type { FieldType } from '../fields';
 import type { Condition } from './filter';
 
@@ -10,9 +10,9 @@ export type Scalar = string | number | boolean | bigint;
 export interface Draft {
   key: string;
   operator: Operator;
-  /** Of `is`, `except` and `id`. */
+  /** The operands of `is`, `except` and `id`. */
   values: Scalar[];
-  /** Of all others: the text, or the bounds, or latitude, longitude and metres. */
+  /** The operands of the other operators: a text, two bounds, or latitude, longitude and radius. */
   texts: [string, string, string];
 }
 
@@ -31,7 +31,7 @@ const operators: { value: Operator; title: string; types: readonly FieldType[] }
   { value: 'null', title: 'is null (is_null)', types: ['keyword', 'uuid', 'integer', 'float', 'bool', 'text', 'object', 'geo', 'datetime'] },
 ];
 
-/** What can be asked of a field, the usual first. */
+/** Returns the operators that apply to a field type, with the most common one first. */
 export function operatorsFor(type: FieldType): { value: Operator; title: string }[] {
   const applicable = operators.filter(({ types }) => types.includes(type));
   const first = { text: 'text', float: 'range', datetime: 'range', geo: 'near' }[type as string] ?? 'is';
@@ -40,11 +40,11 @@ export function operatorsFor(type: FieldType): { value: Operator; title: string 
 
 export const emptyDraft = (key: string, type: FieldType): Draft => ({ key, operator: operatorsFor(type)[0]?.value ?? 'is', values: [], texts: ['', '', ''] });
 
-/** Numbers stay numbers; dates are written as they are. */
+/** Parses a range bound. A numeric text becomes a number, and any other text, such as a date, stays a string. */
 const parseBound = (text: string): string | number | undefined => (text.trim() === '' ? undefined : Number.isNaN(Number(text)) ? text.trim() : Number(text));
 const text = (value: unknown) => (value == null ? '' : String(value));
 
-/** `undefined` while something is missing. */
+/** Returns `undefined` while the draft is incomplete. */
 export function toCondition({ key, operator, values, texts }: Draft): Condition | undefined {
   const [first, second, third] = texts;
   const range = { ...(parseBound(first) === undefined ? {} : { gte: parseBound(first) }), ...(parseBound(second) === undefined ? {} : { lte: parseBound(second) }) };
@@ -76,7 +76,7 @@ export function toCondition({ key, operator, values, texts }: Draft): Condition 
   }
 }
 
-/** The form of a condition, or `undefined` where it says more than the form can hold. */
+/** Returns the draft for a condition, or `undefined` if the form cannot represent the condition. */
 export function toDraft(condition: Condition): Draft | undefined {
   const draft = (key: unknown, operator: Operator, values: Scalar[] = [], ...texts: unknown[]): Draft => ({
     key: String(key), operator, values, texts: [text(texts[0]), text(texts[1]), text(texts[2])],
@@ -107,7 +107,7 @@ export function toDraft(condition: Condition): Draft | undefined {
   return undefined;
 }
 
-/** What somebody types for a field: 12 is a number there, or a word, as the field has it. */
+/** Parses a typed value according to the field type. For example, 12 is a number for an integer field and a string for a keyword field. */
 export function parseScalar(typed: string, type: FieldType): Scalar {
   if (type === 'bool') return typed === 'true';
   if (type !== 'integer' && type !== 'float') return typed;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { toCondition, toDraft, parseScalar } from './draft';
 import { addCondition, conditionsOf, describeCondition, filterText, parseFilter, equalityCondition, withConditions, type Condition } from './filter';
 
-test('what a form holds comes back as it was', () => {
+test('round-trips conditions through the form draft', () => {
   const conditions: Condition[] = [
     { key: 'a', match: { value: 'x' } },
     { key: 'a', match: { any: [1, 2] } },
@@ -25,20 +25,20 @@ test('what a form holds comes back as it was', () => {
   }
 });
 
-test('what a form cannot hold stays JSON', () => {
+test('has no draft for conditions that the form cannot represent', () => {
   expect(toDraft({ key: 'a', range: { gt: 1 } })).toBeUndefined();
   expect(toDraft({ key: 'a', geo_polygon: {} })).toBeUndefined();
   expect(toDraft({ slice: { total: 2, index: 0 } })).toBeUndefined();
 });
 
-test('typed values have the type of the field', () => {
+test('parses typed values according to the field type', () => {
   expect(parseScalar('12', 'integer')).toBe(12);
   expect(parseScalar('12', 'keyword')).toBe('12');
   expect(parseScalar('9007199254740993', 'integer')).toBe(9007199254740993n);
   expect(parseScalar('false', 'bool')).toBe(false);
 });
 
-test('a condition is added once, and what else a filter says stays', () => {
+test('adds a condition only once and preserves the rest of the filter', () => {
   const condition = { key: 'a', match: { value: 1 } };
   const filter = addCondition(addCondition({ min_should: { conditions: [], min_count: 1 } }, condition), condition);
   expect(filter).toEqual({ min_should: { conditions: [], min_count: 1 }, must: [condition] });
@@ -46,19 +46,19 @@ test('a condition is added once, and what else a filter says stays', () => {
   expect(conditionsOf({ must: condition }, 'must')).toEqual([condition]);
 });
 
-test('an address holds a filter, and nothing else counts as one', () => {
+test('round-trips a filter through a URL parameter and rejects other JSON', () => {
   const filter = { must: [{ has_id: [9007199254740993n] }] };
   expect(parseFilter(filterText(filter))).toEqual(filter);
   for (const text of ['', '{', '[]', '{}', '7']) expect(parseFilter(text)).toBeUndefined();
 });
 
-test('conditions in words', () => {
+test('describes conditions in English', () => {
   expect(describeCondition({ key: 'size', range: { gte: 1, lt: 5 } })).toEqual(['size', '≥ 1 and < 5']);
   expect(describeCondition({ key: 'team', match: { any: ['a', 'b'] } })).toEqual(['team', 'is a, b']);
   expect(describeCondition({ slice: { total: 2 } })).toEqual(['', '{"slice":{"total":2}}']);
 });
 
-test('floats are asked for by a range, because they have no equality', () => {
+test('matches a float with a range, because match does not support floats', () => {
   expect(equalityCondition('a', 1.5)).toEqual({ key: 'a', range: { gte: 1.5, lte: 1.5 } });
   expect(equalityCondition('a', { b: 1 })).toBeUndefined();
 });

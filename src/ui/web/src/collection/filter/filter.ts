@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Filters as the API has them, in words and as parts that can be changed one by one. Nothing that a filter says is lost on the way. */
+/** Functions that edit and describe filters in the API's JSON form. Edits preserve the parts of a filter that the UI does not understand. */
 import { jsonText, parseJson } from '../../api/json';
 
 export type Clause = 'must' | 'should' | 'must_not';
@@ -14,7 +14,7 @@ export function conditionsOf(filter: Filter, clause: Clause): Condition[] {
   return (Array.isArray(value) ? value : [value]) as Condition[];
 }
 
-/** Without the clause where nothing is left of it. */
+/** Replaces the conditions of a clause, and removes the clause if none are left. */
 export function withConditions(filter: Filter, clause: Clause, conditions: readonly Condition[]): Filter {
   const rest = Object.fromEntries(Object.entries(filter).filter(([key]) => key !== clause));
   return conditions.length === 0 ? rest : { ...rest, [clause]: conditions };
@@ -28,7 +28,7 @@ export function addCondition(filter: Filter, condition: Condition, clause: Claus
   return withConditions(filter, clause, [...existing, condition]);
 }
 
-/** The text of an address; `undefined` for none, and for one that is no filter. */
+/** Parses a filter from JSON. Returns `undefined` unless the text is a non-empty JSON object. */
 export function parseFilter(text: string): Filter | undefined {
   if (text === '') return undefined;
   try {
@@ -41,7 +41,7 @@ export function parseFilter(text: string): Filter | undefined {
 
 export const filterText = (filter: Filter | undefined) => (isEmptyFilter(filter) ? '' : jsonText(filter));
 
-/** "Filter by this value", from anywhere a value is shown. `undefined` where the API has no such condition. */
+/** Builds the condition for the "Filter by this value" buttons. Returns `undefined` for values that the API cannot match. */
 export function equalityCondition(key: string, value: unknown): Condition | undefined {
   if (typeof value === 'string' || typeof value === 'boolean' || typeof value === 'bigint') return { key, match: { value } };
   if (typeof value === 'number') return Number.isInteger(value) ? { key, match: { value } } : { key, range: { gte: value, lte: value } };
@@ -73,7 +73,7 @@ const matchDescriptions: Record<string, (value: unknown) => string> = {
   substring: (value) => `contains ${formatValue(value)}`,
 };
 
-/** A condition as one would say it, in two parts: of what, and which. */
+/** Describes a condition in English, as a subject (usually the key) and a predicate. */
 export function describeCondition(condition: Condition): [string, string] {
   const { key, match, range, geo_radius: radius, geo_bounding_box: box, geo_polygon: polygon, values_count: count } = condition as Record<string, Record<string, unknown> | undefined>;
   const name = typeof condition.key === 'string' ? condition.key : '';

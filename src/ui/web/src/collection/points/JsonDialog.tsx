@@ -13,9 +13,9 @@ interface Props {
   text: string;
   confirmLabel: string;
   successMessage: string;
-  /** Throws where the text does not serve. */
+  /** Builds the request from the editor's text. Throws if the text is invalid. */
   request: (text: string) => ApiRequest;
-  /** Whose body the text is, for completion. */
+  /** The route whose body schema drives autocompletion. */
   route?: string;
   fields?: readonly string[];
   children?: ReactNode;
@@ -23,7 +23,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Something to be written as JSON, and the request that comes of it. */
+/** A dialog that edits JSON and sends the request that is built from it. */
 export function JsonDialog({ title, label, text: initial, confirmLabel, successMessage, request, route, fields, children, onDone, onClose }: Props) {
   const [text, setText] = useState(initial);
   const [state, setState] = useState<{ busy: boolean; errorMessage?: string }>({ busy: false });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A payload as a list of fields. What is long folds; links and images are text until somebody asks for them. */
+/** Shows a payload as a list of fields. Long values are collapsed, and URLs and images stay plain text until the user opts in. */
 import { useState } from 'react';
 import { prettyJson } from '../../api/pretty';
 import { CopyButton } from '../../ui/CopyButton';
@@ -60,7 +60,7 @@ function Value({ name, value, onFilter }: { name: string; value: unknown; onFilt
   );
 }
 
-/** Columns for a list of small objects that look alike; `undefined` where it is something else. */
+/** Returns the table columns for an array of small, flat objects, or `undefined` for any other value. */
 function recordKeys(value: object): string[] | undefined {
   if (!Array.isArray(value) || value.length === 0) return undefined;
   const isSmall = (item: unknown) => typeof item === 'object' && item !== null && !Array.isArray(item) && Object.values(item).every((cell) => typeof cell !== 'object' && String(cell).length <= 80);
@@ -85,7 +85,7 @@ function Records({ records, keys }: { records: readonly Payload[]; keys: readonl
 }
 
 const urlPattern = /^https?:\/\/\S+$/i;
-/** Images that are in the payload themselves; from elsewhere the server's policy lets none in, so those are links. */
+/** Only data URLs can be shown as images, because the content security policy blocks other hosts. */
 const inlineImagePattern = /^data:image\/(png|jpeg|gif|webp|avif);/i;
 
 function Text({ value }: { value: string }) {

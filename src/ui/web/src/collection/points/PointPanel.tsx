@@ -20,13 +20,13 @@ interface Props {
   id: PointId;
   onFilter?: (condition: Condition) => void;
   onClose: () => void;
-  /** After it was edited or deleted. */
+  /** Called after the point has been edited or deleted. */
   onChange?: () => void;
 }
 
 type OpenDialog = { kind: 'payload' | 'delete' } | { kind: 'vector'; name: string; vector: Vector } | undefined;
 
-/** A point beside the list it was chosen from. */
+/** The side panel that shows and edits the selected point. */
 export function PointPanel({ collection, id, onFilter, onClose, onChange }: Props) {
   const { data: point, error, reload } = useRequest<Point>({ method: 'GET', path: path('collections', collection, 'points', String(id)) });
   const access = useAccess();

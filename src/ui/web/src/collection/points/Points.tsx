@@ -116,32 +116,32 @@ export default function Points({ collection, info, reload: reloadInfo }: TabProp
   );
 }
 
-/** The server sorts; the rows stay as they came. */
+/** Makes a column sortable if its index supports `order_by`. The server sorts, so the table must keep the rows in response order. */
 function sortedByServer(column: Column<PointRow>, field: PayloadField | undefined, order: string): Column<PointRow> {
   const sign = order.startsWith('-') ? -1 : 1;
   return { ...column, sortBy: orderable.has(field?.index ?? '') ? ({ position }) => sign * position : undefined };
 }
 
-/** Pixels below the window. */
+/** The next page is loaded when the end of the table is within this distance below the viewport. */
 const prefetchMarginPx = 1200;
 
-/** Stands below the rows; when it comes near, the next page is asked for. */
+/** The infinite-scroll sentinel below the table. It loads the next page when it approaches the viewport. */
 function LoadMore({ isDone, onVisible }: { isDone: boolean; onVisible: () => void }) {
   const sentinel = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const end = sentinel.current;
     if (!end || isDone) return;
     let timer: number | undefined;
-    // What a busy browser has told may be over: more rows have come since.
+    // An observer entry can be stale if more rows have been rendered since, so measure the position again.
     const loadIfNear = () => {
       if (end.getBoundingClientRect().top <= window.innerHeight + prefetchMarginPx) onVisible();
     };
     const observer = new IntersectionObserver((entries) => {
       window.clearInterval(timer);
-      // A busy browser tells of several at once; only the last still holds.
+      // A busy browser delivers several entries at once, and only the last one is current.
       if (!entries.at(-1)?.isIntersecting) return;
       loadIfNear();
-      // A page that is shorter than the window leaves this in sight.
+      // If the new rows do not fill the viewport, the sentinel stays visible and the observer does not fire again, so poll.
       timer = window.setInterval(loadIfNear, 250);
     }, { rootMargin: `${prefetchMarginPx}px` });
     observer.observe(end);

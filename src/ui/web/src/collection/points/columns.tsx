@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Columns of a table for fields of the payload. */
+/** Builds table columns for payload fields. */
 import { prettyJson } from '../../api/pretty';
 import type { Column } from '../../ui/Table';
 import type { PayloadField } from '../fields';
@@ -7,7 +7,7 @@ import { equalityCondition, type Condition } from '../filter/filter';
 
 export interface Cells { cells: Record<string, unknown> }
 
-/** The field with the longest values has what the others leave. */
+/** The field with the longest values takes the remaining width. */
 export function payloadColumns<Row extends Cells>(names: readonly string[], fields: readonly PayloadField[], onFilter: (condition: Condition) => void): Column<Row>[] {
   const byName = new Map(fields.map((field) => [field.name, field]));
   const sizeOf = (name: string) => byName.get(name)?.size ?? 0;

@@ -10,7 +10,7 @@ export type Vector = number[] | number[][] | SparseVector;
 export interface Point {
   id: PointId;
   payload?: Payload | null;
-  /** One without a name, or several by name. */
+  /** The default vector, or a map of named vectors. */
   vector?: Vector | Record<string, Vector> | null;
   shard_key?: string | number;
 }
@@ -22,7 +22,7 @@ export function vectorsOf({ vector }: Point): [string, Vector][] {
   return isVector(vector) ? [['', vector]] : Object.entries(vector);
 }
 
-/** What the text of an id stands for: digits are a number. */
+/** Parses an unsigned integer or a UUID. Returns `undefined` for any other text. */
 export function parsePointId(text: string): PointId | undefined {
   const typed = text.trim();
   if (/^\d+$/.test(typed)) return Number.isSafeInteger(Number(typed)) ? Number(typed) : BigInt(typed);
@@ -31,7 +31,7 @@ export function parsePointId(text: string): PointId | undefined {
 
 const rounded = (value: number) => Number(value.toPrecision(3));
 
-/** The first numbers of a vector, and how many there are. */
+/** Summarizes a vector by its first values and its size. */
 export function describeVector(vector: Vector): string {
   if (!Array.isArray(vector)) {
     const pairs = vector.indices.slice(0, 3).map((index, position) => `${index}: ${rounded(vector.values[position] ?? 0)}`);
@@ -42,7 +42,7 @@ export function describeVector(vector: Vector): string {
   return `${values.slice(0, 4).map(rounded).join(', ')}${values.length > 4 ? `, … (${values.length} dimensions)` : ''}`;
 }
 
-/** A point to begin with when somebody writes one by hand. */
+/** Builds a valid point that prefills the "Add points" dialog. */
 export function examplePoint(kinds: readonly VectorKind[], payload: Payload): Point {
   const randomVector = (size = 1) => Array.from({ length: size }, () => Number((Math.random() * 2 - 1).toFixed(2)));
   const value = (kind: VectorKind): unknown => {
@@ -55,7 +55,7 @@ export function examplePoint(kinds: readonly VectorKind[], payload: Payload): Po
   return { id: Date.now(), payload, vector: vector as Point['vector'] };
 }
 
-/** Points as people paste them: one, a list, the body of a request, or one a line. */
+/** Builds an upsert body from a single point, an array of points, a complete request body, or JSON Lines. */
 export function pointsBody(parse: (text: string) => unknown, text: string): unknown {
   let parsed: unknown;
   try {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Points, page after page as somebody scrolls. Of each only the columns that are shown are asked for, and of long values only the beginning is kept. */
+/** Loads points page by page for infinite scrolling. To save memory, it fetches only the visible columns and truncates long values. */
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { sendRaw, ApiError, responseErrorMessage } from '../../api/client';
 import { jsonText } from '../../api/json';
@@ -9,7 +9,7 @@ import type { Filter } from '../filter/filter';
 import type { PointId } from './point';
 
 export interface PointRow {
-  /** Its place, so that a point that a list names twice is two rows. */
+  /** The row number. It serves as the row key, because an ordered list can contain the same point twice. */
   position: number;
   id: PointId;
   cells: Record<string, unknown>;
@@ -19,9 +19,9 @@ interface PageQuery {
   collection: string;
   filter?: Filter;
   columns: readonly string[];
-  /** A field, with `-` in front for the largest first. */
+  /** The field to order by, prefixed with `-` for descending order, or '' for ID order. */
   order: string;
-  /** The id to begin with. */
+  /** The point ID to start from. */
   from?: PointId;
 }
 
@@ -44,7 +44,7 @@ export function pageRequest({ collection, filter, columns, order }: PageQuery, l
   return { method: 'POST', path: path('collections', collection, 'points', 'query'), body: { query, ...common } };
 }
 
-/** With `undefined` nothing is asked yet. */
+/** Sends nothing while `pageQuery` is undefined. */
 export function usePages(pageQuery: PageQuery | undefined) {
   const queryKey = pageQuery === undefined ? '' : jsonText(pageQuery);
   const [state, setState] = useState<{ queryKey: string; rows: PointRow[]; next?: PointId; error?: ApiError; isDone: boolean }>({ queryKey: '', rows: [], isDone: false });
@@ -57,7 +57,7 @@ export function usePages(pageQuery: PageQuery | undefined) {
   const load = useCallback(async (isFirst: boolean, isRetry = false) => {
     const { pageQuery: current, state: old } = latest.current;
     if (!current || (inFlight.current && !isFirst)) return;
-    // Who scrolls asks again and again; after a failure only a person does.
+    // Scrolling calls this repeatedly, so after an error only an explicit retry sends a request.
     if (old.error && !isFirst && !isRetry) return;
     inFlight.current?.abort();
     const controller = new AbortController();
@@ -73,7 +73,7 @@ export function usePages(pageQuery: PageQuery | undefined) {
         position: rows.length + index, id, cells: Object.fromEntries(current.columns.map((column) => [column, truncate(valueAt(payload, column))])),
       }));
       const isFull = points.length === pageSize.current;
-      // Large payloads come in small pages.
+      // Adapt the page size to the payload size, so that responses stay near `targetPageBytes`.
       const bytesPerPoint = Math.max(1, response.text.length / Math.max(1, points.length));
       const total = rows.length + newRows.length;
       pageSize.current = Math.max(5, Math.min(500, Math.round(targetPageBytes / bytesPerPoint)));
@@ -96,11 +96,11 @@ export function usePages(pageQuery: PageQuery | undefined) {
   return {
     rows: state.rows,
     error: state.error,
-    /** What is shown belongs to another question, or nothing is there yet. */
+    /** True if the rows belong to a previous query, or if nothing has been loaded yet. */
     isStale: queryKey === '' || state.queryKey !== queryKey,
     isDone: state.isDone,
     loadMore: useCallback(() => void load(false), [load]),
-    /** After an error, from where it was. */
+    /** Retries the page that failed. */
     retry: useCallback(() => void load(false, true), [load]),
     reload: useCallback(() => setGeneration((old) => old + 1), []),
   };

@@ -8,7 +8,7 @@ import { currentQuantization, currentValue, idOf, quantizations, settingGroups, 
 
 interface Props { collection: string; info: CollectionInfo; canEdit: boolean; onDone: () => void }
 
-/** What is changed is marked; one request changes all of it. */
+/** Edits the collection's settings. Changed fields are highlighted and saved together in one request. */
 export function SettingsForm({ collection, info, canEdit, onDone }: Props) {
   const [changes, setChanges] = useState<ReadonlyMap<Setting, unknown>>(new Map());
   const [quantization, setQuantization] = useState<Quantization>();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `GET /collections/NAME/memory`: what each part takes. */
+/** `GET /collections/NAME/memory`: the memory and disk usage of each storage component. */
 export interface MemoryUsage { disk_bytes: number; ram_bytes: number; cached_bytes: number; expected_cache_bytes: number }
 
 interface VectorUsage { name: string; storage: MemoryUsage; index: MemoryUsage; quantized?: MemoryUsage }
@@ -15,7 +15,7 @@ export interface MemoryReport {
 
 export interface StorageComponent { title: string; usage: MemoryUsage }
 
-/** What the system keeps of files besides is no part of it: it gives that up when programs want the room. */
+/** Excludes the page cache, which the operating system evicts under memory pressure. */
 export const ramBytes = ({ ram_bytes: ram }: MemoryUsage) => ram;
 
 function sumOf(usages: readonly MemoryUsage[]): MemoryUsage {
@@ -23,7 +23,7 @@ function sumOf(usages: readonly MemoryUsage[]): MemoryUsage {
   return { disk_bytes: sum('disk_bytes'), ram_bytes: sum('ram_bytes'), cached_bytes: sum('cached_bytes'), expected_cache_bytes: sum('expected_cache_bytes') };
 }
 
-/** By kind, the largest first. */
+/** Lists the non-empty components, largest first. */
 export function componentsOf(report: MemoryReport): StorageComponent[] {
   const vectorComponents = (indexName: string) => ({ name, storage, index, quantized }: VectorUsage): StorageComponent[] => {
     const prefix = name === '' ? '' : `${name}: `;

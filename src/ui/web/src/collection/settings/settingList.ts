@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Settings that can be changed while a collection is used, and the request that changes them. */
+/** The collection settings that can be updated at run time, and the request that updates them. */
 import { path, type ApiRequest } from '../../api/request';
 import type { CollectionInfo } from '../info';
 
 type Json = Record<string, unknown>;
 
 export interface Setting {
-  /** Its part of the request, and its name there. */
+  /** The object in the request body that contains the setting. */
   section: 'hnsw_config' | 'optimizers_config' | 'params' | 'strict_mode_config';
   name: string;
   hint: string;
@@ -90,7 +90,7 @@ export function currentQuantization({ config }: CollectionInfo): Quantization {
   return kind !== undefined && kind in quantizations ? (kind as Quantization) : 'none';
 }
 
-/** Only what was changed; nothing where nothing was. */
+/** Builds a request with only the changed settings. Returns `undefined` if nothing has changed. */
 export function settingsRequest(collection: string, changes: ReadonlyMap<Setting, unknown>, quantization: Quantization | undefined): ApiRequest | undefined {
   const body: Record<string, Json | string> = {};
   for (const [{ section, name }, value] of changes) body[section] = { ...(body[section] as Json | undefined), [name]: value };

@@ -15,11 +15,11 @@ import type { TabProps } from '../Collection';
 import { shardsOf, type CollectionClusterInfo } from './replicas';
 import './shards.css';
 
-/** Copies by peer: a row for each shard, a column for each peer that has some. */
+/** Shows the replicas of a collection, with a row per shard and a column per peer that holds any of them. */
 export default function Shards({ collection }: TabProps) {
   const { data: topology, error, reload } = useTopology(4000);
   const peerName = usePeerNames();
-  // A key for this collection alone may not ask about the whole cluster.
+  // A collection-scoped key cannot read cluster telemetry, so fall back to the collection's cluster info.
   const fallback = useRequest<CollectionClusterInfo>(error ? { method: 'GET', path: path('collections', collection, 'cluster') } : undefined, { refreshMs: 4000 });
   const layout = useMemo(() => {
     const fromTopology = topology?.collections.find(({ name }) => name === collection);

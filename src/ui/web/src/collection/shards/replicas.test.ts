@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { shardsOf } from './replicas';
 
-test('copies of a shard on several peers stand together', () => {
+test('groups local and remote replicas by shard', () => {
   const shards = shardsOf({
     peer_id: 1, shard_transfers: [],
     local_shards: [{ shard_id: 1, state: 'Active', points_count: 7 }, { shard_id: 0, state: 'Active', points_count: 5 }],

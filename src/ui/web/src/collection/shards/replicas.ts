@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `GET /collections/NAME/cluster`: copies and transfers for a key that sees this collection alone. It knows no sizes. */
+/** `GET /collections/NAME/cluster`: replicas and transfers, without sizes. A collection-scoped key can read this endpoint. */
 import type { Replica, Resharding, Shard, Transfer } from '../../api/topology';
 
 interface ShardInfo { shard_id: number; shard_key?: string | number; state: string; points_count?: number; peer_id?: number }

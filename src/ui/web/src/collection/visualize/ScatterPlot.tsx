@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Points on a canvas: drag to move, wheel or two fingers to zoom, the same by keys. */
+/** A canvas scatter plot. Drag to pan, and scroll or pinch to zoom. The arrow, `+` and `-` keys do the same. */
 import { useCallback, useEffect, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react';
 import { useTheme } from '../../app/theme';
 import { maxCategories, otherColour, scaleSteps } from './colours';
 
 interface Props {
-  /** x and y of each point, one after the other. */
+  /** The interleaved x and y coordinates of the points. */
   positions: Float32Array;
-  /** A place in the list of colours for each. */
+  /** The palette index of each point. */
   colours: Uint8Array;
-  /** Only this colour is bright. */
+  /** If set, points of all other colours are dimmed. */
   highlighted?: number;
   selected?: number;
   label: string;
@@ -57,7 +57,7 @@ export function ScatterPlot({ positions, colours, highlighted, selected, label, 
     return { zoom, x: x - (x - old.x) * appliedFactor, y: y - (y - old.y) * appliedFactor };
   }), []);
 
-  // React listens to the wheel passively, which cannot keep the page from scrolling.
+  // React registers wheel listeners as passive, so only a native listener can stop the page from scrolling.
   useEffect(() => {
     const element = canvas.current;
     if (!element) return;
@@ -136,7 +136,7 @@ export function ScatterPlot({ positions, colours, highlighted, selected, label, 
   );
 }
 
-/** Where each point stands on the canvas. A few points far off do not make all others small. */
+/** Maps positions to canvas pixels. The bounds ignore outliers, which would otherwise squeeze the other points together. */
 function toScreen(positions: Float32Array, view: View, { width, height }: { width: number; height: number }): Float32Array {
   const bounds = (offset: 0 | 1) => {
     const values = new Float32Array(positions.length / 2);
@@ -157,14 +157,14 @@ function toScreen(positions: Float32Array, view: View, { width, height }: { widt
   return screen;
 }
 
-/** From faint by the accent to the colour of text, so that the highest values stand out in light and dark. */
+/** Returns a step of the sequential scale, which runs from a faint accent to the text colour, so that high values stand out in both themes. */
 export function scaleColour(step: number): string {
   const fraction = step / (scaleSteps - 1);
   if (fraction < 0.6) return `color-mix(in oklab, var(--accent) ${Math.round(35 + (fraction / 0.6) * 65)}%, var(--background))`;
   return `color-mix(in oklab, var(--text) ${Math.round(((fraction - 0.6) / 0.4) * 80)}%, var(--accent))`;
 }
 
-/** A canvas knows no variables: an element that is not shown works the colours out. */
+/** A canvas cannot use CSS variables, so a temporary element resolves them to colours. */
 function resolvePalette(canvas: HTMLCanvasElement): string[] {
   const probe = document.createElement('i');
   canvas.parentElement?.append(probe);
@@ -189,7 +189,7 @@ function paint(canvas: HTMLCanvasElement, positions: Float32Array, colours: Uint
   const palette = resolvePalette(canvas);
   const count = positions.length / 2;
   const radius = count > 4000 ? 1.7 : count > 1000 ? 2.2 : 3.2;
-  // Colour by colour; what has none lies below.
+  // Draw one path per colour, starting with the "others" category so that it lies underneath.
   const order = [otherColour, ...palette.keys()].filter((colour, index) => index === 0 || colour !== otherColour);
   for (const colour of order) {
     context.beginPath();

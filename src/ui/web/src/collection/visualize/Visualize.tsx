@@ -24,7 +24,7 @@ const sampleSizes = [1000, 2000, 5000, 10_000];
 const maxFields = 12;
 const maxDefaultValues = 4_000_000;
 
-/** Short fields: they colour the points, and stand beside the pointer. */
+/** Picks the payload fields that are short enough for colouring points and for the tooltip. */
 function shortFields(fields: readonly PayloadField[]): string[] {
   return fields
     .filter(({ type, name, size }) => type !== 'object' && type !== 'geo' && !name.includes('[]') && size <= 300)
@@ -171,7 +171,7 @@ interface PointCardProps {
 
 const maxHoverRows = 7;
 
-/** The payload beside the pointer, and with a click to stay. */
+/** Shows the payload of a point next to the pointer. A click pins the card. */
 function PointCard({ point, target, isPinned, names, similarHref, onFilter, onOpen, onClose }: PointCardProps) {
   const box = useRef<HTMLDivElement>(null);
   const rows = names.filter((name) => point.payload[name] != null && point.payload[name] !== '').slice(0, isPinned ? undefined : maxHoverRows);

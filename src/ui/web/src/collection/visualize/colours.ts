@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Colours for the values of a field: one for each frequent value, or a scale for numbers. */
+/** Assigns colours to the values of a field: a categorical palette for frequent values, or a sequential scale for numbers. */
 
 export const maxCategories = 8;
-/** The colour of all that has none of its own. */
+/** The palette index for missing and infrequent values. */
 export const otherColour = maxCategories;
 export const scaleSteps = 10;
 
@@ -10,7 +10,7 @@ export interface Category { value: string; count: number }
 
 export type Colouring =
   | { kind: 'categories'; legend: Category[]; others: number; colourIndexes: Uint8Array }
-  /** `places` are steps of the scale by rank, so that one outlier does not make all others look alike; `other` has no value. */
+  /** The scale steps are quantiles, so that an outlier does not push all other points into one colour. Missing values get `otherColour`. */
   | { kind: 'numbers'; from: number; median: number; to: number; colourIndexes: Uint8Array };
 
 export const noColours = (count: number): Colouring => ({ kind: 'categories', legend: [], others: count, colourIndexes: new Uint8Array(count) });
@@ -39,12 +39,12 @@ function numericColouring(values: readonly unknown[], numbers: number[]): Colour
   const quantile = (fraction: number) => sorted[Math.min(sorted.length - 1, Math.floor(fraction * sorted.length))] as number;
   const bounds = Array.from({ length: scaleSteps - 1 }, (_, step) => quantile((step + 1) / scaleSteps));
   const stepOf = (value: number) => bounds.reduce((step, bound) => step + Number(value >= bound), 0);
-  // Steps are counted after the categories, so that both kinds share one list of colours.
+  // The scale steps follow the categorical colours in the palette, so both kinds of colouring share one index space.
   const colourIndexes = Uint8Array.from(values, (value) => (typeof value === 'number' ? otherColour + 1 + stepOf(value) : otherColour));
   return { kind: 'numbers', from: quantile(0), median: quantile(0.5), to: quantile(1), colourIndexes };
 }
 
-/** The field that tells the most in few colours: several values, and none that nearly all points have. */
+/** Picks the default field to colour by. It prefers a field whose frequent values have high entropy and cover most points. */
 export function bestColourField(names: readonly string[], valuesOf: (name: string) => readonly unknown[]): string {
   const score = (name: string) => {
     const values = valuesOf(name);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the page and the worker that computes the picture tell each other. */
+/** The messages between the Visualize tab and the web worker that computes the projection. */
 import type { Payload } from '../fields';
 import type { Filter } from '../filter/filter';
 import type { PointId } from '../points/point';
 
 export interface ProjectionJob {
-  /** The root of the API, with its origin. */
+  /** The absolute URL of the API root. */
   base: string;
   headers: Record<string, string>;
   collection: string;
   filter?: Filter;
   using: string;
   limit: number;
-  /** Fields for colours and for what hovering shows. */
+  /** The payload fields to fetch for colouring and tooltips. */
   fields: readonly string[];
 }
 

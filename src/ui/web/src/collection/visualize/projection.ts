@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Vectors with fewer numbers, by principal components: the directions in which the points differ most. */
+/** The numerical steps before UMAP: principal component analysis (PCA) and an exact k-nearest-neighbour graph. */
 
-/** Rows below each other in one array. */
+/** A row-major matrix. */
 export interface Matrix { data: Float32Array; rows: number; columns: number }
 
 export const rowOf = ({ data, columns }: Matrix, row: number) => data.subarray(row * columns, (row + 1) * columns);
 
-/** The same sequence each time, so that a picture looks the same tomorrow. */
+/** A seeded generator (mulberry32), so that the same points always give the same projection. */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -20,7 +20,7 @@ export function seededRandom(seed: number): () => number {
 const trainingSampleSize = 2000;
 const iterations = 6;
 
-/** `count` components, the strongest first. They are learned from some of the points, and hold for all. */
+/** Projects all points onto the top `count` principal components, which are fitted on a subsample. */
 export function principalComponents(points: Matrix, count: number): Matrix {
   const { rows, columns } = points;
   const mean = new Float32Array(columns);
@@ -34,7 +34,7 @@ export function principalComponents(points: Matrix, count: number): Matrix {
   let basis = Array.from({ length: componentCount }, () => Float32Array.from({ length: columns }, () => random() - 0.5));
   orthonormalize(basis);
   const centred = new Float32Array(columns);
-  // Each round multiplies the directions by the covariance; the strongest ones win.
+  // Subspace iteration: repeated multiplication by the covariance matrix converges to the top eigenvectors.
   for (let iteration = 0; iteration < iterations; iteration++) {
     const next = basis.map(() => new Float32Array(columns));
     for (const row of trainingRows) {
@@ -68,7 +68,7 @@ function centre(to: Float32Array, from: Float32Array, mean: Float32Array): void 
   for (let index = 0; index < to.length; index++) to[index] = (from[index] as number) - (mean[index] as number);
 }
 
-/** By Gram and Schmidt, the first direction as it is. */
+/** Orthonormalizes the basis in place with the Gram-Schmidt process. */
 function orthonormalize(basis: Float32Array[]): void {
   basis.forEach((direction, index) => {
     for (const earlier of basis.slice(0, index)) addTo(direction, earlier, -dot(earlier, direction));
@@ -79,16 +79,16 @@ function orthonormalize(basis: Float32Array[]): void {
 
 export interface Neighbours { indices: number[][]; distances: number[][] }
 
-/** The nearest points of each, itself first, by comparing each pair once. `tell` hears how far it is. */
+/** Finds the `count` nearest neighbours of each point by brute force. Each list starts with the point itself. */
 export function nearestNeighbours(points: Matrix, count: number, onProgress: (fraction: number) => void): Neighbours {
   const { data, rows, columns } = points;
   const squaredNorms = new Float32Array(rows);
   for (let row = 0; row < rows; row++) squaredNorms[row] = dot(rowOf(points, row), rowOf(points, row));
-  // The lists of all points one after the other, each with its nearest first.
+  // The neighbour lists are stored back to back, each sorted by distance.
   const distances = new Float32Array(rows * count).fill(Infinity);
   const indices = new Int32Array(rows * count);
   for (let row = 0; row < rows; row++) {
-    distances[row * count] = -1; // itself, whatever rounding says
+    distances[row * count] = -1; // The negative distance keeps the point first in its own list, even if it has duplicates.
     indices[row * count] = row;
   }
   const insert = (row: number, other: number, distance: number) => {
@@ -102,7 +102,7 @@ export function nearestNeighbours(points: Matrix, count: number, onProgress: (fr
     indices[slot] = other;
   };
   for (let row = 0; row < rows; row++) {
-    // The later a row, the fewer it is compared with.
+    // Later rows need fewer comparisons, so progress is quadratic in the row index.
     if (row % 200 === 0) onProgress(1 - (1 - row / rows) ** 2);
     const rowStart = row * columns;
     const squaredNorm = squaredNorms[row] as number;
@@ -125,7 +125,7 @@ export function nearestNeighbours(points: Matrix, count: number, onProgress: (fr
 
 const sparseDimensions = 256;
 
-/** All kinds of vectors as rows of one length: several vectors of a point by their mean, sparse ones folded together by lot. */
+/** Writes any vector as a dense row. A multivector is averaged, and a sparse vector is normalized and reduced with feature hashing. */
 export function writeRow(vector: unknown, to: Float32Array): void {
   if (Array.isArray(vector)) {
     const vectors = Array.isArray(vector[0]) ? (vector as number[][]) : [vector as number[]];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Draws points by lot, fetches their vectors, and lays them out in two dimensions: by principal components at once, then by UMAP. */
+/** The web worker that samples points, fetches their vectors and projects them to 2D. It posts a PCA projection first, then refines it with UMAP. */
 import { UMAP } from 'umap-js';
 import { jsonText, parseJson } from '../../api/json';
 import { path } from '../../api/request';
@@ -41,7 +41,7 @@ async function project(job: ProjectionJob): Promise<void> {
   post({ kind: 'done' });
 }
 
-/** Points with the vector that is wanted, in pages, so that the answers stay small and progress shows. */
+/** Samples points and fetches their vectors in pages, which keeps responses small and allows progress reports. */
 async function load(job: ProjectionJob): Promise<{ points: ProjectedPoint[]; vectors: Matrix }> {
   post({ kind: 'progress', label: 'Sampling points', fraction: 0 });
   const sampled = await postRequest<{ points: { id: PointId }[] }>(job, ['points', 'query'], { query: { sample: 'random' }, filter: job.filter, limit: job.limit, with_payload: false });
@@ -55,7 +55,7 @@ async function load(job: ProjectionJob): Promise<{ points: ProjectedPoint[]; vec
   let next = fetchPage(0);
   for (let from = 0; from < ids.length; from += pageSize) {
     const page = await next;
-    // The server works on the next page while this one is read.
+    // Request the next page while this one is processed.
     if (from + pageSize < ids.length) next = fetchPage(from + pageSize);
     for (const point of page) {
       const vector = vectorsOf(point).find(([name]) => name === job.using)?.[1];
@@ -81,12 +81,12 @@ function truncate(value: unknown): unknown {
 function runUmap(points: Matrix, initial: Float32Array): void {
   const knn = nearestNeighbours(points, neighbours, (fraction) => post({ kind: 'progress', label: 'Building the k-NN graph', fraction }));
   post({ kind: 'progress', label: 'Running UMAP', fraction: 0 });
-  // It begins well arranged, so that a few rounds do.
+  // The PCA initialization is already close to the result, so few epochs are needed.
   const epochs = points.rows > 4000 ? 100 : 200;
   const layout = new UMAP({ nNeighbors: neighbours, nEpochs: epochs, negativeSampleRate: 3, minDist: 0.12, random: seededRandom(11) });
   layout.setPrecomputedKNN(knn.indices, knn.distances);
   layout.initializeFit(Array.from({ length: points.rows }, (_, row) => [row]));
-  // It begins with the picture that is seen already, so that points move instead of jumping.
+  // Start from the PCA projection that is already on screen, so that points move smoothly instead of jumping.
   const embedding = layout.getEmbedding();
   const scale = 10 / Math.max(...initial.map(Math.abs), 1e-9);
   embedding.forEach((position, row) => {
