@@ -10,6 +10,7 @@ import './collection.css';
 
 export interface TabProps { collection: string; info: CollectionInfo; reload: () => void }
 
+/** The slugs appear in URLs that users bookmark, so they must not change. */
 const tabs: { title: string; slug: string; View: LazyExoticComponent<ComponentType<TabProps>> }[] = [
   { title: 'Points', slug: 'points', View: lazy(() => import('./points/Points')) },
   { title: 'Search', slug: 'search', View: lazy(() => import('../search/CollectionSearch')) },

@@ -58,6 +58,7 @@ export default function Collections() {
     topology.reload();
   };
 
+  // The column names appear in the `sort` URL parameter, so they must not change.
   const columns = useMemo((): Column<Row>[] => [
     {
       name: 'name', title: 'Name', sortBy: (row) => row.name,
