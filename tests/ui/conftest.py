@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The web page in a browser, in front of real servers."""
+"""Fixtures that open the web UI of a real server in Chromium."""
 
 import os
 from collections.abc import Callable, Iterator
@@ -12,37 +12,37 @@ from support.server_process import ServerProcess
 from support.waiting import SLOWDOWN
 
 BROWSER = os.environ.get("CHROMIUM", "/usr/bin/chromium")
-PATIENCE_MS = 60_000 * SLOWDOWN
-expect.set_options(timeout=PATIENCE_MS)
+TIMEOUT_MS = 60_000 * SLOWDOWN
+expect.set_options(timeout=TIMEOUT_MS)
 
 
 @pytest.fixture(scope="session")
 def browser() -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=BROWSER, timeout=PATIENCE_MS)
-        yield started
-        started.close()
+        chromium = playwright.chromium.launch(executable_path=BROWSER, timeout=TIMEOUT_MS)
+        yield chromium
+        chromium.close()
 
 
 @pytest.fixture
 def open_page(browser: Browser) -> Iterator[Callable[..., Page]]:
-    """`open_page(server, '#/cluster')`; a mistake of the page itself, or a breach of its policy, fails the test."""
+    """Yields `open_page(server, '#/cluster')`. An uncaught exception or a content security policy violation in the UI fails the test."""
     opened: list[tuple[Page, PageProxy]] = []
-    mistakes: list[str] = []
+    errors: list[str] = []
 
-    def make(server: ServerProcess, place: str = "#/", prefix: str = "") -> Page:
+    def open_route(server: ServerProcess, route: str = "#/", prefix: str = "") -> Page:
         proxy = PageProxy(server.http_port, prefix)
         page = browser.new_context(viewport={"width": 1280, "height": 800}).new_page()
-        page.set_default_timeout(PATIENCE_MS)
-        page.on("pageerror", lambda error: mistakes.append(str(error)))
-        page.on("console", lambda message: mistakes.append(message.text) if "Content Security Policy" in message.text else None)
+        page.set_default_timeout(TIMEOUT_MS)
+        page.on("pageerror", lambda error: errors.append(str(error)))
+        page.on("console", lambda message: errors.append(message.text) if "Content Security Policy" in message.text else None)
         opened.append((page, proxy))
-        page.goto(f"{proxy.url}/dashboard/{place}")
+        page.goto(f"{proxy.url}/dashboard/{route}")
         expect(page.locator("main")).to_be_visible()
         return page
 
-    yield make
+    yield open_route
     for page, proxy in opened:
         page.context.close()
         proxy.__exit__()
-    assert mistakes == []
+    assert errors == []

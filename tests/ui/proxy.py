@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A small proxy in front of a server: it puts the server below a path, as people do with several services on one host.
+"""A reverse proxy that can put a server under a path prefix, as deployments with several services on one host do.
 
-Where QDRANTD_PAGE names a folder (such as src/ui/web/dist) the page comes from there with the server's own content security
-policy, so that a change of the page can be tried without building the server.
+If QDRANTD_PAGE names a directory (such as src/ui/web/dist), the proxy serves the web UI from there, with the same content security
+policy as the server. This allows testing a change to the UI without rebuilding the server.
 """
 
 import http.client
@@ -20,8 +20,8 @@ POLICY = (
 
 class PageProxy:
     def __init__(self, port: int, prefix: str = "") -> None:
-        folder = os.environ.get("QDRANTD_PAGE")
-        handler = type("Handler", (_Handler,), {"port": port, "prefix": prefix, "folder": Path(folder).resolve() if folder else None})
+        ui_dir = os.environ.get("QDRANTD_PAGE")
+        handler = type("Handler", (_Handler,), {"port": port, "prefix": prefix, "ui_dir": Path(ui_dir).resolve() if ui_dir else None})
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
         self._server.daemon_threads = True
         self.url = f"http://127.0.0.1:{self._server.server_port}{prefix}"
@@ -39,19 +39,19 @@ class _Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     port: int
     prefix: str
-    folder: Path | None
+    ui_dir: Path | None
 
-    def answer(self) -> None:
+    def forward(self) -> None:
         if not self.path.startswith(self.prefix + "/"):
             return self._send(404, {}, b"")
         path = self.path[len(self.prefix):]
-        if self.folder and path.startswith("/dashboard/"):
-            return self._send_file(self.folder, path.split("?")[0].removeprefix("/dashboard/") or "index.html")
+        if self.ui_dir and path.startswith("/dashboard/"):
+            return self._send_file(self.ui_dir, path.split("?")[0].removeprefix("/dashboard/") or "index.html")
         length = int(self.headers.get("Content-Length") or 0)
-        sent = {name: value for name, value in self.headers.items() if name.lower() not in ("host", "connection", "accept-encoding")}
+        headers = {name: value for name, value in self.headers.items() if name.lower() not in ("host", "connection", "accept-encoding")}
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
         try:
-            connection.request(self.command, path, self.rfile.read(length) if length else None, sent)
+            connection.request(self.command, path, self.rfile.read(length) if length else None, headers)
             response = connection.getresponse()
             self._send(response.status, dict(response.getheaders()), response.read())
         except OSError:
@@ -59,14 +59,14 @@ class _Handler(BaseHTTPRequestHandler):
         finally:
             connection.close()
 
-    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = answer
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = forward
 
-    def _send_file(self, folder: Path, name: str) -> None:
-        path = (folder / name).resolve()
-        if not path.is_relative_to(folder) or not path.is_file():
+    def _send_file(self, ui_dir: Path, name: str) -> None:
+        path = (ui_dir / name).resolve()
+        if not path.is_relative_to(ui_dir) or not path.is_file():
             return self._send(404, {}, b"")
-        kind = mimetypes.guess_type(name)[0] or "application/octet-stream"
-        self._send(200, {"Content-Type": kind, "Content-Security-Policy": POLICY}, path.read_bytes())
+        content_type = mimetypes.guess_type(name)[0] or "application/octet-stream"
+        self._send(200, {"Content-Type": content_type, "Content-Security-Policy": POLICY}, path.read_bytes())
 
     def _send(self, status: int, headers: dict[str, str], body: bytes) -> None:
         self.send_response(status)
@@ -78,4 +78,4 @@ class _Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, *_: object) -> None:
-        """Quiet: the server has a log of its own."""
+        """Suppresses the access log, because the server writes its own."""

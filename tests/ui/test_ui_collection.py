@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Inside a collection: points, search, picture, settings."""
+"""The tabs of a collection in the web UI: points, search, visualization and settings."""
 
 import json
 import random
@@ -20,42 +20,42 @@ PIXEL = "data:image/gif;base64,R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAA
 
 
 def point(number: int) -> dict[str, Any]:
-    """Points of a city lie close together."""
-    near = random.Random(number)
-    vector = [near.random() / 4 + (number % 4 == place) for place in range(4)]
+    """Returns a point whose vector is close to those of the other points in the same city."""
+    rng = random.Random(number)
+    vector = [rng.random() / 4 + (number % 4 == axis) for axis in range(4)]
     payload = {"city": CITIES[number % 4], "rooms": number % 9, "title": f"House {number} in {CITIES[number % 4]}", "owner": {"name": f"owner {number}"}}
     return {"id": number, "vector": {"": vector, "words": {"text": payload["title"], "model": "qdrant/bm25"}}, "payload": payload}
 
 
 @pytest.fixture(scope="module")
 def houses(shared_server: ServerProcess) -> Iterator[str]:
-    """A name for the collection, which the tests of this file share; each leaves it as it was."""
+    """Yields the name of a collection that the tests in this file share and must not modify."""
     name = "houses by the sea"
-    place = f"/collections/{quote(name)}"
+    path = f"/collections/{quote(name)}"
     body = {"vectors": {"size": 4, "distance": "Cosine"}, "sparse_vectors": {"words": {"modifier": "idf"}}}
-    shared_server.client.put(place, body)
+    shared_server.client.put(path, body)
     for first in range(0, 2000, 500):
-        shared_server.client.put(f"{place}/points?wait=true", {"points": [point(number) for number in range(first, first + 500)]})
-    shared_server.client.put(f"{place}/index?wait=true", {"field_name": "rooms", "field_schema": "integer"})
+        shared_server.client.put(f"{path}/points?wait=true", {"points": [point(number) for number in range(first, first + 500)]})
+    shared_server.client.put(f"{path}/index?wait=true", {"field_name": "rooms", "field_schema": "integer"})
     yield name
-    shared_server.client.delete(place)
+    shared_server.client.delete(path)
 
 
 def rows(page: Page, label: str) -> Locator:
     return page.get_by_role("grid", name=label).locator("tr[data-row]")
 
 
-def place_of(name: str, part: str, **query: object) -> str:
-    words = "&".join(f"{key}={quote(value if isinstance(value, str) else json.dumps(value))}" for key, value in query.items())
-    return f"#/collections/{quote(name)}/{part}?{words}"
+def route_of(name: str, tab: str, **query: object) -> str:
+    params = "&".join(f"{key}={quote(value if isinstance(value, str) else json.dumps(value))}" for key, value in query.items())
+    return f"#/collections/{quote(name)}/{tab}?{params}"
 
 
-def test_find_and_change_a_point(new_server: Callable, open_page: Callable[..., Page]) -> None:
+def test_filter_edit_and_delete_a_point(new_server: Callable, open_page: Callable[..., Page]) -> None:
     server = new_server().start()
     server.client.put("/collections/houses", {"vectors": {"size": 4, "distance": "Cosine"}, "sparse_vectors": {"words": {"modifier": "idf"}}})
     server.client.put("/collections/houses/points?wait=true", {"points": [point(number) for number in range(40)]})
     page = open_page(server, "#/collections/houses/points")
-    # By a value that is seen.
+    # Filter by a value from the point's side panel.
     rows(page, "Points").filter(has_text="House 5 in Lima").click()
     panel = page.get_by_role("complementary", name="Point 5")
     expect(panel).to_contain_text("House 5 in Lima")
@@ -79,13 +79,13 @@ def test_find_and_change_a_point(new_server: Callable, open_page: Callable[..., 
     assert server.client.get("/collections/houses").result["points_count"] == 39
 
 
-def test_first_point_as_json(new_server: Callable, open_page: Callable[..., Page]) -> None:
+def test_upsert_points_as_json(new_server: Callable, open_page: Callable[..., Page]) -> None:
     server = new_server().start()
     server.client.put("/collections/new", {"vectors": {"size": 3, "distance": "Dot"}})
     page = open_page(server, "#/collections/new")
     page.get_by_role("button", name="Add the first point").click()
     page.get_by_role("button", name="Upsert").click()
-    # What is offered as an example is a point of this collection.
+    # The prefilled example is a valid point for this collection.
     expect(rows(page, "Points")).to_have_count(1)
     page.get_by_role("button", name="Add points").click()
     dialog = page.get_by_role("dialog")
@@ -97,8 +97,8 @@ def test_first_point_as_json(new_server: Callable, open_page: Callable[..., Page
     expect(rows(page, "Points")).to_have_count(3)
 
 
-def test_pages_come_as_one_scrolls(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    page = open_page(shared_server, place_of(houses, "points", sort="-rooms"))
+def test_scrolling_loads_all_pages(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    page = open_page(shared_server, route_of(houses, "points", sort="-rooms"))
     grid = page.get_by_role("grid", name="Points")
     expect(rows(page, "Points").first).to_contain_text("8")
     grid.focus()
@@ -108,53 +108,54 @@ def test_pages_come_as_one_scrolls(shared_server: ServerProcess, houses: str, op
     assert rows(page, "Points").count() < 100
 
 
-def test_a_busy_browser_still_gets_the_next_page(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    """What comes into sight and leaves it is told late here, and all at once; the page looks again when the test says so."""
+def test_scrolling_survives_delayed_observer_entries(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    """Simulates a busy browser: IntersectionObserver entries arrive late and in batches, and the test triggers the UI's polling timer."""
     page = open_page(shared_server)
     page.evaluate("""() => {
-        const every = window.setInterval.bind(window);
-        window.setInterval = (look, ms) => ms === 250 ? (window.lookAgain = look, 0) : every(look, ms);
-        const told = window.told = [];
+        const realSetInterval = window.setInterval.bind(window);
+        window.setInterval = (callback, ms) => ms === 250 ? (window.poll = callback, 0) : realSetInterval(callback, ms);
+        const pending = window.pending = [];
         window.IntersectionObserver = class extends IntersectionObserver {
             constructor(callback, options) {
-                super((moves) => told.push(...moves), options);
-                window.tell = () => callback(told.splice(0), this);
+                super((entries) => pending.push(...entries), options);
+                window.deliver = () => callback(pending.splice(0), this);
             }
         };
     }""")
 
-    def told(*in_sight: bool) -> None:
-        wait_until(lambda: page.evaluate("told.map((move) => move.isIntersecting)") == list(in_sight), f"moves told: {in_sight}")
-        page.evaluate("tell()")
+    def deliver_entries(*intersecting: bool) -> None:
+        """Waits until exactly these entries are pending, then delivers them in one batch."""
+        wait_until(lambda: page.evaluate("pending.map((entry) => entry.isIntersecting)") == list(intersecting), f"pending entries: {intersecting}")
+        page.evaluate("deliver()")
 
-    page.evaluate("place => { location.hash = place; }", place_of(houses, "points", sort="-rooms"))
+    page.evaluate("route => { location.hash = route; }", route_of(houses, "points", sort="-rooms"))
     grid = page.get_by_role("grid", name="Points")
     expect(grid).to_have_attribute("aria-rowcount", "61")
-    told(False)
+    deliver_entries(False)
     grid.press("End")
-    told(True)
+    deliver_entries(True)
     expect(grid).to_have_attribute("aria-rowcount", "561")
-    wait_until(lambda: page.evaluate("told.length") == 1, "the end is out of sight")
-    # It has not been told so, and asks for no more all the same.
+    wait_until(lambda: page.evaluate("pending.length") == 1, "the end of the table has left the viewport")
+    # That entry has not been delivered yet, but the UI must not request another page.
     assert page.evaluate("""() => {
-        const ask = window.fetch;
-        let asked = 0;
-        window.fetch = (...request) => (asked += String(request[0]).includes("/points"), ask(...request));
-        lookAgain();
-        return new Promise((done) => requestAnimationFrame(() => done(asked)));
+        const realFetch = window.fetch;
+        let requests = 0;
+        window.fetch = (...request) => (requests += String(request[0]).includes("/points"), realFetch(...request));
+        poll();
+        return new Promise((done) => requestAnimationFrame(() => done(requests)));
     }""") == 0
     grid.press("End")
-    told(False, True)
+    deliver_entries(False, True)
     expect(grid).to_have_attribute("aria-rowcount", "1061")
 
 
-def test_conditions_of_all_kinds(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    page = open_page(shared_server, place_of(houses, "points"))
+def test_filter_builder_combines_conditions(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    page = open_page(shared_server, route_of(houses, "points"))
     bar = page.get_by_role("group", name="Filter").first
     dialog = page.get_by_role("dialog")
     bar.get_by_role("button", name="+ Filter").click()
     dialog.get_by_label("Field").select_option("rooms")
-    # Values of an index are counted.
+    # The values of an indexed field are listed with their facet counts.
     dialog.get_by_label(re.compile(r"^3")).check()
     dialog.get_by_role("button", name="Apply").click()
     expect(bar).to_contain_text("rooms is 3")
@@ -171,8 +172,8 @@ def test_conditions_of_all_kinds(shared_server: ServerProcess, houses: str, open
     expect(dialog).to_contain_text('"must_not"')
 
 
-def test_search_and_why(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    page = open_page(shared_server, place_of(houses, "search"))
+def test_search_with_query_plan_and_diagnostics(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    page = open_page(shared_server, route_of(houses, "search"))
     box = page.get_by_label("Query input")
     box.fill("17")
     box.press("Enter")
@@ -190,7 +191,7 @@ def test_search_and_why(shared_server: ServerProcess, houses: str, open_page: Ca
     page.get_by_role("button", name="Explain missing point").click()
     expect(page.get_by_text("examples are excluded from the results")).to_be_visible()
 
-    # The form changes the JSON, and the JSON the form.
+    # The form and the JSON editor stay in sync in both directions.
     editor = page.get_by_role("textbox", name="Query as JSON")
     page.get_by_label("Vector (using)").select_option("words")
     box.fill("Oslo")
@@ -202,14 +203,14 @@ def test_search_and_why(shared_server: ServerProcess, houses: str, open_page: Ca
     expect(hits.first).to_contain_text("Rome")
 
 
-def test_missing_index_is_made(new_server: Callable, open_page: Callable[..., Page]) -> None:
+def test_create_advised_index_then_drop_it_and_change_settings(new_server: Callable, open_page: Callable[..., Page]) -> None:
     server = new_server().start()
     server.client.put("/collections/houses", {"vectors": {"size": 4, "distance": "Cosine"}, "sparse_vectors": {"words": {"modifier": "idf"}}})
     server.client.put("/collections/houses/points?wait=true", {"points": [point(number) for number in range(1500)]})
     query = {"query": 17, "limit": 5, "with_payload": True, "filter": {"must": [{"key": "city", "match": {"value": "Oslo"}}]}}
-    page = open_page(server, place_of("houses", "search", q=query))
+    page = open_page(server, route_of("houses", "search", q=query))
     advice = page.get_by_role("note")
-    expect(advice.locator("p")).to_contain_text("city")
+    expect(advice.locator("p").first).to_contain_text("city")
     advice.get_by_role("button", name="Create index on city").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text('"field_schema": "keyword"')
@@ -229,17 +230,17 @@ def test_missing_index_is_made(new_server: Callable, open_page: Callable[..., Pa
     assert server.client.get("/collections/houses").result["config"]["hnsw_config"]["m"] == 24
 
 
-KINDS = {
+QUERY_TYPES = {
     "recommend": "Recommend", "discover": "Discover", "context": "Context", "feedback": "Relevance feedback", "fusion": "Hybrid (fusion)",
     "formula": "Formula (score boosting)", "order": "Order by field", "sample": "Random sample", "all": "All points, by ID",
 }
 
 
-def test_kinds_of_searches(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    """Each begins with something that the server answers."""
+def test_every_query_type_returns_results(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    """Each query type starts with a request body that the server accepts."""
     query = {"query": 17, "limit": 5, "with_payload": True}
-    page = open_page(shared_server, place_of(houses, "search", q=query))
-    for kind, title in KINDS.items():
+    page = open_page(shared_server, route_of(houses, "search", q=query))
+    for kind, title in QUERY_TYPES.items():
         page.get_by_label("Query type").first.select_option(title)
         if kind == "context":
             page.get_by_role("button", name="+ Pair").click()
@@ -254,18 +255,18 @@ def test_kinds_of_searches(shared_server: ServerProcess, houses: str, open_page:
         expect(page.get_by_role("alert")).to_have_count(0)
 
 
-def test_picture(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
-    page = open_page(shared_server, place_of(houses, "picture", count="1000", colour="city"))
-    picture = page.get_by_role("img", name="1,000 points projected to 2D, coloured by city")
-    expect(picture).to_be_visible()
+def test_visualize_colours_and_filters_points(shared_server: ServerProcess, houses: str, open_page: Callable[..., Page]) -> None:
+    page = open_page(shared_server, route_of(houses, "picture", count="1000", colour="city"))
+    plot = page.get_by_role("img", name="1,000 points projected to 2D, coloured by city")
+    expect(plot).to_be_visible()
     for city in CITIES:
         expect(page.locator(".legend")).to_contain_text(city)
     expect(page.get_by_role("button", name="Resample")).to_be_visible()
-    picture.focus()
+    plot.focus()
     page.keyboard.press("Enter")
     card = page.get_by_role("dialog", name=re.compile("Point"))
     expect(card).to_contain_text("House")
-    # The payload, never the numbers of the vector.
+    # The card shows the payload, not the vector's values.
     assert not re.search(r"0\.\d{3}", card.inner_text())
     city = next(name for name in CITIES if name in card.inner_text())
     card.get_by_role("button", name=city, exact=True).click()
@@ -273,7 +274,7 @@ def test_picture(shared_server: ServerProcess, houses: str, open_page: Callable[
     expect(page.get_by_role("img", name="500 points projected to 2D")).to_be_visible()
 
 
-def test_payloads_stay_text(new_server: Callable, open_page: Callable[..., Page]) -> None:
+def test_payloads_are_not_rendered_as_html(new_server: Callable, open_page: Callable[..., Page]) -> None:
     server = new_server().start()
     server.client.put("/collections/odd", {"vectors": {"size": 1, "distance": "Dot"}})
     payload = {HTML: HTML, "cover": PIXEL, "home": "https://example.org/a", "body": "long " * 200_000, "list": list(range(5000))}
