@@ -9,7 +9,7 @@ import shutil
 import tarfile
 from pathlib import Path
 
-from portable_folder import REPOSITORY, CannotPackage, run, strip_copy
+from portable_directory import REPOSITORY, CannotPackage, run, strip_copy
 
 # Holds the server alone; the Dockerfile takes it in place of its first stage.
 SERVER_IMAGE = "qdrantd-server"

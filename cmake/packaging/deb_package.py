@@ -10,7 +10,7 @@ import time
 from email.utils import formatdate
 from pathlib import Path
 
-from portable_folder import REPOSITORY, built_in_packages, copy_licences, run, strip_copy
+from portable_directory import REPOSITORY, built_in_packages, copy_licences, run, strip_copy
 
 SOURCES = Path(__file__).resolve().parent / "deb"
 COPYRIGHT = """Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from container_image import make_image
 from deb_package import make_deb
-from portable_folder import REPOSITORY, CannotPackage, make_portable_folder
+from portable_directory import REPOSITORY, CannotPackage, make_portable_folder
 from wheel_file import make_wheel
 
 KINDS = ("deb", "archive", "wheel", "image")

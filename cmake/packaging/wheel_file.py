@@ -8,7 +8,7 @@ import hashlib
 import zipfile
 from pathlib import Path
 
-from portable_folder import WHEEL_PLATFORM
+from portable_directory import WHEEL_PLATFORM
 
 SOURCES = Path(__file__).resolve().parent / "python" / "qdrantd"
 METADATA = """Metadata-Version: 2.1

@@ -23,7 +23,7 @@ import qdrant_edge as edge
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from milvus_peer import milvus_peer  # noqa: E402
+from milvus_baseline import milvus_peer  # noqa: E402
 from support import shared_data  # noqa: E402
 from support.figures import Figures  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402

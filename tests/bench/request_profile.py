@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Where the processor time of a request goes: the requests of doors_bench.py, watched by perf (Debian's linux-perf) while the server answers
+"""Where the processor time of a request goes: the requests of api_cost_bench.py, watched by perf (Debian's linux-perf) while the server answers
 them. Prints the rows of the table in docs/performance.md. Data: ../shared/data or the folder QDRANTD_DATA, else generated."""
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from doors_bench import Bodies, Call, fill, microseconds, over_grpc, over_rest  # noqa: E402
+from api_cost_bench import Bodies, Call, fill, microseconds, over_grpc, over_rest  # noqa: E402
 from support import shared_data  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 
