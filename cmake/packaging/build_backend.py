@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What pip calls to make a wheel of this repository (PEP 517): `./dev package wheel`."""
+"""PEP 517 build backend. pip calls it to build a wheel from this repository, and it runs `./dev package wheel`."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ PACKAGES = REPOSITORY / "build" / "packages"
 
 
 def build_wheel(wheel_directory: str, config_settings: Optional[dict[str, Any]] = None, metadata_directory: Optional[str] = None) -> str:
-    for older in PACKAGES.glob("*.whl"):
-        older.unlink()
+    for stale in PACKAGES.glob("*.whl"):
+        stale.unlink()
     subprocess.run([REPOSITORY / "dev", "package", "wheel"], check=True)
-    made, = PACKAGES.glob("*.whl")
-    return shutil.copy2(made, wheel_directory).rsplit("/", 1)[-1]
+    wheel, = PACKAGES.glob("*.whl")
+    return shutil.copy2(wheel, wheel_directory).rsplit("/", 1)[-1]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The container image of docker/Dockerfile with a server that is built already, for engines that have BuildKit."""
+"""Builds the container image of docker/Dockerfile from a prebuilt server binary. Requires a container engine with BuildKit."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ import shutil
 import tarfile
 from pathlib import Path
 
-from portable_directory import REPOSITORY, CannotPackage, run, strip_copy
+from portable_directory import REPOSITORY, PackagingError, run, strip_copy
 
-# Holds the server alone; the Dockerfile takes it in place of its first stage.
+# This image contains only the server binary. The Dockerfile uses it in place of its build stage.
 SERVER_IMAGE = "qdrantd-server"
 
 
 def make_image(binary: Path, version: str, work: Path, out: Path) -> Path:
-    """Leaves the image `qdrantd` in the engine, too."""
+    """Returns the path of the saved image. The image `qdrantd` also remains in the container engine."""
     if shutil.which("docker") is None:
-        raise CannotPackage("the image needs the command docker, and a running engine")
+        raise PackagingError("building the image requires the docker command and a running container engine")
     strip_copy(binary, work / "image" / "source" / "build" / "release" / "qdrantd")
     with tarfile.open(work / "server.tar", "w") as archive:
         archive.add(work / "image" / "source", "source")
@@ -28,8 +28,8 @@ def make_image(binary: Path, version: str, work: Path, out: Path) -> Path:
             "-t", f"qdrantd:{version}", REPOSITORY, env={**os.environ, "DOCKER_BUILDKIT": "1"})
     finally:
         run("docker", "image", "rm", "--force", SERVER_IMAGE)
-    made = out / f"qdrantd-{version}-image.tar.gz"
+    package = out / f"qdrantd-{version}-image.tar.gz"
     run("docker", "save", "-o", work / "image.tar", "qdrantd", f"qdrantd:{version}")
-    with open(work / "image.tar", "rb") as saved, gzip.open(made, "wb", 6) as packed:
-        shutil.copyfileobj(saved, packed)
-    return made
+    with open(work / "image.tar", "rb") as saved, gzip.open(package, "wb", 6) as compressed:
+        shutil.copyfileobj(saved, compressed)
+    return package

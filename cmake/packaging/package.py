@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes packages of a server that is built. `./dev package` builds it and calls this."""
+"""Packages a prebuilt server binary. `./dev package` builds the server and runs this script."""
 
 from __future__ import annotations
 
@@ -13,40 +13,40 @@ from pathlib import Path
 
 from container_image import make_image
 from deb_package import make_deb
-from portable_directory import REPOSITORY, CannotPackage, make_portable_folder
+from portable_directory import REPOSITORY, PackagingError, make_portable_directory
 from wheel_file import make_wheel
 
 KINDS = ("deb", "archive", "wheel", "image")
-# Of src/ui/missing/index.html.
-NO_PAGE = b"Its web page was not built."
+# This text from src/ui/missing/index.html is in the binary only if the web UI was not built.
+NO_WEB_UI_MARKER = b"Its web page was not built."
 
 
 def project_version() -> str:
-    found = re.search(r"project\(qdrantd VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())
-    if not found:
-        raise CannotPackage("CMakeLists.txt names no version")
-    return found.group(1)
+    match = re.search(r"project\(qdrantd VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())
+    if not match:
+        raise PackagingError("CMakeLists.txt does not declare a project version")
+    return match.group(1)
 
 
-def make_archive(folder: Path, version: str, out: Path) -> Path:
+def make_archive(directory: Path, version: str, out: Path) -> Path:
     name = f"qdrantd-{version}-linux-x86_64"
-    made = out / f"{name}.tar.gz"
+    package = out / f"{name}.tar.gz"
 
-    def of_nobody(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    def reset_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid = entry.gid = 0
         entry.uname = entry.gname = ""
         return entry
-    with tarfile.open(made, "w:gz", compresslevel=6) as archive:
-        archive.add(folder, name, filter=of_nobody)
-    return made
+    with tarfile.open(package, "w:gz", compresslevel=6) as archive:
+        archive.add(directory, name, filter=reset_owner)
+    return package
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("kinds", nargs="*", metavar="KIND", help=f"of {', '.join(KINDS)}; default: all but image")
-    parser.add_argument("--binary", type=Path, required=True, help="the server")
-    parser.add_argument("--out", type=Path, required=True, help="folder for the packages")
-    parser.add_argument("--version", help="default: that of CMakeLists.txt")
+    parser.add_argument("kinds", nargs="*", metavar="KIND", help=f"any of {', '.join(KINDS)} (default: all except image)")
+    parser.add_argument("--binary", type=Path, required=True, help="path of the server binary")
+    parser.add_argument("--out", type=Path, required=True, help="output directory for the packages")
+    parser.add_argument("--version", help="package version (default: the version in CMakeLists.txt)")
     options = parser.parse_args()
     for kind in options.kinds:
         if kind not in KINDS:
@@ -56,24 +56,24 @@ def main() -> int:
     try:
         version = options.version or project_version()
         if not options.binary.is_file():
-            raise CannotPackage(f"no server at {options.binary}")
-        if NO_PAGE in options.binary.read_bytes():
-            print("warning: the server has no web page, since it was built without Node.js or its packages", file=sys.stderr)
+            raise PackagingError(f"the server binary {options.binary} does not exist")
+        if NO_WEB_UI_MARKER in options.binary.read_bytes():
+            print("warning: the server has no web UI, because it was built without Node.js or the npm packages", file=sys.stderr)
         with tempfile.TemporaryDirectory(prefix="qdrantd-package-") as name:
             work = Path(name)
             if {"archive", "wheel"} & set(kinds):
-                make_portable_folder(options.binary, work / "portable")
+                make_portable_directory(options.binary, work / "portable")
             for kind in kinds:
                 if kind == "deb":
-                    made = make_deb(options.binary, version, work, options.out)
+                    package = make_deb(options.binary, version, work, options.out)
                 elif kind == "archive":
-                    made = make_archive(work / "portable", version, options.out)
+                    package = make_archive(work / "portable", version, options.out)
                 elif kind == "wheel":
-                    made = make_wheel(work / "portable", version, options.out)
+                    package = make_wheel(work / "portable", version, options.out)
                 else:
-                    made = make_image(options.binary, version, work, options.out)
-                print(f"{made} ({made.stat().st_size / 1e6:.1f} MB)", flush=True)
-    except CannotPackage as error:
+                    package = make_image(options.binary, version, work, options.out)
+                print(f"{package} ({package.stat().st_size / 1e6:.1f} MB)", flush=True)
+    except PackagingError as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A folder with the server and its libraries, which runs from any place on current distributions.
+"""Builds a relocatable directory with the server and its shared libraries, which runs on current Linux distributions.
 
-The C and C++ libraries of the system are used, since name resolution loads modules that fit only them. They are compatible
-with older programs alone: what the folder asks of them is compared with what the oldest distribution has.
+The C and C++ runtime libraries are not bundled, because name resolution loads modules that work only with the system's own libc.
+These libraries are only backward compatible, so the required symbol versions are checked against the oldest supported distribution.
 """
 
 from __future__ import annotations
@@ -13,23 +13,23 @@ import subprocess
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-# Of the system, by PEP 600 as well.
+# Libraries that the target system provides. PEP 600 allows a wheel to depend on them.
 SYSTEM_LIBRARIES = {"ld-linux-x86-64.so.2", "libc.so.6", "libm.so.6", "libdl.so.2", "libpthread.so.0", "libresolv.so.2", "librt.so.1",
                     "libgcc_s.so.1", "libstdc++.so.6"}
-# Of Ubuntu 22.04.
+# The newest symbol versions in Ubuntu 22.04, the oldest supported distribution.
 NEWEST_VERSIONS = {"GLIBC": (2, 35), "GLIBCXX": (3, 4, 30), "CXXABI": (1, 3, 13), "GCC": (12, 0, 0)}
 WHEEL_PLATFORM = "manylinux_2_35_x86_64"
 
 
-class CannotPackage(Exception):
-    """Says what is missing or does not fit."""
+class PackagingError(Exception):
+    """A prerequisite is missing or incompatible. The message says which."""
 
 
 def run(*command: str | Path, cwd: Path | None = None, env: dict[str, str] | None = None) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=cwd, env=env)
-    if done.returncode:
-        raise CannotPackage(f"{' '.join(map(str, command))} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
-    return done.stdout
+    result = subprocess.run(command, capture_output=True, text=True, check=False, cwd=cwd, env=env)
+    if result.returncode:
+        raise PackagingError(f"{' '.join(map(str, command))} exited with status {result.returncode}:\n{result.stdout}{result.stderr}")
+    return result.stdout
 
 
 def strip_copy(binary: Path, target: Path) -> None:
@@ -38,58 +38,58 @@ def strip_copy(binary: Path, target: Path) -> None:
     target.chmod(0o755)
 
 
-def carried_libraries(binary: Path) -> dict[str, Path]:
-    """By the names under which they are asked for."""
+def bundled_libraries(binary: Path) -> dict[str, Path]:
+    """Returns the paths of the libraries to bundle, keyed by soname."""
     listed = run("ldd", binary)
     if "not found" in listed:
-        raise CannotPackage(f"{binary} lacks libraries here:\n{listed}")
+        raise PackagingError(f"some shared libraries of {binary} were not found:\n{listed}")
     found = {name: Path(path) for name, path in re.findall(r"(\S+) => (/\S+)", listed)}
     return {name: path for name, path in found.items() if name not in SYSTEM_LIBRARIES}
 
 
-def check_versions(file: Path) -> None:
-    """No symbol of the system's libraries may be newer than the oldest distribution."""
+def check_symbol_versions(file: Path) -> None:
+    """Fails if the file needs a newer symbol version than the oldest supported distribution provides."""
     for name, version in set(re.findall(r"\b(GLIBC|GLIBCXX|CXXABI|GCC)_(\d+(?:\.\d+)*)$", run("objdump", "-p", file), re.MULTILINE)):
         if tuple(map(int, version.split("."))) > NEWEST_VERSIONS[name]:
-            raise CannotPackage(f"{file.name} needs {name}_{version}, which Ubuntu 22.04 does not have")
+            raise PackagingError(f"{file.name} requires {name}_{version}, which Ubuntu 22.04 does not provide")
 
 
-def owner(file: Path) -> str:
-    """The Debian package that a library is of."""
+def owning_package(file: Path) -> str:
+    """Returns the Debian package that owns a library."""
     path = str(file.resolve())
-    # Packages name paths in /usr/lib or in /lib, by their age.
-    for spelled in (path, path.removeprefix("/usr")):
-        done = subprocess.run(["dpkg", "-S", spelled], capture_output=True, text=True, check=False)
-        if done.returncode == 0:
-            return done.stdout.split(":")[0]
-    raise CannotPackage(f"no Debian package has {path}, so its licence is not known")
+    # dpkg records the path under /usr/lib or under /lib, depending on the age of the package.
+    for candidate in (path, path.removeprefix("/usr")):
+        result = subprocess.run(["dpkg", "-S", candidate], capture_output=True, text=True, check=False)
+        if result.returncode == 0:
+            return result.stdout.split(":")[0]
+    raise PackagingError(f"no Debian package owns {path}, so its licence is unknown")
 
 
-def built_in_packages() -> set[str]:
-    """Those whose code the compiler and the linker may have put into the server itself."""
+def compiled_in_packages() -> set[str]:
+    """Returns the packages whose code may be compiled or statically linked into the server."""
     listed = (REPOSITORY / "cmake" / "packages.txt").read_text().splitlines()
     return {name for name in listed if name.endswith("-dev")} - {"libgmock-dev", "libgtest-dev"} | {"libabsl-dev"}
 
 
-def copy_licences(packages: set[str], folder: Path) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
+def copy_licences(packages: set[str], directory: Path) -> None:
+    directory.mkdir(parents=True, exist_ok=True)
     for package in sorted(packages):
-        shutil.copyfile(Path("/usr/share/doc") / package / "copyright", folder / package)
-        (folder / package).chmod(0o644)
+        shutil.copyfile(Path("/usr/share/doc") / package / "copyright", directory / package)
+        (directory / package).chmod(0o644)
 
 
-def make_portable_folder(binary: Path, folder: Path) -> None:
-    """bin/qdrantd, lib/ with what it needs, and licenses/."""
-    server, libraries = folder / "bin" / "qdrantd", carried_libraries(binary)
+def make_portable_directory(binary: Path, directory: Path) -> None:
+    """Creates bin/qdrantd, lib/ with the bundled libraries, and licenses/."""
+    server, libraries = directory / "bin" / "qdrantd", bundled_libraries(binary)
     strip_copy(binary, server)
     run("patchelf", "--set-rpath", "$ORIGIN/../lib", server)
-    (folder / "lib").mkdir()
+    (directory / "lib").mkdir()
     for name, path in libraries.items():
-        copy = folder / "lib" / name
+        copy = directory / "lib" / name
         shutil.copyfile(path, copy)
         copy.chmod(0o644)
         run("patchelf", "--set-rpath", "$ORIGIN", copy)
-    for file in (server, *(folder / "lib").iterdir()):
-        check_versions(file)
-    copy_licences({owner(path) for path in libraries.values()} | built_in_packages(), folder / "licenses")
-    shutil.copyfile(REPOSITORY / "LICENSE", folder / "licenses" / "qdrantd")
+    for file in (server, *(directory / "lib").iterdir()):
+        check_symbol_versions(file)
+    copy_licences({owning_package(path) for path in libraries.values()} | compiled_in_packages(), directory / "licenses")
+    shutil.copyfile(REPOSITORY / "LICENSE", directory / "licenses" / "qdrantd")

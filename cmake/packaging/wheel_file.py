@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python wheel: the package of cmake/packaging/python/ with the portable folder inside."""
+"""Builds the Python wheel: the package in cmake/packaging/python/ with the portable directory inside it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ SOURCES = Path(__file__).resolve().parent / "python" / "qdrantd"
 METADATA = """Metadata-Version: 2.1
 Name: qdrantd
 Version: {version}
-Summary: The vector database qdrantd as a command, and as a server for tests and notebooks
+Summary: The qdrantd vector database: command-line server, and a local server for tests and notebooks
 License: Apache-2.0
 Requires-Python: >=3.9
 Provides-Extra: client
@@ -25,11 +25,11 @@ Generator: qdrantd
 Root-Is-Purelib: false
 Tag: py3-none-{platform}
 """
-COMMANDS = "[console_scripts]\nqdrantd = qdrantd.command:main\n"
+ENTRY_POINTS = "[console_scripts]\nqdrantd = qdrantd.command:main\n"
 
 
 class WheelWriter:
-    """Adds files, and lists them with their hashes as the format wants."""
+    """Adds files to a wheel and lists them with their hashes in its RECORD file."""
 
     def __init__(self, archive: zipfile.ZipFile) -> None:
         self.archive = archive
@@ -46,17 +46,17 @@ class WheelWriter:
         self.archive.writestr(name, "\n".join([*self.record, f"{name},,", ""]))
 
 
-def make_wheel(folder: Path, version: str, out: Path) -> Path:
-    made = out / f"qdrantd-{version}-py3-none-{WHEEL_PLATFORM}.whl"
-    with zipfile.ZipFile(made, "w") as archive:
+def make_wheel(directory: Path, version: str, out: Path) -> Path:
+    package = out / f"qdrantd-{version}-py3-none-{WHEEL_PLATFORM}.whl"
+    with zipfile.ZipFile(package, "w") as archive:
         wheel = WheelWriter(archive)
         for source in sorted([*SOURCES.glob("*.py"), SOURCES / "py.typed"]):
             wheel.add(f"qdrantd/{source.name}", source.read_bytes())
-        for file in sorted(path for path in folder.rglob("*") if path.is_file()):
-            wheel.add(f"qdrantd/server/{file.relative_to(folder)}", file.read_bytes(), file.stat().st_mode & 0o777)
-        about = f"qdrantd-{version}.dist-info"
-        wheel.add(f"{about}/METADATA", METADATA.format(version=version).encode())
-        wheel.add(f"{about}/WHEEL", WHEEL.format(platform=WHEEL_PLATFORM).encode())
-        wheel.add(f"{about}/entry_points.txt", COMMANDS.encode())
-        wheel.finish(f"{about}/RECORD")
-    return made
+        for file in sorted(path for path in directory.rglob("*") if path.is_file()):
+            wheel.add(f"qdrantd/server/{file.relative_to(directory)}", file.read_bytes(), file.stat().st_mode & 0o777)
+        dist_info = f"qdrantd-{version}.dist-info"
+        wheel.add(f"{dist_info}/METADATA", METADATA.format(version=version).encode())
+        wheel.add(f"{dist_info}/WHEEL", WHEEL.format(platform=WHEEL_PLATFORM).encode())
+        wheel.add(f"{dist_info}/entry_points.txt", ENTRY_POINTS.encode())
+        wheel.finish(f"{dist_info}/RECORD")
+    return package

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-# Read by `cpack --config`, from cmake/packaging/deb_package.py, which lays out the files and adds
-# version, contact and folders.
+# cmake/packaging/deb_package.py passes this file to `cpack --config`. That script stages the files
+# and sets the version, the contact and the directories.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME qdrantd)
 set(CPACK_PACKAGE_VENDOR qdrantd)
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "vector database that speaks the API of Qdrant")
-set(CPACK_PACKAGE_DESCRIPTION "It stores points, which are vectors with a JSON payload,
-finds the nearest ones by a graph, and filters them by payload.
-It runs alone or as a cluster. The official clients of Qdrant
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Qdrant-compatible vector database")
+set(CPACK_PACKAGE_DESCRIPTION "qdrantd stores vectors with JSON payloads and provides approximate
+nearest neighbour search (HNSW) with payload filtering.
+It runs standalone or as a cluster. The official Qdrant clients
 work with it over REST and gRPC.")
 set(CPACK_PACKAGE_FILE_NAME qdrantd)
 set(CPACK_PACKAGING_INSTALL_PREFIX /)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The vector database qdrantd: `with qdrantd.Server() as server: server.client()`."""
+"""Runs the qdrantd vector database from Python: `with qdrantd.Server() as server: server.client()`."""
 
 from qdrantd.server import Server, StartFailed
 

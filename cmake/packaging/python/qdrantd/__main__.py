@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`python -m qdrantd` is the command `qdrantd`."""
+"""`python -m qdrantd` is equivalent to the `qdrantd` command."""
 
 from qdrantd.command import main
 

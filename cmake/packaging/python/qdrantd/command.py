@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The command `qdrantd`: becomes the server that this package carries."""
+"""The `qdrantd` command, which executes the server binary bundled with this package."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server for tests and notebooks, which ends with the interpreter."""
+"""A local server for tests and notebooks. It stops when the interpreter exits."""
 
 from __future__ import annotations
 
@@ -23,25 +23,25 @@ if TYPE_CHECKING:
     from qdrant_client import QdrantClient
 
 LISTENING = re.compile(r"Qdrant (HTTP|gRPC) listening on (\d+)")
-LOG_LINES_TOLD = 20
+LOG_LINES_IN_ERROR = 20
 
 
 class StartFailed(RuntimeError):
-    """The server ended, or did not answer in time; the text has the end of its log."""
+    """The server exited or did not become ready in time. The message includes the last lines of its log."""
 
 
 class Server:
-    """A server on free ports of this machine.
+    """A qdrantd server that listens on free local ports.
 
     with Server() as server:
         server.client().get_collections()
 
-    It runs from the call until `stop()`, the end of the `with` block, or the end of the interpreter, also where that is killed.
+    The server starts in the constructor. It runs until `stop()` is called, the `with` block ends, or the interpreter exits or is killed.
 
-    folder    where data, snapshots and the log are kept; without one they are in a temporary folder, which goes with the server.
-    api_key   what clients must show; `client()` does.
-    settings  by the names of the configuration file: {"storage.durability": "os"}. Variables QDRANT… of this process and
-              configuration files of its folder do not reach the server.
+    folder    Directory for data, snapshots and the log. The default is a temporary directory that is deleted when the server stops.
+    api_key   API key that clients must send. `client()` sends it automatically.
+    settings  Settings, named as in the configuration file: {"storage.durability": "os"}. The server does not inherit the QDRANT_*
+              environment variables of this process or the configuration files in its working directory.
     """
 
     def __init__(self, folder: Optional[Union[str, "os.PathLike[str]"]] = None, *, api_key: Optional[str] = None,
@@ -57,11 +57,11 @@ class Server:
         self.http_port = 0
         self.grpc_port = 0
         self._process: Optional[subprocess.Popen[bytes]] = None
-        self._owner = os.getpid()
+        self._owner_pid = os.getpid()
         atexit.register(self.stop)
         try:
             self._start({**(settings or {}), **({"service.api_key": api_key} if api_key else {})})
-            self._wait(time.monotonic() + start_timeout)
+            self._wait_until_ready(time.monotonic() + start_timeout)
         except BaseException:
             self.stop()
             raise
@@ -71,17 +71,17 @@ class Server:
         return f"http://127.0.0.1:{self.http_port}"
 
     def client(self, **options: Any) -> "QdrantClient":
-        """A new client of the package qdrant-client, which takes the options."""
+        """Returns a new `qdrant_client.QdrantClient` for this server. `options` are passed to its constructor."""
         try:
             from qdrant_client import QdrantClient
         except ImportError as missing:
-            raise ImportError("Server.client() needs the package qdrant-client: pip install qdrant-client") from missing
+            raise ImportError("Server.client() requires the qdrant-client package: pip install qdrant-client") from missing
         return QdrantClient(**{"url": self.url, "grpc_port": self.grpc_port, "api_key": self.api_key, **options})
 
     def stop(self, timeout: float = 60.0) -> None:
-        """Ends the server as SIGTERM does, or kills it where it takes longer. Once it has ended, nothing happens."""
-        if os.getpid() != self._owner:
-            return  # A copy of the interpreter, made by fork, ends; not the interpreter.
+        """Stops the server with SIGTERM, and kills it after `timeout` seconds. Does nothing if the server has already stopped."""
+        if os.getpid() != self._owner_pid:
+            return  # A forked child must not stop its parent's server.
         atexit.unregister(self.stop)
         if self._process is not None:
             self._process.terminate()
@@ -101,7 +101,7 @@ class Server:
 
     def _start(self, settings: Mapping[str, object]) -> None:
         environment = {name: value for name, value in os.environ.items() if not name.upper().startswith("QDRANT_")}
-        # Port 0: one that is free, which the log then tells.
+        # With port 0, the server picks a free port and logs it.
         for name, value in {"service.host": "127.0.0.1", "service.http_port": 0, "service.grpc_port": 0,
                             "storage.storage_path": self.folder / "storage", "storage.snapshots_path": self.folder / "snapshots",
                             **settings}.items():
@@ -111,8 +111,8 @@ class Server:
         started = threading.Event()
         failure: list[OSError] = []
 
-        # The kernel ends the server with the thread that started it, so that is one which lives as long as the server.
-        def keep() -> None:
+        # The kernel terminates the server when the thread that started it exits, so that thread must live as long as the server.
+        def run_server() -> None:
             try:
                 with open(self.log_path, "ab") as log:
                     self._process = subprocess.Popen(
@@ -124,35 +124,35 @@ class Server:
                 started.set()
             if self._process is not None:
                 self._process.wait()
-        threading.Thread(target=keep, name="qdrantd", daemon=True).start()
+        threading.Thread(target=run_server, name="qdrantd", daemon=True).start()
         started.wait()
         if failure:
             raise StartFailed(f"cannot start {BINARY}: {failure[0]}") from failure[0]
 
-    def _log(self) -> str:
+    def _read_log(self) -> str:
         with open(self.log_path, "rb") as file:
             file.seek(self._log_start)
             return file.read().decode(errors="replace")
 
-    def _wait(self, deadline: float) -> None:
-        """Until it says its ports and answers that it is ready."""
+    def _wait_until_ready(self, deadline: float) -> None:
+        """Waits until the server has logged its ports and /readyz succeeds."""
         assert self._process is not None
         while not self._ready():
             code = self._process.poll()
             if code is not None or time.monotonic() > deadline:
-                what = "did not get ready in time" if code is None else f"ended with status {code}"
-                lines = self._log().splitlines()[-LOG_LINES_TOLD:]
-                raise StartFailed("\n".join([f"the server {what}; the end of its log:", *lines]))
+                reason = "did not become ready in time" if code is None else f"exited with status {code}"
+                lines = self._read_log().splitlines()[-LOG_LINES_IN_ERROR:]
+                raise StartFailed("\n".join([f"the server {reason}; the end of its log:", *lines]))
             time.sleep(0.01)
 
     def _ready(self) -> bool:
-        ports = {kind: int(port) for kind, port in LISTENING.findall(self._log())}
+        ports = {kind: int(port) for kind, port in LISTENING.findall(self._read_log())}
         if len(ports) < 2:
             return False
         self.http_port, self.grpc_port = ports["HTTP"], ports["gRPC"]
         try:
-            # Not by a proxy that the environment names.
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{self.url}/readyz", timeout=5) as answer:
-                return bool(answer.status == 200)
+            # Bypass any proxy that is configured in the environment.
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{self.url}/readyz", timeout=5) as response:
+                return bool(response.status == 200)
         except OSError:
             return False
