@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Sourced by ./dev: packages, the Python environment, configuring and building. Needs $root, $logs, $venv, $jobs.
+# Sourced by ./dev. Installs packages, creates the Python environment, configures and builds. Requires $root, $logs, $venv and $jobs.
 
 say() { printf '== %s\n' "$*"; }
 die() {
@@ -8,18 +8,18 @@ die() {
     exit 1
 }
 
-# Runs a command as root, by sudo where this user is not root.
+# Runs a command as root, through sudo if the current user is not root.
 as_root() {
     if [ "$(id -u)" = 0 ]; then
         "$@"
     elif command -v sudo >/dev/null; then
         sudo "$@"
     else
-        die "need root or sudo for: $*"
+        die "this command requires root or sudo: $*"
     fi
 }
 
-# ensure_packages LIST...: installs what is missing from the lists; does not touch apt when nothing is.
+# ensure_packages LIST...: installs the missing packages from the given list files. Does not run apt if none is missing.
 ensure_packages() {
     local wanted installed missing
     wanted=$(sed -e 's/#.*//' -e 's/[[:space:]]//g' -e '/^$/d' "$@" | sort -u)
@@ -36,7 +36,7 @@ ensure_packages() {
         as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing; } \
         >"$log" 2>&1; then
         tail -n 20 "$log" >&2
-        die "apt-get failed; whole log: $log"
+        die "apt-get failed; full log: $log"
     fi
 }
 
@@ -46,13 +46,13 @@ drop_stale_precompiled_headers() {
     [ ! -d "$root/build" ] || find "$root/build" -maxdepth 4 -name cmake_pch.hxx.pch ! -newer /var/lib/dpkg/status -delete
 }
 
-# The web page is built with Node.js; whoever has another one than Debian's keeps it.
+# The web UI is built with Node.js. An existing installation is used even if it is not Debian's.
 ensure_node() {
     command -v npm >/dev/null && return 0
     ensure_packages <(printf '%s\n' nodejs npm)
 }
 
-# The S3 server of the tests, which Debian has no package of. Without micromamba those tests fail and say what to install.
+# SeaweedFS is the S3 server for the tests, and Debian does not package it. Without micromamba, the S3 tests fail and say what to install.
 ensure_seaweedfs() {
     local prefix=$root/build/seaweedfs
     if [ -x "$prefix/bin/weed" ] || command -v weed >/dev/null || ! command -v micromamba >/dev/null; then return 0; fi
@@ -60,22 +60,22 @@ ensure_seaweedfs() {
     micromamba create -y -q -p "$prefix" -c conda-forge seaweedfs=4.18 || die "cannot install SeaweedFS into $prefix"
 }
 
-# The Python environment, made anew when the list of packages changes.
+# Creates the Python virtual environment, and recreates it whenever the requirements file changes.
 ensure_venv() {
     local list=$root/tests/requirements.txt stamp=$venv/requirements.txt
     cmp -s "$list" "$stamp" && return 0
-    say "making the Python environment (tests/requirements.txt)"
+    say "creating the Python environment (tests/requirements.txt)"
     mkdir -p "$logs"
     rm -rf "$venv"
     if ! { /usr/bin/python3 -m venv "$venv" &&
         "$venv/bin/pip" install --disable-pip-version-check -r "$list"; } >"$logs/venv.log" 2>&1; then
         tail -n 20 "$logs/venv.log" >&2
-        die "cannot make build/venv; whole log: $logs/venv.log"
+        die "cannot create build/venv; full log: $logs/venv.log"
     fi
     cp "$list" "$stamp"
 }
 
-# configure PRESET: only when there is no build folder; Ninja configures again when a CMake file changes.
+# configure PRESET: runs CMake only if the build directory is not configured yet. Ninja reconfigures when a CMake file changes.
 configure() {
     local preset=$1
     [ -f "$root/build/$preset/build.ninja" ] && return 0
@@ -87,8 +87,8 @@ configure() {
     fi
 }
 
-# build_targets PRESET TARGET...: Ninja's own progress on a terminal; elsewhere a line now and then, and the errors. With
-# QD_KEEP_GOING=1 what does not depend on a failed part is built all the same.
+# build_targets PRESET TARGET...: shows Ninja's progress on a terminal, and otherwise only occasional progress lines and the errors. With
+# QD_KEEP_GOING=1, targets that do not depend on a failed target are still built.
 build_targets() {
     local preset=$1 log started=$SECONDS
     shift
@@ -101,7 +101,7 @@ build_targets() {
     if [ -t 1 ]; then
         ninja -C "$root/build/$preset" -j "$jobs" -k "$keep_going" "$@" || status=$?
     else
-        # One line in fifty is enough to see that it moves.
+        # Every 50th line is enough to show progress.
         ninja -C "$root/build/$preset" -j "$jobs" -k "$keep_going" "$@" 2>&1 | tee "$log" |
             awk '/^\[[0-9]+\/[0-9]+\]/ && ++n % 50 == 0 { print; fflush() }' || status=$?
         [ "$status" = 0 ] || grep -nE '^FAILED|error:|undefined' "$log" | cut -c 1-300 | head -n 60 || true
