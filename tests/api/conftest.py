@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Collections of their own for API tests, on the shared server."""
+"""Fixtures that give each API test its own collections on the shared server."""
 
 import itertools
 
 import pytest
 
-_numbers = itertools.count()
+_collection_numbers = itertools.count()
 
 
 @pytest.fixture
@@ -22,23 +22,23 @@ def rest(server):
 
 @pytest.fixture
 def new_collection(rest):
-    """Makes collections that are dropped when the test ends; `body` goes to create."""
-    made = []
+    """Returns a factory for collections that are dropped when the test ends. `body` is the body of the create request."""
+    created = []
 
-    def make(body=None, size=4, distance="Dot", **more):
-        collection = rest.collection(f"c{next(_numbers)}")
+    def make(body=None, size=4, distance="Dot", **extra):
+        collection = rest.collection(f"c{next(_collection_numbers)}")
         if body is None:
             body = {"vectors": {"size": size, "distance": distance}}
-        assert collection.create({**body, **more}).result is True
-        made.append(collection)
+        assert collection.create({**body, **extra}).result is True
+        created.append(collection)
         return collection
 
     yield make
-    for collection in made:
+    for collection in created:
         collection.drop()
 
 
 @pytest.fixture
 def points(new_collection):
-    """An empty collection with an unnamed vector of four dimensions, by Dot."""
+    """An empty collection with one unnamed 4-dimensional vector and Dot distance."""
     return new_collection()

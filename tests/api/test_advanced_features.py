@@ -1,27 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Parts of the API that are not there yet are refused with a clear error; whatever is there answers rightly.
+"""Each advanced API feature either returns a correct result or is rejected with a clear error. None is silently ignored.
 
-When a part arrives it gets a suite of its own, and its line here goes.
+A feature that has its own test suite needs no case here.
 """
 
 import pytest
 
 
 @pytest.fixture
-def filled(new_collection):
+def populated(new_collection):
     collection = new_collection(size=2)
     collection.upsert([{"id": i, "vector": [i, 1], "payload": {
         "t": f"word{i} other", "d": f"2024-01-0{i}T00:00:00Z", "n": i, "g": {"lon": float(i), "lat": 0.0}}} for i in range(1, 6)]).result
     return collection
 
 
-def refused_or(answer, check):
-    """An error that says something, or a right answer."""
-    if answer.status == 200:
-        check(answer.result)
+def assert_correct_or_rejected(response, check):
+    """Accepts either a descriptive error or a result that passes `check`."""
+    if response.status == 200:
+        check(response.result)
         return
-    assert answer.status in (400, 422, 501), str(answer)
-    assert len(answer.error) > 15, str(answer)
+    assert response.status in (400, 422, 501), str(response)
+    assert len(response.error) > 15, str(response)
 
 
 def ids(result):
@@ -37,35 +37,35 @@ def ids(result):
     {"query": {"nearest": [1, 0], "mmr": {"diversity": 0.5}}}, {"query": [1, 0], "lookup_from": {"collection": "absent"}},
     {"query": {"text": "some text", "model": "some/model"}},
 ])
-def test_queries_of_other_kinds(filled, body):
-    answer = filled.query(**body)
-    if answer.status == 200:
-        assert set(ids(answer.result)) <= {1, 2, 3, 4, 5} and "lookup_from" not in body and "text" not in body["query"]
+def test_advanced_query_types(populated, body):
+    response = populated.query(**body)
+    if response.status == 200:
+        assert set(ids(response.result)) <= {1, 2, 3, 4, 5} and "lookup_from" not in body and "text" not in body["query"]
         if "recommend" in str(body):
-            assert 1 not in ids(answer.result)
+            assert 1 not in ids(response.result)
         if body.get("prefetch") == [{"query": [0, 1], "limit": 2}]:
-            assert "query" in body and len(ids(answer.result)) == 2
+            assert "query" in body and len(ids(response.result)) == 2
     else:
-        assert 400 <= answer.status < 600 and len(answer.error) > 15
+        assert 400 <= response.status < 600 and len(response.error) > 15
 
 
 @pytest.mark.parametrize("vector", [{"text": "some text", "model": "some/model"}, {"image": "https://example.org/x.png", "model": "m"}])
-def test_vectors_to_be_made_of_text(filled, vector):
-    """Refused as Qdrant does where no inference service is configured."""
+def test_inference_without_a_service_is_rejected(populated, vector):
+    """The error is the one that Qdrant returns when no inference service is configured."""
     text = "Service internal error: InferenceService URL not configured - please provide valid address in config"
-    for answer in (filled.upsert([{"id": 9, "vector": vector}]), filled.query(query=vector), filled.query(query={"nearest": vector})):
-        assert answer.expect_error(500, "") == text
+    for response in (populated.upsert([{"id": 9, "vector": vector}]), populated.query(query=vector), populated.query(query={"nearest": vector})):
+        assert response.expect_error(500, "") == text
 
 
 @pytest.mark.parametrize("order", ["n", {"key": "n", "direction": "desc"}])
-def test_order_by(filled, order):
+def test_order_by(populated, order):
     def check(result):
         found = [p["id"] for p in result["points"]]
         assert found == ([1, 2, 3, 4, 5] if order == "n" else [5, 4, 3, 2, 1])
-    assert filled.scroll(order_by=order).status >= 400, "there is no index to order by"
-    filled.create_index("n", "integer").result
-    refused_or(filled.scroll(order_by=order), check)
-    refused_or(filled.query(query={"order_by": order}), check)
+    assert populated.scroll(order_by=order).status >= 400, "order_by must fail without an index"
+    populated.create_index("n", "integer").result
+    assert_correct_or_rejected(populated.scroll(order_by=order), check)
+    assert_correct_or_rejected(populated.query(query={"order_by": order}), check)
 
 
 @pytest.mark.parametrize("body", [
@@ -74,32 +74,32 @@ def test_order_by(filled, order):
     {"vectors": {"size": 2, "distance": "Dot"}, "quantization_config": {"scalar": {"type": "int8"}}},
     {"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom"},
 ])
-def test_collections_of_other_kinds(rest, body):
+def test_advanced_collection_options(rest, body):
     collection = rest.collection("other-kind")
-    answer = collection.create(body)
+    response = collection.create(body)
     try:
-        if answer.status == 200:
-            shown = collection.info().result["config"]
+        if response.status == 200:
+            reported = collection.info().result["config"]
             for key, value in body.items():
-                assert shown.get(key, shown["params"].get(key)) == value, "accepted, so it must be shown"
+                assert reported.get(key, reported["params"].get(key)) == value, "an accepted option must appear in the collection info"
         else:
-            assert answer.status in (400, 422, 501) and len(answer.error) > 15, str(answer)
+            assert response.status in (400, 422, 501) and len(response.error) > 15, str(response)
             assert collection.info().status == 404
     finally:
         collection.drop()
 
 
 @pytest.mark.parametrize("schema", ["geo", "datetime", "text", "uuid", {"type": "text", "tokenizer": "word"}])
-def test_other_indexes(filled, schema):
+def test_advanced_payload_index_types(populated, schema):
     kind = schema if isinstance(schema, str) else schema["type"]
-    answer = filled.create_index("d", schema)
-    if answer.status == 200:
-        assert filled.info().result["payload_schema"]["d"]["data_type"] == kind
+    response = populated.create_index("d", schema)
+    if response.status == 200:
+        assert populated.info().result["payload_schema"]["d"]["data_type"] == kind
     else:
-        assert answer.status in (400, 422, 501) and kind in answer.error, str(answer)
-        assert filled.info().result["payload_schema"] == {}
+        assert response.status in (400, 422, 501) and kind in response.error, str(response)
+        assert populated.info().result["payload_schema"] == {}
 
 
-def test_shard_keys_need_a_cluster(filled):
-    answer = filled.client.put(filled.path + "/shards", {"shard_key": "x"})
-    assert answer.expect_error(405, "") == "Qdrant is running in standalone mode"
+def test_shard_keys_need_a_cluster(populated):
+    response = populated.client.put(populated.path + "/shards", {"shard_key": "x"})
+    assert response.expect_error(405, "") == "Qdrant is running in standalone mode"

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Aliases (data.md 2.1, 2.5)."""
+"""Collection aliases."""
 
 import pytest
 
 pytestmark = pytest.mark.smoke
 
 
-def act(rest, *actions):
+def update_aliases(rest, *actions):
     return rest.post("/collections/aliases", {"actions": list(actions)})
 
 
@@ -26,9 +26,9 @@ def all_aliases(rest):
     return {one["alias_name"]: one["collection_name"] for one in rest.get("/aliases").result["aliases"]}
 
 
-def test_an_alias_stands_for_its_collection(rest, points):
+def test_alias_resolves_to_its_collection(rest, points):
     alias = f"{points.name}-alias"
-    assert act(rest, create(points.name, alias)).result is True
+    assert update_aliases(rest, create(points.name, alias)).result is True
     named = rest.collection(alias)
     assert named.upsert([{"id": 1, "vector": [1, 2, 3, 4], "payload": {"a": 1}}]).result["status"] == "completed"
     assert points.ids() == named.ids() == [1]
@@ -41,75 +41,75 @@ def test_an_alias_stands_for_its_collection(rest, points):
     assert all_aliases(rest)[alias] == points.name
     assert rest.get(f"{points.path}/aliases").result == {
         "aliases": [{"alias_name": alias, "collection_name": points.name}]}
-    # Dropping never follows an alias.
+    # Deleting a collection does not resolve aliases.
     assert named.drop().result is False
     assert points.ids() == [1]
-    assert act(rest, drop(alias)).result is True
+    assert update_aliases(rest, drop(alias)).result is True
     assert named.info().status == 404
 
 
-def test_switching_in_one_request(rest, new_collection):
+def test_alias_switch_in_one_request(rest, new_collection):
     blue, green = new_collection(), new_collection()
     blue.upsert([{"id": 1, "vector": [1, 1, 1, 1]}]).result
     green.upsert([{"id": 2, "vector": [1, 1, 1, 1]}]).result
     live = rest.collection(f"live-{blue.name}")
-    assert act(rest, create(blue.name, live.name)).result is True
+    assert update_aliases(rest, create(blue.name, live.name)).result is True
     assert live.ids() == [1]
-    assert act(rest, drop(live.name), create(green.name, live.name)).result is True
+    assert update_aliases(rest, drop(live.name), create(green.name, live.name)).result is True
     assert live.ids() == [2]
-    # An existing alias is moved silently.
-    assert act(rest, create(blue.name, live.name)).result is True
+    # Creating an existing alias repoints it without an error.
+    assert update_aliases(rest, create(blue.name, live.name)).result is True
     assert live.ids() == [1]
 
 
-def test_names_that_collide(rest, new_collection):
+def test_alias_and_collection_names_cannot_collide(rest, new_collection):
     one, two = new_collection(), new_collection()
-    answer = act(rest, create(one.name, two.name))
-    assert answer.status == 409 and answer.error
+    response = update_aliases(rest, create(one.name, two.name))
+    assert response.status == 409 and response.error
     alias = f"taken-{one.name}"
-    assert act(rest, create(one.name, alias)).result is True
+    assert update_aliases(rest, create(one.name, alias)).result is True
     rest.collection(alias).create({}).expect_error(
         400, f"Can't create collection with name {alias}. Alias with the same name already exists")
 
 
-def test_targets_that_are_missing(rest, points):
-    act(rest, create("absent", "some")).expect_error(404, "Not found: Collection `absent` doesn't exist!")
+def test_missing_collections_and_aliases(rest, points):
+    update_aliases(rest, create("absent", "some")).expect_error(404, "Not found: Collection `absent` doesn't exist!")
     alias = f"a-{points.name}"
-    assert act(rest, create(points.name, alias)).result is True
-    assert act(rest, create(alias, "second")).status == 404
-    assert act(rest, drop("never-there")).result is True
-    act(rest, rename("never-there", "x")).expect_error(404, "Not found: Alias never-there does not exists!")
+    assert update_aliases(rest, create(points.name, alias)).result is True
+    assert update_aliases(rest, create(alias, "second")).status == 404
+    assert update_aliases(rest, drop("never-there")).result is True
+    update_aliases(rest, rename("never-there", "x")).expect_error(404, "Not found: Alias never-there does not exists!")
 
 
 def test_rename_overwrites(rest, new_collection):
     one, two = new_collection(), new_collection()
     a, b = f"a-{one.name}", f"b-{one.name}"
-    assert act(rest, create(one.name, a), create(two.name, b), rename(a, b)).result is True
+    assert update_aliases(rest, create(one.name, a), create(two.name, b), rename(a, b)).result is True
     found = all_aliases(rest)
     assert a not in found and found[b] == one.name
 
 
-def test_actions_before_a_failing_one_stay(rest, points):
+def test_actions_before_a_failed_action_stay_applied(rest, points):
     first, third = f"first-{points.name}", f"third-{points.name}"
-    answer = act(rest, create(points.name, first), rename("never-there", "x"), create(points.name, third))
-    assert answer.status == 404
+    response = update_aliases(rest, create(points.name, first), rename("never-there", "x"), create(points.name, third))
+    assert response.status == 404
     assert first in all_aliases(rest) and third not in all_aliases(rest)
 
 
 def test_dropping_a_collection_drops_its_aliases(rest, new_collection):
     collection = new_collection()
     alias = f"gone-{collection.name}"
-    assert act(rest, create(collection.name, alias)).result is True
+    assert update_aliases(rest, create(collection.name, alias)).result is True
     assert collection.drop().result is True
     assert alias not in all_aliases(rest)
     assert rest.collection(alias).info().status == 404
 
 
-def test_get_of_the_literal_route_is_a_collection(rest):
+def test_get_collections_aliases_treats_aliases_as_a_collection_name(rest):
     rest.get("/collections/aliases").expect_error(404, "Collection `aliases` doesn't exist!")
 
 
 @pytest.mark.parametrize("body", [{}, {"actions": 1}, {"actions": [{}]}, {"actions": [{"other": {}}]},
                                   {"actions": [{"create_alias": {"alias_name": "x"}}]}])
-def test_bad_bodies(rest, body):
+def test_malformed_bodies_are_rejected(rest, body):
     rest.post("/collections/aliases", body).expect_error(400, "Format error in JSON body: ")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The official Python client, unmodified, against the real server, over REST and over gRPC."""
+"""The unmodified official Python client against the server, over REST and gRPC."""
 
 import uuid
 
@@ -21,11 +21,11 @@ def client(server, request):
     client.close()
 
 
-def status_of(refused):
-    """What a refusal says, as REST tells it."""
-    if isinstance(refused, UnexpectedResponse):
-        return refused.status_code
-    return {grpc.StatusCode.ALREADY_EXISTS: 409, grpc.StatusCode.NOT_FOUND: 404}[refused.code()]
+def status_of(error):
+    """Returns the HTTP status that corresponds to a REST or gRPC error."""
+    if isinstance(error, UnexpectedResponse):
+        return error.status_code
+    return {grpc.StatusCode.ALREADY_EXISTS: 409, grpc.StatusCode.NOT_FOUND: 404}[error.code()]
 
 
 @pytest.fixture
@@ -37,12 +37,12 @@ def name(client):
 
 
 @pytest.fixture
-def rows():
+def vectors():
     return numpy.random.default_rng(7).standard_normal((500, SIZE)).astype(numpy.float32)
 
 
-def nearest(rows, query, k):
-    unit = rows / numpy.linalg.norm(rows, axis=1, keepdims=True)
+def nearest(vectors, query, k):
+    unit = vectors / numpy.linalg.norm(vectors, axis=1, keepdims=True)
     scores = unit @ (query / numpy.linalg.norm(query))
     order = numpy.argsort(-scores)[:k]
     return [(int(i), float(scores[i])) for i in order]
@@ -57,9 +57,9 @@ def test_collections(client, name):
                                     hnsw_config=models.HnswConfigDiff(m=20))
     info = client.get_collection(name)
     assert info.config.optimizer_config.indexing_threshold == 1000 and info.config.hnsw_config.m == 20
-    with pytest.raises((UnexpectedResponse, grpc.RpcError)) as refused:
+    with pytest.raises((UnexpectedResponse, grpc.RpcError)) as rejected:
         client.create_collection(name, vectors_config=models.VectorParams(size=1, distance=models.Distance.DOT))
-    assert status_of(refused.value) == 409
+    assert status_of(rejected.value) == 409
     assert client.delete_collection("absent") is False
     assert client.recreate_collection(name, vectors_config=models.VectorParams(size=SIZE, distance=models.Distance.DOT))
 
@@ -68,119 +68,119 @@ def test_server_information(client):
     assert client.info().version == "1.20.3"
 
 
-@pytest.mark.parametrize("how", ["points", "columns", "collection", "parallel"])
-def test_uploads(client, name, rows, how):
-    payloads = [{"n": i, "group": f"g{i % 3}"} for i in range(len(rows))]
-    if how == "points":
-        client.upload_points(name, (models.PointStruct(id=i, vector=rows[i].tolist(), payload=payloads[i]) for i in range(len(rows))),
+@pytest.mark.parametrize("method", ["points", "columns", "collection", "parallel"])
+def test_uploads(client, name, vectors, method):
+    payloads = [{"n": i, "group": f"g{i % 3}"} for i in range(len(vectors))]
+    if method == "points":
+        client.upload_points(name, (models.PointStruct(id=i, vector=vectors[i].tolist(), payload=payloads[i]) for i in range(len(vectors))),
                              batch_size=64, wait=True)
-    elif how == "columns":
-        client.upsert(name, models.Batch(ids=list(range(len(rows))), vectors=rows.tolist(), payloads=payloads), wait=True)
+    elif method == "columns":
+        client.upsert(name, models.Batch(ids=list(range(len(vectors))), vectors=vectors.tolist(), payloads=payloads), wait=True)
     else:
-        client.upload_collection(name, vectors=rows, payload=payloads, ids=range(len(rows)), batch_size=50, wait=True,
-                                 parallel=2 if how == "parallel" else 1)
-    assert client.count(name).count == len(rows)
-    query = rows[3] + 0.1
+        client.upload_collection(name, vectors=vectors, payload=payloads, ids=range(len(vectors)), batch_size=50, wait=True,
+                                 parallel=2 if method == "parallel" else 1)
+    assert client.count(name).count == len(vectors)
+    query = vectors[3] + 0.1
     hits = client.query_points(name, query=query.tolist(), limit=10, with_payload=True,
                                search_params=models.SearchParams(exact=True)).points
-    expected = nearest(rows, query, 10)
+    expected = nearest(vectors, query, 10)
     assert [h.id for h in hits] == [i for i, _ in expected]
     assert [h.score for h in hits] == [pytest.approx(s, abs=1e-5) for _, s in expected]
     assert hits[0].payload == payloads[hits[0].id]
 
 
 @pytest.fixture
-def filled(client, name, rows):
-    client.upload_collection(name, vectors=rows, payload=[{"n": i, "group": f"g{i % 3}", "tags": [f"t{i % 5}", "all"]}
-                                                          for i in range(len(rows))], ids=range(len(rows)), wait=True)
+def populated(client, name, vectors):
+    client.upload_collection(name, vectors=vectors, payload=[{"n": i, "group": f"g{i % 3}", "tags": [f"t{i % 5}", "all"]}
+                                                             for i in range(len(vectors))], ids=range(len(vectors)), wait=True)
     return name
 
 
-def keyword(value):
+def group_filter(value):
     return models.Filter(must=[models.FieldCondition(key="group", match=models.MatchValue(value=value))])
 
 
-def test_queries(client, filled, rows):
-    hits = client.query_points(filled, query=rows[7].tolist(), query_filter=keyword("g1"), limit=5, with_vectors=True).points
+def test_queries(client, populated, vectors):
+    hits = client.query_points(populated, query=vectors[7].tolist(), query_filter=group_filter("g1"), limit=5, with_vectors=True).points
     assert len(hits) == 5 and hits[0].id == 7 and hits[0].score == pytest.approx(1.0, abs=1e-5)
     assert all(h.id % 3 == 1 for h in hits)
-    unit = rows[7] / numpy.linalg.norm(rows[7])
+    unit = vectors[7] / numpy.linalg.norm(vectors[7])
     assert hits[0].vector == [pytest.approx(float(x), abs=1e-6) for x in unit]
-    by_id = client.query_points(filled, query=7, limit=5).points
+    by_id = client.query_points(populated, query=7, limit=5).points
     assert 7 not in [h.id for h in by_id] and len(by_id) == 5
-    batch = client.query_batch_points(filled, requests=[
-        models.QueryRequest(query=rows[1].tolist(), limit=1), models.QueryRequest(query=rows[2].tolist(), limit=2, filter=keyword("g2"))])
+    batch = client.query_batch_points(populated, requests=[
+        models.QueryRequest(query=vectors[1].tolist(), limit=1), models.QueryRequest(query=vectors[2].tolist(), limit=2, filter=group_filter("g2"))])
     assert [b.points[0].id for b in batch] == [1, 2] and len(batch[1].points) == 2
-    assert client.query_points(filled, query=rows[0].tolist(), score_threshold=0.999).points[0].id == 0
-    assert [p.id for p in client.query_points(filled, limit=4).points] == [0, 1, 2, 3]
+    assert client.query_points(populated, query=vectors[0].tolist(), score_threshold=0.999).points[0].id == 0
+    assert [p.id for p in client.query_points(populated, limit=4).points] == [0, 1, 2, 3]
 
 
-def test_reading(client, filled):
+def test_scroll_count_and_retrieve(client, populated):
     seen, offset = [], None
     while True:
-        page, offset = client.scroll(filled, scroll_filter=keyword("g0"), limit=50, offset=offset)
+        page, offset = client.scroll(populated, scroll_filter=group_filter("g0"), limit=50, offset=offset)
         seen += [p.id for p in page]
         if offset is None:
             break
     assert seen == list(range(0, 500, 3))
-    assert client.count(filled, count_filter=keyword("g0"), exact=True).count == len(seen)
-    records = client.retrieve(filled, [3, 999, 1], with_payload=["n"], with_vectors=False)
+    assert client.count(populated, count_filter=group_filter("g0"), exact=True).count == len(seen)
+    records = client.retrieve(populated, [3, 999, 1], with_payload=["n"], with_vectors=False)
     assert [(r.id, r.payload, r.vector) for r in records] == [(3, {"n": 3}, None), (1, {"n": 1}, None)]
     with pytest.raises((UnexpectedResponse, grpc.RpcError)) as missing:
         client.retrieve("absent", [1])
     assert status_of(missing.value) == 404
 
 
-def test_changes(client, filled):
-    done = models.UpdateStatus.COMPLETED
-    assert client.set_payload(filled, {"x": 1}, points=[1, 2], wait=True).status == done
-    assert client.overwrite_payload(filled, {"y": 1}, points=[3], wait=True).status == done
-    assert client.delete_payload(filled, ["n"], points=[1], wait=True).status == done
-    assert client.clear_payload(filled, points_selector=[4], wait=True).status == done
-    assert client.set_payload(filled, {"deep": {"z": 1}}, points=keyword("g0"), wait=True).status == done
-    assert client.set_payload(filled, {"w": 2}, key="deep", points=[0], wait=True).status == done
-    records = {r.id: r.payload for r in client.retrieve(filled, [0, 1, 3, 4])}
+def test_updates(client, populated):
+    completed = models.UpdateStatus.COMPLETED
+    assert client.set_payload(populated, {"x": 1}, points=[1, 2], wait=True).status == completed
+    assert client.overwrite_payload(populated, {"y": 1}, points=[3], wait=True).status == completed
+    assert client.delete_payload(populated, ["n"], points=[1], wait=True).status == completed
+    assert client.clear_payload(populated, points_selector=[4], wait=True).status == completed
+    assert client.set_payload(populated, {"deep": {"z": 1}}, points=group_filter("g0"), wait=True).status == completed
+    assert client.set_payload(populated, {"w": 2}, key="deep", points=[0], wait=True).status == completed
+    records = {r.id: r.payload for r in client.retrieve(populated, [0, 1, 3, 4])}
     assert records[0]["deep"] == {"z": 1, "w": 2}
     assert records[1] == {"group": "g1", "tags": ["t1", "all"], "x": 1}
     assert records[3] == {"y": 1} and records[4] == {}
-    assert client.update_vectors(filled, [models.PointVectors(id=5, vector=[1.0] * SIZE)], wait=True).status == done
-    assert client.query_points(filled, query=[1.0] * SIZE, limit=1).points[0].id == 5
-    assert client.delete_vectors(filled, [""], points=[5], wait=True).status == done
-    assert client.retrieve(filled, [5], with_vectors=True)[0].vector == {}
-    assert client.delete(filled, points_selector=[6, 7], wait=True).status == done
-    assert client.delete(filled, points_selector=models.FilterSelector(filter=keyword("g2")), wait=True).status == done
-    assert all(i % 3 != 2 and i not in (6, 7) for i in (p.id for p in client.scroll(filled, limit=1000)[0]))
-    results = client.batch_update_points(filled, [
+    assert client.update_vectors(populated, [models.PointVectors(id=5, vector=[1.0] * SIZE)], wait=True).status == completed
+    assert client.query_points(populated, query=[1.0] * SIZE, limit=1).points[0].id == 5
+    assert client.delete_vectors(populated, [""], points=[5], wait=True).status == completed
+    assert client.retrieve(populated, [5], with_vectors=True)[0].vector == {}
+    assert client.delete(populated, points_selector=[6, 7], wait=True).status == completed
+    assert client.delete(populated, points_selector=models.FilterSelector(filter=group_filter("g2")), wait=True).status == completed
+    assert all(i % 3 != 2 and i not in (6, 7) for i in (p.id for p in client.scroll(populated, limit=1000)[0]))
+    results = client.batch_update_points(populated, [
         models.UpsertOperation(upsert=models.PointsList(points=[models.PointStruct(id=1000, vector=[0.5] * SIZE)])),
         models.SetPayloadOperation(set_payload=models.SetPayload(payload={"q": 1}, points=[1000])),
         models.DeleteOperation(delete=models.PointIdsList(points=[1]))], wait=True)
-    assert [r.status for r in results] == [done] * 3
-    assert client.retrieve(filled, [1000, 1])[0].payload == {"q": 1}
+    assert [r.status for r in results] == [completed] * 3
+    assert client.retrieve(populated, [1000, 1])[0].payload == {"q": 1}
 
 
-def test_conditional_upsert(client, filled):
-    client.upsert(filled, [models.PointStruct(id=1, vector=[1.0] * SIZE, payload={"v": 2})], wait=True, update_filter=keyword("other"))
-    assert client.retrieve(filled, [1])[0].payload["n"] == 1
-    client.upsert(filled, [models.PointStruct(id=1, vector=[1.0] * SIZE, payload={"v": 2})], wait=True, update_filter=keyword("g1"))
-    assert client.retrieve(filled, [1])[0].payload == {"v": 2}
+def test_conditional_upsert(client, populated):
+    client.upsert(populated, [models.PointStruct(id=1, vector=[1.0] * SIZE, payload={"v": 2})], wait=True, update_filter=group_filter("other"))
+    assert client.retrieve(populated, [1])[0].payload["n"] == 1
+    client.upsert(populated, [models.PointStruct(id=1, vector=[1.0] * SIZE, payload={"v": 2})], wait=True, update_filter=group_filter("g1"))
+    assert client.retrieve(populated, [1])[0].payload == {"v": 2}
 
 
-def test_payload_indexes(client, filled):
+def test_payload_indexes(client, populated):
     for field, schema in (("group", models.PayloadSchemaType.KEYWORD), ("n", models.IntegerIndexParams(type="integer", lookup=True, range=True)),
                           ("tags", "keyword")):
-        assert client.create_payload_index(filled, field, field_schema=schema, wait=True).status == models.UpdateStatus.COMPLETED
-    info = client.get_collection(filled)
+        assert client.create_payload_index(populated, field, field_schema=schema, wait=True).status == models.UpdateStatus.COMPLETED
+    info = client.get_collection(populated)
     assert {k: v.points for k, v in info.payload_schema.items()} == {"group": 500, "n": 500, "tags": 500}
     both = models.Filter(must=[models.FieldCondition(key="tags", match=models.MatchAny(any=["t1", "t2"])),
                                models.FieldCondition(key="n", range=models.Range(gte=10, lt=20))])
-    assert [p.id for p in client.scroll(filled, scroll_filter=both, limit=100)[0]] == [11, 12, 16, 17]
-    assert client.delete_payload_index(filled, "tags", wait=True).status == models.UpdateStatus.COMPLETED
-    assert set(client.get_collection(filled).payload_schema) == {"group", "n"}
+    assert [p.id for p in client.scroll(populated, scroll_filter=both, limit=100)[0]] == [11, 12, 16, 17]
+    assert client.delete_payload_index(populated, "tags", wait=True).status == models.UpdateStatus.COMPLETED
+    assert set(client.get_collection(populated).payload_schema) == {"group", "n"}
 
 
-def test_filters_of_every_kind(client, filled):
+def test_all_condition_types(client, populated):
     def ids(**clauses):
-        return [p.id for p in client.scroll(filled, scroll_filter=models.Filter(**clauses), limit=1000)[0]]
+        return [p.id for p in client.scroll(populated, scroll_filter=models.Filter(**clauses), limit=1000)[0]]
     field = models.FieldCondition
     assert ids(must=[field(key="n", range=models.Range(lt=3))]) == [0, 1, 2]
     assert ids(must=[models.HasIdCondition(has_id=[4, 5])], must_not=[field(key="n", match=models.MatchValue(value=4))]) == [5]
@@ -193,15 +193,15 @@ def test_filters_of_every_kind(client, filled):
         field(key="tags", match=models.MatchValue(value="t3"))])) == [0, 3] + [i for i in range(4, 500) if i % 3 == 0 and i % 5 == 3]
 
 
-def test_aliases(client, filled):
-    alias = f"alias-{filled}"
+def test_aliases(client, populated):
+    alias = f"alias-{populated}"
     assert client.update_collection_aliases([models.CreateAliasOperation(
-        create_alias=models.CreateAlias(collection_name=filled, alias_name=alias))])
-    assert [a.alias_name for a in client.get_collection_aliases(filled).aliases] == [alias]
+        create_alias=models.CreateAlias(collection_name=populated, alias_name=alias))])
+    assert [a.alias_name for a in client.get_collection_aliases(populated).aliases] == [alias]
     assert alias in [a.alias_name for a in client.get_aliases().aliases]
     assert client.count(alias).count == 500
     assert client.update_collection_aliases([models.DeleteAliasOperation(delete_alias=models.DeleteAlias(alias_name=alias))])
-    assert client.get_collection_aliases(filled).aliases == []
+    assert client.get_collection_aliases(populated).aliases == []
 
 
 def test_named_vectors_and_uuids(client):

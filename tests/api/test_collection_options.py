@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Collections as the official client makes, changes and inspects them, with every kind of vector (data.md 2, new-in-1.20.md 8, 9)."""
+"""Creating, updating and inspecting collections with every vector type through the official client."""
 
 import datetime
 import uuid
@@ -38,14 +38,14 @@ def name(client: QdrantClient) -> Iterator[str]:
     client.delete_collection(name)
 
 
-def refusal(call: Any, *arguments: Any, **more: Any) -> str:
-    with pytest.raises(UnexpectedResponse) as refused:
-        call(*arguments, **more)
-    assert refused.value.status_code in (400, 422), refused.value
-    return refused.value.content.decode()
+def rejection_message(call: Any, *arguments: Any, **extra: Any) -> str:
+    with pytest.raises(UnexpectedResponse) as rejected:
+        call(*arguments, **extra)
+    assert rejected.value.status_code in (400, 422), rejected.value
+    return rejected.value.content.decode()
 
 
-def test_what_was_given_is_shown(client: QdrantClient, name: str) -> None:
+def test_collection_info_reports_the_given_options(client: QdrantClient, name: str) -> None:
     before = datetime.datetime.now(datetime.timezone.utc)
     assert client.create_collection(
         name, vectors_config=DENSE, sparse_vectors_config=SPARSE, quantization_config=SCALAR, metadata={"a": [1]},
@@ -59,7 +59,7 @@ def test_what_was_given_is_shown(client: QdrantClient, name: str) -> None:
     assert info.warnings is None
 
 
-def test_patches_change_what_they_name(client: QdrantClient, name: str) -> None:
+def test_update_changes_only_the_given_options(client: QdrantClient, name: str) -> None:
     client.create_collection(name, vectors_config=DENSE, sparse_vectors_config=SPARSE, quantization_config=SCALAR)
     created = client.get_collection(name).created_at
     turbo = models.TurboQuantization(turbo=models.TurboQuantQuantizationConfig(bits=models.TurboQuantBitSize.BITS2))
@@ -76,7 +76,7 @@ def test_patches_change_what_they_name(client: QdrantClient, name: str) -> None:
     assert info.config.params.id_tracker.memory == models.Memory.COLD
     client.update_collection(name, quantization_config=models.Disabled.DISABLED)
     assert client.get_collection(name).config.quantization_config is None
-    assert "Not existing vector name error: none" in refusal(
+    assert "Not existing vector name error: none" in rejection_message(
         client.update_collection, name, sparse_vectors_config={"none": models.SparseVectorParams()})
 
 
@@ -91,12 +91,12 @@ def test_patches_change_what_they_name(client: QdrantClient, name: str) -> None:
     ({"quantization_config": {"scalar": {"type": "int8", "quantile": 2}}}, 422, "must be from 0.5 to 1"),
     ({"quantization_config": {"product": {"compression": "x5"}}}, 400, "unknown variant `x5`"),
 ])
-def test_mistakes_are_named(rest: Any, body: dict[str, Any], status: int, text: str) -> None:
-    rest.collection("mistaken").create(body).expect_error(status, text)
-    assert rest.collection("mistaken").info().status == 404
+def test_invalid_options_are_rejected_with_a_reason(rest: Any, body: dict[str, Any], status: int, text: str) -> None:
+    rest.collection("invalid-options").create(body).expect_error(status, text)
+    assert rest.collection("invalid-options").info().status == 404
 
 
-def test_names_of_folders_are_refused(rest: Any) -> None:
+def test_dot_and_dot_dot_are_rejected_as_names(rest: Any) -> None:
     for name in ("%2E", "%2E%2E"):
         rest.put(f"/collections/{name}", {}).expect_error(422, "it is used as a directory name on disk")
     for name in ("...", "a.b"):
@@ -104,7 +104,7 @@ def test_names_of_folders_are_refused(rest: Any) -> None:
         assert rest.delete(f"/collections/{name}").result is True
 
 
-def test_vectors_come_and_go(client: QdrantClient, name: str) -> None:
+def test_named_vectors_can_be_added_and_deleted(client: QdrantClient, name: str) -> None:
     client.create_collection(name, vectors_config=DENSE["plain"])
     client.upsert(name, [models.PointStruct(id=1, vector=[1, 2])])
     dense = models.DenseVectorNameConfig(dense=models.DenseVectorConfig(size=3, distance=models.Distance.COSINE))
@@ -114,10 +114,10 @@ def test_vectors_come_and_go(client: QdrantClient, name: str) -> None:
         assert client.create_vector_name(name, "words", words).status == models.UpdateStatus.COMPLETED
     params = client.get_collection(name).config.params
     assert set(params.vectors) == {"", "more"} and params.vectors["more"].size == 3 and set(params.sparse_vectors) == {"words"}
-    assert "already exists with a different configuration" in refusal(client.create_vector_name, name, "more", models.DenseVectorNameConfig(
+    assert "already exists with a different configuration" in rejection_message(client.create_vector_name, name, "more", models.DenseVectorNameConfig(
         dense=models.DenseVectorConfig(size=4, distance=models.Distance.COSINE)))
-    assert "already exists as a sparse vector" in refusal(client.create_vector_name, name, "words", dense)
-    assert "already exists as a dense vector" in refusal(client.create_vector_name, name, "more", words)
+    assert "already exists as a sparse vector" in rejection_message(client.create_vector_name, name, "words", dense)
+    assert "already exists as a dense vector" in rejection_message(client.create_vector_name, name, "more", words)
 
     sparse = models.SparseVector(indices=[1], values=[1.0])
     client.upsert(name, [models.PointStruct(id=2, vector={"": [3, 4], "more": [0, 0, 2], "words": sparse})])
@@ -126,37 +126,37 @@ def test_vectors_come_and_go(client: QdrantClient, name: str) -> None:
     for _ in range(2):
         assert client.delete_vector_name(name, "more").status == models.UpdateStatus.COMPLETED
     assert client.retrieve(name, [2], with_vectors=True)[0].vector == {"": [3, 4], "words": sparse}
-    assert "Not existing vector name error: more" in refusal(client.upsert, name, [models.PointStruct(id=3, vector={"more": [1, 1, 1]})])
-    # The name may come again, as something else, and nothing of the old one with it.
+    assert "Not existing vector name error: more" in rejection_message(client.upsert, name, [models.PointStruct(id=3, vector={"more": [1, 1, 1]})])
+    # A deleted name can be reused for another vector type, and the old vectors do not reappear.
     client.create_vector_name(name, "more", words)
     assert client.retrieve(name, [2], with_vectors=True)[0].vector == {"": [3, 4], "words": sparse}
 
 
-def test_strict_mode_limits_single_vectors(client: QdrantClient, name: str) -> None:
+def test_strict_mode_limits_multivector_and_sparse_vector_size(client: QdrantClient, name: str) -> None:
     client.create_collection(
         name, vectors_config={"rows": DENSE["rows"]}, sparse_vectors_config={"words": SPARSE["words"]},
         strict_mode_config=models.StrictModeConfig(
             enabled=True, multivector_config={"rows": models.StrictModeMultivector(max_vectors=2)},
             sparse_config={"words": models.StrictModeSparse(max_length=2)}, max_payload_index_count=0))
-    fits = {"rows": [[1, 2], [3, 4]], "words": models.SparseVector(indices=[1, 2], values=[1, 1])}
-    client.upsert(name, [models.PointStruct(id=1, vector=fits)])
-    assert "Multivector 'rows' has a limit of 2 vectors, but 3 were provided!" in refusal(
+    within_limits = {"rows": [[1, 2], [3, 4]], "words": models.SparseVector(indices=[1, 2], values=[1, 1])}
+    client.upsert(name, [models.PointStruct(id=1, vector=within_limits)])
+    assert "Multivector 'rows' has a limit of 2 vectors, but 3 were provided!" in rejection_message(
         client.upsert, name, [models.PointStruct(id=2, vector={"rows": [[1, 2]] * 3})])
-    assert "Sparse vector 'words' has a limit of 2 indices, but 3 were provided!" in refusal(
+    assert "Sparse vector 'words' has a limit of 2 indices, but 3 were provided!" in rejection_message(
         client.upsert, name, [models.PointStruct(id=2, vector={"words": models.SparseVector(indices=[1, 2, 3], values=[1, 1, 1])})])
-    assert "Collection already has the maximum number of payload indices (0)" in refusal(client.create_payload_index, name, "a", "keyword")
+    assert "Collection already has the maximum number of payload indices (0)" in rejection_message(client.create_payload_index, name, "a", "keyword")
 
 
-def test_optimizations_are_those_of_the_shards(client: QdrantClient, name: str, rest: Any) -> None:
+def test_optimizations_endpoint_reports_each_shard(client: QdrantClient, name: str, rest: Any) -> None:
     client.create_collection(name, vectors_config=DENSE["plain"], shard_number=2)
     client.upsert(name, [models.PointStruct(id=i, vector=[i, 1]) for i in range(20)])
-    shown = client.get_optimizations(name, with_=["queued", "idle_segments"])
-    assert shown.running == [] and shown.queued == [] and shown.summary.idle_segments == 2
-    assert sum(segment.points_count for segment in shown.idle_segments) == 20
+    optimizations = client.get_optimizations(name, with_=["queued", "idle_segments"])
+    assert optimizations.running == [] and optimizations.queued == [] and optimizations.summary.idle_segments == 2
+    assert sum(segment.points_count for segment in optimizations.idle_segments) == 20
     rest.get(f"/collections/{name}/optimizations?with=thing").expect_error(400, "Unknown field in 'with' parameter: thing")
 
 
-def test_useless_options_give_warnings(client: QdrantClient, name: str) -> None:
+def test_ineffective_options_produce_warnings(client: QdrantClient, name: str) -> None:
     client.create_collection(name, vectors_config=DENSE["plain"], hnsw_config=models.HnswConfigDiff(inline_storage=True))
     assert "inline_storage" in client.get_collection(name).warnings[0].message
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Creating, showing, changing and dropping collections (data.md 2)."""
+"""Creating, inspecting, updating and deleting collections."""
 
 import pytest
 
@@ -12,7 +12,7 @@ DEFAULT_OPTIMIZER = {"deleted_threshold": 0.2, "vacuum_min_vector_number": 1000,
                      "flush_interval_sec": 5, "max_optimization_threads": None, "prevent_unoptimized": None}
 
 
-def test_minimal_collection_shows_all_defaults(new_collection):
+def test_minimal_collection_reports_all_defaults(new_collection):
     collection = new_collection({"vectors": {"size": 4, "distance": "Dot"}})
     info = collection.info().result
     config = info["config"]
@@ -33,20 +33,20 @@ def test_minimal_collection_shows_all_defaults(new_collection):
     assert info["update_queue"]["length"] == 0
 
 
-def test_empty_body_makes_a_collection_without_vectors(new_collection):
+def test_empty_body_creates_a_collection_without_vectors(new_collection):
     collection = new_collection({})
     assert collection.info().result["config"]["params"]["vectors"] == {}
     assert collection.upsert([{"id": 1, "vector": {}, "payload": {"a": 1}}]).result["status"] == "completed"
     assert collection.point(1).result == {"id": 1, "payload": {"a": 1}, "vector": {}}
 
 
-def test_named_vectors_are_shown_as_a_map(new_collection):
+def test_named_vectors_are_reported_as_a_map(new_collection):
     vectors = {"a": {"size": 4, "distance": "Cosine"}, "b": {"size": 2, "distance": "Manhattan", "on_disk": True}}
     collection = new_collection({"vectors": vectors})
     assert collection.info().result["config"]["params"]["vectors"] == vectors
 
 
-def test_given_settings_are_shown(new_collection):
+def test_collection_info_reports_the_given_settings(new_collection):
     collection = new_collection({
         "vectors": {"size": 3, "distance": "Euclid", "hnsw_config": {"m": 24}},
         "hnsw_config": {"m": 8, "ef_construct": 50, "payload_m": 4},
@@ -72,12 +72,12 @@ def test_field_aliases_and_unknown_fields_on_create(new_collection):
     assert config["hnsw_config"]["full_scan_threshold"] == 99
 
 
-def test_same_name_twice_is_a_conflict(points):
-    answer = points.create({"vectors": {"size": 4, "distance": "Dot"}})
-    answer.expect_error(409, f"Wrong input: Collection `{points.name}` already exists!")
+def test_duplicate_name_is_a_conflict(points):
+    response = points.create({"vectors": {"size": 4, "distance": "Dot"}})
+    response.expect_error(409, f"Wrong input: Collection `{points.name}` already exists!")
 
 
-@pytest.mark.parametrize("body, status, part", [
+@pytest.mark.parametrize("body, status, message", [
     ({"vectors": {"size": 65537, "distance": "Dot"}}, 422,
      "Validation error in JSON body: [vectors.size: value 65537 invalid, must be from 1 to 65536]"),
     ({"vectors": {"size": 0, "distance": "Dot"}}, 400, "Format error in JSON body: "),
@@ -98,27 +98,27 @@ def test_same_name_twice_is_a_conflict(points):
     ({"vectors": {"a/b": {"size": 4, "distance": "Dot"}}}, 400, "nvalid"),
     ({"vectors": {"x" * 201: {"size": 4, "distance": "Dot"}}}, 400, "nvalid"),
 ])
-def test_bad_create_bodies(rest, body, status, part):
+def test_invalid_create_bodies_are_rejected(rest, body, status, message):
     collection = rest.collection("bad-create")
-    collection.create(body).expect_error(status, part)
+    collection.create(body).expect_error(status, message)
     assert collection.info().status == 404
 
 
 @pytest.mark.parametrize("field", ["shard_number", "replication_factor", "write_consistency_factor"])
-def test_zero_never_makes_a_collection(rest, field):
-    answer = rest.put("/collections/zero", {"vectors": {"size": 4, "distance": "Dot"}, field: 0})
-    assert answer.status in (400, 422) and answer.error
+def test_zero_shards_or_replicas_are_rejected(rest, field):
+    response = rest.put("/collections/zero", {"vectors": {"size": 4, "distance": "Dot"}, field: 0})
+    assert response.status in (400, 422) and response.error
     assert rest.get("/collections/zero/exists").result == {"exists": False}
 
 
 @pytest.mark.parametrize("name", ["a<b", "a>b", "a:b", 'a"b', "a\\b", "a|b", "a?b", "a*b", "a\x1fb"])
 def test_forbidden_characters_in_a_new_name(rest, name):
-    answer = rest.collection(name).create({"vectors": {"size": 4, "distance": "Dot"}})
-    assert answer.status == 422, str(answer)
-    assert "collection name cannot contain" in answer.error
+    response = rest.collection(name).create({"vectors": {"size": 4, "distance": "Dot"}})
+    assert response.status == 422, str(response)
+    assert "collection name cannot contain" in response.error
 
 
-def test_length_of_a_new_name(rest):
+def test_name_length_limit(rest):
     longest = rest.collection("ä" * 255)
     try:
         assert longest.create({"vectors": {"size": 4, "distance": "Dot"}}).result is True
@@ -129,15 +129,15 @@ def test_length_of_a_new_name(rest):
 
 
 @pytest.mark.parametrize("name", [".", ".."])
-def test_names_of_folders_are_refused(rest, name):
-    # HTTP clients and servers may fold dot segments, so they are sent escaped.
+def test_dot_and_dot_dot_are_rejected_as_names(rest, name):
+    # HTTP clients and servers may normalize dot segments, so the dots are percent-encoded.
     collection = rest.collection("x")
     collection.name, collection.path = name, "/collections/" + name.replace(".", "%2E")
     collection.create({}).expect_error(422, f'collection name cannot be "{name}", it is used as a directory name on disk')
 
 
 @pytest.mark.parametrize("name", ["with space", ".hidden", "...", "a.b", "CON", "-dash", "naïve", "中文", "%41"])
-def test_odd_but_legal_names(rest, name):
+def test_unusual_but_valid_names(rest, name):
     collection = rest.collection(name)
     try:
         assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
@@ -149,7 +149,7 @@ def test_odd_but_legal_names(rest, name):
     assert collection.info().status == 404
 
 
-def test_largest_number_of_collections(new_server):
+def test_max_collections_limit(new_server):
     rest = new_server(settings={"QDRANT__STORAGE__MAX_COLLECTIONS": "2"}).start().client
     for name in ("a", "b"):
         assert rest.collection(name).create().result is True
@@ -161,18 +161,18 @@ def test_largest_number_of_collections(new_server):
 def test_missing_collection(rest):
     absent = rest.collection("absent")
     text = "Not found: Collection `absent` doesn't exist!"
-    for answer in (absent.info(), absent.patch({}), absent.upsert([{"id": 1, "vector": [1]}]), absent.retrieve([1]),
-                   absent.point(1), absent.scroll(), absent.count(), absent.query(limit=1), absent.delete(points=[1]),
-                   absent.set_payload({"a": 1}, points=[1]), absent.create_index("a", "keyword"),
-                   absent.drop_index("a"), absent.batch([{"delete": {"points": [1]}}]),
-                   absent.search(vector=[1.0], limit=1)):
-        answer.expect_error(404, text)
+    for response in (absent.info(), absent.patch({}), absent.upsert([{"id": 1, "vector": [1]}]), absent.retrieve([1]),
+                     absent.point(1), absent.scroll(), absent.count(), absent.query(limit=1), absent.delete(points=[1]),
+                     absent.set_payload({"a": 1}, points=[1]), absent.create_index("a", "keyword"),
+                     absent.drop_index("a"), absent.batch([{"delete": {"points": [1]}}]),
+                     absent.search(vector=[1.0], limit=1)):
+        response.expect_error(404, text)
     assert absent.drop().result is False
     assert rest.get("/collections/absent/exists").result == {"exists": False}
     assert rest.get("/collections/absent/aliases").result == {"aliases": []}
 
 
-def test_list_is_sorted_and_drop_forgets(rest):
+def test_list_is_sorted_and_omits_deleted_collections(rest):
     names = ["list-b", "list-a", "list-C", "list-10"]
     for name in names:
         assert rest.collection(name).create({}).result is True
@@ -186,7 +186,7 @@ def test_list_is_sorted_and_drop_forgets(rest):
     assert not set(names) & {one["name"] for one in rest.get("/collections").result["collections"]}
 
 
-def test_a_name_can_be_used_again(rest):
+def test_name_can_be_reused_after_deletion(rest):
     collection = rest.collection("again")
     for size in (4, 2):
         assert collection.create({"vectors": {"size": size, "distance": "Dot"}}).result is True
@@ -196,16 +196,16 @@ def test_a_name_can_be_used_again(rest):
         assert collection.drop().result is True
 
 
-@pytest.mark.parametrize("timeout, status, part", [
+@pytest.mark.parametrize("timeout, status, message", [
     (0, 422, "Validation error in query parameters: [timeout: value 0 invalid, must be 1 or larger]"),
     ("x", 400, "Deserialize error in query parameters: "),
     (-1, 400, "Deserialize error in query parameters: "),
 ])
-def test_timeout_of_collection_calls(points, timeout, status, part):
-    points.client.patch(f"{points.path}?timeout={timeout}", {}).expect_error(status, part)
+def test_invalid_timeout_parameter_is_rejected(points, timeout, status, message):
+    points.client.patch(f"{points.path}?timeout={timeout}", {}).expect_error(status, message)
 
 
-def test_patch_merges_and_null_leaves_things_as_they_are(points):
+def test_patch_merges_settings_and_ignores_null_settings(points):
     assert points.patch({"hnsw_config": {"m": 32}, "optimizers_config": {"indexing_threshold": 77},
                          "metadata": {"a": 1, "b": {"c": 2}}}).result is True
     assert points.patch({"hnsw_config": {"ef_construct": 120, "m": None}, "optimizers_config": None,
@@ -219,8 +219,8 @@ def test_patch_merges_and_null_leaves_things_as_they_are(points):
 def test_patch_of_one_vector(new_collection):
     collection = new_collection({"vectors": {"a": {"size": 2, "distance": "Dot"}}})
     assert collection.patch({"vectors": {"a": {"hnsw_config": {"m": 20}, "on_disk": True}}}).result is True
-    shown = collection.info().result["config"]["params"]["vectors"]["a"]
-    assert shown == {"size": 2, "distance": "Dot", "hnsw_config": {"m": 20}, "on_disk": True}
+    reported = collection.info().result["config"]["params"]["vectors"]["a"]
+    assert reported == {"size": 2, "distance": "Dot", "hnsw_config": {"m": 20}, "on_disk": True}
     collection.patch({"vectors": {"x": {"on_disk": True}}}).expect_error(
         400, "Wrong input: Not existing vector name error: x")
     unnamed = new_collection()
@@ -234,12 +234,12 @@ def test_patch_keeps_the_points(points):
     assert points.ids() == list(range(20))
 
 
-def test_patch_refuses_what_is_out_of_range(points):
+def test_patch_rejects_values_out_of_range(points):
     points.patch({"hnsw_config": {"ef_construct": 1}}).expect_error(422, "must be 4 or larger")
     assert points.info().result["config"]["hnsw_config"] == DEFAULT_HNSW
 
 
-def test_counts_of_the_info(points):
+def test_points_count_excludes_deleted_points(points):
     points.upsert([{"id": i, "vector": [i, 0, 0, 1]} for i in range(15)]).result
     points.delete(points=[0, 1]).result
     assert points.info().result["points_count"] == 13

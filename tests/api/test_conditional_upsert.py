@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Upserts with `update_filter` and `update_mode` (data.md 3.2)."""
+"""Upserts with `update_filter` and `update_mode`."""
 
 import threading
 
@@ -11,7 +11,7 @@ MATCHES = {"must": [{"key": "v", "match": {"value": 1}}]}
 
 
 @pytest.fixture
-def two(points):
+def two_points(points):
     """Point 1 matches the condition, point 2 does not, point 3 does not exist."""
     points.upsert([{"id": 1, "vector": [1, 0, 0, 0], "payload": {"v": 1}},
                    {"id": 2, "vector": [2, 0, 0, 0], "payload": {"v": 2}}]).result
@@ -24,7 +24,7 @@ def two(points):
     ("upsert", {}, [1, 2, 3]),
 ])
 @pytest.mark.parametrize("columns", [False, True])
-def test_modes_and_conditions(two, mode, condition, written, columns):
+def test_modes_and_conditions(two_points, mode, condition, written, columns):
     extra = {}
     if mode is not None:
         extra["update_mode"] = mode
@@ -32,43 +32,43 @@ def test_modes_and_conditions(two, mode, condition, written, columns):
         extra["update_filter"] = condition
     ids = [1, 2, 3]
     if columns:
-        answer = two.upsert_batch(ids, [[9, 9, 9, 9]] * 3, [{"new": True}] * 3, **extra)
+        response = two_points.upsert_batch(ids, [[9, 9, 9, 9]] * 3, [{"new": True}] * 3, **extra)
     else:
-        answer = two.upsert([{"id": i, "vector": [9, 9, 9, 9], "payload": {"new": True}} for i in ids], **extra)
-    assert answer.result["status"] == "completed"
-    records = {r["id"]: r for r in two.scroll_all(with_vector=True)}
+        response = two_points.upsert([{"id": i, "vector": [9, 9, 9, 9], "payload": {"new": True}} for i in ids], **extra)
+    assert response.result["status"] == "completed"
+    records = {r["id"]: r for r in two_points.scroll_all(with_vector=True)}
     assert [i for i in ids if i in records and records[i]["payload"] == {"new": True}] == written
-    for left in {1, 2} - set(written):
-        assert records[left] == {"id": left, "vector": [float(left), 0.0, 0.0, 0.0], "payload": {"v": left}}
+    for unchanged in {1, 2} - set(written):
+        assert records[unchanged] == {"id": unchanged, "vector": [float(unchanged), 0.0, 0.0, 0.0], "payload": {"v": unchanged}}
 
 
 @pytest.mark.parametrize("extra", [{"update_mode": "other"}, {"update_mode": 1}, {"update_filter": []},
                                    {"update_filter": {"mus": []}}])
-def test_bad_conditions(two, extra):
-    answer = two.upsert([{"id": 1, "vector": [9, 9, 9, 9]}], **extra)
-    answer.expect_error(400, "Format error in JSON body: ")
-    assert two.point(1).result["payload"] == {"v": 1}
+def test_invalid_mode_or_filter_is_rejected(two_points, extra):
+    response = two_points.upsert([{"id": 1, "vector": [9, 9, 9, 9]}], **extra)
+    response.expect_error(400, "Format error in JSON body: ")
+    assert two_points.point(1).result["payload"] == {"v": 1}
 
 
 def test_compare_and_set_lets_one_writer_win_each_round(points):
-    """Several writers count one version up; no step is lost and none is taken twice."""
+    """Several writers race to increment a version. No increment is lost or applied twice."""
     points.upsert([{"id": 1, "vector": [0, 0, 0, 0], "payload": {"version": 0, "by": -1}}]).result
     rounds, writers = 12, 4
     wins = [0] * writers
-    gate = threading.Barrier(writers)
+    barrier = threading.Barrier(writers)
 
-    def write(me):
+    def write(writer):
         for version in range(rounds):
-            gate.wait(30)
-            points.upsert([{"id": 1, "vector": [version, me, 0, 0], "payload": {"version": version + 1, "by": me}}],
+            barrier.wait(30)
+            points.upsert([{"id": 1, "vector": [version, writer, 0, 0], "payload": {"version": version + 1, "by": writer}}],
                           update_filter={"must": [{"key": "version", "match": {"value": version}}]}).result
-            gate.wait(30)
+            barrier.wait(30)
             record = points.point(1).result
             assert record["payload"]["version"] == version + 1
             assert record["vector"] == [float(version), float(record["payload"]["by"]), 0.0, 0.0]
-            wins[me] += record["payload"]["by"] == me
+            wins[writer] += record["payload"]["by"] == writer
 
-    threads = [threading.Thread(target=write, args=(me,)) for me in range(writers)]
+    threads = [threading.Thread(target=write, args=(writer,)) for writer in range(writers)]
     for thread in threads:
         thread.start()
     for thread in threads:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random operations on the server and on its judges (tests/support/differential.py).
+"""Differential test: runs random operations on the server and on its oracles (tests/support/differential.py).
 
 QDRANTD_DIFFERENTIAL_STEPS sets the length of each run.
 """
@@ -14,11 +14,11 @@ STEPS = int(os.environ.get("QDRANTD_DIFFERENTIAL_STEPS", "120"))
 
 
 @pytest.mark.parametrize("name", CONFIGURATIONS)
-def test_agrees_with_the_original_engine_and_the_local_mode(name, new_collection, seed):
+def test_agrees_with_qdrant_edge_and_local_mode(name, new_collection, seed):
     run_differential(name, new_collection, seed.rng(name), STEPS)
 
 
 @pytest.mark.smoke
 @pytest.mark.parametrize("name", ["cosine", "named-3-shards"])
-def test_agrees_for_a_short_run(name, new_collection, seed):
+def test_short_run_agrees(name, new_collection, seed):
     run_differential(name, new_collection, seed.rng(f"short {name}"), 25)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a request costs, and why: `explain`, `usage.hardware`, issues and slow requests."""
+"""Request cost and diagnostics: `explain`, `usage.hardware`, issues and slow requests."""
 
 import json
 from collections.abc import Iterator
@@ -18,7 +18,7 @@ from support.waiting import wait_until
 POINTS = 600
 ROME = {"must": [{"key": "city", "match": {"value": "Rome"}}]}
 HARDWARE = {"cpu", "payload_io_read", "payload_io_write", "payload_index_io_read", "payload_index_io_write", "vector_io_read", "vector_io_write"}
-KEY = "the-full-key-of-more-than-32-bytes"
+API_KEY = "the-full-key-of-more-than-32-bytes"
 
 
 def points(count: int = POINTS) -> list[dict[str, Any]]:
@@ -31,17 +31,17 @@ def only_shard(explain: Any) -> Any:
     return shard
 
 
-def test_an_index_changes_what_is_explained(new_collection: Any) -> None:
+def test_explain_reflects_payload_indexes(new_collection: Any) -> None:
     collection = new_collection(size=2)
     collection.upsert(points()).result
     plain = collection.scroll(filter=ROME, limit=5)
     assert set(plain.json) == {"result", "status", "time"}
 
     def explained() -> list[Any]:
-        answers = [collection.scroll(filter=ROME, limit=POINTS, explain=True), collection.count(filter=ROME, explain=True),
-                   collection.query(query=[1, 0], filter=ROME, limit=POINTS, explain=True)]
-        assert len(answers[0].result["points"]) == answers[1].result["count"] == len(answers[2].result["points"]) == POINTS // 3
-        return [answer.json["explain"] for answer in answers]
+        responses = [collection.scroll(filter=ROME, limit=POINTS, explain=True), collection.count(filter=ROME, explain=True),
+                     collection.query(query=[1, 0], filter=ROME, limit=POINTS, explain=True)]
+        assert len(responses[0].result["points"]) == responses[1].result["count"] == len(responses[2].result["points"]) == POINTS // 3
+        return [response.json["explain"] for response in responses]
 
     for explain in explained():
         assert explain["advice"] == [f"no index on `city`: {POINTS} payloads were read"]
@@ -57,7 +57,7 @@ def test_an_index_changes_what_is_explained(new_collection: Any) -> None:
     assert [only_shard(explain)["strategy"] for explain in explained()] == ["payload_index", "payload_index", "filtered_scan"]
 
 
-def test_stages_and_batches_are_told_apart(new_collection: Any, rest: Any) -> None:
+def test_explain_separates_stages_and_batch_queries(new_collection: Any, rest: Any) -> None:
     collection = new_collection(size=2, shard_number=2)
     collection.upsert(points(50)).result
     fused = {"prefetch": [{"query": [1, 0]}, {"query": [0, 1]}], "query": {"fusion": "rrf"}, "with_payload": True}
@@ -67,17 +67,17 @@ def test_stages_and_batches_are_told_apart(new_collection: Any, rest: Any) -> No
     assert sorted(stages) == [(0, "query", 2), (1, "merge", 0), (1, "points", 2), (1, "prefetch", 2), (1, "prefetch", 2)]
 
 
-def test_a_deletion_tells_how_its_points_were_found(new_collection: Any) -> None:
+def test_explain_of_delete_by_filter(new_collection: Any) -> None:
     collection = new_collection(size=2)
     collection.upsert(points(60)).result
-    answer = collection.delete(filter=ROME, explain=True)
-    assert answer.result["status"] == "completed" and collection.count().result["count"] == 40
-    shard = only_shard(answer.json["explain"])
+    response = collection.delete(filter=ROME, explain=True)
+    assert response.result["status"] == "completed" and collection.count().result["count"] == 40
+    shard = only_shard(response.json["explain"])
     assert (shard["strategy"], shard["payloads_read"], shard["matches"]["found"]) == ("payloads", 60, 20)
     collection.count(explain="yes").expect_error(400, "explain")
 
 
-def test_grpc_tells_the_same_beside_the_answer(new_collection: Any, rest: Any, server: Any) -> None:
+def test_grpc_returns_explain_in_trailing_metadata(new_collection: Any, rest: Any, server: Any) -> None:
     collection = new_collection(size=2)
     collection.upsert([{**point, "payload": {"städte": "Rom"}} for point in points(60)]).result
     name = collection.name
@@ -86,97 +86,97 @@ def test_grpc_tells_the_same_beside_the_answer(new_collection: Any, rest: Any, s
     with grpc.insecure_channel(f"127.0.0.1:{server.grpc_port}") as channel:
         stub = points_grpc.PointsStub(channel)
 
-        def told(method: Any, request: Any, wish: str = "true") -> Any:
-            answer, call = method.with_call(request, metadata=[("qdrantd-explain", wish)])
-            assert not answer.HasField("usage")
+        def explain_of(method: Any, request: Any, header_value: str = "true") -> Any:
+            response, call = method.with_call(request, metadata=[("qdrantd-explain", header_value)])
+            assert not response.HasField("usage")
             found = dict(call.trailing_metadata()).get("qdrantd-explain-bin")
             return found and json.loads(found)
 
         count = messages.CountPoints(collection_name=name, filter=rome)
-        by_grpc = told(stub.Count, count)
-        by_rest = collection.count(filter={"must": [{"key": "städte", "match": {"value": "Rom"}}]}, explain=True).json["explain"]
-        for explain in (by_grpc, by_rest):
+        over_grpc = explain_of(stub.Count, count)
+        over_rest = collection.count(filter={"must": [{"key": "städte", "match": {"value": "Rom"}}]}, explain=True).json["explain"]
+        for explain in (over_grpc, over_rest):
             for timed in (explain["stages"][0], only_shard(explain)):
                 del timed["time"]
-        assert by_grpc == by_rest and by_grpc["advice"] == ["no index on `städte`: 60 payloads were read"]
-        assert only_shard(told(stub.Scroll, messages.ScrollPoints(collection_name=name, filter=rome)))["without_index"] == ["städte"]
-        assert told(stub.Query, query)["stages"]
-        many = told(stub.QueryBatch, messages.QueryBatchPoints(collection_name=name, query_points=[query] * 100))
+        assert over_grpc == over_rest and over_grpc["advice"] == ["no index on `städte`: 60 payloads were read"]
+        assert only_shard(explain_of(stub.Scroll, messages.ScrollPoints(collection_name=name, filter=rome)))["without_index"] == ["städte"]
+        assert explain_of(stub.Query, query)["stages"]
+        many = explain_of(stub.QueryBatch, messages.QueryBatchPoints(collection_name=name, query_points=[query] * 100))
         assert many["left_out"] > 50 and many["stages"] and len(json.dumps(many, separators=(",", ":"))) < 5200
-        assert told(stub.Count, count, "false") is None
-        with pytest.raises(grpc.RpcError) as refused:
-            told(stub.Count, count, "yes")
-        assert refused.value.code() == grpc.StatusCode.INVALID_ARGUMENT and "qdrantd-explain" in refused.value.details()
+        assert explain_of(stub.Count, count, "false") is None
+        with pytest.raises(grpc.RpcError) as rejected:
+            explain_of(stub.Count, count, "yes")
+        assert rejected.value.code() == grpc.StatusCode.INVALID_ARGUMENT and "qdrantd-explain" in rejected.value.details()
         selector = messages.PointsSelector(filter=rome)
-        assert only_shard(told(stub.Delete, messages.DeletePoints(collection_name=name, points=selector, wait=True)))["matches"]["found"] == 60
+        assert only_shard(explain_of(stub.Delete, messages.DeletePoints(collection_name=name, points=selector, wait=True)))["matches"]["found"] == 60
 
 
 @pytest.fixture(scope="module")
 def reporting(tmp_path_factory: Any) -> Iterator[ServerProcess]:
-    """Tells the cost of every request, and calls each of them slow."""
+    """A server that reports hardware usage for every request and treats every request as slow."""
     settings = {"QDRANT__SERVICE__HARDWARE_REPORTING": "true", "QDRANT__SERVICE__SLOW_QUERY_SECS": "0",
-                "QDRANT__SERVICE__API_KEY": KEY, "QDRANT__SERVICE__JWT_RBAC": "true"}
-    with folder_in_memory(tmp_path_factory.mktemp("reporting")) as folder:
-        server = ServerProcess(folder, settings=settings)
+                "QDRANT__SERVICE__API_KEY": API_KEY, "QDRANT__SERVICE__JWT_RBAC": "true"}
+    with folder_in_memory(tmp_path_factory.mktemp("reporting")) as directory:
+        server = ServerProcess(directory, settings=settings)
         try:
             yield server.start()
         finally:
             server.kill()
 
 
-def ask(server: ServerProcess, method: str, path: str, body: Any = None, key: str = KEY) -> Any:
+def send(server: ServerProcess, method: str, path: str, body: Any = None, key: str = API_KEY) -> Any:
     return server.client.request(method, path, body, headers={"api-key": key})
 
 
-def make(server: ServerProcess, name: str) -> None:
-    assert ask(server, "PUT", f"/collections/{name}", {"vectors": {"size": 2, "distance": "Dot"}}).status == 200
+def create_collection(server: ServerProcess, name: str) -> None:
+    assert send(server, "PUT", f"/collections/{name}", {"vectors": {"size": 2, "distance": "Dot"}}).status == 200
 
 
-def test_answers_tell_what_they_cost(reporting: ServerProcess) -> None:
-    make(reporting, "costly")
-    written = ask(reporting, "PUT", "/collections/costly/points?wait=true", {"points": points(100)}).json["usage"]
+def test_responses_report_hardware_usage(reporting: ServerProcess) -> None:
+    create_collection(reporting, "costly")
+    written = send(reporting, "PUT", "/collections/costly/points?wait=true", {"points": points(100)}).json["usage"]
     assert set(written["hardware"]) == HARDWARE and written["inference"] is None
     assert written["hardware"]["vector_io_write"] == 100 * 2 * 4 and written["hardware"]["payload_io_write"] > 1000
-    assert "usage" not in ask(reporting, "PUT", "/collections/costly/points", {"points": points(1)}).json
+    assert "usage" not in send(reporting, "PUT", "/collections/costly/points", {"points": points(1)}).json
     body = {"query": [1, 0], "filter": ROME, "limit": 3}
-    read = ask(reporting, "POST", "/collections/costly/points/query", body).json
+    read = send(reporting, "POST", "/collections/costly/points/query", body).json
     assert set(read) == {"result", "status", "time", "usage"}
     assert read["usage"]["hardware"]["cpu"] > 0 and read["usage"]["hardware"]["payload_io_read"] > 0
     with grpc.insecure_channel(f"127.0.0.1:{reporting.grpc_port}") as channel:
         counted = points_grpc.PointsStub(channel).Count(
             messages.CountPoints(collection_name="costly", filter=messages.Filter(must=[messages.Condition(
                 field=messages.FieldCondition(key="city", match=messages.Match(keyword="Rome")))])),
-            metadata=[("api-key", KEY)])
+            metadata=[("api-key", API_KEY)])
     assert counted.result.count == 34 and counted.usage.hardware.payload_io_read > 1000
 
 
-def test_a_missing_index_is_an_issue_until_it_is_there(reporting: ServerProcess) -> None:
-    make(reporting, "towns")
-    ask(reporting, "PUT", "/collections/towns/points?wait=true", {"points": points(10)})
-    ask(reporting, "DELETE", "/issues")
-    ask(reporting, "POST", "/collections/towns/points/scroll", {"filter": ROME})
-    [issue] = ask(reporting, "GET", "/issues").result["issues"]
+def test_missing_index_is_reported_as_an_issue_until_it_is_created(reporting: ServerProcess) -> None:
+    create_collection(reporting, "towns")
+    send(reporting, "PUT", "/collections/towns/points?wait=true", {"points": points(10)})
+    send(reporting, "DELETE", "/issues")
+    send(reporting, "POST", "/collections/towns/points/scroll", {"filter": ROME})
+    [issue] = send(reporting, "GET", "/issues").result["issues"]
     assert issue["id"] == "UNINDEXED_FIELD/towns/city" and issue["related_collection"] == "towns"
     assert set(issue) == {"id", "description", "solution", "timestamp", "related_collection"}
     action = issue["solution"]["immediate"]["action"]
     assert action["body"] == {"field_name": "city", "field_schema": "keyword"}
-    mine, other = (for_collection(KEY, name, "r") for name in ("towns", "elsewhere"))
-    assert len(ask(reporting, "GET", "/issues", key=mine).result["issues"]) == 1
-    assert ask(reporting, "GET", "/issues", key=other).result["issues"] == []
-    assert ask(reporting, action["method"], action["uri"] + "?wait=true", action["body"]).status == 200
-    assert ask(reporting, "GET", "/issues").result["issues"] == []
+    mine, other = (for_collection(API_KEY, name, "r") for name in ("towns", "elsewhere"))
+    assert len(send(reporting, "GET", "/issues", key=mine).result["issues"]) == 1
+    assert send(reporting, "GET", "/issues", key=other).result["issues"] == []
+    assert send(reporting, action["method"], action["uri"] + "?wait=true", action["body"]).status == 200
+    assert send(reporting, "GET", "/issues").result["issues"] == []
 
     number = {"must": [{"key": "n", "range": {"gt": 3}}]}
-    ask(reporting, "POST", "/collections/towns/points/count", {"filter": number})
-    [issue] = ask(reporting, "GET", "/issues").result["issues"]
+    send(reporting, "POST", "/collections/towns/points/count", {"filter": number})
+    [issue] = send(reporting, "GET", "/issues").result["issues"]
     schemas = [choice["action"]["body"]["field_schema"] for choice in issue["solution"]["immediate_choice"]]
     assert schemas == ["float", "integer"]
-    assert ask(reporting, "DELETE", "/collections/towns").status == 200
-    # Until what the collection still does in the background has ended.
-    wait_until(lambda: ask(reporting, "GET", "/issues").result["issues"] == [], "no issue is left")
+    assert send(reporting, "DELETE", "/collections/towns").status == 200
+    # The issue remains until the background work of the deleted collection has finished.
+    wait_until(lambda: send(reporting, "GET", "/issues").result["issues"] == [], "no issue is left")
 
 
 def test_slow_requests_are_listed(reporting: ServerProcess) -> None:
-    listed = ask(reporting, "GET", "/profiler/slow_requests?limit=3&request=query").result["requests"]
+    listed = send(reporting, "GET", "/profiler/slow_requests?limit=3&request=query").result["requests"]
     assert len(listed) <= 3 and all(one["request_name"] == "query" for one in listed)
-    assert ask(reporting, "GET", "/profiler/slow_requests?limit=x").status == 400
+    assert send(reporting, "GET", "/profiler/slow_requests?limit=x").status == 400

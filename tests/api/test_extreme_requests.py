@@ -70,8 +70,8 @@ class Target:
 
 @pytest.fixture
 def target(request, new_server, tmp_path):
-    with folder_in_memory(tmp_path) as folder:
-        server = new_server(folder, kind=getattr(request, "param", ServerProcess)).start()
+    with folder_in_memory(tmp_path) as directory:
+        server = new_server(directory, kind=getattr(request, "param", ServerProcess)).start()
         try:
             with grpc.insecure_channel(f"{server.host}:{server.grpc_port}", [("grpc.max_receive_message_length", -1)]) as channel:
                 yield Target(server, channel)

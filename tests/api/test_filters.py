@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every kind of condition, with and without a payload index (data.md 5)."""
+"""Every type of filter condition, with and without a payload index."""
 
 import pytest
 
-# data.md 5.9
 PAYLOADS = {1: {"a": 1}, 2: {"a": 1.0}, 3: {"a": "1"}, 4: {"a": [1, 2]}, 5: {"a": []}, 6: {"a": None}, 7: {},
             8: {"a": [{"b": 1}, {"b": [1, 2]}]}, 9: {"a": True}}
 
@@ -12,7 +11,7 @@ def field(key, **clause):
     return {"key": key, **clause}
 
 
-# name: (filter, the points it holds for, what an integer index on `a` may make of it instead)
+# name: (filter, IDs of the matching points, alternative result that is allowed with an integer index on `a`)
 EXAMPLES = {
     "match integer": ({"must": [field("a", match={"value": 1})]}, {1, 4}, {1, 2, 4}),
     "match string": ({"must": [field("a", match={"value": "1"})]}, {3}, None),
@@ -39,8 +38,8 @@ def examples(points):
     return points
 
 
-def found_in_every_way(collection, filter):
-    """The ids of a filter by scroll, after checking that count, search and delete-free reads agree."""
+def matching_ids(collection, filter):
+    """Returns the IDs that scroll finds for a filter, after checking that count and queries with and without a vector agree."""
     by_scroll = collection.ids(filter)
     assert collection.count(filter=filter).result == {"count": len(by_scroll)}
     for params in ({}, {"exact": True}):
@@ -55,7 +54,7 @@ def found_in_every_way(collection, filter):
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_examples_without_an_index(examples, name):
     filter, expected, _ = EXAMPLES[name]
-    assert found_in_every_way(examples, filter) == expected
+    assert matching_ids(examples, filter) == expected
 
 
 @pytest.mark.parametrize("kind", ["integer", "keyword", "float", "bool"])
@@ -63,22 +62,22 @@ def test_examples_without_an_index(examples, name):
 def test_examples_with_an_index(examples, name, kind):
     filter, expected, with_integer_index = EXAMPLES[name]
     assert examples.create_index("a", kind).result["status"] == "completed"
-    found = found_in_every_way(examples, filter)
+    found = matching_ids(examples, filter)
     allowed = [expected]
     if kind == "integer" and with_integer_index is not None:
         allowed.append(with_integer_index)
     if kind == "keyword" and name == "except":
-        allowed.append({3})  # values of another type are not seen by an index
+        allowed.append({3})  # An index ignores values of other types.
     assert found in allowed
 
 
-def test_index_made_before_the_points(points):
+def test_index_created_before_the_points(points):
     points.create_index("a", "integer").result
     points.upsert([{"id": i, "vector": [i, 0, 0, 0], "payload": p} for i, p in PAYLOADS.items()]).result
-    assert found_in_every_way(points, {"must": [field("a", range={"gte": 1})]}) == {1, 2, 4}
+    assert matching_ids(points, {"must": [field("a", range={"gte": 1})]}) == {1, 2, 4}
     points.set_payload({"a": 7}, points=[7]).result
     points.delete(points=[1]).result
-    assert found_in_every_way(points, {"must": [field("a", range={"gte": 1})]}) == {2, 4, 7}
+    assert matching_ids(points, {"must": [field("a", range={"gte": 1})]}) == {2, 4, 7}
 
 
 # -- clauses -----------------------------------------------------------------------------------
@@ -119,7 +118,7 @@ def numbers(points):
 def test_clauses(numbers, filter, expected, index):
     if index:
         numbers.create_index("n", index).result
-    assert found_in_every_way(numbers, filter) == set(expected)
+    assert matching_ids(numbers, filter) == set(expected)
 
 
 @pytest.mark.parametrize("value, is_empty, is_null", [
@@ -133,17 +132,17 @@ def test_empty_and_null(points, value, is_empty, is_null, index):
         points.create_index("k", index).result
     points.upsert([{"id": 1, "vector": [1, 0, 0, 0], "payload": value}]).result
 
-    def holds(condition):
-        return found_in_every_way(points, {"must": [condition]}) == {1}
+    def matches(condition):
+        return matching_ids(points, {"must": [condition]}) == {1}
 
-    assert holds({"is_empty": {"key": "k"}}) is is_empty
-    assert holds(field("k", is_empty=True)) is is_empty and holds(field("k", is_empty=False)) is not is_empty
-    assert holds({"is_null": {"key": "k"}}) is is_null
-    assert holds(field("k", is_null=True)) is is_null and holds(field("k", is_null=False)) is not is_null
+    assert matches({"is_empty": {"key": "k"}}) is is_empty
+    assert matches(field("k", is_empty=True)) is is_empty and matches(field("k", is_empty=False)) is not is_empty
+    assert matches({"is_null": {"key": "k"}}) is is_null
+    assert matches(field("k", is_null=True)) is is_null and matches(field("k", is_null=False)) is not is_null
 
 
-ROWS = {1: {"a": [{"x": 1, "y": 1}, {"x": 2, "y": 2}]}, 2: {"a": [{"x": 1, "y": 2}]}, 3: {"a": {"x": 1, "y": 2}}, 4: {"a": []},
-        5: {}, 6: {"a": [{"x": [1, 5], "y": 2, "z": [{"q": 1}]}]}, 7: {"o": {"a": [{"x": 1, "y": 2}]}}, 8: {"a": [1, "x", {"x": 1}]}}
+ARRAY_PAYLOADS = {1: {"a": [{"x": 1, "y": 1}, {"x": 2, "y": 2}]}, 2: {"a": [{"x": 1, "y": 2}]}, 3: {"a": {"x": 1, "y": 2}}, 4: {"a": []},
+                  5: {}, 6: {"a": [{"x": [1, 5], "y": 2, "z": [{"q": 1}]}]}, 7: {"o": {"a": [{"x": 1, "y": 2}]}}, 8: {"a": [1, "x", {"x": 1}]}}
 X1, Y2 = field("x", match={"value": 1}), field("y", match={"value": 2})
 
 
@@ -168,12 +167,12 @@ X1, Y2 = field("x", match={"value": 1}), field("y", match={"value": 2})
 def test_arrays_of_objects(points, filter, expected, index):
     if index:
         points.create_index(index, "integer").result
-    points.upsert([{"id": i, "vector": [i, 0, 0, 0], "payload": p} for i, p in ROWS.items()]).result
+    points.upsert([{"id": i, "vector": [i, 0, 0, 0], "payload": p} for i, p in ARRAY_PAYLOADS.items()]).result
     if index and filter == {"must": [{"nested": {"key": "a", "filter": {"must_not": [X1]}}}]}:
-        # Elements that are no objects (point 8) have no value to look at: both readings are served by real deployments.
-        assert found_in_every_way(points, filter) in ({1}, {1, 8})
+        # Array elements that are not objects (point 8) have no fields. Real deployments return either result.
+        assert matching_ids(points, filter) in ({1}, {1, 8})
         return
-    assert found_in_every_way(points, filter) == expected
+    assert matching_ids(points, filter) == expected
 
 
 @pytest.mark.parametrize("key, value", [("plain", 1), ("with-dash", 2), ("under_score", 3), ("ключ", 4), ("k9", 5)])
@@ -191,7 +190,7 @@ def test_quoted_keys(points, key):
         assert points.ids({"must": [field(f'outer."{key}"', match={"value": 1})]}) == []
 
 
-def test_uuid_texts_are_plain_strings_without_an_index(points):
+def test_uuids_are_plain_strings_without_an_index(points):
     text = "550E8400-E29B-41D4-A716-446655440000"
     points.upsert([{"id": 1, "vector": [1, 0, 0, 0], "payload": {"u": text}}]).result
     assert points.ids({"must": [field("u", match={"value": text})]}) == [1]
@@ -211,10 +210,10 @@ def test_large_integers_are_exact(points, number, index):
     assert 1 not in points.ids({"must": [field("n", match={"except": [number]})]})
 
 
-# -- what is refused ---------------------------------------------------------------------------
+# -- invalid filters ---------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("filter, status, part", [
+@pytest.mark.parametrize("filter, status, message", [
     ({"unknown": []}, 400, "Format error in JSON body: "),
     ({"must": [{"unknown": 1}]}, 400, "Expected some form of condition"),
     ({"must": [1]}, 400, "Format error in JSON body: "), ({"must": "x"}, 400, "Format error in JSON body: "), ([], 400, "Format error in JSON body: "),
@@ -234,11 +233,11 @@ def test_large_integers_are_exact(points, number, index):
     ({"must": [{"nested": {"key": "a", "filter": {"bad": 1}}}]}, 400, "Format error in JSON body: "),
     ({"must": [{"key": "a[", "match": {"value": 1}}]}, 400, "nvalid json path: 'a['"),
 ])
-def test_bad_filters_are_refused_everywhere(points, filter, status, part):
+def test_invalid_filters_are_rejected_by_every_endpoint(points, filter, status, message):
     points.upsert([{"id": 1, "vector": [1, 0, 0, 0], "payload": {"a": 1}}]).result
-    for answer in (points.scroll(filter=filter), points.count(filter=filter), points.query(query=[1, 0, 0, 0], filter=filter),
-                   points.search(vector=[1, 0, 0, 0], limit=1, filter=filter)):
-        answer.expect_error(status, part)
+    for response in (points.scroll(filter=filter), points.count(filter=filter), points.query(query=[1, 0, 0, 0], filter=filter),
+                     points.search(vector=[1, 0, 0, 0], limit=1, filter=filter)):
+        response.expect_error(status, message)
     changed = points.set_payload({"a": 2}, filter=filter)
     assert changed.status >= 400, str(changed)
     deleted = points.delete(filter=filter)

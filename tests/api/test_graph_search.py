@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Search through the graph, at a size where it is one: recall, filters, changes and restarts."""
+"""HNSW search on a collection that is large enough to be indexed: recall with filters, updates and restarts."""
 
 import numpy
 import pytest
@@ -13,14 +13,14 @@ K = 10
 
 
 class Data:
-    """Clustered vectors and the exact answers."""
+    """Clustered vectors and their ground truth."""
 
     def __init__(self):
         rng = numpy.random.default_rng(11)
         centres = rng.standard_normal((40, SIZE))
-        self.rows = (centres[rng.integers(0, 40, POINTS)] + 0.6 * rng.standard_normal((POINTS, SIZE))).astype(numpy.float32)
+        self.vectors = (centres[rng.integers(0, 40, POINTS)] + 0.6 * rng.standard_normal((POINTS, SIZE))).astype(numpy.float32)
         self.queries = (centres[rng.integers(0, 40, QUERIES)] + 0.6 * rng.standard_normal((QUERIES, SIZE))).astype(numpy.float32)
-        self.unit = self.rows / numpy.linalg.norm(self.rows, axis=1, keepdims=True)
+        self.unit = self.vectors / numpy.linalg.norm(self.vectors, axis=1, keepdims=True)
 
     def scores(self, query):
         return self.unit @ (query / numpy.linalg.norm(query))
@@ -42,7 +42,8 @@ def graph(new_server, data):
     collection.create({"vectors": {"size": SIZE, "distance": "Cosine"}, "optimizers_config": {"indexing_threshold": 10},
                        "hnsw_config": {"full_scan_threshold": 10}}).result
     for start in range(0, POINTS, 500):
-        collection.upsert([{"id": i, "vector": data.rows[i].tolist(), "payload": {"n": i, "mod": i % 100}} for i in range(start, start + 500)]).result
+        collection.upsert([{"id": i, "vector": data.vectors[i].tolist(), "payload": {"n": i, "mod": i % 100}}
+                           for i in range(start, start + 500)]).result
     collection.server = server
     wait_until_indexed(collection)
     return collection
@@ -50,12 +51,12 @@ def graph(new_server, data):
 
 def wait_until_indexed(collection):
     wait_until(lambda: (info := collection.info().result)["status"] == "green" and info["indexed_vectors_count"] >= POINTS * 0.9,
-               "the graph holds the points", 60, poll=0.1)
+               "the points are indexed", 60, poll=0.1)
 
 
 def recall(collection, data, allowed, filter=None, exact=False):
-    """Share of hits at least as good as the k-th exact one; every hit must be allowed and rightly scored."""
-    good = wanted = 0
+    """Returns the fraction of hits that score at least as high as the k-th exact result. Also checks each hit's filter and score."""
+    good = total = 0
     for query in data.queries:
         body = {"query": query.tolist(), "limit": K, "params": {"exact": exact, "hnsw_ef": 128}}
         if filter:
@@ -65,13 +66,13 @@ def recall(collection, data, allowed, filter=None, exact=False):
         scores = data.scores(query)
         for hit in hits:
             assert allowed[hit["id"]] and hit["score"] == pytest.approx(float(scores[hit["id"]]), abs=1e-5)
-        bar = data.kth_best(query, allowed) - 1e-5
-        good += sum(hit["score"] >= bar for hit in hits)
-        wanted += len(hits)
-    return good / wanted
+        threshold = data.kth_best(query, allowed) - 1e-5
+        good += sum(hit["score"] >= threshold for hit in hits)
+        total += len(hits)
+    return good / total
 
 
-def test_recall_with_filters_changes_and_restart(graph, data):
+def test_recall_with_filters_updates_and_restarts(graph, data):
     everything = numpy.ones(POINTS, dtype=bool)
     numbers = numpy.arange(POINTS)
     assert recall(graph, data, everything) >= 0.97
@@ -84,30 +85,30 @@ def test_recall_with_filters_changes_and_restart(graph, data):
             assert graph.query(query=data.queries[0].tolist(), filter=filter).result["points"] == []
             continue
         assert recall(graph, data, allowed, filter) >= 0.95, f"{below} % match"
-    # Deleted points never show, and those that are left are still found.
+    # Deleted points are never returned, and the remaining points are still found.
     graph.delete(filter={"must": [{"key": "mod", "range": {"gte": 40}}]}).result
-    left = numbers % 100 < 40
-    assert recall(graph, data, left) >= 0.95
-    # Points that moved are found where they are now.
-    moved = data.rows.copy()
+    remaining = numbers % 100 < 40
+    assert recall(graph, data, remaining) >= 0.95
+    # Updated points are found by their new vectors.
+    moved = data.vectors.copy()
     moved[:200] = -moved[:200]
     for start in range(0, 200, 100):
         graph.upsert([{"id": i, "vector": moved[i].tolist(), "payload": {"n": i, "mod": i % 100}} for i in range(start, start + 100)]).result
     after = Data()
     after.unit[:200] = -after.unit[:200]
-    left = left | (numbers < 200)
-    assert recall(graph, after, left) >= 0.95
+    remaining = remaining | (numbers < 200)
+    assert recall(graph, after, remaining) >= 0.95
     assert graph.server.stop() == 0
     graph.server.start()
-    again = graph.server.client.collection("graph")
-    assert recall(again, after, left, exact=True) == 1.0
-    assert recall(again, after, left) >= 0.95
-    again.server = graph.server
+    restarted = graph.server.client.collection("graph")
+    assert recall(restarted, after, remaining, exact=True) == 1.0
+    assert recall(restarted, after, remaining) >= 0.95
+    restarted.server = graph.server
     graph.server.kill()
     graph.server.start()
     killed = graph.server.client.collection("graph")
-    assert recall(killed, after, left) >= 0.95
-    assert killed.count().result == {"count": int(left.sum())}
+    assert recall(killed, after, remaining) >= 0.95
+    assert killed.count().result == {"count": int(remaining.sum())}
 
 
 def test_explain_shows_the_calibrated_ef(graph, data):

@@ -19,7 +19,7 @@ def channel_to(server, user_agent=""):
 
 
 class Http2Connection:
-    """A connection without calls, which does only what the test tells it to."""
+    """A raw HTTP/2 connection that makes no calls and sends only the frames that the test requests."""
 
     def __init__(self, server):
         self.socket = socket.create_connection((server.host, server.grpc_port), 30 * SLOWDOWN)
@@ -53,7 +53,7 @@ def test_any_rate_of_pings_is_accepted(server):
             connection.ping()
 
 
-def test_an_unresponsive_idle_client_does_not_delay_a_stop(new_server):
+def test_unresponsive_idle_client_does_not_delay_shutdown(new_server):
     server = new_server().start()
     connection = Http2Connection(server)
     with connection.socket, connection.input:
@@ -64,7 +64,7 @@ def test_an_unresponsive_idle_client_does_not_delay_a_stop(new_server):
         assert time.monotonic() - start < 18
 
 
-def test_a_batch_larger_than_the_limit_of_rest(new_server):
+def test_batch_larger_than_the_rest_body_limit(new_server):
     server = new_server().start()
     pages = server.client.collection("pages")
     pages.create({"vectors": {"size": 128, "distance": "Dot", "multivector_config": {"comparator": "max_sim"}}, "hnsw_config": {"m": 0}}).result
@@ -76,7 +76,7 @@ def test_a_batch_larger_than_the_limit_of_rest(new_server):
 
 
 @pytest.mark.parametrize("setting", ["GRPC_MAX_REQUEST_SIZE_MB", "MAX_REQUEST_SIZE_MB"])
-def test_a_configured_message_limit_holds(new_server, setting):
+def test_configured_message_size_limit_is_enforced(new_server, setting):
     server = new_server(settings={f"QDRANT__SERVICE__{setting}": "1"}).start()
     with channel_to(server) as channel, pytest.raises(grpc.RpcError) as rejected:
         channel.unary_unary("/qdrant.Points/Upsert")(bytes(2 << 20), timeout=30 * SLOWDOWN)

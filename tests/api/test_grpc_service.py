@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What belongs to no family of the gRPC API: server reflection, health, compression, limits of messages."""
+"""General gRPC features: server reflection, health checks, compression and message limits."""
 
 import gzip
 import importlib
@@ -21,15 +21,15 @@ PROTO = Path(__file__).resolve().parents[2] / "proto"
 
 @pytest.fixture(scope="module")
 def standard(tmp_path_factory: pytest.TempPathFactory) -> Any:
-    """The messages of health and reflection, as any tool has them."""
-    folder = tmp_path_factory.mktemp("messages")
-    subprocess.run(["protoc", f"--proto_path={PROTO}", f"--python_out={folder}", "standard/health.proto", "standard/reflection.proto"],
+    """The Python modules generated from the standard health and reflection protos."""
+    directory = tmp_path_factory.mktemp("messages")
+    subprocess.run(["protoc", f"--proto_path={PROTO}", f"--python_out={directory}", "standard/health.proto", "standard/reflection.proto"],
                    check=True)
-    sys.path.insert(0, str(folder))
+    sys.path.insert(0, str(directory))
     try:
         yield importlib.import_module("standard.health_pb2"), importlib.import_module("standard.reflection_pb2")
     finally:
-        sys.path.remove(str(folder))
+        sys.path.remove(str(directory))
 
 
 @pytest.fixture
@@ -38,27 +38,27 @@ def channel(server: Any) -> Iterator[grpc.Channel]:
         yield channel
 
 
-def unary(channel: grpc.Channel, path: str, answer: Any, **options: Any) -> Callable[[Any], Any]:
+def unary(channel: grpc.Channel, path: str, response_type: Any, **options: Any) -> Callable[[Any], Any]:
     call = channel.unary_unary(path, request_serializer=lambda message: message if isinstance(message, bytes) else message.SerializeToString(),
-                               response_deserializer=answer.FromString)
+                               response_deserializer=response_type.FromString)
     return lambda message: call(message, timeout=30, **options)
 
 
 @pytest.mark.parametrize("version", ["v1", "v1alpha"])
-def test_tools_list_services_and_learn_their_messages(channel: grpc.Channel, standard: Any, version: str) -> None:
+def test_reflection_lists_services_and_descriptors(channel: grpc.Channel, standard: Any, version: str) -> None:
     messages = standard[1]
-    ask = channel.stream_stream(f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo",
-                                request_serializer=messages.ServerReflectionRequest.SerializeToString,
-                                response_deserializer=messages.ServerReflectionResponse.FromString)
-    listed, described, unknown = ask(iter([messages.ServerReflectionRequest(list_services=""),
-                                           messages.ServerReflectionRequest(file_containing_symbol="qdrant.Points"),
-                                           messages.ServerReflectionRequest(file_containing_symbol="qdrant.Nothing")]), timeout=30)
+    reflect = channel.stream_stream(f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo",
+                                    request_serializer=messages.ServerReflectionRequest.SerializeToString,
+                                    response_deserializer=messages.ServerReflectionResponse.FromString)
+    listed, described, unknown = reflect(iter([messages.ServerReflectionRequest(list_services=""),
+                                               messages.ServerReflectionRequest(file_containing_symbol="qdrant.Points"),
+                                               messages.ServerReflectionRequest(file_containing_symbol="qdrant.Nothing")]), timeout=30)
     names = {service.name for service in listed.list_services_response.service}
     assert {"qdrant.Qdrant", "qdrant.Collections", "qdrant.Points", "qdrant.Snapshots", "grpc.health.v1.Health"} <= names
     files = [descriptor_pb2.FileDescriptorProto.FromString(file) for file in described.file_descriptor_response.file_descriptor_proto]
     methods = [method.name for file in files for service in file.service if service.name == "Points" for method in service.method]
     assert {"Upsert", "Query", "Scroll"} <= set(methods)
-    # Whoever reads them needs every import, each once.
+    # A client needs every imported file, exactly once.
     known = [file.name for file in files]
     assert len(known) == len(set(known)) and {name for file in files for name in file.dependency} <= set(known)
     assert unknown.error_response.error_code == grpc.StatusCode.NOT_FOUND.value[0]
@@ -70,9 +70,9 @@ def test_health(channel: grpc.Channel, standard: Any) -> None:
     serving = messages.HealthCheckResponse.SERVING
     for service in ("", "qdrant.Points"):
         assert check(messages.HealthCheckRequest(service=service)).status == serving
-    with pytest.raises(grpc.RpcError) as refused:
+    with pytest.raises(grpc.RpcError) as rejected:
         check(messages.HealthCheckRequest(service="absent"))
-    assert refused.value.code() == grpc.StatusCode.NOT_FOUND
+    assert rejected.value.code() == grpc.StatusCode.NOT_FOUND
     watch = channel.unary_stream("/grpc.health.v1.Health/Watch", request_serializer=messages.HealthCheckRequest.SerializeToString,
                                  response_deserializer=messages.HealthCheckResponse.FromString)
     watching = watch(messages.HealthCheckRequest(), timeout=30)
@@ -80,7 +80,7 @@ def test_health(channel: grpc.Channel, standard: Any) -> None:
     watching.cancel()
 
 
-def test_a_client_that_watches_does_not_hold_up_a_stop(new_server: Any, standard: Any) -> None:
+def test_health_watch_does_not_delay_shutdown(new_server: Any, standard: Any) -> None:
     messages = standard[0]
     server = new_server().start()
     with grpc.insecure_channel(f"127.0.0.1:{server.grpc_port}") as channel:
@@ -88,7 +88,7 @@ def test_a_client_that_watches_does_not_hold_up_a_stop(new_server: Any, standard
                                      response_deserializer=messages.HealthCheckResponse.FromString)
         watching = watch(messages.HealthCheckRequest(), timeout=120)
         assert next(watching).status == messages.HealthCheckResponse.SERVING
-        # Calls that are served may take half a minute more.
+        # Shutdown waits up to 30 s for calls in flight, but it must not wait for the watch.
         assert server.stop(15) == 0
         with pytest.raises(grpc.RpcError) as ended:
             next(watching)
@@ -101,23 +101,23 @@ def test_compressed_messages(channel: grpc.Channel, points: Any) -> None:
     point = api.PointStruct(id=api.PointId(num=1), vectors=api.Vectors(vector=api.Vector(dense=api.DenseVector(data=[1, 2, 3, 4]))),
                             payload={"t": api.Value(string_value=text)})
     assert upsert(api.UpsertPoints(collection_name=points.name, wait=True, points=[point])).result.status == api.UpdateStatus.Completed
-    wanted = api.GetPoints(collection_name=points.name, ids=[api.PointId(num=1)], with_payload=api.WithPayloadSelector(enable=True))
+    request = api.GetPoints(collection_name=points.name, ids=[api.PointId(num=1)], with_payload=api.WithPayloadSelector(enable=True))
     for options in ({}, {"compression": grpc.Compression.Gzip}):
-        answer = unary(channel, "/qdrant.Points/Get", api.GetResponse, **options)(wanted)
-        assert answer.result[0].payload["t"].string_value == text
+        response = unary(channel, "/qdrant.Points/Get", api.GetResponse, **options)(request)
+        assert response.result[0].payload["t"].string_value == text
 
 
-def test_messages_that_are_refused(channel: grpc.Channel) -> None:
+def test_malformed_messages_are_rejected(channel: grpc.Channel) -> None:
     upsert = unary(channel, "/qdrant.Points/Upsert", api.PointsOperationResponse)
     for message, code in ((b"\xff\xff\xff", grpc.StatusCode.INVALID_ARGUMENT),
                           (gzip.compress(bytes(40 << 20)), grpc.StatusCode.INVALID_ARGUMENT),
                           (bytes(33 << 20), grpc.StatusCode.INVALID_ARGUMENT)):
-        with pytest.raises(grpc.RpcError) as refused:
+        with pytest.raises(grpc.RpcError) as rejected:
             upsert(message)
-        assert refused.value.code() == code, refused.value
-    # Two bytes each, and twenty times as much once they are decoded.
+        assert rejected.value.code() == code, rejected.value
+    # Each element takes two bytes on the wire and twenty times as much once it is decoded.
     with pytest.raises(grpc.RpcError, match="too much memory"):
         unary(channel, "/qdrant.Points/Get", api.GetResponse)(b"\x12\x00" * (15 << 20))
-    with pytest.raises(grpc.RpcError) as refused:
+    with pytest.raises(grpc.RpcError) as rejected:
         unary(channel, "/qdrant.Points/Absent", api.PointsOperationResponse)(b"")
-    assert refused.value.code() == grpc.StatusCode.UNIMPLEMENTED
+    assert rejected.value.code() == grpc.StatusCode.UNIMPLEMENTED

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Objects instead of vectors: the built-in model, and a service that makes vectors (search.md 3.4, 5)."""
+"""Inference: documents and images in place of vectors, with the built-in BM25 model or an external embedding service."""
 
 import http.server
 import json
@@ -15,8 +15,8 @@ from support.tokens import token
 Body = dict[str, Any]
 
 
-class Service:
-    """Answers as an embedding service does, and keeps what it was sent."""
+class EmbeddingService:
+    """A mock embedding service that records the requests it receives."""
 
     def __init__(self) -> None:
         self.requests: list[tuple[Body, dict[str, str]]] = []
@@ -33,7 +33,7 @@ class Service:
             def do_POST(self) -> None:
                 body = json.loads(self.rfile.read(int(self.headers["content-length"])))
                 outer.requests.append((body, {name.lower(): value for name, value in self.headers.items()}))
-                answer = outer.text or json.dumps({
+                response = outer.text or json.dumps({
                     "embeddings": [[float(len(str(one["data"]))), 1.0] for one in body["inputs"]],
                     "usage": {"models": {one["model"]: {"tokens": 5} for one in body["inputs"]}}})
                 outer.connections.add(self.client_address[1])
@@ -41,9 +41,9 @@ class Service:
                 self.send_response(200 if self.path == "/moved" else outer.status)
                 for name, value in outer.headers.items():
                     self.send_header(name, value)
-                self.send_header("content-length", str(len(answer)))
+                self.send_header("content-length", str(len(response)))
                 self.end_headers()
-                self.wfile.write(answer.encode())
+                self.wfile.write(response.encode())
 
             def log_message(self, *_: Any) -> None:
                 pass
@@ -61,26 +61,26 @@ class Service:
 
 
 @pytest.fixture
-def service() -> Iterator[Service]:
-    made = Service()
-    yield made
-    made.close()
+def service() -> Iterator[EmbeddingService]:
+    mock = EmbeddingService()
+    yield mock
+    mock.close()
 
 
 @pytest.fixture
-def collection(new_server, service: Service) -> Any:
+def collection(new_server, service: EmbeddingService) -> Any:
     server = new_server(settings={"QDRANT__INFERENCE__ADDRESS": service.url, "QDRANT__INFERENCE__TOKEN": "its-token",
                                   "QDRANT__INFERENCE__TIMEOUT": "20"}).start()
-    made = server.client.collection("texts")
-    assert made.create({"vectors": {"size": 2, "distance": "Dot"}}).result
-    return made
+    created = server.client.collection("texts")
+    assert created.create({"vectors": {"size": 2, "distance": "Dot"}}).result
+    return created
 
 
 def text(words: str, model: str = "some/model", **options: Any) -> Body:
     return {"text": words, "model": model, **({"options": options} if options else {})}
 
 
-def test_a_service_makes_the_vectors(collection, service: Service) -> None:
+def test_service_embeds_documents_and_images(collection, service: EmbeddingService) -> None:
     points = [{"id": 1, "vector": text("abc")}, {"id": 2, "vector": text("abcdef", size=3)}, {"id": 3, "vector": text("abc")},
               {"id": 4, "vector": {"image": "http://x/y.png", "model": "m"}}]
     written = collection.client.put(f"{collection.path}/points?wait=true", {"points": points}, headers={"x-api-key": "mine", "x-other": "no"})
@@ -100,14 +100,14 @@ def test_a_service_makes_the_vectors(collection, service: Service) -> None:
     assert [one["data"] for one in service.requests[1][0]["inputs"]] == ["abcd", "x"]
 
 
-def test_the_service_is_told_whom_it_works_for(new_server, service: Service) -> None:
+def test_service_receives_the_token_of_the_tenant(new_server, service: EmbeddingService) -> None:
     key = "a-key-of-more-than-thirty-two-bytes"
     server = new_server(settings={"QDRANT__INFERENCE__ADDRESS": service.url, "QDRANT__INFERENCE__TOKEN": "its-token",
                                   "QDRANT__SERVICE__API_KEY": key, "QDRANT__SERVICE__JWT_RBAC": "true"}).start()
     server.client.api_key = key
     collection = server.client.collection("texts")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result
-    for caller, told in ((token(key, sub="tenant-7"), "tenant-7"), (token(key, subject="ann"), "its-token"), (key, "its-token")):
+    for caller, expected_token in ((token(key, sub="tenant-7"), "tenant-7"), (token(key, subject="ann"), "its-token"), (key, "its-token")):
         server.client.api_key = caller
         assert collection.upsert([{"id": 1, "vector": text("abc")}]).result
         assert collection.query(query=text("abcd")).result["points"]
@@ -116,11 +116,11 @@ def test_the_service_is_told_whom_it_works_for(new_server, service: Service) -> 
         client.upsert("texts", [models.PointStruct(id=2, vector=models.Document(text="ab", model="m"))])
         assert client.query_points("texts", models.Document(text="ab", model="m")).points
         client.close()
-        assert [body["token"] for body, _ in service.requests] == [told] * 4
+        assert [body["token"] for body, _ in service.requests] == [expected_token] * 4
         service.requests.clear()
 
 
-@pytest.mark.parametrize("status, answer, expected, part", [
+@pytest.mark.parametrize("status, response, expected, message", [
     (400, "no such model", 400, "no such model"),
     (413, "too long", 400, "too long"),
     (401, "bad key", 500, "the inference service answered 401: bad key"),
@@ -129,26 +129,27 @@ def test_the_service_is_told_whom_it_works_for(new_server, service: Service) -> 
     (200, '{"embeddings":[]}', 500, "made 0 vectors of 1 objects"),
     (200, '{"embeddings":[[1,2,3]]}', 400, "Vector dimension error: expected dim: 2, got 3"),
 ])
-def test_what_the_service_says_is_told(status: int, answer: str, expected: int, part: str, collection, service: Service) -> None:
-    service.status, service.text = status, answer
-    collection.query(query=text("abc")).expect_error(expected, part)
-    collection.upsert([{"id": 1, "vector": text("abc")}]).expect_error(expected, part)
+def test_service_errors_are_passed_to_the_client(status: int, response: str, expected: int, message: str, collection,
+                                                 service: EmbeddingService) -> None:
+    service.status, service.text = status, response
+    collection.query(query=text("abc")).expect_error(expected, message)
+    collection.upsert([{"id": 1, "vector": text("abc")}]).expect_error(expected, message)
     assert collection.count().result["count"] == 0
 
 
-def test_a_rate_limit_keeps_its_retry_after(collection, service: Service) -> None:
+def test_rate_limit_response_keeps_retry_after(collection, service: EmbeddingService) -> None:
     service.status, service.text, service.headers = 429, "slow down", {"retry-after": "17"}
     limited = collection.query(query=text("abc"))
     limited.expect_error(429, "slow down")
     assert limited.headers["retry-after"] == "17"
 
 
-def test_redirects_are_followed_only_within_the_origin(collection, service: Service) -> None:
+def test_redirects_are_followed_only_within_the_origin(collection, service: EmbeddingService) -> None:
     service.status, service.headers = 307, {"location": "/moved"}
     assert collection.upsert([{"id": 1, "vector": text("abc")}]).result
     first, second = service.requests
     assert first == second
-    other = Service()
+    other = EmbeddingService()
     try:
         for location in (other.url, service.url):
             service.headers = {"location": location}
@@ -159,7 +160,7 @@ def test_redirects_are_followed_only_within_the_origin(collection, service: Serv
 
 
 @pytest.mark.parametrize("settings, concurrent", [({}, 12), ({"QDRANT__INFERENCE__MAX_CONCURRENT_REQUESTS": "3"}, 3)])
-def test_requests_share_connections_up_to_the_limit(new_server, service: Service, settings: dict[str, str], concurrent: int) -> None:
+def test_requests_share_connections_up_to_the_limit(new_server, service: EmbeddingService, settings: dict[str, str], concurrent: int) -> None:
     server = new_server(settings={"QDRANT__INFERENCE__ADDRESS": service.url, **settings}).start()
     collection = server.client.collection("texts")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result
@@ -181,7 +182,7 @@ def test_without_a_service_only_the_built_in_model_works(new_collection) -> None
     points = [{"id": i, "vector": {"words": text(words, built_in)}} for i, words in
               enumerate(["the hello world", "hello", "a fish", "World, running worlds"])]
     assert collection.upsert(points).result
-    # The numbers of search.md 3.4: "the" is a stop word, so two tokens are left.
+    # "the" is a stop word, which leaves two tokens. The weight is the BM25 term frequency with k1=1.2, b=0.75 and avg_len=256.
     stored = collection.client.get(f"{collection.path}/points/0").result["vector"]["words"]
     weight = 2.2 / (1 + 1.2 * (0.25 + 0.75 * 2 / 256))
     assert stored == {"indices": [74040069, 613153351], "values": pytest.approx([weight, weight])}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a collection takes in memory, and what the background did for it."""
+"""The memory usage report and the list of completed optimizations of a collection."""
 
 from datetime import datetime
 from typing import Any
@@ -8,31 +8,31 @@ from support.waiting import wait_until
 
 SIZE = 32
 POINTS = 2000
-FIGURES = {"disk_bytes", "ram_bytes", "cached_bytes", "expected_cache_bytes"}
+USAGE_FIELDS = {"disk_bytes", "ram_bytes", "cached_bytes", "expected_cache_bytes"}
 
 
-def filled(new_collection: Any, **more: Any) -> Any:
-    """A collection whose vectors are linked from the tenth KiB on."""
+def populated_collection(new_collection: Any, **extra: Any) -> Any:
+    """Returns a collection with an `indexing_threshold` of 10 KiB, so that its vectors are indexed."""
     collection = new_collection({"vectors": {"size": SIZE, "distance": "Dot"}, "sparse_vectors": {"words": {}},
-                                 "optimizers_config": {"indexing_threshold": 10}, **more})
+                                 "optimizers_config": {"indexing_threshold": 10}, **extra})
     collection.upsert([{"id": i, "vector": {"": [(i * k) % 97 + 1 for k in range(SIZE)], "words": {"indices": [i % 7], "values": [1]}},
                         "payload": {"word": f"w{i % 50}"}} for i in range(POINTS)]).result
     return collection
 
 
 def leaves(report: Any) -> list[dict[str, int]]:
-    """Every set of four figures below, but the total."""
+    """Returns the usage of every component in the report, excluding the total."""
     if isinstance(report, list):
         return [leaf for part in report for leaf in leaves(part)]
     if not isinstance(report, dict):
         return []
-    if set(report) >= FIGURES:
-        return [{name: report[name] for name in FIGURES}]
+    if set(report) >= USAGE_FIELDS:
+        return [{name: report[name] for name in USAGE_FIELDS}]
     return [leaf for name, part in report.items() if name != "total" for leaf in leaves(part)]
 
 
-def test_memory_is_told_by_part(new_collection: Any, rest: Any) -> None:
-    collection = filled(new_collection, shard_number=2)
+def test_memory_is_reported_per_component(new_collection: Any, rest: Any) -> None:
+    collection = populated_collection(new_collection, shard_number=2)
     collection.create_index("word", "keyword").result
     report = rest.get(f"/collections/{collection.name}/memory").result
     assert set(report) == {"total", "vectors", "sparse_vectors", "payload", "payload_index", "other"}
@@ -42,12 +42,12 @@ def test_memory_is_told_by_part(new_collection: Any, rest: Any) -> None:
     index, = report["payload_index"]
     assert index["name"] == "word" and index["ram_bytes"] > 0
     assert report["other"]["id_tracker"]["ram_bytes"] > POINTS
-    assert report["total"] == {name: sum(leaf[name] for leaf in leaves(report)) for name in FIGURES}
+    assert report["total"] == {name: sum(leaf[name] for leaf in leaves(report)) for name in USAGE_FIELDS}
     assert report["total"]["cached_bytes"] <= report["total"]["disk_bytes"]
 
 
-def test_a_payload_index_outside_ram(new_collection: Any, rest: Any) -> None:
-    collection = filled(new_collection)
+def test_payload_index_memory_follows_its_placement(new_collection: Any, rest: Any) -> None:
+    collection = populated_collection(new_collection)
     for placement in ({"memory": "cold"}, {"on_disk": True}, {"memory": "pinned"}):
         collection.create_index("word", {"type": "keyword", **placement}).result
         index, = rest.get(f"/collections/{collection.name}/memory").result["payload_index"]
@@ -62,11 +62,11 @@ def test_memory_of_an_unknown_collection(rest: Any) -> None:
     rest.get("/collections/absent/memory").expect_error(404, "Collection `absent` doesn't exist!")
 
 
-def test_what_was_linked_is_listed(new_collection: Any, rest: Any) -> None:
-    path = f"/collections/{filled(new_collection).name}/optimizations"
+def test_completed_indexing_is_listed(new_collection: Any, rest: Any) -> None:
+    path = f"/collections/{populated_collection(new_collection).name}/optimizations"
 
-    def completed(more: str = "") -> list[dict[str, Any]]:
-        return rest.get(f"{path}?with=completed{more}").result["completed"]
+    def completed(extra: str = "") -> list[dict[str, Any]]:
+        return rest.get(f"{path}?with=completed{extra}").result["completed"]
 
     wait_until(lambda: completed() and completed()[0]["progress"]["done"] >= POINTS, completed)
     newest = completed()[0]
@@ -78,8 +78,8 @@ def test_what_was_linked_is_listed(new_collection: Any, rest: Any) -> None:
     assert completed("&completed_limit=0") == [] and "completed" not in rest.get(path).result
 
 
-def test_points_written_anew_are_listed(new_collection: Any, rest: Any) -> None:
-    collection = filled(new_collection)
+def test_completed_vacuum_is_listed(new_collection: Any, rest: Any) -> None:
+    collection = populated_collection(new_collection)
     collection.patch({"optimizers_config": {"vacuum_min_vector_number": 100, "flush_interval_sec": 1}}).result
     collection.delete(points=list(range(POINTS // 2))).result
 
@@ -87,5 +87,5 @@ def test_points_written_anew_are_listed(new_collection: Any, rest: Any) -> None:
         listed = rest.get(f"/collections/{collection.name}/optimizations?with=completed").result["completed"]
         return [one for one in listed if one["optimizer"] == "vacuum" and one["status"] == "done"]
 
-    wait_until(vacuums, "a vacuum that is done")
+    wait_until(vacuums, "a vacuum has completed")
     assert vacuums()[0]["segments"][0]["points_count"] == POINTS // 2

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the released versions stored opens whole, and accepts writes and new features."""
+"""Data written by the released versions opens intact, accepts writes and supports new features."""
 
 from pathlib import Path
 from typing import Any
@@ -11,7 +11,7 @@ from support.released_servers import RELEASES
 from support.rest_client import RestClient
 
 
-def takes_writes(client: RestClient, name: str, vector: Any) -> None:
+def assert_accepts_writes(client: RestClient, name: str, vector: Any) -> None:
     collection = client.collection(name)
     before = collection.count(exact=True).result["count"]
     collection.upsert([{"id": 9001, "vector": vector, "payload": {"word": "new"}}]).result
@@ -20,13 +20,13 @@ def takes_writes(client: RestClient, name: str, vector: Any) -> None:
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_storage_folder_opens_whole(new_server: Any, tmp_path: Path, release: str) -> None:
+def test_storage_directory_opens_intact(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server(storage=unpack(release, "single", tmp_path / "older")).start()
     names = ["plain", "named", "empty"]
     for _ in range(2):
         assert described(server.client, names) == expected(release, "single")
-        takes_writes(server.client, "also", [1, 2, 3, 4])
-        takes_writes(server.client, "named", {"a": [1, 2, 3]})
+        assert_accepts_writes(server.client, "also", [1, 2, 3, 4])
+        assert_accepts_writes(server.client, "named", {"a": [1, 2, 3]})
         # The first release did not record when a collection was created.
         assert ("created_at" in server.client.collection("plain").info().result) == (release != RELEASES[0])
         assert server.stop() == 0
@@ -34,7 +34,7 @@ def test_a_storage_folder_opens_whole(new_server: Any, tmp_path: Path, release: 
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_older_collections_take_what_is_new(new_server: Any, tmp_path: Path, release: str) -> None:
+def test_old_collections_support_new_features(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server(storage=unpack(release, "single", tmp_path / "older")).start()
     plain = server.client.collection("plain")
     assert server.client.put("/collections/plain/vectors/words?wait=true", {"sparse": {"modifier": "idf"}}).result["status"] == "completed"
@@ -48,13 +48,13 @@ def test_older_collections_take_what_is_new(new_server: Any, tmp_path: Path, rel
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_snapshot_is_recovered(new_server: Any, tmp_path: Path, release: str) -> None:
+def test_old_snapshot_is_recovered(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server().start()
     snapshot = unpack_snapshot(release, server.folder / "snapshots" / "older.snapshot")
     assert server.client.put("/collections/plain/snapshots/recover?wait=true", {"location": f"file://{snapshot}"}).result is True
     found = described(server.client, ["plain"])["plain"]
     assert found == expected(release, "single")["plain"]
-    takes_writes(server.client, "plain", [1, 2, 3, 4])
+    assert_accepts_writes(server.client, "plain", [1, 2, 3, 4])
 
 
 def assert_is_rich_collection_of(release: str, client: RestClient) -> None:
@@ -63,7 +63,7 @@ def assert_is_rich_collection_of(release: str, client: RestClient) -> None:
 
 
 @pytest.mark.parametrize("release", RELEASES[1:])
-def test_every_kind_of_vector_and_index_opens(new_server: Any, tmp_path: Path, release: str) -> None:
+def test_all_vector_and_index_types_open(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server(storage=unpack(release, "rich", tmp_path / "older"))
     for _ in range(2):
         assert_is_rich_collection_of(release, server.start().client)
@@ -71,7 +71,7 @@ def test_every_kind_of_vector_and_index_opens(new_server: Any, tmp_path: Path, r
 
 
 @pytest.mark.parametrize("release", RELEASES[1:])
-def test_a_backup_is_restored(new_server: Any, tmp_path: Path, release: str) -> None:
+def test_old_backup_is_restored(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server(settings={"QDRANT__BACKUPS__FOLDER": str(unpack(release, "rich_backup", tmp_path / "backups"))}).start()
     [backup] = server.client.get("/backups").result["backups"]
     server.client.post(f"/backups/{backup['name']}/restore?wait=true").result

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Payload indexes of every kind: the same answers with and without them, and what only they can answer, compared with the
-original engine (data.md 3.5, 3.6, 4; new-in-1.20.md 3, 4)."""
+"""Every type of payload index. Filters return the same points with and without an index, and the features that require an index (order_by,
+facets, BM25) match Qdrant Edge."""
 
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -30,7 +30,7 @@ SCHEMAS: dict[str, Json] = {
     "t": {"type": "text", "phrase_matching": True, "scoring": True}}
 
 
-def place(lon: float, lat: float) -> Json:
+def geo_point(lon: float, lat: float) -> Json:
     return {"lon": lon, "lat": lat}
 
 
@@ -40,9 +40,9 @@ CLAUSES: dict[str, list[Json]] = {
     "n": [{"match": {"value": 1}}, {"range": {"gte": 1, "lt": 3}}, {"range": {"gt": 1.5}}, {"match": {"except": [1]}}],
     "f": [{"range": {"gt": 1}}, {"range": {"lte": 1.5}}, {"match": {"value": 1}}],
     "b": [{"match": {"value": True}}, {"match": {"value": False}}],
-    "g": [{"geo_radius": {"center": place(13, 52), "radius": 100_000}}, {"geo_radius": {"center": place(0, 50), "radius": 5e6}},
-          {"geo_bounding_box": {"top_left": place(170, 20), "bottom_right": place(-170, 0)}},
-          {"geo_polygon": {"exterior": {"points": [place(0, 45), place(20, 45), place(20, 60), place(0, 45)]}}}],
+    "g": [{"geo_radius": {"center": geo_point(13, 52), "radius": 100_000}}, {"geo_radius": {"center": geo_point(0, 50), "radius": 5e6}},
+          {"geo_bounding_box": {"top_left": geo_point(170, 20), "bottom_right": geo_point(-170, 0)}},
+          {"geo_polygon": {"exterior": {"points": [geo_point(0, 45), geo_point(20, 45), geo_point(20, 60), geo_point(0, 45)]}}}],
     "d": [{"range": {"gte": "2024-01-01T00:00:00Z"}}, {"range": {"lt": "2024-01-01"}}, {"match": {"value": "soon"}}],
     "u": [{"match": {"value": UUID}}, {"match": {"any": ["soon", UUID]}}, {"match": {"value": "x"}}],
 }
@@ -55,26 +55,26 @@ def fill(collection: CollectionClient, payloads: dict[int, Json]) -> None:
 
 
 @pytest.fixture
-def filled(points: CollectionClient) -> CollectionClient:
+def populated(points: CollectionClient) -> CollectionClient:
     fill(points, PAYLOADS)
     return points
 
 
 @pytest.fixture
-def engine() -> Iterator[Callable[..., EdgeIndexes]]:
-    made: list[EdgeIndexes] = []
+def new_edge() -> Iterator[Callable[..., EdgeIndexes]]:
+    created: list[EdgeIndexes] = []
 
     def make(payloads: dict[int, Json], indexes: dict[str, Json]) -> EdgeIndexes:
-        made.append(EdgeIndexes(payloads, indexes))
-        return made[-1]
+        created.append(EdgeIndexes(payloads, indexes))
+        return created[-1]
 
     yield make
-    for one in made:
+    for one in created:
         one.close()
 
 
 def indexed_points(collection: CollectionClient) -> dict[str, int]:
-    return {field: known["points"] for field, known in collection.info().result["payload_schema"].items()}
+    return {field: info["points"] for field, info in collection.info().result["payload_schema"].items()}
 
 
 def ordered(collection: CollectionClient, field: str, descending: bool = False, start: Any = None) -> list[tuple[int, float]]:
@@ -89,37 +89,37 @@ def facet(collection: CollectionClient, **body: Any) -> list[tuple[Any, int]]:
     return [(hit["value"], hit["count"]) for hit in hits]
 
 
-def scores(collection: CollectionClient, field: str, query: Any, **more: Any) -> dict[int, float]:
-    found = collection.query(query={"text": query}, using=field, limit=10_000, **more).result["points"]
+def scores(collection: CollectionClient, field: str, query: Any, **extra: Any) -> dict[int, float]:
+    found = collection.query(query={"text": query}, using=field, limit=10_000, **extra).result["points"]
     assert [hit["score"] for hit in found] == sorted((hit["score"] for hit in found), reverse=True)
     return {hit["id"]: hit["score"] for hit in found}
 
 
 @pytest.mark.parametrize("field", CLAUSES)
-def test_filters_answer_as_without_an_index(filled: CollectionClient, field: str) -> None:
+def test_filter_results_do_not_depend_on_the_index(populated: CollectionClient, field: str) -> None:
     filters = [{clause: [{"key": field, **one}]} for one in CLAUSES[field] + COMMON for clause in ("must", "must_not")]
-    before = [filled.ids(one) for one in filters]
+    before = [populated.ids(one) for one in filters]
     assert any(before)
-    assert filled.create_index(field, SCHEMAS[field]).result["status"] == "completed"
-    assert [filled.ids(one) for one in filters] == before
-    counts = [filled.count(filter=one).result["count"] for one in filters]
+    assert populated.create_index(field, SCHEMAS[field]).result["status"] == "completed"
+    assert [populated.ids(one) for one in filters] == before
+    counts = [populated.count(filter=one).result["count"] for one in filters]
     assert counts == [len(ids) for ids in before]
 
 
-def test_points_of_an_index_are_those_of_the_original(filled: CollectionClient, engine: Callable[..., EdgeIndexes]) -> None:
+def test_indexed_point_counts_match_qdrant_edge(populated: CollectionClient, new_edge: Callable[..., EdgeIndexes]) -> None:
     for field, schema in SCHEMAS.items():
-        filled.create_index(field, schema).result
-    assert indexed_points(filled) == engine(PAYLOADS, SCHEMAS).points()
+        populated.create_index(field, schema).result
+    assert indexed_points(populated) == new_edge(PAYLOADS, SCHEMAS).points()
 
 
-def test_uuids_are_found_however_they_are_written(filled: CollectionClient) -> None:
-    filled.set_payload({"u": UUID.upper()}, points=[7]).result
-    wanted = {"must": [{"key": "u", "match": {"value": UUID.replace("-", "")}}]}
-    assert filled.ids(wanted) == []
-    filled.create_index("u", "uuid").result
-    assert filled.ids(wanted) == [1, 2, 7]
-    # Also where payloads have to be read for another condition.
-    assert filled.ids({"must": [*wanted["must"], {"key": "t", "match": {"substring": "SHOES"}}]}) == [7]
+def test_uuid_index_matches_any_uuid_format(populated: CollectionClient) -> None:
+    populated.set_payload({"u": UUID.upper()}, points=[7]).result
+    filter = {"must": [{"key": "u", "match": {"value": UUID.replace("-", "")}}]}
+    assert populated.ids(filter) == []
+    populated.create_index("u", "uuid").result
+    assert populated.ids(filter) == [1, 2, 7]
+    # This also holds when another condition forces the payloads to be read.
+    assert populated.ids({"must": [*filter["must"], {"key": "t", "match": {"substring": "SHOES"}}]}) == [7]
 
 
 OFFERS: dict[int, Any] = {
@@ -128,7 +128,7 @@ OFFERS: dict[int, Any] = {
     8: [{"s": None}], 9: [{"x": 1}], 10: None, 11: [{"s": []}, {"s": "a"}], 12: [[{"s": "a"}]], 13: [5, "x"]}
 
 
-def by_elements() -> dict[int, Json]:
+def nested_payloads() -> dict[int, Json]:
     return {5: {}, **{number: {"o": offers} for number, offers in OFFERS.items()}}
 
 
@@ -142,45 +142,44 @@ NESTED_CONDITIONS: list[Json] = [
 
 
 @pytest.mark.parametrize("clause", ["must", "must_not"])
-def test_indexes_of_elements_answer_as_the_original(points: CollectionClient, engine: Callable[..., EdgeIndexes],
-                                                    clause: str) -> None:
-    fill(points, by_elements())
+def test_nested_indexes_match_qdrant_edge(points: CollectionClient, new_edge: Callable[..., EdgeIndexes], clause: str) -> None:
+    fill(points, nested_payloads())
     indexes = {"o[].s": {"type": "keyword", "nested": "o"}, "o[].t": {"type": "text", "nested": "o", "phrase_matching": True}}
     for field, schema in indexes.items():
         points.create_index(field, schema).result
     assert points.info().result["payload_schema"]["o[].s"]["params"] == {"type": "keyword", "nested": "o[]"}
-    original = engine(by_elements(), indexes)
+    edge = new_edge(nested_payloads(), indexes)
     for condition in NESTED_CONDITIONS:
-        asked = {clause: [condition]}
-        assert points.ids(asked) == original.ids(asked), asked
-        # The same where the payload is read.
-        read = {"must": [asked, {"must_not": [{"key": "absent", "match": {"value": 1}}]}]}
-        assert points.ids(read) == original.ids(asked), read
+        filter = {clause: [condition]}
+        assert points.ids(filter) == edge.ids(filter), filter
+        # The result is the same when an unindexed condition forces the payloads to be read.
+        read = {"must": [filter, {"must_not": [{"key": "absent", "match": {"value": 1}}]}]}
+        assert points.ids(read) == edge.ids(filter), read
 
 
-def test_values_order_a_scroll_as_in_the_original(filled: CollectionClient, engine: Callable[..., EdgeIndexes]) -> None:
-    original = engine(PAYLOADS, SCHEMAS)
+def test_order_by_matches_qdrant_edge(populated: CollectionClient, new_edge: Callable[..., EdgeIndexes]) -> None:
+    edge = new_edge(PAYLOADS, SCHEMAS)
     for field in "nfd":
-        filled.create_index(field, SCHEMAS[field]).result
+        populated.create_index(field, SCHEMAS[field]).result
         for descending in (False, True):
-            assert sorted(ordered(filled, field, descending)) == sorted(original.ordered(field, descending))
-            values = [value for _, value in ordered(filled, field, descending)]
+            assert sorted(ordered(populated, field, descending)) == sorted(edge.ordered(field, descending))
+            values = [value for _, value in ordered(populated, field, descending)]
             assert values == sorted(values, reverse=descending)
-    assert ordered(filled, "n") == [(6, -5), (1, 1), (2, 1), (5, 1), (2, 3)]
-    assert ordered(filled, "n", True, 1) == [(5, 1), (2, 1), (1, 1), (6, -5)]
-    assert ordered(filled, "d", start="2024-01-01T00:00:00Z") == [(1, 1704067200000000), (2, 1704067200500000)]
-    found = filled.query(query={"order_by": "n"}, limit=2).result["points"]
+    assert ordered(populated, "n") == [(6, -5), (1, 1), (2, 1), (5, 1), (2, 3)]
+    assert ordered(populated, "n", True, 1) == [(5, 1), (2, 1), (1, 1), (6, -5)]
+    assert ordered(populated, "d", start="2024-01-01T00:00:00Z") == [(1, 1704067200000000), (2, 1704067200500000)]
+    found = populated.query(query={"order_by": "n"}, limit=2).result["points"]
     assert [(hit["id"], hit["order_value"]) for hit in found] == [(6, -5), (1, 1)]
 
 
-def test_values_are_counted_as_in_the_original(filled: CollectionClient, engine: Callable[..., EdgeIndexes]) -> None:
-    original = engine(PAYLOADS, SCHEMAS)
+def test_facets_match_qdrant_edge(populated: CollectionClient, new_edge: Callable[..., EdgeIndexes]) -> None:
+    edge = new_edge(PAYLOADS, SCHEMAS)
     for field in "knub":
-        filled.create_index(field, SCHEMAS[field]).result
-        assert facet(filled, key=field, exact=True) == sorted(original.facet(field), key=lambda hit: (-hit[1], hit[0]))
+        populated.create_index(field, SCHEMAS[field]).result
+        assert facet(populated, key=field, exact=True) == sorted(edge.facet(field), key=lambda hit: (-hit[1], hit[0]))
     small = {"must": [{"key": "n", "range": {"lte": 1}}]}
-    assert facet(filled, key="k", filter=small) == [("apple", 2), ("Apple pie", 1), ("pear", 1)]
-    assert facet(filled, key="k", limit=1) == [("apple", 2)]
+    assert facet(populated, key="k", filter=small) == [("apple", 2), ("Apple pie", 1), ("pear", 1)]
+    assert facet(populated, key="k", limit=1) == [("apple", 2)]
 
 
 WORDS = ["red", "Red", "blue", "shoe", "shoes", "bag", "the", "fastRunner", "a-b", "x1"]
@@ -188,52 +187,51 @@ WORDS = ["red", "Red", "blue", "shoe", "shoes", "bag", "the", "fastRunner", "a-b
 
 @pytest.mark.parametrize("schema", [{}, {"tokenizer": "prefix", "max_token_len": 3}, {"tokenizer": "code"}, {"nested": "o"}],
                          ids=["word", "prefix", "code", "nested"])
-def test_texts_score_as_in_the_original(points: CollectionClient, engine: Callable[..., EdgeIndexes], seed: Seed,
-                                        schema: Json) -> None:
-    chance = seed.rng()
+def test_bm25_scores_match_qdrant_edge(points: CollectionClient, new_edge: Callable[..., EdgeIndexes], seed: Seed, schema: Json) -> None:
+    rng = seed.rng()
 
     def text() -> str:
-        return " ".join(chance.choices(WORDS, weights=range(len(WORDS), 0, -1), k=chance.randrange(8)))
+        return " ".join(rng.choices(WORDS, weights=range(len(WORDS), 0, -1), k=rng.randrange(8)))
 
-    payloads = {number: {"o": [{"t": text(), "n": number % 3} for _ in range(chance.randrange(4))]} for number in range(1, 200)}
+    payloads = {number: {"o": [{"t": text(), "n": number % 3} for _ in range(rng.randrange(4))]} for number in range(1, 200)}
     fill(points, payloads)
     index = {"type": "text", "scoring": True, **schema}
     points.create_index("o[].t", index).result
     assert points.info().result["payload_schema"]["o[].t"]["params"]["scoring"] == {"type": "bm25"}
-    original = engine(payloads, {"o[].t": index})
-    some: Json = {"must": [{"key": "o[].n", "match": {"value": 1}}]}
+    edge = new_edge(payloads, {"o[].t": index})
+    subset: Json = {"must": [{"key": "o[].n", "match": {"value": 1}}]}
     for query in ("red", "blue shoes", "the fastRunner bag", "fastrunner x1", "nothing", "..."):
-        wanted = original.scores("o[].t", query)
-        assert scores(points, "o[].t", query) == pytest.approx(wanted, rel=1e-4)
-        wanted = original.scores("o[].t", query, filter=some, k=2.0, b=0.3)
+        expected = edge.scores("o[].t", query)
+        assert scores(points, "o[].t", query) == pytest.approx(expected, rel=1e-4)
+        expected = edge.scores("o[].t", query, filter=subset, k=2.0, b=0.3)
         tuned = {"query": query, "scoring": {"bm25": {"k": 2.0, "b": 0.3}}}
-        assert scores(points, "o[].t", tuned, filter=some) == pytest.approx(wanted, rel=1e-4)
-        wanted = original.scores("o[].t", query, corpus=some)
-        assert scores(points, "o[].t", query, params={"idf": {"corpus": some}}) == pytest.approx(wanted, rel=1e-4)
+        assert scores(points, "o[].t", tuned, filter=subset) == pytest.approx(expected, rel=1e-4)
+        expected = edge.scores("o[].t", query, corpus=subset)
+        assert scores(points, "o[].t", query, params={"idf": {"corpus": subset}}) == pytest.approx(expected, rel=1e-4)
 
 
-def test_texts_are_ranked_without_any_vector(new_collection: Callable[..., CollectionClient]) -> None:
+def test_bm25_works_in_a_collection_without_vectors(new_collection: Callable[..., CollectionClient]) -> None:
     collection = new_collection({})
     collection.upsert([{"id": i, "vector": {}, "payload": {"t": text}} for i, text in enumerate(["a cat", "cat cat", "dog"])]).result
     collection.create_index("t", {"type": "text", "scoring": True}).result
     assert list(scores(collection, "t", "cat")) == [1, 0]
 
 
-@pytest.mark.parametrize("body, part", [
+@pytest.mark.parametrize("body, message", [
     ({"query": {"text": "a"}, "using": "absent"}, "BM25 requires a text index on field absent, which has none"),
     ({"query": {"text": "a"}, "using": "k"}, "BM25 requires a text index on field k, which is indexed as Keyword"),
     ({"query": {"text": "a"}, "using": "t"}, "The text index on `t` does not score: set `scoring` on it to query it"),
     ({"query": {"text": "a"}}, "needs `using`"),
     ({"query": {"order_by": "k"}}, "No range index for `order_by` key: `k`. Please create one to use `order_by`"),
 ])
-def test_queries_name_the_index_they_lack(filled: CollectionClient, body: Json, part: str) -> None:
-    filled.create_index("k", "keyword").result
-    filled.create_index("t", "text").result
-    filled.query(**body).expect_error(400, part)
+def test_query_errors_name_the_missing_index(populated: CollectionClient, body: Json, message: str) -> None:
+    populated.create_index("k", "keyword").result
+    populated.create_index("t", "text").result
+    populated.query(**body).expect_error(400, message)
 
 
-def test_facets_name_the_index_they_lack(filled: CollectionClient) -> None:
-    filled.create_index("n", {"type": "integer", "lookup": False}).result
+def test_facet_errors_name_the_missing_index(populated: CollectionClient) -> None:
+    populated.create_index("n", {"type": "integer", "lookup": False}).result
     for field in ("n", "absent"):
-        answer = filled.client.post(f"{filled.path}/facet", {"key": field})
-        answer.expect_error(400, f"No appropriate index for faceting: `{field}`")
+        response = populated.client.post(f"{populated.path}/facet", {"key": field})
+        response.expect_error(400, f"No appropriate index for faceting: `{field}`")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The messages and services of proto/qdrant are those that clients have: names, numbers, types, labels, enumerations, methods."""
+"""proto/qdrant matches the official client's descriptors: names, field numbers, types, labels, enums and methods."""
 
 import subprocess
 from collections.abc import Iterator
@@ -14,8 +14,8 @@ from qdrant_client.grpc import qdrant_pb2
 pytestmark = pytest.mark.smoke
 
 PROTO = Path(__file__).resolve().parents[2] / "proto"
-# Full name -> why it is not here.
-LACKING: dict[str, str] = {}
+# Maps the full name of each deliberately omitted definition to the reason.
+OMITTED: dict[str, str] = {}
 
 
 def messages_of(prefix: str, messages: Any) -> Iterator[tuple[str, Any]]:
@@ -25,8 +25,8 @@ def messages_of(prefix: str, messages: Any) -> Iterator[tuple[str, Any]]:
         yield from messages_of(name, message.nested_type)
 
 
-def facts(files: list[Any]) -> dict[str, str]:
-    """One line for each field, value, reserved number and method of the package `qdrant`."""
+def describe(files: list[Any]) -> dict[str, str]:
+    """Maps each message, field, enum value and method of the `qdrant` package to a one-line description."""
     found: dict[str, str] = {}
 
     def add_enum(name: str, enum: Any) -> None:
@@ -58,8 +58,8 @@ def client_files() -> list[Any]:
     def add(file: FileDescriptor) -> None:
         if file.name in seen:
             return
-        seen[file.name] = described = descriptor_pb2.FileDescriptorProto()
-        file.CopyToProto(described)
+        seen[file.name] = descriptor = descriptor_pb2.FileDescriptorProto()
+        file.CopyToProto(descriptor)
         for imported in file.dependencies:
             add(imported)
 
@@ -74,10 +74,10 @@ def own_files(tmp_path: Path) -> list[Any]:
     return list(descriptor_pb2.FileDescriptorSet.FromString(out.read_bytes()).file)
 
 
-def test_every_message_and_method_is_that_of_clients(tmp_path: Path) -> None:
-    theirs, ours = facts(client_files()), facts(own_files(tmp_path))
+def test_proto_files_match_the_official_client(tmp_path: Path) -> None:
+    theirs, ours = describe(client_files()), describe(own_files(tmp_path))
     assert len(theirs) > 1000
-    differing = {name: (what, ours.get(name)) for name, what in theirs.items() if ours.get(name) != what and name not in LACKING}
+    differing = {name: (description, ours.get(name)) for name, description in theirs.items() if ours.get(name) != description and name not in OMITTED}
     assert differing == {}
     assert set(ours) - set(theirs) == set()
-    assert all(name not in ours for name in LACKING)
+    assert all(name not in ours for name in OMITTED)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Queries of several stages: the same answer however many shards there are, and that of the original engine (search.md 2)."""
+"""Multi-stage queries return the same results for any number of shards, and match Qdrant Edge."""
 
 import shutil
 import tempfile
@@ -16,7 +16,7 @@ EAST, NORTH, SOUTH = [1.0, 0.1, 0.0, 0.2], [0.0, 1.0, 0.3, 0.0], [0.1, -1.0, 0.2
 
 
 def vector(i: int) -> list[float]:
-    """Spread out, and no two alike."""
+    """Returns a distinct, well-spread vector for each ID."""
     return [((i * factor) % 97) / 97 - 0.4 + i / 1e4 for factor in (31, 57, 71, 83)]
 
 
@@ -26,53 +26,53 @@ def payload(i: int) -> Body:
 
 @pytest.fixture(scope="module")
 def collections(shared_server) -> Iterator[dict[int, Any]]:
-    """By number of shards."""
-    made = {}
+    """Collections with the same points, keyed by their number of shards."""
+    created = {}
     for shards in (1, 3):
         collection = shared_server.client.collection(f"tree-{shards}")
         assert collection.create({"vectors": {"size": 4, "distance": "Dot"}, "shard_number": shards}).result
         assert collection.upsert([{"id": i, "vector": vector(i), "payload": payload(i)} for i in range(POINTS)]).result
         for field, schema in (("n", "integer"), ("price", "float")):
             assert shared_server.client.put(f"{collection.path}/index?wait=true", {"field_name": field, "field_schema": schema}).result
-        made[shards] = collection
-    yield made
-    for collection in made.values():
+        created[shards] = collection
+    yield created
+    for collection in created.values():
         collection.drop()
 
 
 @pytest.fixture(scope="module")
-def original() -> Iterator[Any]:
-    folder = tempfile.mkdtemp(prefix="edge-tree-")
-    shard = edge.EdgeShard.create(folder, edge.EdgeConfig(vectors=edge.EdgeVectorParams(size=4, distance=edge.Distance.Dot)))
+def edge_shard() -> Iterator[Any]:
+    directory = tempfile.mkdtemp(prefix="edge-tree-")
+    shard = edge.EdgeShard.create(directory, edge.EdgeConfig(vectors=edge.EdgeVectorParams(size=4, distance=edge.Distance.Dot)))
     shard.update(edge.UpdateOperation.upsert_points([edge.Point(i, vector(i), payload(i)) for i in range(POINTS)]))
     yield shard
     shard.close()
-    shutil.rmtree(folder)
+    shutil.rmtree(directory)
 
 
-def hits(answer: Any) -> list[Hit]:
-    return [(point["id"], pytest.approx(point["score"], rel=1e-4, abs=1e-5)) for point in answer.result["points"]]
+def hits(response: Any) -> list[Hit]:
+    return [(point["id"], pytest.approx(point["score"], rel=1e-4, abs=1e-5)) for point in response.result["points"]]
 
 
-def nearest(to: list[float], limit: int, **more: Any) -> Body:
-    return {"query": to, "limit": limit, **more}
+def nearest(target: list[float], limit: int, **extra: Any) -> Body:
+    return {"query": target, "limit": limit, **extra}
 
 
 TREES: dict[str, Body] = {
     "rrf": {"query": {"fusion": "rrf"}, "prefetch": [nearest(EAST, 20), nearest(NORTH, 20)], "limit": 15},
     "rrf weighted": {"query": {"rrf": {"k": 30, "weights": [3, 1]}}, "prefetch": [nearest(EAST, 20), nearest(NORTH, 20)]},
     "dbsf": {"query": {"fusion": "dbsf"}, "prefetch": [nearest(EAST, 20), nearest(NORTH, 20)], "limit": 15, "offset": 2},
-    "fusion below fusion": {"query": {"fusion": "rrf"}, "prefetch": [
+    "nested fusion": {"query": {"fusion": "rrf"}, "prefetch": [
         {"query": {"fusion": "rrf"}, "prefetch": [nearest(EAST, 9), nearest(SOUTH, 9)], "limit": 7}, nearest(NORTH, 7)]},
-    "scored again": {"query": NORTH, "prefetch": nearest(EAST, 25), "limit": 5, "offset": 3},
+    "rescore": {"query": NORTH, "prefetch": nearest(EAST, 25), "limit": 5, "offset": 3},
     "three levels": {"query": SOUTH, "prefetch": {"query": NORTH, "prefetch": nearest(EAST, 40), "limit": 20}, "limit": 5},
-    "filters of all levels": {"query": NORTH, "filter": {"must": [{"key": "n", "range": {"gte": 10}}]}, "prefetch": nearest(
+    "filters on every level": {"query": NORTH, "filter": {"must": [{"key": "n", "range": {"gte": 10}}]}, "prefetch": nearest(
         EAST, 25, filter={"must_not": [{"key": "group", "match": {"value": "g3"}}]})},
     "formula": {"query": {"formula": {"sum": ["$score", {"mult": [0.01, "price"]}]}}, "prefetch": nearest(EAST, 30), "limit": 12},
-    "formula over two": {"query": {"formula": {"sum": ["$score[0]", {"mult": [2, "$score[1]"]}]}, "defaults": {"$score[1]": -0.5}},
+    "formula over two prefetches": {"query": {"formula": {"sum": ["$score[0]", {"mult": [2, "$score[1]"]}]}, "defaults": {"$score[1]": -0.5}},
                          "prefetch": [nearest(EAST, 15), nearest(NORTH, 15)]},
-    "diverse": {"query": {"nearest": EAST, "mmr": {"diversity": 0.4, "candidates_limit": 30}}, "limit": 8},
-    "diverse among found": {"query": {"nearest": EAST, "mmr": {"diversity": 0.6, "candidates_limit": 25}}, "prefetch": nearest(NORTH, 40), "limit": 6},
+    "mmr": {"query": {"nearest": EAST, "mmr": {"diversity": 0.4, "candidates_limit": 30}}, "limit": 8},
+    "mmr over prefetch": {"query": {"nearest": EAST, "mmr": {"diversity": 0.6, "candidates_limit": 25}}, "prefetch": nearest(NORTH, 40), "limit": 6},
     "ordered": {"query": {"order_by": {"key": "price", "direction": "desc"}}, "prefetch": nearest(EAST, 20), "limit": 8},
     "in id order": {"limit": 7, "offset": 3, "filter": {"must": [{"key": "n", "range": {"gte": 50}}]}},
     "recommended": {"query": {"recommend": {"positive": [3, EAST], "negative": [7]}}, "limit": 9},
@@ -82,11 +82,11 @@ TREES: dict[str, Body] = {
 
 
 @pytest.mark.parametrize("name", TREES)
-def test_answers_do_not_depend_on_the_number_of_shards(name: str, collections) -> None:
+def test_results_do_not_depend_on_the_number_of_shards(name: str, collections) -> None:
     body = {**TREES[name], "with_payload": ["n"]}
     one, three = (collections[shards].query(**body) for shards in (1, 3))
     assert hits(three) == hits(one)
-    assert one.result["points"], "an empty answer says nothing"
+    assert one.result["points"], "every case must return at least one hit"
     for point in three.result["points"]:
         assert point["payload"] == {"n": point["id"]}
         assert "vector" not in point
@@ -96,36 +96,38 @@ EDGE_NEAREST = edge.Query.Nearest
 SCORE, CONSTANT = edge.Expression.Variable, edge.Expression.Constant
 
 
-def found(to: list[float], limit: int) -> Any:
-    return edge.Prefetch(limit=limit, query=EDGE_NEAREST(to))
+def edge_prefetch(target: list[float], limit: int) -> Any:
+    return edge.Prefetch(limit=limit, query=EDGE_NEAREST(target))
 
 
-ORIGINALS: dict[str, Callable[[], Any]] = {
-    "rrf": lambda: edge.QueryRequest(limit=15, query=edge.Fusion.Rrf(2), prefetches=[found(EAST, 20), found(NORTH, 20)]),
-    "rrf weighted": lambda: edge.QueryRequest(limit=10, query=edge.Fusion.Rrf(30, [3.0, 1.0]), prefetches=[found(EAST, 20), found(NORTH, 20)]),
-    "dbsf": lambda: edge.QueryRequest(limit=17, query=edge.Fusion.Dbsf(), prefetches=[found(EAST, 20), found(NORTH, 20)]),
-    "scored again": lambda: edge.QueryRequest(limit=8, query=EDGE_NEAREST(NORTH), prefetches=[found(EAST, 25)]),
-    "formula": lambda: edge.QueryRequest(limit=12, prefetches=[found(EAST, 30)], query=edge.Formula(
+EDGE_QUERIES: dict[str, Callable[[], Any]] = {
+    "rrf": lambda: edge.QueryRequest(limit=15, query=edge.Fusion.Rrf(2), prefetches=[edge_prefetch(EAST, 20), edge_prefetch(NORTH, 20)]),
+    "rrf weighted": lambda: edge.QueryRequest(limit=10, query=edge.Fusion.Rrf(30, [3.0, 1.0]),
+                                              prefetches=[edge_prefetch(EAST, 20), edge_prefetch(NORTH, 20)]),
+    "dbsf": lambda: edge.QueryRequest(limit=17, query=edge.Fusion.Dbsf(), prefetches=[edge_prefetch(EAST, 20), edge_prefetch(NORTH, 20)]),
+    "rescore": lambda: edge.QueryRequest(limit=8, query=EDGE_NEAREST(NORTH), prefetches=[edge_prefetch(EAST, 25)]),
+    "formula": lambda: edge.QueryRequest(limit=12, prefetches=[edge_prefetch(EAST, 30)], query=edge.Formula(
         edge.Expression.Sum([SCORE("$score"), edge.Expression.Mult([CONSTANT(0.01), SCORE("price")])]))),
-    "formula over two": lambda: edge.QueryRequest(limit=10, prefetches=[found(EAST, 15), found(NORTH, 15)], query=edge.Formula(
+    "formula over two prefetches": lambda: edge.QueryRequest(limit=10, prefetches=[edge_prefetch(EAST, 15), edge_prefetch(NORTH, 15)],
+                                                             query=edge.Formula(
         edge.Expression.Sum([SCORE("$score[0]"), edge.Expression.Mult([CONSTANT(2), SCORE("$score[1]")])]), {"$score[1]": -0.5})),
-    "diverse": lambda: edge.QueryRequest(limit=8, query=edge.Mmr(EAST, 0.6, 30)),
-    "diverse among found": lambda: edge.QueryRequest(limit=6, query=edge.Mmr(EAST, 0.4, 25), prefetches=[found(NORTH, 40)]),
+    "mmr": lambda: edge.QueryRequest(limit=8, query=edge.Mmr(EAST, 0.6, 30)),
+    "mmr over prefetch": lambda: edge.QueryRequest(limit=6, query=edge.Mmr(EAST, 0.4, 25), prefetches=[edge_prefetch(NORTH, 40)]),
 }
 
 
-@pytest.mark.parametrize("name", ORIGINALS)
-def test_agrees_with_the_original_engine(name: str, collections, original) -> None:
-    # A shard leaves the offset to the collection above it, which is not here.
-    wanted = [(hit.id, hit.score) for hit in original.query(ORIGINALS[name]())][TREES[name].get("offset", 0):]
+@pytest.mark.parametrize("name", EDGE_QUERIES)
+def test_results_match_qdrant_edge(name: str, collections, edge_shard) -> None:
+    # In Qdrant the collection applies the offset, not the shard, so the test applies it to Edge's result.
+    expected = [(hit.id, hit.score) for hit in edge_shard.query(EDGE_QUERIES[name]())][TREES[name].get("offset", 0):]
     got = collections[3].query(**TREES[name]).result["points"]
-    assert [point["score"] for point in got] == pytest.approx([score for _, score in wanted], rel=1e-4, abs=1e-5)
-    # Equal scores may come in another order, and of the lowest ones others may be shown.
-    lowest = min(score for _, score in wanted) * 1.0001
-    assert {point["id"] for point in got if point["score"] > lowest} == {id for id, score in wanted if score > lowest}
+    assert [point["score"] for point in got] == pytest.approx([score for _, score in expected], rel=1e-4, abs=1e-5)
+    # Ties may be ordered differently, and a tie at the limit may be cut at different points.
+    lowest = min(score for _, score in expected) * 1.0001
+    assert {point["id"] for point in got if point["score"] > lowest} == {id for id, score in expected if score > lowest}
 
 
-def test_formulas_know_all_expressions(collections) -> None:
+def test_all_formula_expressions(collections) -> None:
     def score(expression: Any, **defaults: Any) -> float:
         body = {"formula": expression, "defaults": defaults}
         return collections[3].query(query=body, prefetch={"filter": {"must": [{"has_id": [10]}]}}).result["points"][0]["score"]
@@ -149,14 +151,14 @@ def test_formulas_know_all_expressions(collections) -> None:
     ({"max": []}, "Validation failed: `max` needs at least one operand"),
     ({"exp_decay": {"x": 1, "scale": 0}}, "Validation failed: Decay scale should be non-zero positive, got 0."),
 ])
-def test_formulas_that_cannot_be_worked_out_are_errors(expression: Any, text: str, collections) -> None:
+def test_formula_evaluation_errors(expression: Any, text: str, collections) -> None:
     collections[3].query(query={"formula": expression}, prefetch={"limit": 3}).expect_error(400, text)
 
 
-def test_groups_are_the_same_on_all_shards(rest, collections) -> None:
+def test_groups_do_not_depend_on_the_number_of_shards(rest, collections) -> None:
     def groups(shards: int, **body: Any) -> list[tuple[Any, list[int]]]:
-        answer = rest.post(f"{collections[shards].path}/points/query/groups", {"group_by": "group", "with_payload": True, **body})
-        return [(group["id"], [hit["id"] for hit in group["hits"]]) for group in answer.result["groups"]]
+        response = rest.post(f"{collections[shards].path}/points/query/groups", {"group_by": "group", "with_payload": True, **body})
+        return [(group["id"], [hit["id"] for hit in group["hits"]]) for group in response.result["groups"]]
     plain = groups(1, query=EAST, limit=4, group_size=3)
     assert plain == groups(3, query=EAST, limit=4, group_size=3)
     assert [len(ids) for _, ids in plain] == [3, 3, 3, 3]
@@ -164,7 +166,7 @@ def test_groups_are_the_same_on_all_shards(rest, collections) -> None:
     assert groups(1, **fused) == groups(3, **fused)
 
 
-def test_distances_within_a_sample(rest, collections) -> None:
+def test_distance_matrix_does_not_depend_on_the_number_of_shards(rest, collections) -> None:
     where = {"must": [{"has_id": [1, 2, 3, 4, 5]}]}
     pairs = [rest.post(f"{collections[shards].path}/points/search/matrix/pairs", {"sample": 10, "limit": 2, "filter": where}).result["pairs"]
              for shards in (1, 3)]
@@ -174,25 +176,25 @@ def test_distances_within_a_sample(rest, collections) -> None:
         assert pair["score"] == pytest.approx(sum(a * b for a, b in zip(vector(pair["a"]), vector(pair["b"]))), rel=1e-4, abs=1e-5)
 
 
-def test_named_points_are_looked_up_elsewhere(collections) -> None:
-    here, other = collections[3], collections[1]
-    own = here.query(query=5, limit=5).result["points"]
+def test_lookup_from_another_collection(collections) -> None:
+    collection, other = collections[3], collections[1]
+    own = collection.query(query=5, limit=5).result["points"]
     assert 5 not in [point["id"] for point in own]
-    elsewhere = here.query(query=5, limit=5, lookup_from={"collection": other.name}).result["points"]
+    elsewhere = collection.query(query=5, limit=5, lookup_from={"collection": other.name}).result["points"]
     assert 5 in [point["id"] for point in elsewhere] or elsewhere[:4] == own[:4]
-    here.query(query=5, lookup_from={"collection": "nowhere"}).expect_error(404, "Not found: Collection nowhere not found")
-    here.query(query=EAST, lookup_from={"collection": "nowhere"}).expect_error(404, "nowhere")
-    here.query(query=5000).expect_error(404, "Not found: No point with id 5000 found")
+    collection.query(query=5, lookup_from={"collection": "nowhere"}).expect_error(404, "Not found: Collection nowhere not found")
+    collection.query(query=EAST, lookup_from={"collection": "nowhere"}).expect_error(404, "nowhere")
+    collection.query(query=5000).expect_error(404, "Not found: No point with id 5000 found")
 
 
 def test_lookup_from_resolves_names(rest, collections) -> None:
-    here = collections[3]
-    assert rest.post("/collections/aliases", {"actions": [{"create_alias": {"collection_name": here.name, "alias_name": "tree-alias"}}]}).result
-    for searched, source in ((here.name, "tree-alias"), ("tree-alias", here.name)):
+    collection = collections[3]
+    assert rest.post("/collections/aliases", {"actions": [{"create_alias": {"collection_name": collection.name, "alias_name": "tree-alias"}}]}).result
+    for searched, source in ((collection.name, "tree-alias"), ("tree-alias", collection.name)):
         points = rest.collection(searched).query(query=5, limit=POINTS, lookup_from={"collection": source}).result["points"]
         assert {point["id"] for point in points} == set(range(POINTS)) - {5}
-    here.query(query=5, lookup_from={"collection": here.name, "vector": "absent"}).expect_error(404, 'Vector with name "absent"')
-    here.query(query=5, using="absent").expect_error(400, "absent")
+    collection.query(query=5, lookup_from={"collection": collection.name, "vector": "absent"}).expect_error(404, 'Vector with name "absent"')
+    collection.query(query=5, using="absent").expect_error(400, "absent")
 
 
 def test_group_lookups_accept_any_spelling_of_a_uuid(rest, points) -> None:
@@ -205,7 +207,7 @@ def test_group_lookups_accept_any_spelling_of_a_uuid(rest, points) -> None:
 
 
 @pytest.mark.parametrize("clause", ["should", "min_should"])
-def test_alternatives_of_every_stage_hold(clause: str, collections) -> None:
+def test_should_clauses_apply_at_every_stage(clause: str, collections) -> None:
     def any_of(*groups: int) -> Body:
         conditions = [{"key": "group", "match": {"value": f"g{group}"}} for group in groups]
         return {clause: conditions if clause == "should" else {"conditions": conditions, "min_count": 1}}
@@ -215,7 +217,7 @@ def test_alternatives_of_every_stage_hold(clause: str, collections) -> None:
 
 
 @pytest.mark.parametrize("distance", ["Euclid", "Manhattan"])
-def test_distribution_based_fusion_puts_the_nearest_first(distance: str, new_collection) -> None:
+def test_distribution_based_fusion_ranks_the_nearest_first(distance: str, new_collection) -> None:
     line = new_collection(size=1, distance=distance)
     assert line.upsert([{"id": i, "vector": [i]} for i in range(5)]).result
     for query in ([0], {"nearest": [0], "mmr": {"diversity": 0}}, {"recommend": {"positive": [[0]], "strategy": "best_score"}}):
@@ -223,7 +225,7 @@ def test_distribution_based_fusion_puts_the_nearest_first(distance: str, new_col
         assert [point["id"] for point in points] == [0, 1, 2, 3, 4], query
 
 
-def test_formulas_tell_unix_times_apart(points) -> None:
+def test_formulas_keep_the_precision_of_unix_timestamps(points) -> None:
     now = 1_767_225_660
     assert points.upsert([{"id": i, "vector": EAST, "payload": {"at": now - 10 * i}} for i in range(10)]).result
     decayed = points.query(prefetch={"query": EAST}, query={"formula": {"exp_decay": {"x": "at", "target": now, "scale": 60}}})
@@ -233,7 +235,7 @@ def test_formulas_tell_unix_times_apart(points) -> None:
 
 @pytest.mark.parametrize("name", ["rrf", "dbsf", "formula over fusion"])
 @pytest.mark.parametrize("group_by", ["group", "n"])
-def test_groups_equal_those_of_the_fused_list(name: str, group_by: str, rest, collections) -> None:
+def test_groups_match_grouping_the_fused_results(name: str, group_by: str, rest, collections) -> None:
     boosted = {"query": {"formula": {"sum": ["$score", {"mult": [0.001, "price"]}]}}, "prefetch": TREES["rrf"]}
     body = {key: TREES.get(name, boosted)[key] for key in ("query", "prefetch")}
     expected: dict[Any, list[Body]] = {}

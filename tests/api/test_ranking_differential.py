@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Vectors, queries and payload indexes of every kind, beside the original engine, while points and vector names change and the server is restarted.
+"""Differential test against Qdrant Edge for every type of vector, query and payload index.
+
+Points and named vectors change during the run, and the server is restarted.
 
 QDRANTD_DIFFERENTIAL_STEPS sets the length of each run.
 """
@@ -15,7 +17,7 @@ STEPS = int(os.environ.get("QDRANTD_DIFFERENTIAL_STEPS", "60"))
 
 
 @pytest.mark.parametrize("shards", [1, 4])
-def test_ranks_as_the_original_engine(new_server: Any, seed: Any, shards: int) -> None:
+def test_rankings_match_qdrant_edge(new_server: Any, seed: Any, shards: int) -> None:
     server = new_server().start()
     rng = seed.rng(f"{shards} shards")
     collection = server.client.collection("every-kind")
@@ -31,7 +33,7 @@ def test_ranks_as_the_original_engine(new_server: Any, seed: Any, shards: int) -
     run_comparison(collection, rng, shards, STEPS, restart)
 
 
-def test_a_new_name_outlives_a_stop_before_any_point_has_it(new_server: Any) -> None:
+def test_unused_named_vector_survives_restart(new_server: Any) -> None:
     server = new_server().start()
     collection = server.client.collection("names")
     assert collection.create({"vectors": {"size": 1, "distance": "Dot"}}).result

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every form that a request on points can take in the API 1.20, sent once to each call that takes it.
+"""Sends every request variant of the points API 1.20 to every endpoint that accepts it.
 
-request_variants.json lists the calls with the choices that their bodies offer, by the names of the API's schemas. A choice
-without an example here fails the test, so what the list gains is noticed.
+request_variants.json lists the endpoints and the union types in their bodies, by the names in the OpenAPI schema. A variant that has no
+example here fails the test, so additions to that file cannot go untested.
 """
 
 import json
@@ -13,10 +13,10 @@ import pytest
 
 Body = dict[str, Any]
 
-FACTS = json.loads(Path(__file__).with_name("request_variants.json").read_text(encoding="utf-8"))
+SCHEMA = json.loads(Path(__file__).with_name("request_variants.json").read_text(encoding="utf-8"))
 UUID = "550e8400-e29b-41d4-a716-446655440000"
 
-DENSE, SPARSE, ROWS = [1.0, 0.5], {"indices": [3, 1], "values": [1.0, 0.5]}, [[1.0, 0.5], [0.5, 1.0]]
+DENSE, SPARSE, MULTIVECTOR = [1.0, 0.5], {"indices": [3, 1], "values": [1.0, 0.5]}, [[1.0, 0.5], [0.5, 1.0]]
 DOCUMENT = {"text": "the red shoes", "model": "qdrant/bm25"}
 IMAGE, OBJECT = {"image": "https://example.org/x.png", "model": "m"}, {"object": {"a": 1}, "model": "m"}
 PAIR = {"positive": 1, "negative": [0.5, 1.0]}
@@ -28,7 +28,8 @@ POINT = {"id": 1, "vector": {"": DENSE}, "payload": {"k": "new"}}
 EXAMPLES: dict[str, dict[str, Any]] = {
     "AnyVariants": {"list of string": ["k1", "k2"], "list of integer": [1, 2]},
     "BatchVectorStruct": {
-        "list of list of number": [DENSE, DENSE], "list of list of list of number": [ROWS, ROWS], "object": {"": [DENSE, DENSE], "s": [SPARSE, SPARSE]},
+        "list of list of number": [DENSE, DENSE], "list of list of list of number": [MULTIVECTOR, MULTIVECTOR],
+        "object": {"": [DENSE, DENSE], "s": [SPARSE, SPARSE]},
         "list of Document": [DOCUMENT, DOCUMENT], "list of Image": [IMAGE, IMAGE], "list of InferenceObject": [OBJECT, OBJECT]},
     "Condition": {
         "FieldCondition": CONDITION, "IsEmptyCondition": {"is_empty": {"key": "k"}}, "IsNullCondition": {"is_null": {"key": "k"}},
@@ -91,30 +92,33 @@ EXAMPLES: dict[str, dict[str, Any]] = {
         "UpdateVectorsOperation": {"update_vectors": {"points": [{"id": 1, "vector": DENSE}]}},
         "DeleteVectorsOperation": {"delete_vectors": {"vector": ["m"], "points": [1]}}},
     "ValueVariants": {"string": "k1", "integer": 1, "boolean": True},
-    "Vector": {"list of number": DENSE, "SparseVector": SPARSE, "list of list of number": ROWS, "Document": DOCUMENT, "Image": IMAGE, "InferenceObject": OBJECT},
-    "VectorInput": {"list of number": DENSE, "SparseVector": SPARSE, "list of list of number": ROWS, "ExtendedPointId": 1, "Document": DOCUMENT,
+    "Vector": {"list of number": DENSE, "SparseVector": SPARSE, "list of list of number": MULTIVECTOR, "Document": DOCUMENT,
+               "Image": IMAGE, "InferenceObject": OBJECT},
+    "VectorInput": {"list of number": DENSE, "SparseVector": SPARSE, "list of list of number": MULTIVECTOR, "ExtendedPointId": 1,
+                    "Document": DOCUMENT,
                     "Image": IMAGE, "InferenceObject": OBJECT},
-    "VectorStruct": {"list of number": DENSE, "list of list of number": ROWS, "object": {"": DENSE, "m": ROWS, "s": SPARSE}, "Document": DOCUMENT,
+    "VectorStruct": {"list of number": DENSE, "list of list of number": MULTIVECTOR, "object": {"": DENSE, "m": MULTIVECTOR, "s": SPARSE},
+                     "Document": DOCUMENT,
                      "Image": IMAGE, "InferenceObject": OBJECT},
     "WithLookupInterface": {"string": "SELF", "WithLookup": {"collection": "SELF", "with_payload": True, "with_vectors": True}},
     "WithPayloadInterface": {"boolean": True, "list of string": ["k"], "PayloadSelector": {"exclude": ["k"]}},
     "WithVector": {"boolean": True, "list of string": ["m", "s"]},
 }
-for words in ("Language", "SnowballLanguage", "TokenizerType"):
-    EXAMPLES[words] = {word: word for word in FACTS["unions"][words]}
+for enum_name in ("Language", "SnowballLanguage", "TokenizerType"):
+    EXAMPLES[enum_name] = {variant_name: variant_name for variant_name in SCHEMA["unions"][enum_name]}
 
 
 def using(value: Any) -> str:
-    """The vector that a value is for."""
-    return "s" if value in (SPARSE, DOCUMENT) or isinstance(value, dict) and "text" in value else "m" if value == ROWS else ""
+    """Returns the name of the collection's vector that matches the type of the value."""
+    return "s" if value in (SPARSE, DOCUMENT) or isinstance(value, dict) and "text" in value else "m" if value == MULTIVECTOR else ""
 
 
-def stage(query: Any, **more: Any) -> Body:
-    return {"query": query, **more}
+def stage(query: Any, **extra: Any) -> Body:
+    return {"query": query, **extra}
 
 
 def query_of(value: Body) -> Body:
-    """A stage around a keyed query, with what that needs."""
+    """Wraps a query object in a query stage, and adds the `prefetch` or `using` that the query requires."""
     merges = bool({"fusion", "rrf", "formula"} & set(value))
     return stage(value, **({"prefetch": [{"query": DENSE}]} if merges else {}), **({"using": "t"} if "text" in value else {}))
 
@@ -123,8 +127,8 @@ def document(**options: Any) -> Body:
     return {**DOCUMENT, "options": options}
 
 
-# What a choice is part of: a kind of part that calls have a place for, and how it gets there.
-PARTS: dict[str, tuple[str, Callable[[Any], Any]]] = {
+# For each union type: the kind of request fragment that it belongs to, and a function that builds this fragment from a variant.
+FRAGMENTS: dict[str, tuple[str, Callable[[Any], Any]]] = {
     "AnyVariants": ("filter", lambda v: {"must": [{"key": "k", "match": {"any": v}}]}),
     "ValueVariants": ("filter", lambda v: {"must": [{"key": "k", "match": {"value": v}}]}),
     "Match": ("filter", lambda v: {"must": [{"key": "k", "match": v}]}),
@@ -172,8 +176,8 @@ PARTS: dict[str, tuple[str, Callable[[Any], Any]]] = {
 }
 
 
-def field(name: str, **more: Any) -> Callable[[Any], Body]:
-    return lambda v: {**more, name: v}
+def field(name: str, **extra: Any) -> Callable[[Any], Body]:
+    return lambda v: {**extra, name: v}
 
 
 def reads(**base: Any) -> dict[str, Callable[[Any], Body]]:
@@ -185,8 +189,8 @@ def queries(**base: Any) -> dict[str, Callable[[Any], Body]]:
             "document": lambda v: {**base, "query": v, "using": "s"}, "stage": lambda v: {**base, **v}}
 
 
-def changes(**base: Any) -> dict[str, Callable[[Any], Body]]:
-    """Calls that change the points which a list or a filter selects."""
+def updates(**base: Any) -> dict[str, Callable[[Any], Body]]:
+    """Returns the body builders for endpoints that update points selected by ID or by filter."""
     return {"filter": field("filter", **base), "id": lambda v: {**base, "points": [v]}, "shard_key": field("shard_key", points=[1], **base),
             "selector": lambda v: {**base, **v}}
 
@@ -207,32 +211,33 @@ UPSERT: dict[str, Callable[[Any], Body]] = {
     "update_mode": field("update_mode", points=[POINT])}
 GROUPED = {"group_by": "k", "limit": 2}
 
-# How each call takes each kind of part.
-CALLS: dict[str, dict[str, Callable[[Any], Body]]] = {
+# For each endpoint: the functions that build a request body from each kind of fragment.
+ENDPOINTS: dict[str, dict[str, Callable[[Any], Body]]] = {
     "POST /points": {**reads(ids=[1]), "id": lambda v: {"ids": [v]}},
     "PUT /points": UPSERT,
-    "POST /points/delete": changes(),
+    "POST /points/delete": updates(),
     "PUT /points/vectors": {**UPSERT, "filter": field("update_filter", **with_vectors(DENSE)), "id": lambda v: {"points": [{"id": v, "vector": DENSE}]}},
-    "POST /points/vectors/delete": changes(vector=["m"]),
-    "POST /points/payload": changes(payload={"a": 1}),
-    "PUT /points/payload": changes(payload={"a": 1}),
-    "POST /points/payload/delete": changes(keys=["a"]),
-    "POST /points/payload/clear": changes(),
+    "POST /points/vectors/delete": updates(vector=["m"]),
+    "POST /points/payload": updates(payload={"a": 1}),
+    "PUT /points/payload": updates(payload={"a": 1}),
+    "POST /points/payload/delete": updates(keys=["a"]),
+    "POST /points/payload/clear": updates(),
     "POST /points/batch": {
         "operation": lambda v: {"operations": [v]},
-        **{name: (lambda v, place=place: {"operations": [{"upsert": place(v)}]}) for name, place in UPSERT.items()},
+        **{name: (lambda v, build_body=build_body: {"operations": [{"upsert": build_body(v)}]}) for name, build_body in UPSERT.items()},
         "selector": lambda v: {"operations": [{"delete": v}]}},
     "POST /points/scroll": {**reads(), "id": field("offset"), "order_by": field("order_by")},
     "POST /points/count": {**reads(), "id": lambda v: {"filter": {"must": [{"has_id": [v]}]}}},
     "POST /facet": {**reads(key="k"), "id": lambda v: {"key": "k", "filter": {"must": [{"has_id": [v]}]}}},
     "POST /points/query": queries(limit=3),
-    "POST /points/query/batch": {name: (lambda v, place=place: {"searches": [place(v)]}) for name, place in queries(limit=3).items()},
+    "POST /points/query/batch": {name: (lambda v, build_body=build_body: {"searches": [build_body(v)]})
+                                 for name, build_body in queries(limit=3).items()},
     "POST /points/query/groups": {**queries(**GROUPED), "with_lookup": field("with_lookup", **GROUPED)},
     "POST /points/search/matrix/pairs": {**reads(), "id": lambda v: {"filter": {"must": [{"has_id": [v]}]}}},
     "POST /points/search/matrix/offsets": {**reads(), "id": lambda v: {"filter": {"must": [{"has_id": [v]}]}}},
 }
 
-# Answers that are right although they are errors: no inference service is configured, and there are no shard keys without a cluster.
+# These errors are expected, because no inference service is configured and shard keys require a cluster.
 EXPECTED_ERRORS = {
     "Image": "InferenceService URL not configured", "InferenceObject": "InferenceService URL not configured",
     "list of Image": "InferenceService URL not configured", "list of InferenceObject": "InferenceService URL not configured",
@@ -241,7 +246,7 @@ EXPECTED_ERRORS = {
 
 
 def with_name(value: Any, name: str) -> Any:
-    """The value with `SELF` replaced."""
+    """Replaces the placeholder `SELF` with the collection name."""
     return json.loads(json.dumps(value).replace('"SELF"', json.dumps(name)))
 
 
@@ -262,24 +267,24 @@ def fill(collection) -> None:
 
 
 def test_every_variant_of_every_request(collection, say):
-    served, wrong = 0, []
-    for operation in FACTS["operations"]:
+    served, failures = 0, []
+    for operation in SCHEMA["operations"]:
         method, path = operation["method"], operation["path"]
-        places = CALLS[f"{method} {path}"]
-        changing = method == "PUT" or path.split("/")[-1] in ("delete", "clear", "payload", "batch") and "query" not in path
+        body_builders = ENDPOINTS[f"{method} {path}"]
+        is_update = method == "PUT" or path.split("/")[-1] in ("delete", "clear", "payload", "batch") and "query" not in path
         fill(collection)
         for union in operation["unions"]:
-            part, put = PARTS[union]
-            for variant in FACTS["unions"][union]:
+            fragment, wrap = FRAGMENTS[union]
+            for variant in SCHEMA["unions"][union]:
                 value = EXAMPLES[union][variant]
-                body = with_name(places[part](put(value)), collection.name)
-                answer = collection.client.request(method, f"{collection.path}{path}", body, **({"wait": True} if changing else {}))
+                body = with_name(body_builders[fragment](wrap(value)), collection.name)
+                response = collection.client.request(method, f"{collection.path}{path}", body, **({"wait": True} if is_update else {}))
                 expected = EXPECTED_ERRORS.get(variant) or EXPECTED_ERRORS.get(union)
-                if answer.status == 200 or expected is not None and answer.status >= 400 and expected in answer.error:
+                if response.status == 200 or expected is not None and response.status >= 400 and expected in response.error:
                     served += 1
                 else:
-                    wrong.append(f"{method} {path} {union}: {variant}: {str(answer)[:400]}")
-                if changing:
+                    failures.append(f"{method} {path} {union}: {variant}: {str(response)[:400]}")
+                if is_update:
                     fill(collection)
-    say(f"{served} of {served + len(wrong)} request variants served")
-    assert not wrong, f"{len(wrong)} variants are not served:\n" + "\n".join(wrong[:60])
+    say(f"{served} of {served + len(failures)} request variants served")
+    assert not failures, f"{len(failures)} variants are not served:\n" + "\n".join(failures[:60])

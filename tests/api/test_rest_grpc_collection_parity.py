@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Collections as the official client makes, changes and sees them over REST and over gRPC: both doors tell the same."""
+"""Collection management through the official client gives the same results over REST and gRPC."""
 
 import uuid
 from collections.abc import Callable, Iterator
@@ -14,7 +14,7 @@ from qdrant_client.http.exceptions import UnexpectedResponse
 
 
 @dataclass
-class Doors:
+class Clients:
     rest: QdrantClient
     grpc: QdrantClient
 
@@ -23,33 +23,33 @@ class Doors:
 
 
 @pytest.fixture(scope="module")
-def doors(shared_server: Any) -> Iterator[Doors]:
-    def client(prefer_grpc: bool) -> QdrantClient:
+def clients(shared_server: Any) -> Iterator[Clients]:
+    def connect(prefer_grpc: bool) -> QdrantClient:
         return QdrantClient(url=shared_server.url, grpc_port=shared_server.grpc_port, prefer_grpc=prefer_grpc, timeout=60)
 
-    opened = Doors(client(False), client(True))
+    opened = Clients(connect(False), connect(True))
     yield opened
-    for door in opened.both():
-        door.close()
+    for client in opened.both():
+        client.close()
 
 
 @pytest.fixture(params=["rest", "grpc"])
-def door(request: pytest.FixtureRequest, doors: Doors) -> QdrantClient:
-    """The one through which something is changed; both are asked what came of it."""
-    chosen: QdrantClient = getattr(doors, request.param)
+def client(request: pytest.FixtureRequest, clients: Clients) -> QdrantClient:
+    """The client that makes the change. The result is then read over both APIs."""
+    chosen: QdrantClient = getattr(clients, request.param)
     return chosen
 
 
 @pytest.fixture
-def name(doors: Doors) -> Iterator[str]:
-    own = f"doors-{uuid.uuid4().hex[:8]}"
-    yield own
-    doors.rest.delete_collection(own)
+def name(clients: Clients) -> Iterator[str]:
+    unique = f"parity-{uuid.uuid4().hex[:8]}"
+    yield unique
+    clients.rest.delete_collection(unique)
 
 
-def seen(doors: Doors, ask: Callable[[QdrantClient], Any]) -> Any:
-    """What both doors tell."""
-    over_rest, over_grpc = (ask(door) for door in doors.both())
+def same_over_both(clients: Clients, call: Callable[[QdrantClient], Any]) -> Any:
+    """Runs a call over REST and over gRPC, asserts that the results are equal, and returns the result."""
+    over_rest, over_grpc = (call(client) for client in clients.both())
     assert over_grpc == over_rest
     return over_rest
 
@@ -59,7 +59,7 @@ HNSW = models.HnswConfigDiff(m=8, ef_construct=20, full_scan_threshold=50, max_i
 OPTIMIZERS = models.OptimizersConfigDiff(deleted_threshold=0.3, vacuum_min_vector_number=200, default_segment_number=3,
                                          max_segment_size=50000, memmap_threshold=70, indexing_threshold=0, flush_interval_sec=9,
                                          max_optimization_threads=1, prevent_unoptimized=False)
-LIMITS = models.StrictModeConfig(
+STRICT_MODE = models.StrictModeConfig(
     enabled=False, max_query_limit=1, max_timeout=2, unindexed_filtering_retrieve=False, unindexed_filtering_update=True,
     search_max_hnsw_ef=3, search_allow_exact=False, search_max_oversampling=1.5, upsert_max_batchsize=4,
     max_collection_vector_size_bytes=2**40, read_rate_limit=6, write_rate_limit=7, max_collection_payload_size_bytes=8,
@@ -68,14 +68,14 @@ LIMITS = models.StrictModeConfig(
     sparse_config={"words": models.StrictModeSparse(max_length=9)})
 
 
-def test_a_collection_with_every_option_is_told_alike(doors: Doors, door: QdrantClient, name: str) -> None:
+def test_collection_with_every_option(clients: Clients, client: QdrantClient, name: str) -> None:
     scalar = models.ScalarQuantization(scalar=models.ScalarQuantizationConfig(type=models.ScalarType.INT8, quantile=0.75, always_ram=True))
     product = models.ProductQuantization(product=models.ProductQuantizationConfig(compression=models.CompressionRatio.X16))
     binary = models.BinaryQuantization(binary=models.BinaryQuantizationConfig(
         encoding=models.BinaryQuantizationEncoding.TWO_BITS, query_encoding=models.BinaryQuantizationQueryEncoding.SCALAR8BITS))
     turbo = models.TurboQuantization(turbo=models.TurboQuantQuantizationConfig(bits=models.TurboQuantBitSize.BITS1_5, always_ram=False))
     dot = models.Distance.DOT
-    assert door.create_collection(
+    assert client.create_collection(
         name,
         vectors_config={
             "scalar": models.VectorParams(size=4, distance=models.Distance.COSINE, hnsw_config=HNSW, quantization_config=scalar, on_disk=True),
@@ -91,9 +91,9 @@ def test_a_collection_with_every_option_is_told_alike(doors: Doors, door: Qdrant
         },
         shard_number=2, replication_factor=2, write_consistency_factor=1, on_disk_payload=False, hnsw_config=HNSW, optimizers_config=OPTIMIZERS,
         wal_config=models.WalConfigDiff(wal_capacity_mb=64, wal_segments_ahead=1, wal_retain_closed=2), quantization_config=turbo,
-        strict_mode_config=LIMITS, metadata={"by": ["me", None, 1.5], "deep": {"n": 2**53, "yes": True}},
+        strict_mode_config=STRICT_MODE, metadata={"by": ["me", None, 1.5], "deep": {"n": 2**53, "yes": True}},
         payload=models.PayloadStorageParams(memory=models.Memory.CACHED), id_tracker=models.IdTrackerParams(memory=models.Memory.COLD))
-    info = seen(doors, lambda client: client.get_collection(name))
+    info = same_over_both(clients, lambda reader: reader.get_collection(name))
     assert info.created_at is not None and info.warnings
     assert info.config.strict_mode_config.max_collection_vector_size_bytes == 2**40
     assert info.config.metadata == {"by": ["me", None, 1.5], "deep": {"n": 2**53, "yes": True}}
@@ -101,30 +101,30 @@ def test_a_collection_with_every_option_is_told_alike(doors: Doors, door: Qdrant
     assert info.config.optimizer_config.max_optimization_threads == 1
 
 
-def test_changes_are_told_alike(doors: Doors, door: QdrantClient, name: str) -> None:
-    door.create_collection(name, vectors_config=models.VectorParams(size=4, distance=models.Distance.DOT), metadata={"a": 1, "b": 2},
-                           sparse_vectors_config={"words": models.SparseVectorParams()},
-                           optimizers_config=models.OptimizersConfigDiff(max_optimization_threads=1))
-    assert door.update_collection(
+def test_collection_updates(clients: Clients, client: QdrantClient, name: str) -> None:
+    client.create_collection(name, vectors_config=models.VectorParams(size=4, distance=models.Distance.DOT), metadata={"a": 1, "b": 2},
+                             sparse_vectors_config={"words": models.SparseVectorParams()},
+                             optimizers_config=models.OptimizersConfigDiff(max_optimization_threads=1))
+    assert client.update_collection(
         name, optimizers_config=models.OptimizersConfigDiff(max_optimization_threads=models.MaxOptimizationThreadsSetting.AUTO),
         collection_params=models.CollectionParamsDiff(read_fan_out_factor=2, read_fan_out_delay_ms=5, payload=models.PayloadStorageParams(
             memory=models.Memory.COLD)),
         vectors_config={"": models.VectorParamsDiff(hnsw_config=models.HnswConfigDiff(m=5), on_disk=True)},
         hnsw_config=models.HnswConfigDiff(m=20),
         quantization_config=models.ScalarQuantization(scalar=models.ScalarQuantizationConfig(type=models.ScalarType.INT8)),
-        sparse_vectors_config={"words": models.SparseVectorParams(modifier=models.Modifier.IDF)}, strict_mode_config=LIMITS,
+        sparse_vectors_config={"words": models.SparseVectorParams(modifier=models.Modifier.IDF)}, strict_mode_config=STRICT_MODE,
         metadata={"a": None, "c": "new"})
-    config = seen(doors, lambda client: client.get_collection(name)).config
+    config = same_over_both(clients, lambda reader: reader.get_collection(name)).config
     assert config.metadata == {"b": 2, "c": "new"}
     assert config.optimizer_config.max_optimization_threads is None
     assert config.hnsw_config.m == 20 and config.params.vectors.hnsw_config.m == 5
     assert config.quantization_config is not None
-    assert door.update_collection(name, quantization_config=models.Disabled.DISABLED)
-    assert seen(doors, lambda client: client.get_collection(name)).config.quantization_config is None
+    assert client.update_collection(name, quantization_config=models.Disabled.DISABLED)
+    assert same_over_both(clients, lambda reader: reader.get_collection(name)).config.quantization_config is None
 
 
-def test_indexes_are_told_alike(doors: Doors, door: QdrantClient, name: str) -> None:
-    door.create_collection(name)
+def test_payload_indexes(clients: Clients, client: QdrantClient, name: str) -> None:
+    client.create_collection(name)
     text = models.TextIndexParams(
         type=models.TextIndexType.TEXT, tokenizer=models.TokenizerType.CODE, min_token_len=2, max_token_len=9, lowercase=True, ascii_folding=True,
         phrase_matching=True, stopwords=models.StopwordsSet(languages=[models.Language.ENGLISH], custom=["x"]), scoring=True,
@@ -140,96 +140,97 @@ def test_indexes_are_told_alike(doors: Doors, door: QdrantClient, name: str) -> 
         "id": models.UuidIndexParams(type=models.UuidIndexType.UUID, is_tenant=False),
     }
     for field, schema in schemas.items():
-        assert door.create_payload_index(name, field, field_schema=schema).status == models.UpdateStatus.COMPLETED
-    shown = seen(doors, lambda client: client.get_collection(name)).payload_schema
-    assert set(shown) == set(schemas) and shown["plain"].params is None
-    assert shown["o[].price"].params.nested == "o[]" and shown["text"].params.stemmer.language == models.SnowballLanguage.GERMAN
+        assert client.create_payload_index(name, field, field_schema=schema).status == models.UpdateStatus.COMPLETED
+    reported = same_over_both(clients, lambda reader: reader.get_collection(name)).payload_schema
+    assert set(reported) == set(schemas) and reported["plain"].params is None
+    assert reported["o[].price"].params.nested == "o[]" and reported["text"].params.stemmer.language == models.SnowballLanguage.GERMAN
     for field in schemas:
-        assert door.delete_payload_index(name, field).status == models.UpdateStatus.COMPLETED
-    assert seen(doors, lambda client: client.get_collection(name)).payload_schema == {}
+        assert client.delete_payload_index(name, field).status == models.UpdateStatus.COMPLETED
+    assert same_over_both(clients, lambda reader: reader.get_collection(name)).payload_schema == {}
 
 
-def test_vectors_come_and_go(doors: Doors, door: QdrantClient, name: str) -> None:
-    door.create_collection(name, vectors_config=models.VectorParams(size=4, distance=models.Distance.DOT))
+def test_named_vectors_can_be_added_and_deleted(clients: Clients, client: QdrantClient, name: str) -> None:
+    client.create_collection(name, vectors_config=models.VectorParams(size=4, distance=models.Distance.DOT))
     dense = models.DenseVectorNameConfig(dense=models.DenseVectorConfig(size=3, distance=models.Distance.COSINE, datatype=models.Datatype.TURBO16))
     sparse = models.SparseVectorNameConfig(sparse=models.SparseVectorConfig(modifier=models.Modifier.IDF))
-    assert door.create_vector_name(name, "new", dense).status == models.UpdateStatus.COMPLETED
-    assert door.create_vector_name(name, "words", sparse).status == models.UpdateStatus.COMPLETED
-    params = seen(doors, lambda client: client.get_collection(name)).config.params
+    assert client.create_vector_name(name, "new", dense).status == models.UpdateStatus.COMPLETED
+    assert client.create_vector_name(name, "words", sparse).status == models.UpdateStatus.COMPLETED
+    params = same_over_both(clients, lambda reader: reader.get_collection(name)).config.params
     assert set(params.vectors) == {"", "new"} and set(params.sparse_vectors) == {"words"}
-    assert door.delete_vector_name(name, "new").status == models.UpdateStatus.COMPLETED
-    assert "new" not in str(seen(doors, lambda client: client.get_collection(name)).config.params)
+    assert client.delete_vector_name(name, "new").status == models.UpdateStatus.COMPLETED
+    assert "new" not in str(same_over_both(clients, lambda reader: reader.get_collection(name)).config.params)
 
 
-def test_names_and_aliases(doors: Doors, door: QdrantClient, name: str) -> None:
+def test_collection_list_and_aliases(clients: Clients, client: QdrantClient, name: str) -> None:
     alias = f"{name}-alias"
-    door.create_collection(name)
-    made = models.CreateAliasOperation(create_alias=models.CreateAlias(collection_name=name, alias_name="first"))
-    renamed = models.RenameAliasOperation(rename_alias=models.RenameAlias(old_alias_name="first", new_alias_name=alias))
-    assert door.update_collection_aliases([made, renamed])
-    assert seen(doors, lambda client: client.collection_exists(alias)) is True
-    assert name in [one.name for one in seen(doors, lambda client: client.get_collections()).collections]
-    told = models.AliasDescription(alias_name=alias, collection_name=name)
-    assert seen(doors, lambda client: client.get_collection_aliases(name)).aliases == [told]
-    assert told in seen(doors, lambda client: client.get_aliases()).aliases
-    assert door.update_collection_aliases([models.DeleteAliasOperation(delete_alias=models.DeleteAlias(alias_name=alias))])
-    assert seen(doors, lambda client: client.collection_exists(alias)) is False
-    assert door.delete_collection(name) is True and door.delete_collection(name) is False
+    client.create_collection(name)
+    create = models.CreateAliasOperation(create_alias=models.CreateAlias(collection_name=name, alias_name="first"))
+    rename = models.RenameAliasOperation(rename_alias=models.RenameAlias(old_alias_name="first", new_alias_name=alias))
+    assert client.update_collection_aliases([create, rename])
+    assert same_over_both(clients, lambda reader: reader.collection_exists(alias)) is True
+    assert name in [one.name for one in same_over_both(clients, lambda reader: reader.get_collections()).collections]
+    description = models.AliasDescription(alias_name=alias, collection_name=name)
+    assert same_over_both(clients, lambda reader: reader.get_collection_aliases(name)).aliases == [description]
+    assert description in same_over_both(clients, lambda reader: reader.get_aliases()).aliases
+    assert client.update_collection_aliases([models.DeleteAliasOperation(delete_alias=models.DeleteAlias(alias_name=alias))])
+    assert same_over_both(clients, lambda reader: reader.collection_exists(alias)) is False
+    assert client.delete_collection(name) is True and client.delete_collection(name) is False
 
 
-def test_shards_are_told_alike(doors: Doors, door: QdrantClient, name: str) -> None:
-    door.create_collection(name, vectors_config=models.VectorParams(size=1, distance=models.Distance.DOT), shard_number=3)
-    shards = doors.rest.collection_cluster_info(name)
-    over_grpc = doors.grpc.collection_cluster_info(name)
-    # An empty list of messages and a missing one are the same.
+def test_collection_cluster_info(clients: Clients, client: QdrantClient, name: str) -> None:
+    client.create_collection(name, vectors_config=models.VectorParams(size=1, distance=models.Distance.DOT), shard_number=3)
+    shards = clients.rest.collection_cluster_info(name)
+    over_grpc = clients.grpc.collection_cluster_info(name)
+    # Protobuf does not distinguish an empty repeated field from a missing one.
     assert over_grpc.model_copy(update={"resharding_operations": shards.resharding_operations}) == shards
     assert len(shards.local_shards) == 3
 
 
-def test_snapshots(doors: Doors, door: QdrantClient, name: str) -> None:
-    door.create_collection(name, vectors_config=models.VectorParams(size=1, distance=models.Distance.DOT))
-    made = door.create_snapshot(name)
-    assert made is not None and made.size > 0 and made.checksum
-    assert seen(doors, lambda client: client.list_snapshots(name)) == [made]
-    assert door.delete_snapshot(name, made.name) is True
-    assert seen(doors, lambda client: client.list_snapshots(name)) == []
-    whole = door.create_full_snapshot()
-    assert whole in seen(doors, lambda client: client.list_full_snapshots())
-    assert door.delete_full_snapshot(whole.name) is True
-    assert whole not in seen(doors, lambda client: client.list_full_snapshots())
+def test_snapshots(clients: Clients, client: QdrantClient, name: str) -> None:
+    client.create_collection(name, vectors_config=models.VectorParams(size=1, distance=models.Distance.DOT))
+    created = client.create_snapshot(name)
+    assert created is not None and created.size > 0 and created.checksum
+    assert same_over_both(clients, lambda reader: reader.list_snapshots(name)) == [created]
+    assert client.delete_snapshot(name, created.name) is True
+    assert same_over_both(clients, lambda reader: reader.list_snapshots(name)) == []
+    full = client.create_full_snapshot()
+    assert full in same_over_both(clients, lambda reader: reader.list_full_snapshots())
+    assert client.delete_full_snapshot(full.name) is True
+    assert full not in same_over_both(clients, lambda reader: reader.list_full_snapshots())
 
 
-def test_both_tell_their_version(doors: Doors, shared_server: Any) -> None:
+def test_version(clients: Clients, shared_server: Any) -> None:
     with grpc.insecure_channel(f"{shared_server.host}:{shared_server.grpc_port}") as channel:
-        told = messages.QdrantStub(channel).HealthCheck(messages.HealthCheckRequest(), timeout=60)
-    root = doors.rest.info()
-    assert (told.title, told.version, told.commit or None) == (root.title, root.version, root.commit)
+        reported = messages.QdrantStub(channel).HealthCheck(messages.HealthCheckRequest(), timeout=60)
+    root = clients.rest.info()
+    assert (reported.title, reported.version, reported.commit or None) == (root.title, root.version, root.commit)
 
 
-REFUSALS: dict[str, tuple[Callable[[QdrantClient, str], Any], grpc.StatusCode]] = {
-    "missing": (lambda door, name: door.get_collection(f"{name}-absent"), grpc.StatusCode.NOT_FOUND),
-    "there": (lambda door, name: door.create_collection(name), grpc.StatusCode.ALREADY_EXISTS),
-    "name": (lambda door, name: door.create_collection("a*b"), grpc.StatusCode.INVALID_ARGUMENT),
-    "range": (lambda door, name: door.update_collection(name, hnsw_config=models.HnswConfigDiff(ef_construct=1)), grpc.StatusCode.INVALID_ARGUMENT),
-    "vector": (lambda door, name: door.update_collection(name, vectors_config={"x": models.VectorParamsDiff(on_disk=True)}),
+INVALID_CALLS: dict[str, tuple[Callable[[QdrantClient, str], Any], grpc.StatusCode]] = {
+    "missing": (lambda client, name: client.get_collection(f"{name}-absent"), grpc.StatusCode.NOT_FOUND),
+    "exists": (lambda client, name: client.create_collection(name), grpc.StatusCode.ALREADY_EXISTS),
+    "name": (lambda client, name: client.create_collection("a*b"), grpc.StatusCode.INVALID_ARGUMENT),
+    "range": (lambda client, name: client.update_collection(name, hnsw_config=models.HnswConfigDiff(ef_construct=1)),
+              grpc.StatusCode.INVALID_ARGUMENT),
+    "vector": (lambda client, name: client.update_collection(name, vectors_config={"x": models.VectorParamsDiff(on_disk=True)}),
                grpc.StatusCode.INVALID_ARGUMENT),
-    "nested": (lambda door, name: door.create_payload_index(name, "a", field_schema=models.FloatIndexParams(type=models.FloatIndexType.FLOAT, nested="o")),
+    "nested": (lambda client, name: client.create_payload_index(name, "a", field_schema=models.FloatIndexParams(type=models.FloatIndexType.FLOAT, nested="o")),
                grpc.StatusCode.INVALID_ARGUMENT),
-    "alias": (lambda door, name: door.update_collection_aliases([models.RenameAliasOperation(rename_alias=models.RenameAlias(
+    "alias": (lambda client, name: client.update_collection_aliases([models.RenameAliasOperation(rename_alias=models.RenameAlias(
         old_alias_name=f"{name}-absent", new_alias_name="b"))]), grpc.StatusCode.NOT_FOUND),
-    "snapshot": (lambda door, name: door.delete_snapshot(name, "absent.snapshot"), grpc.StatusCode.NOT_FOUND),
-    "key": (lambda door, name: door.create_shard_key(name, "a"), grpc.StatusCode.UNIMPLEMENTED),
+    "snapshot": (lambda client, name: client.delete_snapshot(name, "absent.snapshot"), grpc.StatusCode.NOT_FOUND),
+    "key": (lambda client, name: client.create_shard_key(name, "a"), grpc.StatusCode.UNIMPLEMENTED),
 }
 
 
-@pytest.mark.parametrize("mistake", REFUSALS)
-def test_refusals_have_the_same_text(doors: Doors, name: str, mistake: str) -> None:
-    ask, code = REFUSALS[mistake]
-    doors.rest.create_collection(name)
+@pytest.mark.parametrize("case", INVALID_CALLS)
+def test_errors_have_the_same_text(clients: Clients, name: str, case: str) -> None:
+    call, code = INVALID_CALLS[case]
+    clients.rest.create_collection(name)
     with pytest.raises(UnexpectedResponse) as over_rest:
-        ask(doors.rest, name)
+        call(clients.rest, name)
     with pytest.raises(grpc.RpcError) as over_grpc:
-        ask(doors.grpc, name)
+        call(clients.grpc, name)
     assert over_grpc.value.code() == code
     text = over_rest.value.structured()["status"]["error"]
     for place in ("JSON body", "path parameters"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every collection that was accepted can be saved in a snapshot, and none disturbs the snapshots of others."""
+"""Snapshots work for every valid collection name, and one collection cannot break the snapshots of others."""
 
 import threading
 from urllib.parse import quote
@@ -7,7 +7,7 @@ from urllib.parse import quote
 from support.uploads import upload
 
 CONFIG = {"vectors": {"size": 2, "distance": "Dot"}}
-# Too long for a snapshot's name, too long for a directory (twice, with the same beginning), and hidden.
+# These names are too long for a snapshot name, too long for a directory name (two with a common prefix), or start with a dot.
 NAMES = ["a" * 255, "漢" * 66, "😀" * 255, "😀" * 254 + "x", ".hidden"]
 
 
@@ -19,19 +19,19 @@ def test_snapshots_of_collections_with_unusual_names(new_server):
         collection.create(CONFIG).result
         collection.upsert([{"id": number, "vector": [1, 2]}]).result
         for path in (f"{collection.path}/snapshots", f"{collection.path}/shards/0/snapshots"):
-            made = rest.post(path).result["name"]
-            assert [snapshot["name"] for snapshot in rest.get(path).result] == [made]
-            archive = rest.get(f"{path}/{quote(made)}").body
-            assert rest.delete(f"{path}/{quote(made)}").result is True
+            snapshot_name = rest.post(path).result["name"]
+            assert [snapshot["name"] for snapshot in rest.get(path).result] == [snapshot_name]
+            archive = rest.get(f"{path}/{quote(snapshot_name)}").body
+            assert rest.delete(f"{path}/{quote(snapshot_name)}").result is True
             collection.delete(points=[number]).result
             assert upload(rest, f"{path}/upload", archive).status == 200
             assert collection.ids() == [number]
-    everything = server.folder / "snapshots" / rest.post("/snapshots").result["name"]
-    restored = new_server(arguments=["--storage-snapshot", str(everything)]).start()
+    full_snapshot = server.folder / "snapshots" / rest.post("/snapshots").result["name"]
+    restored = new_server(arguments=["--storage-snapshot", str(full_snapshot)]).start()
     assert [restored.client.collection(name).ids() for name in NAMES] == [[number] for number in range(len(NAMES))]
 
 
-def test_a_snapshot_of_a_collection_that_is_being_deleted_is_not_found(new_server):
+def test_snapshot_of_a_collection_that_is_being_deleted_is_not_found(new_server):
     rest = new_server().start().client
     collection = rest.collection("fleeting")
     done = threading.Event()

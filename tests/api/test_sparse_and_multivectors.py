@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sparse vectors and multivectors: stored, found and ranked as the original engine does it (search.md 2-4); names that come and go."""
+"""Sparse vectors and multivectors are stored and ranked as in Qdrant Edge. Named vectors can be added and deleted."""
 
 import shutil
 import tempfile
@@ -21,90 +21,93 @@ CONFIG: Body = {
 }
 
 
-def row(i: int) -> list[float]:
-    """Spread out, and no two alike."""
+def dense_vector(i: int) -> list[float]:
+    """Returns a distinct, well-spread vector for each ID."""
     return [((i * factor) % 97) / 97 - 0.4 + i / 1e4 for factor in (31, 57, 71)]
 
 
-def words(i: int) -> Body:
-    """Out of order, as clients may send them."""
+def sparse_vector(i: int) -> Body:
+    """Returns a sparse vector with unsorted indices, as clients may send it."""
     dimensions = sorted({(i * factor) % 23 for factor in (3, 7, 11)}, reverse=True)
-    return {"indices": dimensions, "values": [((i + at) % 13) / 7 - 0.5 + i / 1e4 for at in dimensions]}
+    return {"indices": dimensions, "values": [((i + dimension) % 13) / 7 - 0.5 + i / 1e4 for dimension in dimensions]}
 
 
 def vectors(i: int) -> Body:
-    made: Body = {"plain": row(i), "rows": [row(i + k) for k in range(1 + i % 4)], "far": [row(2 * i + k) for k in range(1 + i % 3)],
-                  "words": words(i), "rare": words(i + 1)}
+    named: Body = {"plain": dense_vector(i), "rows": [dense_vector(i + k) for k in range(1 + i % 4)],
+                   "far": [dense_vector(2 * i + k) for k in range(1 + i % 3)],
+                   "words": sparse_vector(i), "rare": sparse_vector(i + 1)}
     if i % 10 == 0:
-        del made["words"], made["far"]
-    return made
+        del named["words"], named["far"]
+    return named
 
 
-def original_vector(value: Any) -> Any:
+def edge_vector(value: Any) -> Any:
     return edge.SparseVector(**value) if isinstance(value, dict) else value
 
 
 @pytest.fixture(scope="module")
 def collection(shared_server: Any) -> Iterator[Any]:
-    made = shared_server.client.collection("vector-kinds")
-    assert made.create(CONFIG).result
-    assert made.upsert([{"id": i, "vector": vectors(i), "payload": {"n": i}} for i in range(POINTS)]).result
-    yield made
-    made.drop()
+    created = shared_server.client.collection("vector-kinds")
+    assert created.create(CONFIG).result
+    assert created.upsert([{"id": i, "vector": vectors(i), "payload": {"n": i}} for i in range(POINTS)]).result
+    yield created
+    created.drop()
 
 
 @pytest.fixture(scope="module")
-def original() -> Iterator[Any]:
-    folder = tempfile.mkdtemp(prefix="edge-kinds-")
-    rows = edge.MultiVectorConfig(comparator=edge.MultiVectorComparator.MaxSim)
-    shard = edge.EdgeShard.create(folder, edge.EdgeConfig(
+def edge_shard() -> Iterator[Any]:
+    directory = tempfile.mkdtemp(prefix="edge-kinds-")
+    max_sim = edge.MultiVectorConfig(comparator=edge.MultiVectorComparator.MaxSim)
+    shard = edge.EdgeShard.create(directory, edge.EdgeConfig(
         vectors={"plain": edge.EdgeVectorParams(size=3, distance=edge.Distance.Dot),
-                 "rows": edge.EdgeVectorParams(size=3, distance=edge.Distance.Cosine, multivector_config=rows),
-                 "far": edge.EdgeVectorParams(size=3, distance=edge.Distance.Euclid, multivector_config=rows)},
+                 "rows": edge.EdgeVectorParams(size=3, distance=edge.Distance.Cosine, multivector_config=max_sim),
+                 "far": edge.EdgeVectorParams(size=3, distance=edge.Distance.Euclid, multivector_config=max_sim)},
         sparse_vectors={"words": edge.EdgeSparseVectorParams(), "rare": edge.EdgeSparseVectorParams(modifier=edge.Modifier.Idf)}))
     shard.update(edge.UpdateOperation.upsert_points(
-        [edge.Point(i, {name: original_vector(value) for name, value in vectors(i).items()}, {"n": i}) for i in range(POINTS)]))
+        [edge.Point(i, {name: edge_vector(value) for name, value in vectors(i).items()}, {"n": i}) for i in range(POINTS)]))
     yield shard
     shard.close()
-    shutil.rmtree(folder)
+    shutil.rmtree(directory)
 
 
-QUERIES = {"plain": row(500), "rows": [row(500), row(501)], "far": [row(500), row(501)], "words": words(500), "rare": words(501)}
+QUERIES = {"plain": dense_vector(500), "rows": [dense_vector(500), dense_vector(501)], "far": [dense_vector(500), dense_vector(501)],
+           "words": sparse_vector(500), "rare": sparse_vector(501)}
 
 
-def expect_same(answer: Any, wanted: list[Any]) -> None:
-    """The same scores in the same order; points of equal scores may change places."""
-    found = answer.result["points"]
-    assert [hit["score"] for hit in found] == pytest.approx([hit.score for hit in wanted], rel=1e-4, abs=1e-5)
-    by_id = {hit.id: hit.score for hit in wanted}
+def assert_same_ranking(response: Any, expected: list[Any]) -> None:
+    """Asserts that the scores are the same and in the same order. Points with equal scores may swap places."""
+    found = response.result["points"]
+    assert [hit["score"] for hit in found] == pytest.approx([hit.score for hit in expected], rel=1e-4, abs=1e-5)
+    by_id = {hit.id: hit.score for hit in expected}
     assert all(by_id.get(hit["id"], hit["score"]) == pytest.approx(hit["score"], rel=1e-4, abs=1e-5) for hit in found)
 
 
 @pytest.mark.parametrize("name", QUERIES)
-def test_nearest(collection: Any, original: Any, name: str) -> None:
+def test_nearest(collection: Any, edge_shard: Any, name: str) -> None:
     for limit in (5, POINTS):
-        wanted = original.query(edge.QueryRequest(
-            limit=limit, query=edge.Query.Nearest(original_vector(QUERIES[name]), using=name)))
-        expect_same(collection.query(query=QUERIES[name], using=name, limit=limit), wanted)
+        expected = edge_shard.query(edge.QueryRequest(
+            limit=limit, query=edge.Query.Nearest(edge_vector(QUERIES[name]), using=name)))
+        assert_same_ranking(collection.query(query=QUERIES[name], using=name, limit=limit), expected)
 
 
-def test_a_dense_query_is_one_row(collection: Any) -> None:
-    one = collection.query(query=row(7), using="far", limit=9).result["points"]
-    assert one == collection.query(query=[row(7)], using="far", limit=9).result["points"]
+def test_dense_query_is_treated_as_a_multivector_with_one_vector(collection: Any) -> None:
+    one = collection.query(query=dense_vector(7), using="far", limit=9).result["points"]
+    assert one == collection.query(query=[dense_vector(7)], using="far", limit=9).result["points"]
 
 
 @pytest.mark.parametrize("name", QUERIES)
-def test_examples_rank_by_raw_similarity(collection: Any, original: Any, name: str) -> None:
-    values = {"plain": row, "rows": lambda i: [row(i)], "far": lambda i: [row(i)], "words": words, "rare": words}[name]
-    liked, disliked = [values(601), values(602)], [values(603)]
-    examples = edge.RecommendQuery([original_vector(one) for one in liked], [original_vector(one) for one in disliked])
-    for strategy, made in (("best_score", edge.Query.RecommendBestScore), ("sum_scores", edge.Query.RecommendSumScores)):
-        wanted = original.query(edge.QueryRequest(limit=10, query=made(examples, using=name)))
-        expect_same(collection.query(query={"recommend": {"positive": liked, "negative": disliked, "strategy": strategy}},
-                                     using=name, limit=10), wanted)
+def test_recommend_strategies_match_qdrant_edge(collection: Any, edge_shard: Any, name: str) -> None:
+    values = {"plain": dense_vector, "rows": lambda i: [dense_vector(i)], "far": lambda i: [dense_vector(i)], "words": sparse_vector,
+              "rare": sparse_vector}[name]
+    positive, negative = [values(601), values(602)], [values(603)]
+    examples = edge.RecommendQuery([edge_vector(one) for one in positive], [edge_vector(one) for one in negative])
+    for strategy, query_type in (("best_score", edge.Query.RecommendBestScore), ("sum_scores", edge.Query.RecommendSumScores)):
+        expected = edge_shard.query(edge.QueryRequest(limit=10, query=query_type(examples, using=name)))
+        assert_same_ranking(collection.query(query={"recommend": {"positive": positive, "negative": negative, "strategy": strategy}},
+                                             using=name, limit=10), expected)
 
 
-def test_vectors_come_back_as_they_are_stored(collection: Any) -> None:
+def test_vectors_are_returned_in_their_stored_form(collection: Any) -> None:
     found = collection.point(3).result["vector"]
     sent = vectors(3)
     assert found["far"] == [pytest.approx(one) for one in sent["far"]]
@@ -116,12 +119,12 @@ def test_vectors_come_back_as_they_are_stored(collection: Any) -> None:
     assert set(collection.point(10).result["vector"]) == {"plain", "rows", "rare"}
 
 
-def test_points_are_told_by_the_vectors_they_have(collection: Any) -> None:
+def test_has_vector_condition(collection: Any) -> None:
     for name in ("words", "far"):
         assert collection.count(filter={"must": [{"has_vector": name}]}, exact=True).result["count"] == POINTS - 15
 
 
-def test_updates_of_every_kind(new_collection: Any) -> None:
+def test_update_and_delete_of_every_vector_type(new_collection: Any) -> None:
     collection = new_collection(CONFIG)
     assert collection.upsert([{"id": 1, "vector": vectors(1)}]).result
     assert collection.update_vectors([{"id": 1, "vector": {"words": {"indices": [9, 2], "values": [1, 2]}, "far": [[1, 2, 3]]}}]).result
@@ -133,7 +136,7 @@ def test_updates_of_every_kind(new_collection: Any) -> None:
     assert set(collection.point(1).result["vector"]) == {"plain", "far", "rare"}
 
 
-def test_names_come_and_go(new_collection: Any) -> None:
+def test_named_vectors_can_be_added_and_deleted(new_collection: Any) -> None:
     collection = new_collection({"vectors": {"a": {"size": 2, "distance": "Dot"}}})
     path = f"{collection.path}/vectors"
     assert collection.upsert([{"id": 1, "vector": {"a": [1, 2]}}]).result
@@ -143,21 +146,21 @@ def test_names_come_and_go(new_collection: Any) -> None:
     assert collection.query(query={"indices": [1], "values": [1]}, using="later").result["points"][0]["score"] == 3.0
     assert collection.client.delete(f"{path}/later?wait=true").result
     assert collection.point(1).result["vector"] == {"a": [1.0, 2.0]}
-    # The same name again, of another kind: nothing of the one before is in it.
+    # Reuse the name for another vector type. The old vectors must not reappear.
     assert collection.client.put(f"{path}/later?wait=true", {"dense": {"size": 1, "distance": "Dot"}}).result
     assert collection.point(1).result["vector"] == {"a": [1.0, 2.0]}
     assert collection.update_vectors([{"id": 1, "vector": {"later": [4]}}]).result
     assert collection.point(1).result["vector"] == {"a": [1.0, 2.0], "later": [4.0]}
 
 
-def test_all_kinds_survive_a_crash(new_server: Any) -> None:
+def test_all_vector_types_survive_a_crash(new_server: Any) -> None:
     server = new_server()
     server.start()
     collection = server.client.collection("kinds")
     assert collection.create(CONFIG).result
     assert collection.upsert([{"id": i, "vector": vectors(i)} for i in range(40)]).result
     assert collection.client.put(f"{collection.path}/vectors/later?wait=true", {"sparse": {}}).result
-    assert collection.update_vectors([{"id": 3, "vector": {"later": words(3)}}]).result
+    assert collection.update_vectors([{"id": 3, "vector": {"later": sparse_vector(3)}}]).result
     before = collection.scroll(limit=100, with_vector=True).result
     hits = {name: collection.query(query=query, using=name, limit=9).result for name, query in QUERIES.items()}
     server.kill()
@@ -167,7 +170,7 @@ def test_all_kinds_survive_a_crash(new_server: Any) -> None:
     assert {name: collection.query(query=query, using=name, limit=9).result for name, query in QUERIES.items()} == hits
 
 
-def test_a_snapshot_moves_to_a_collection_that_always_had_the_name(new_collection: Any) -> None:
+def test_snapshot_with_an_added_vector_restores_into_a_collection_created_with_it(new_collection: Any) -> None:
     source = new_collection({"vectors": {"a": {"size": 2, "distance": "Dot"}}})
     assert source.client.put(f"{source.path}/vectors/later?wait=true", {"sparse": {}}).result
     assert source.upsert([{"id": i, "vector": {"a": [i, 2], "later": {"indices": [1], "values": [i]}}} for i in range(1, 30)]).result

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""TLS of both doors for clients, and of calls to other servers."""
+"""TLS for the REST and gRPC APIs, and for outgoing requests to other servers."""
 
 import socket
 import ssl
@@ -26,42 +26,42 @@ def authority(tmp_path_factory: Any) -> Authority:
 
 
 @pytest.fixture(scope="module")
-def mine(authority: Authority) -> Pair:
+def server_certificate(authority: Authority) -> Pair:
     return authority.issue("server")
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory: Any, authority: Authority, mine: Pair) -> Iterator[TlsServer]:
-    settings = authority.settings(mine, QDRANT__TLS__CERT_TTL="1", QDRANT__SERVICE__HTTP_CLIENT_REQUEST_TIMEOUT_SEC="1", **ENABLE)
-    with folder_in_memory(tmp_path_factory.mktemp("tls")) as folder:
-        made = TlsServer(folder, authority.trusting(), settings=settings)
+def server(tmp_path_factory: Any, authority: Authority, server_certificate: Pair) -> Iterator[TlsServer]:
+    settings = authority.settings(server_certificate, QDRANT__TLS__CERT_TTL="1", QDRANT__SERVICE__HTTP_CLIENT_REQUEST_TIMEOUT_SEC="1", **ENABLE)
+    with folder_in_memory(tmp_path_factory.mktemp("tls")) as directory:
+        process = TlsServer(directory, authority.trusting(), settings=settings)
         try:
-            yield made.start()
-            # With a connection whose client never begins.
-            with socket.create_connection((made.host, made.http_port)):
-                assert made.stop(10) == 0
+            yield process.start()
+            # Shutdown must not wait for a client that never starts its handshake.
+            with socket.create_connection((process.host, process.http_port)):
+                assert process.stop(10) == 0
         finally:
-            made.kill()
+            process.kill()
 
 
-def shown_by(server: ServerProcess, port: int, **options: Any) -> dict[str, Any]:
-    """The certificate that a port shows, and what was agreed."""
+def handshake(server: ServerProcess, port: int, **options: Any) -> dict[str, Any]:
+    """Connects to a port and returns the certificate's serial number, the negotiated ALPN protocol and the TLS version."""
     context = ssl.create_default_context(cafile=options["trusted"])
     context.set_alpn_protocols(options["protocols"])
-    with socket.create_connection((server.host, port), 10) as plain, context.wrap_socket(plain, server_hostname="localhost") as one:
-        found = one.getpeercert()
+    with socket.create_connection((server.host, port), 10) as plain, context.wrap_socket(plain, server_hostname="localhost") as connection:
+        found = connection.getpeercert()
         assert found is not None
-        return {"serial": found["serialNumber"], "protocol": one.selected_alpn_protocol(), "version": one.version()}
+        return {"serial": found["serialNumber"], "protocol": connection.selected_alpn_protocol(), "version": connection.version()}
 
 
-def test_the_official_client_works_over_both(server: TlsServer, authority: Authority) -> None:
+def test_official_client_works_over_rest_and_grpc(server: TlsServer, authority: Authority) -> None:
     roots = authority.certificate.read_bytes()
     for grpc in (False, True):
         client = QdrantClient(host="localhost", port=server.http_port, grpc_port=server.grpc_port, https=True, prefer_grpc=grpc,
                               verify=str(authority.certificate), grpc_options={"root_certificates": roots}, check_compatibility=False)
         name = f"over_{'grpc' if grpc else 'rest'}"
         client.create_collection(name, vectors_config=models.VectorParams(size=300, distance=models.Distance.DOT))
-        # Larger than a record of TLS in both directions.
+        # Both the request and the response span several TLS records.
         points = [models.PointStruct(id=i, vector=[float(i)] * 300, payload={"text": "x" * 500}) for i in range(1, 200)]
         client.upsert(name, points, wait=True)
         found = client.query_points(name, query=[1.0] * 300, limit=150, with_vectors=True).points
@@ -69,75 +69,75 @@ def test_the_official_client_works_over_both(server: TlsServer, authority: Autho
         client.close()
 
 
-def test_what_is_agreed(server: TlsServer, authority: Authority) -> None:
+def test_negotiated_protocol_version_and_cipher(server: TlsServer, authority: Authority) -> None:
     trusted = str(authority.certificate)
-    rest = shown_by(server, server.http_port, trusted=trusted, protocols=["h2", "http/1.1"])
+    rest = handshake(server, server.http_port, trusted=trusted, protocols=["h2", "http/1.1"])
     assert (rest["protocol"], rest["version"]) == ("http/1.1", "TLSv1.3")
-    assert shown_by(server, server.grpc_port, trusted=trusted, protocols=["h2"])["protocol"] == "h2"
+    assert handshake(server, server.grpc_port, trusted=trusted, protocols=["h2"])["protocol"] == "h2"
     with pytest.raises(ssl.SSLError):
-        shown_by(server, server.http_port, trusted=trusted, protocols=["h2"])
+        handshake(server, server.http_port, trusted=trusted, protocols=["h2"])
     old = authority.trusting()
     old.maximum_version = ssl.TLSVersion.TLSv1_2
-    with socket.create_connection((server.host, server.http_port), 10) as plain, old.wrap_socket(plain, server_hostname="localhost") as one:
-        cipher = one.cipher()
+    with socket.create_connection((server.host, server.http_port), 10) as plain, old.wrap_socket(plain, server_hostname="localhost") as connection:
+        cipher = connection.cipher()
         assert cipher is not None and cipher[0].startswith("ECDHE-ECDSA-")
 
 
-def test_who_speaks_no_tls_is_told_so_and_who_is_silent_is_left(server: TlsServer) -> None:
-    with socket.create_connection((server.host, server.http_port), 10) as one:
-        one.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
-        assert one.recv(4096).startswith(b"HTTP/1.1 400 Bad Request\r\n")
-    begun = time.monotonic()
-    with socket.create_connection((server.host, server.http_port), 10) as one:
-        one.sendall(b"\x16\x03\x01\x02\x00\x01")
-        assert one.recv(4096) == b""
-    assert 0.9 < time.monotonic() - begun < 8
+def test_plaintext_gets_an_error_and_a_stalled_handshake_times_out(server: TlsServer) -> None:
+    with socket.create_connection((server.host, server.http_port), 10) as connection:
+        connection.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
+        assert connection.recv(4096).startswith(b"HTTP/1.1 400 Bad Request\r\n")
+    start = time.monotonic()
+    with socket.create_connection((server.host, server.http_port), 10) as connection:
+        connection.sendall(b"\x16\x03\x01\x02\x00\x01")
+        assert connection.recv(4096) == b""
+    assert 0.9 < time.monotonic() - start < 8
     assert server.client.get("/readyz").status == 200
 
 
-def test_renewed_certificates_are_taken_while_it_runs(server: TlsServer, authority: Authority, mine: Pair) -> None:
+def test_renewed_certificates_are_reloaded_without_a_restart(server: TlsServer, authority: Authority, server_certificate: Pair) -> None:
     def serials() -> set[str]:
         trusted = str(authority.certificate)
-        return {shown_by(server, server.http_port, trusted=trusted, protocols=["http/1.1"])["serial"],
-                shown_by(server, server.grpc_port, trusted=trusted, protocols=["h2"])["serial"]}
+        return {handshake(server, server.http_port, trusted=trusted, protocols=["http/1.1"])["serial"],
+                handshake(server, server.grpc_port, trusted=trusted, protocols=["h2"])["serial"]}
     before = serials()
     assert len(before) == 1
-    key = mine.key.read_bytes()
-    mine.key.write_bytes(b"broken")
-    wait_until(lambda: "stays in use" in server.log_text(), "the log tells of the broken key")
+    key = server_certificate.key.read_bytes()
+    server_certificate.key.write_bytes(b"broken")
+    wait_until(lambda: "stays in use" in server.log_text(), "the invalid key is logged")
     assert serials() == before
-    mine.key.write_bytes(key)
-    mine.replace(authority.issue("renewed"))
-    wait_until(lambda: len(found := serials()) == 1 and found != before, "both doors show the new certificate")
+    server_certificate.key.write_bytes(key)
+    server_certificate.replace(authority.issue("renewed"))
+    wait_until(lambda: len(found := serials()) == 1 and found != before, "REST and gRPC present the new certificate")
     assert server.client.get("/readyz").status == 200
 
 
-def test_snapshots_come_only_from_servers_that_are_known(server: TlsServer, new_server: Any) -> None:
+def test_snapshot_download_verifies_the_server_certificate(server: TlsServer, new_server: Any) -> None:
     assert server.client.put("/collections/kept", {"vectors": {"size": 2, "distance": "Dot"}}).result
     name = server.client.post("/collections/kept/snapshots").result["name"]
     location = {"location": f"HTTPS://localhost:{server.http_port}/collections/kept/snapshots/{name}"}
     assert server.client.put("/collections/again/snapshots/recover", location).result is True
-    stranger = new_server().start()
-    refused = stranger.client.put("/collections/again/snapshots/recover", location)
-    assert "no authority of the system or of tls.ca_cert signed it" in refused.error
+    untrusting = new_server().start()
+    rejected = untrusting.client.put("/collections/again/snapshots/recover", location)
+    assert "no authority of the system or of tls.ca_cert signed it" in rejected.error
 
 
-def test_clients_show_certificates_where_they_must(new_server: Any, authority: Authority, mine: Pair, tmp_path: Path) -> None:
-    settings = authority.settings(mine, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
+def test_mutual_tls_requires_a_trusted_client_certificate(new_server: Any, authority: Authority, server_certificate: Pair, tmp_path: Path) -> None:
+    settings = authority.settings(server_certificate, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
     strict = new_server(kind=TlsServer, tls=authority.trusting(authority.issue("client")), settings=settings).start()
-    for shown in (None, Authority(tmp_path, "another").issue("stranger")):
+    for client_certificate in (None, Authority(tmp_path, "another").issue("stranger")):
         with pytest.raises(NotAnswering):
-            strict.client_with(authority.trusting(shown)).get("/readyz")
-    # Downloads show the server's own.
+            strict.client_with(authority.trusting(client_certificate)).get("/readyz")
+    # For downloads, the server presents its own certificate as the client certificate.
     assert strict.client.put("/collections/kept", {"vectors": {"size": 2, "distance": "Dot"}}).result
     name = strict.client.post("/collections/kept/snapshots").result["name"]
     location = {"location": f"{strict.url}/collections/kept/snapshots/{name}"}
     assert strict.client.put("/collections/again/snapshots/recover", location).result is True
 
 
-def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, authority: Authority, mine: Pair, tmp_path: Path) -> None:
+def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, authority: Authority, server_certificate: Pair, tmp_path: Path) -> None:
     intermediate = Authority(tmp_path, "intermediate", parent=authority)
-    settings = intermediate.settings(mine, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
+    settings = intermediate.settings(server_certificate, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
     strict = new_server(kind=TlsServer, tls=authority.trusting(intermediate.issue("client")), settings=settings).start()
     assert strict.client.get("/collections").status == 200
     # The root above the anchor is not trusted by implication.
@@ -145,9 +145,9 @@ def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, authority: Author
         strict.client_with(authority.trusting(authority.issue("sibling"))).get("/readyz")
 
 
-def test_a_start_without_its_files_names_them(new_server: Any, authority: Authority, mine: Pair) -> None:
+def test_startup_error_names_the_missing_certificate_or_key(new_server: Any, authority: Authority, server_certificate: Pair) -> None:
     for variable, setting in (("QDRANT__TLS__CERT", "tls.cert"), ("QDRANT__TLS__KEY", "tls.key")):
-        broken = new_server(settings={**authority.settings(mine), **ENABLE, variable: "absent.pem"})
-        with pytest.raises(StartFailed) as refused:
+        broken = new_server(settings={**authority.settings(server_certificate), **ENABLE, variable: "absent.pem"})
+        with pytest.raises(StartFailed) as failed:
             broken.start()
-        assert refused.value.exit_code == 1 and f"Error: {setting}: no file absent.pem" in str(refused.value)
+        assert failed.value.exit_code == 1 and f"Error: {setting}: no file absent.pem" in str(failed.value)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The web page at /dashboard: the one built in, one of the operator's, and none."""
+"""The web UI at /dashboard: built in, replaced by the operator's own files, or disabled."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 
-def test_the_page_and_its_files(rest: Any) -> None:
+def test_built_in_web_ui_is_served(rest: Any) -> None:
     moved = rest.get("/dashboard")
     assert (moved.status, moved.headers["location"]) == (302, "dashboard/")
     page = rest.get("/dashboard/")
@@ -24,17 +24,17 @@ def test_the_page_and_its_files(rest: Any) -> None:
 
 @pytest.mark.parametrize("path", ["/dashboard/none.js", "/dashboard/../collections", "/dashboard/%2e%2e/config", "/dashboard/a%00",
                                   "/dashboard/..%2f..%2fetc%2fpasswd", "/dashboard/%zz"])
-def test_nothing_else_is_a_file_of_the_page(rest: Any, path: str) -> None:
+def test_paths_outside_the_web_ui_are_not_found(rest: Any, path: str) -> None:
     assert rest.get(path).status == 404
 
 
-def test_an_operators_own_page(new_server: Callable[..., Any], tmp_path: Path) -> None:
-    own = tmp_path / "own"
-    (own / "assets").mkdir(parents=True)
-    (own / "index.html").write_text("<p>mine</p>")
-    (own / "assets" / "a b.js").write_text("let a = 1;")
+def test_custom_static_content_directory(new_server: Callable[..., Any], tmp_path: Path) -> None:
+    static_directory = tmp_path / "own"
+    (static_directory / "assets").mkdir(parents=True)
+    (static_directory / "index.html").write_text("<p>mine</p>")
+    (static_directory / "assets" / "a b.js").write_text("let a = 1;")
     (tmp_path / "secret.txt").write_text("secret")
-    server = new_server(settings={"QDRANT__SERVICE__STATIC_CONTENT_DIR": str(own), "QDRANT__SERVICE__API_KEY": "k" * 32})
+    server = new_server(settings={"QDRANT__SERVICE__STATIC_CONTENT_DIR": str(static_directory), "QDRANT__SERVICE__API_KEY": "k" * 32})
     server.start()
     page = server.client.get("/dashboard/")
     assert (page.status, page.text) == (200, "<p>mine</p>")
@@ -44,7 +44,7 @@ def test_an_operators_own_page(new_server: Callable[..., Any], tmp_path: Path) -
         assert server.client.get(path).status == 404, path
 
 
-def test_no_page(new_server: Callable[..., Any]) -> None:
+def test_web_ui_can_be_disabled(new_server: Callable[..., Any]) -> None:
     server = new_server(settings={"QDRANT__SERVICE__ENABLE_STATIC_CONTENT": "false"})
     server.start()
     assert server.client.get("/dashboard/").status == 404
