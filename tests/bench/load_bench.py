@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""More than the server can take, in short form: writes offered at several times the measured capacity, thousands of idle
-connections, thousands of small collections. Run it with `./dev bench --load`; it fails where an acknowledged write is
-missing, an answer is not one of an overloaded server, or memory leaves its bound.
+"""A short overload test: writes at several times the measured capacity, thousands of idle connections and thousands of small collections.
+
+Run it with `./dev bench --load`. It fails if an acknowledged write is missing, if a response is neither a success nor an overload
+rejection, or if memory exceeds its bound.
 """
 
 import argparse
@@ -28,11 +29,11 @@ from support.waiting import wait_until  # noqa: E402
 MIB = 1 << 20
 DIMENSION = 64
 POINTS = 16
-POINT_TEXT = "x" * 4096  # about 64 KiB a request
+POINT_TEXT = "x" * 4096  # about 64 KiB per request
 CLIENTS = 256
 PROCESSES = 4
 OVERLOAD = 5
-RESIDENT_MOST = 2048 * MIB
+RESIDENT_BYTES_MAX = 2048 * MIB
 
 
 def body_of(first):
@@ -42,80 +43,82 @@ def body_of(first):
 
 
 def write_from_one_process(port, path, first, clients, seconds, rate):
-    """Threads that upsert ids of their own, at fixed times (late ones at once) or, where `rate` is None, as fast as answers
-    come. Returns how often each status came, and how many refusals did not say when to come again."""
+    """Runs threads that upsert disjoint IDs, either on a fixed schedule (open loop) or, if `rate` is None, as fast as possible.
+
+    A request that is behind schedule is sent at once. Returns the count of each status and the number of rejections without Retry-After.
+    """
     client = RestClient("127.0.0.1", port)
     numbers = itertools.count()
-    statuses, silent = Counter(), Counter()
+    statuses, retry_advice = Counter(), Counter()
     lock = threading.Lock()
-    arrivals = threading.Event()  # never set: an open loop waits for times, not for answers
-    began = time.monotonic()
+    arrivals = threading.Event()  # Never set: an open loop waits for the schedule, not for responses.
+    start_time = time.monotonic()
 
     def write(number):
-        for turn in itertools.count():
-            now = time.monotonic() - began
+        for sequence in itertools.count():
+            now = time.monotonic() - start_time
             if now >= seconds:
                 return
-            due = 0 if rate is None else (turn * clients + number) / rate
+            due = 0 if rate is None else (sequence * clients + number) / rate
             if due > now:
                 arrivals.wait(min(due, seconds) - now)
             body = body_of(first + next(numbers) * POINTS)
             try:
-                answer = client.put(path, raw=body)
+                response = client.put(path, raw=body)
             except NotAnswering:
-                status, told = "cut", True
+                status, advised = "disconnected", True
             else:
-                status, told = answer.status, answer.status == 200 or "Retry-After" in answer.headers
+                status, advised = response.status, response.status == 200 or "Retry-After" in response.headers
             with lock:
                 statuses[status] += 1
-                silent[told] += 1
+                retry_advice[advised] += 1
 
     threads = [threading.Thread(target=write, args=(number,)) for number in range(clients)]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    return statuses, silent[False]
+    return statuses, retry_advice[False]
 
 
 class Writers:
-    """Clients in several processes, so that they can offer more than the server takes."""
+    """Clients in several processes, so that they can offer more load than the server can handle."""
 
     def __init__(self, server, collection):
         self.port = server.http_port
         self.path = f"/collections/{collection}/points?wait=false"
         self.rounds = itertools.count(1)
         self.statuses = Counter()
-        self.silent_refusals = 0
+        self.rejections_without_retry_after = 0
 
     def run(self, clients, seconds, rate=None):
         """Returns the rates of sent and of accepted requests."""
         base = next(self.rounds) << 40
-        share = None if rate is None else rate / PROCESSES
-        tasks = [(self.port, self.path, base + (number << 32), clients // PROCESSES, seconds, share)
+        rate_per_process = None if rate is None else rate / PROCESSES
+        tasks = [(self.port, self.path, base + (number << 32), clients // PROCESSES, seconds, rate_per_process)
                  for number in range(PROCESSES)]
-        began = time.monotonic()
+        start_time = time.monotonic()
         with multiprocessing.get_context("fork").Pool(PROCESSES) as pool:
-            answers = pool.starmap(write_from_one_process, tasks)
-        took = time.monotonic() - began
-        now = sum((statuses for statuses, _ in answers), Counter())
-        self.statuses += now
-        self.silent_refusals += sum(silent for _, silent in answers)
-        return now.total() / took, now[200] / took
+            results = pool.starmap(write_from_one_process, tasks)
+        elapsed = time.monotonic() - start_time
+        this_run = sum((statuses for statuses, _ in results), Counter())
+        self.statuses += this_run
+        self.rejections_without_retry_after += sum(count for _, count in results)
+        return this_run.total() / elapsed, this_run[200] / elapsed
 
 
-class ResidentWatch:
-    """The highest memory of a server while it is watched."""
+class ResidentMemoryMonitor:
+    """Samples the resident memory of a server and records its peak."""
 
     def __init__(self, server):
         self.server = server
-        self.highest = 0
+        self.peak = 0
         self._ended = threading.Event()
         self._thread = threading.Thread(target=self._run)
 
     def _run(self):
         while not self._ended.wait(0.25):
-            self.highest = max(self.highest, self.server.resident_bytes())
+            self.peak = max(self.peak, self.server.resident_bytes())
 
     def __enter__(self):
         self._thread.start()
@@ -129,9 +132,9 @@ class ResidentWatch:
 def query_times(collection, number=100):
     times = []
     for _ in range(number):
-        began = time.monotonic()
+        start_time = time.monotonic()
         collection.query(query=[0.5] * DIMENSION, limit=3).result
-        times.append(time.monotonic() - began)
+        times.append(time.monotonic() - start_time)
     return times
 
 
@@ -144,28 +147,28 @@ def measure_overload(server, figures, seconds):
     collection.create({"vectors": {"size": DIMENSION, "distance": "Dot"}}).result
     writers = Writers(server, "overload")
     _, capacity = writers.run(8, max(seconds / 6, 2))
-    calm = p99(query_times(collection))
+    baseline_p99 = p99(query_times(collection))
     before = server.resident_bytes()
-    with ResidentWatch(server) as watch:
+    with ResidentMemoryMonitor(server) as monitor:
         offered, goodput = writers.run(CLIENTS, seconds, OVERLOAD * capacity)
-    began = time.monotonic()
+    start_time = time.monotonic()
     wait_until(lambda: collection.info().result["update_queue"]["length"] == 0, "the queue drains", 60)
-    drained = time.monotonic() - began
+    drained = time.monotonic() - start_time
     figures.add("overload_capacity", capacity * POINTS, "points/s")
     figures.add("overload_offered_share", offered / capacity, "")
     figures.add("overload_goodput_share", goodput / capacity, "")
     figures.add("overload_refused", sum(n for status, n in writers.statuses.items() if status != 200), "requests")
-    figures.add("overload_resident_rise", (watch.highest - before) / MIB, "MiB")
+    figures.add("overload_resident_rise", (monitor.peak - before) / MIB, "MiB")
     figures.add("overload_drained_after", drained, "s")
-    figures.add("overload_query_p99_before", calm * 1e3, "ms")
+    figures.add("overload_query_p99_before", baseline_p99 * 1e3, "ms")
     figures.add("overload_query_p99_after", p99(query_times(collection)) * 1e3, "ms")
-    print(f"  answers: {dict(writers.statuses)}", flush=True)
+    print(f"  response statuses: {dict(writers.statuses)}", flush=True)
     unexpected = set(writers.statuses) - {200, 429, 503}
-    assert not unexpected, f"answers {unexpected} under load"
-    assert writers.silent_refusals == 0, f"{writers.silent_refusals} refusals do not say when to come again"
-    assert watch.highest < RESIDENT_MOST, f"{watch.highest / MIB:.0f} MiB resident"
+    assert not unexpected, f"unexpected statuses {unexpected} under load"
+    assert writers.rejections_without_retry_after == 0, f"{writers.rejections_without_retry_after} rejections have no Retry-After header"
+    assert monitor.peak < RESIDENT_BYTES_MAX, f"{monitor.peak / MIB:.0f} MiB of resident memory exceeds the bound"
     present, acknowledged = collection.count().result["count"], writers.statuses[200] * POINTS
-    assert present == acknowledged, f"{present} points, {acknowledged} acknowledged"
+    assert present == acknowledged, f"{present} points are stored, but {acknowledged} were acknowledged"
     collection.drop()
 
 
@@ -173,7 +176,7 @@ def measure_idle(server, figures, number):
     collection = server.client.collection("idle")
     collection.create({"vectors": {"size": DIMENSION, "distance": "Dot"}}).result
     collection.upsert([{"id": i, "vector": [0.1] * DIMENSION} for i in range(100)]).result
-    alone = p99(query_times(collection, 300))
+    baseline_p99 = p99(query_times(collection, 300))
     before = server.resident_bytes()
     raise_descriptor_limit(number)
     connections = [server.client.raw_socket() for _ in range(number)]
@@ -181,10 +184,10 @@ def measure_idle(server, figures, number):
         for connection in connections:
             connection.sendall(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n")
         for connection in connections:
-            assert connection.recv(4096).startswith(b"HTTP/1.1 200"), "a connection below the limit was refused"
+            assert connection.recv(4096).startswith(b"HTTP/1.1 200"), "a connection below the limit was rejected"
         figures.add("idle_connections", number, "connections")
         figures.add("idle_bytes_per_connection", (server.resident_bytes() - before) / number, "B")
-        figures.add("idle_query_p99_alone", alone * 1e3, "ms")
+        figures.add("idle_query_p99_alone", baseline_p99 * 1e3, "ms")
         figures.add("idle_query_p99_beside", p99(query_times(collection, 300)) * 1e3, "ms")
     finally:
         for connection in connections:
@@ -197,45 +200,45 @@ def measure_collections(server, figures, number):
     times = []
     for i in range(number):
         collection = server.client.collection(f"small{i}")
-        began = time.monotonic()
+        start_time = time.monotonic()
         collection.create({"vectors": {"size": 4, "distance": "Dot"}}).result
-        times.append(time.monotonic() - began)
+        times.append(time.monotonic() - start_time)
         collection.upsert([{"id": i, "vector": [1, 2, 3, 4], "payload": {"n": i}}]).result
     figures.add("collections", number, "collections")
     figures.add("collections_create_median", statistics.median(times) * 1e3, "ms")
     figures.add("collections_create_last_tenth_median", statistics.median(times[-max(number // 10, 1):]) * 1e3, "ms")
     figures.add("collections_memory_each", (server.resident_bytes() - resident) / number / 1024, "KiB")
     figures.add("collections_descriptors_each", (server.open_descriptors() - descriptors) / number, "")
-    began = time.monotonic()
+    start_time = time.monotonic()
     assert server.stop(300) == 0
-    figures.add("collections_stop", time.monotonic() - began, "s")
-    began = time.monotonic()
+    figures.add("collections_stop", time.monotonic() - start_time, "s")
+    start_time = time.monotonic()
     server.start(300)
-    figures.add("collections_start_until_ready", time.monotonic() - began, "s")
+    figures.add("collections_start_until_ready", time.monotonic() - start_time, "s")
     figures.add("collections_resident_after_start", server.resident_bytes() / MIB, "MiB")
     times = []
     for i in range(0, number, 37):
-        began = time.monotonic()
+        start_time = time.monotonic()
         assert server.client.collection(f"small{i}").point(i).result["payload"] == {"n": i}
-        times.append(time.monotonic() - began)
+        times.append(time.monotonic() - start_time)
     figures.add("collections_first_use_median", statistics.median(times) * 1e3, "ms")
-    began = time.monotonic()
+    start_time = time.monotonic()
     for i in range(number):
         server.client.collection(f"small{i}").drop().result
-    figures.add("collections_drop_each", (time.monotonic() - began) / number * 1e3, "ms")
+    figures.add("collections_drop_each", (time.monotonic() - start_time) / number * 1e3, "ms")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--json", type=Path, required=True, help="file for the figures")
-    parser.add_argument("--seconds", type=float, default=60, help="of the overload")
+    parser.add_argument("--json", type=Path, required=True, help="output file for the results")
+    parser.add_argument("--seconds", type=float, default=60, help="duration of the overload")
     parser.add_argument("--connections", type=int, default=10000)
     parser.add_argument("--collections", type=int, default=2000)
     args = parser.parse_args()
     figures = Figures(args.json)
-    folder = Path(tempfile.mkdtemp(prefix="qdrantd-load-"))
+    directory = Path(tempfile.mkdtemp(prefix="qdrantd-load-"))
     settings = {"QDRANT__SERVICE__HTTP_KEEP_ALIVE_TIMEOUT_SEC": "300"}
-    server = ServerProcess(folder, settings=settings)
+    server = ServerProcess(directory, settings=settings)
     try:
         server.start()
         if args.seconds > 0:
@@ -248,7 +251,7 @@ def main():
     finally:
         figures.write()
         server.kill()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
     return 0
 
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How long writes stop when one of two peers is killed, with default settings, and whether the one that is left shows everything that
-was acknowledged. One client writes without a pause, through both peers in turn until one is gone."""
+"""Measures how long writes are unavailable when one of two peers is killed, and checks that the survivor has every acknowledged write.
+
+The peers use default settings. One client writes continuously, alternating between the peers until one of them is killed.
+"""
 
 import argparse
 import json
@@ -22,7 +24,7 @@ from support.rest_client import NotAnswering  # noqa: E402
 
 
 class DefaultPeer(PeerProcess):
-    """With the ticks that an operator has."""
+    """A peer with the default Raft tick period instead of the short one that tests use."""
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
@@ -55,40 +57,40 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=20)
     options = parser.parse_args()
-    folder = Path(tempfile.mkdtemp(prefix="qdrantd-lost-majority-"))
+    directory = Path(tempfile.mkdtemp(prefix="qdrantd-lost-majority-"))
     count = iter(range(10))
-    cluster = PeerGroup(lambda kind, **more: kind(folder / f"peer{next(count)}", **more), kind=DefaultPeer)
+    cluster = PeerGroup(lambda kind, **extra: kind(directory / f"peer{next(count)}", **extra), kind=DefaultPeer)
     pauses, missing, acknowledged, number = [], 0, set(), 0
     try:
         cluster.form(2)
         body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 2}
         assert cluster[0].client.put("/collections/c", body).result is True
         for round_number in range(options.rounds):
-            left, lost = cluster[round_number % 2], cluster[1 - round_number % 2]
+            survivor, victim = cluster[round_number % 2], cluster[1 - round_number % 2]
             until = time.monotonic() + 1
             while time.monotonic() < until:
                 number += 1
-                if write((left, lost)[number % 2], number):
+                if write((survivor, victim)[number % 2], number):
                     acknowledged.add(number)
-            lost.kill()
+            victim.kill()
             killed = last = time.monotonic()
-            # Each shard goes on by itself, so the longest time between two writes counts.
+            # Each shard fails over independently, so the result is the longest gap between two successful writes.
             pause = 0.0
             while last < killed + 6 or pause == 0.0:
                 number += 1
-                if write(left, number):
+                if write(survivor, number):
                     acknowledged.add(number)
                     now = time.monotonic()
                     pause, last = max(pause, now - last), now
             pauses.append(pause)
-            missing += len(acknowledged - ids(left))
-            lost.start(60)
+            missing += len(acknowledged - ids(survivor))
+            victim.start(60)
             wait_copies_equal(cluster, "c", copies=2)
-            print(f"round {round_number}: writes went on after {pause:.2f} s", flush=True)
+            print(f"round {round_number}: writes resumed after {pause:.2f} s", flush=True)
     finally:
         for peer in cluster:
             peer.kill()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
     print(json.dumps({"rounds": len(pauses), "seconds_median": round(statistics.median(pauses), 2), "seconds_worst": round(max(pauses), 2),
                       "acknowledged": len(acknowledged), "missing_on_survivor": missing}))
     return 1 if missing else 0

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes one table of what index, server and searches were measured to take, each beside its peer, with the machine and the flags.
+"""Merges the index, server and search benchmark results into one table, with their baselines, the machine and the compiler flags.
 
-The whole server has no peer of its own: its processor time is compared with what hnswlib, measured by the index benchmark in the same
-run, needed to build the same graph and to answer one search at the same recall. A ratio says how many times as good as its peer ours is.
+The server benchmark has no baseline of its own. Its CPU time is compared with the time that hnswlib needed, in the index benchmark of
+the same run, to build the same graph and to run one search at the same recall. A ratio above 1 means that qdrantd is faster.
+In the JSON files, the baseline is called `peer`.
 """
 
 import argparse
@@ -19,8 +20,8 @@ from typing import Any
 REPOSITORY = Path(__file__).resolve().parents[2]
 Figure = dict[str, Any]
 
-# Figure of the server -> the figure of the index benchmark whose peer it is compared with; the same ef_construct.
-PEERS = {
+# Maps a server result to the index benchmark result, with the same ef_construct, that provides its baseline.
+BASELINES = {
     "server_cpu_until_indexed": "build_cpu_seconds_efc100",
     "server_cpu_per_search_at_recall_0.99": "search_efc100_cpu_ms_at_recall_0.99",
 }
@@ -31,39 +32,40 @@ def read(path: Path) -> list[Figure]:
     return json.loads(path.read_text()) if path.is_file() else []
 
 
-def with_peer(figure: Figure, index: list[Figure]) -> Figure:
-    wanted = PEERS.get(figure["name"])
+def with_baseline(figure: Figure, index: list[Figure]) -> Figure:
+    baseline_name = BASELINES.get(figure["name"])
     for other in index:
-        if other["name"] == wanted and other["peer"]:
+        if other["name"] == baseline_name and other["peer"]:
             return figure | {"peer": other["peer"] * SECONDS[other["unit"]] / SECONDS[figure["unit"]], "peer_name": "hnswlib"}
     return figure
 
 
 def complete(figure: Figure) -> Figure:
-    """With all fields, and the ratio."""
-    value, peer = figure["value"], figure.get("peer") or None
-    ratio = None if peer is None else value / peer if figure["unit"].endswith("/s") else peer / value
+    """Returns the result with all fields filled in, including the ratio."""
+    value, baseline = figure["value"], figure.get("peer") or None
+    ratio = None if baseline is None else value / baseline if figure["unit"].endswith("/s") else baseline / value
     recall = figure.get("recall") or None
-    return {"name": figure["name"], "value": value, "unit": figure["unit"], "recall": recall, "peer": peer,
-            "peer_name": figure.get("peer_name") if peer else None, "peer_recall": figure.get("peer_recall", recall) if peer else None, "ratio": ratio}
+    return {"name": figure["name"], "value": value, "unit": figure["unit"], "recall": recall, "peer": baseline,
+            "peer_name": figure.get("peer_name") if baseline else None, "peer_recall": figure.get("peer_recall", recall)
+            if baseline else None, "ratio": ratio}
 
 
 def machine() -> str:
-    """The processor, with the instructions for vectors that it has."""
-    told = Path("/proc/cpuinfo").read_text()
-    model = re.search(r"^model name\s*: (.*)", told, re.MULTILINE)
-    flags = set(re.findall(r"\w+", (re.search(r"^flags\s*:(.*)", told, re.MULTILINE) or [""])[0]))
-    sets = [name for name in ("avx2", "avx_vnni", "avx512f", "avx512_vnni") if name in flags]
-    return f"{model[1] if model else platform.machine()}, {len(os.sched_getaffinity(0))} cores, {' '.join(sets)}, Linux {platform.release()}"
+    """Describes the CPU, its core count and SIMD extensions, and the kernel."""
+    cpuinfo = Path("/proc/cpuinfo").read_text()
+    model = re.search(r"^model name\s*: (.*)", cpuinfo, re.MULTILINE)
+    flags = set(re.findall(r"\w+", (re.search(r"^flags\s*:(.*)", cpuinfo, re.MULTILINE) or [""])[0]))
+    extensions = [name for name in ("avx2", "avx_vnni", "avx512f", "avx512_vnni") if name in flags]
+    return f"{model[1] if model else platform.machine()}, {len(os.sched_getaffinity(0))} cores, {' '.join(extensions)}, Linux {platform.release()}"
 
 
 def flags() -> str:
     presets = json.loads((REPOSITORY / "CMakePresets.json").read_text())["configurePresets"]
     ours = next(preset for preset in presets if preset["name"] == "release")["cacheVariables"]["CMAKE_CXX_FLAGS_RELEASE"]
-    peers = re.search(r'hnswlib_peer.cpp PROPERTIES COMPILE_OPTIONS "([^"]*)"', (REPOSITORY / "src/index/CMakeLists.txt").read_text())
-    assert peers is not None
+    hnswlib_flags = re.search(r'hnswlib_peer.cpp PROPERTIES COMPILE_OPTIONS "([^"]*)"', (REPOSITORY / "src/index/CMakeLists.txt").read_text())
+    assert hnswlib_flags is not None
     wheels = [f"{name} {metadata.version(name)}" for name in ("faiss-cpu", "qdrant-edge-py") if list(metadata.distributions(name=name))]
-    return f"ours {ours}; hnswlib {peers[1].replace(';', ' ')}; as published: {', '.join(wheels)}"
+    return f"qdrantd {ours}; hnswlib {hnswlib_flags[1].replace(';', ' ')}; prebuilt wheels: {', '.join(wheels)}"
 
 
 def number(value: float | None, digits: str = ".4g") -> str:
@@ -79,16 +81,17 @@ def main() -> int:
     args = parser.parse_args()
     index = [figure | {"peer_name": "hnswlib"} for figure in read(args.index)]
     searches = [figure for path in args.searches for figure in read(path)]
-    results = [complete(figure) for figure in index + [with_peer(figure, index) for figure in read(args.server)] + searches]
+    results = [complete(figure) for figure in index + [with_baseline(figure, index) for figure in read(args.server)] + searches]
     if not results:
-        raise SystemExit("no figures to join")
+        raise SystemExit("no benchmark results to merge")
     args.out.write_text(json.dumps(results, indent=1) + "\n")
-    print(f"machine: {machine()}\nflags:   {flags()}\n{'':44}{'ours':>10} {'unit':9} {'recall':>6}{'peer':>10} {'recall':>6} {'ratio':>6}")
+    print(f"machine: {machine()}\nflags:   {flags()}\n{'':44}{'qdrantd':>10} {'unit':9} {'recall':>6}{'baseline':>10} {'recall':>6} {'ratio':>6}")
     for figure in results:
         print(f"{figure['name']:44}{figure['value']:10.4g} {figure['unit']:9} {number(figure['recall'], '.3f'):>6}"
               f"{number(figure['peer']):>10} {number(figure['peer_recall'], '.3f'):>6} {number(figure['ratio'], '.2f'):>6}"
               f"  {figure['peer_name'] or ''}".rstrip())
-    print(f"Servers answer over HTTP in JSON; their peers are called within a process. A ratio above 1 is in our favour.\nwritten: {args.out}")
+    print("Server results include HTTP and JSON; library baselines are called in process. A ratio above 1 means that qdrantd is faster.\n"
+          f"Results written to {args.out}")
     return 0
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Milvus server of the `milvus` package as a peer of ours: a process of its own, asked over its gRPC API."""
+"""Milvus as a benchmark baseline. The server from the `milvus` package runs in its own process and is queried over gRPC."""
 
 import shutil
 import tempfile
@@ -16,14 +16,14 @@ BATCH = 500
 COLLECTION = "searches"
 
 
-class MilvusPeer:
+class MilvusBaseline:
     def __init__(self, server: milvus.MilvusServer) -> None:
-        self.beam = 64
+        self.ef = 64
         self._pid = server.server_proc.pid
         self._client = MilvusClient(uri=f"http://127.0.0.1:{server.listen_port}")
 
     def load(self, vectors: Any, numbers: Any) -> None:
-        """Points with their number `n`, behind a graph like ours."""
+        """Loads the vectors with the filter field `n`, and builds an HNSW index with the same parameters as qdrantd."""
         schema = self._client.create_schema(auto_id=False)
         schema.add_field("id", DataType.INT64, is_primary=True)
         schema.add_field("n", DataType.INT64)
@@ -39,7 +39,7 @@ class MilvusPeer:
         self._client.load_collection(COLLECTION)
 
     def search(self, vector: Any, condition: str) -> list[int]:
-        params = {"metric_type": "IP", "params": {"ef": self.beam}}
+        params = {"metric_type": "IP", "params": {"ef": self.ef}}
         found = self._client.search(COLLECTION, [vector.tolist()], filter=condition, limit=10, search_params=params,
                                     consistency_level="Eventually")
         return [hit["id"] for hit in found[0]]
@@ -49,13 +49,13 @@ class MilvusPeer:
 
 
 @contextmanager
-def milvus_peer() -> Iterator[MilvusPeer]:
-    folder = tempfile.mkdtemp(prefix="milvus-")
+def milvus_baseline() -> Iterator[MilvusBaseline]:
+    directory = tempfile.mkdtemp(prefix="milvus-")
     server = milvus.MilvusServer()
     try:
-        server.set_base_dir(folder)
+        server.set_base_dir(directory)
         server.start()
-        yield MilvusPeer(server)
+        yield MilvusBaseline(server)
     finally:
         server.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)

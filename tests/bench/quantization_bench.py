@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Bytes for each vector and recall@10, with and without scoring by the original vectors, for every method of quantization.
+"""Measures memory per vector and recall@10, with and without rescoring, for every quantization method.
 
-One collection is changed from method to method while it lives. Memory is what the server holds and could not read from files
-again (RssAnon of the kernel), less what it held empty: codes, links, ids and the payload index together.
+One live collection is switched from method to method. Memory is the server's anonymous memory (RssAnon) minus that of the empty server.
+It includes the quantized vectors, the graph, the IDs and the payload index.
 """
 
 import argparse
@@ -34,27 +34,27 @@ METHODS: dict[str, Optional[dict[str, Any]]] = {
 
 
 def recall(collection: Any, data: shared_data.DataSet, queries: int, rescore: bool) -> float:
-    shares = []
+    recalls = []
     for number in range(queries):
         hits = collection.query(query=data.queries[number].tolist(), limit=10,
                                 params={"quantization": {"rescore": rescore}}).result["points"]
-        shares.append(data.recall(number, [hit["id"] for hit in hits]))
-    return statistics.fmean(shares)
+        recalls.append(data.recall(number, [hit["id"] for hit in hits]))
+    return statistics.fmean(recalls)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--limit", type=int, help="only the first LIMIT points")
+    parser.add_argument("--limit", type=int, help="load only the first LIMIT points")
     parser.add_argument("--queries", type=int, default=300)
     args = parser.parse_args()
     data = shared_data.load(args.limit)
     queries = min(args.queries, len(data.queries))
-    folder = Path(tempfile.mkdtemp(prefix="qdrantd-quantization-"))
-    server = ServerProcess(folder / "server")
+    directory = Path(tempfile.mkdtemp(prefix="qdrantd-quantization-"))
+    server = ServerProcess(directory / "server")
     try:
         server.start()
         empty = anonymous_bytes(server.process.pid)
-        collection = server.client.collection("codes")
+        collection = server.client.collection("quantized")
         collection.create({"vectors": {"size": data.vectors.shape[1], "distance": "Cosine"},
                            "optimizers_config": {"indexing_threshold": 100}}).result
         for start in range(0, len(data), BATCH):
@@ -62,23 +62,23 @@ def main() -> int:
             collection.upsert([{"id": i, "vector": data.vectors[i].tolist()} for i in rows]).result
 
         def is_green() -> bool:
-            info = server.client.get("/collections/codes").result
+            info = server.client.get("/collections/quantized").result
             return bool(info["status"] == "green" and info["indexed_vectors_count"] >= len(data))
 
         print(f"{data.name}: {len(data)} x {data.vectors.shape[1]}\n"
-              f"{'method':26} {'bytes/vector':>12} {'by codes':>9} {'rescored':>9}", flush=True)
+              f"{'method':26} {'bytes/vector':>12} {'quantized':>9} {'rescored':>9}", flush=True)
         for name, method in METHODS.items():
             if method is not None:
                 collection.patch({"quantization_config": method}).result
-                let_run(2)  # until the optimizer has seen it
-            wait_until(is_green, f"codes of {name}", INDEX_SECONDS, poll=0.2)
-            held = (anonymous_bytes(server.process.pid) - empty) / len(data)
-            print(f"{name:26} {held:12.0f} {recall(collection, data, queries, False):9.3f} "
+                let_run(2)  # Give the optimizer time to notice the change.
+            wait_until(is_green, f"the vectors are quantized with {name}", INDEX_SECONDS, poll=0.2)
+            bytes_per_vector = (anonymous_bytes(server.process.pid) - empty) / len(data)
+            print(f"{name:26} {bytes_per_vector:12.0f} {recall(collection, data, queries, False):9.3f} "
                   f"{recall(collection, data, queries, True):9.3f}", flush=True)
         server.stop()
     finally:
         server.kill()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
     return 0
 
 

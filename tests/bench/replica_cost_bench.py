@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a second copy costs: points uploaded per second of processor time, of both processes of a cluster of two, with one and with two
-copies of each shard. Rounds of both follow each other, and the median of their ratios counts, for the machine may be busy with other things."""
+"""Measures the CPU cost of a second replica: points ingested per CPU second on a two-peer cluster at replication factors 1 and 2.
+
+The two factors alternate, and the result is the median of the per-round ratios, which limits the effect of other load on the machine.
+"""
 
 import argparse
 import concurrent.futures
@@ -25,10 +27,10 @@ SIZE, BATCH, CLIENTS = 128, 100, 4
 
 
 class DefaultPeer(PeerProcess):
-    """With the ticks that an operator has."""
+    """A peer with the default Raft tick period instead of the short one that tests use."""
 
-    def __init__(self, folder: Path, **options: object) -> None:
-        super().__init__(folder, **options)
+    def __init__(self, directory: Path, **options: object) -> None:
+        super().__init__(directory, **options)
         del self.settings["QDRANT__CLUSTER__CONSENSUS__TICK_PERIOD_MS"]
 
 
@@ -41,13 +43,13 @@ def cpu_seconds(cluster: PeerGroup) -> float:
 
 
 def batches(points: int) -> list[bytes]:
-    chance = random.Random(1)
-    return [json.dumps({"points": [{"id": number, "vector": [round(chance.gauss(0, 1), 4) for _ in range(SIZE)], "payload": {"n": number}}
+    rng = random.Random(1)
+    return [json.dumps({"points": [{"id": number, "vector": [round(rng.gauss(0, 1), 4) for _ in range(SIZE)], "payload": {"n": number}}
                                    for number in range(begin, begin + BATCH)]}).encode() for begin in range(0, points, BATCH)]
 
 
 def points_per_cpu_second(cluster: PeerGroup, bodies: list[bytes], factor: int) -> float:
-    """The graphs are left out: what building them costs, every copy pays for itself. Copies apply the last entries a moment later."""
+    """Indexing is disabled, because each replica builds its own index. The last pause lets the replicas apply the final entries."""
     body = {"vectors": {"size": SIZE, "distance": "Dot"}, "shard_number": 2, "replication_factor": factor,
             "optimizers_config": {"indexing_threshold": 100_000_000}}
     assert cluster[0].client.put("/collections/c", body, timeout=60).result is True
@@ -69,21 +71,21 @@ def main() -> None:
     parser.add_argument("--points", type=int, default=20_000)
     parser.add_argument("--rounds", type=int, default=5)
     options = parser.parse_args()
-    bodies, folder, places = batches(options.points), Path(tempfile.mkdtemp(prefix="qdrantd-copy-cost-")), itertools.count()
-    cluster = PeerGroup(lambda kind, **more: kind(folder / f"peer{next(places)}", **more), kind=DefaultPeer)
-    found: dict[int, list[float]] = {1: [], 2: []}
+    bodies, directory, places = batches(options.points), Path(tempfile.mkdtemp(prefix="qdrantd-replica-cost-")), itertools.count()
+    cluster = PeerGroup(lambda kind, **extra: kind(directory / f"peer{next(places)}", **extra), kind=DefaultPeer)
+    throughputs: dict[int, list[float]] = {1: [], 2: []}
     try:
         cluster.form(2)
         points_per_cpu_second(cluster, bodies[:20], 2)
         for _ in range(options.rounds):
-            for factor, speeds in found.items():
+            for factor, speeds in throughputs.items():
                 speeds.append(points_per_cpu_second(cluster, bodies, factor))
     finally:
         for peer in cluster:
             peer.kill()
-        shutil.rmtree(folder, ignore_errors=True)
-    ratios = [two / one for one, two in zip(found[1], found[2], strict=True)]
-    print(json.dumps({"points_per_cpu_s": {factor: round(statistics.median(speeds)) for factor, speeds in found.items()},
+        shutil.rmtree(directory, ignore_errors=True)
+    ratios = [two / one for one, two in zip(throughputs[1], throughputs[2], strict=True)]
+    print(json.dumps({"points_per_cpu_s": {factor: round(statistics.median(speeds)) for factor, speeds in throughputs.items()},
                       "factor_2_against_1": round(statistics.median(ratios), 3), "rounds": [round(ratio, 3) for ratio in ratios]}))
 
 

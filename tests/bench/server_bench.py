@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the whole server on real data: CPU until indexed, upload rate, CPU per REST search at equal recall, memory,
-time to the first answer. merge_results.py adds the peer's figures of the same run. Run it with `./dev bench`.
+"""Benchmarks the whole server on real data: indexing CPU, ingest rate, CPU per REST search at a fixed recall, memory and startup time.
 
-CPU is user and system time of the server process, read from the kernel before and after: it does not count the client.
-Bodies are made before the clock starts. Searches are sent one at a time over one kept connection.
+Run it with `./dev bench`. merge_results.py adds the baseline results of the same run.
+
+CPU time is the user and system time of the server process, so it excludes the client. Request bodies are built before the clock starts.
+Searches are sent one at a time over one keep-alive connection.
 """
 
 import argparse
@@ -26,18 +27,18 @@ from support.waiting import wait_until  # noqa: E402
 
 COLLECTION = "bench"
 BATCH = 256
-# As the in-process benchmark builds its graphs.
+# These HNSW parameters match those of the in-process index benchmark.
 M = 16
 EF_CONSTRUCT = 100
 EF_SWEEP = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512)
-RECALL_BAR = 0.99
+TARGET_RECALL = 0.99
 ROUNDS = 3
 STARTS = 5
 INDEX_SECONDS = 900
 
 
 def upload_bodies(data):
-    """Request bodies of all points, as bytes."""
+    """Returns the serialized upsert bodies for all points."""
     bodies = []
     for start in range(0, len(data), BATCH):
         rows = range(start, min(start + BATCH, len(data)))
@@ -49,20 +50,20 @@ def upload_bodies(data):
 
 
 def send(server, method, path, body):
-    answer = server.client.request(method, path, raw=body)
-    if answer.status != 200:
-        raise SystemExit(f"{method} {path} -> {answer}")
-    return answer
+    response = server.client.request(method, path, raw=body)
+    if response.status != 200:
+        raise SystemExit(f"{method} {path} -> {response}")
+    return response
 
 
-def measure_starts(folder, figures):
-    """Median time from exec to the first answer of a server with no data."""
+def measure_starts(directory, figures):
+    """Measures the median time from exec to the first response of an empty server."""
     seconds = []
     for number in range(STARTS):
-        server = ServerProcess(folder / f"empty{number}")
-        began = time.monotonic()
+        server = ServerProcess(directory / f"empty{number}")
+        start_time = time.monotonic()
         server.start()
-        seconds.append(time.monotonic() - began)
+        seconds.append(time.monotonic() - start_time)
         resident = server.resident_bytes()
         server.stop()
     figures.add("server_start_to_first_answer", statistics.median(seconds), "s")
@@ -76,7 +77,7 @@ def measure_upload(server, data, figures):
         "hnsw_config": {"m": M, "ef_construct": EF_CONSTRUCT}}))
     bodies = upload_bodies(data)
     pid = server.process.pid
-    cpu_before, began = cpu_seconds(pid), time.monotonic()
+    cpu_before, start_time = cpu_seconds(pid), time.monotonic()
     for body in bodies:
         send(server, "PUT", f"{path}/points?wait=true", body)
     uploaded = time.monotonic()
@@ -88,14 +89,14 @@ def measure_upload(server, data, figures):
 
     wait_until(indexed, "all points indexed", INDEX_SECONDS, poll=0.1)
     done = time.monotonic()
-    figures.add("server_upload_rate", len(data) / (uploaded - began), "points/s")
+    figures.add("server_upload_rate", len(data) / (uploaded - start_time), "points/s")
     figures.add("server_cpu_per_uploaded_point", (cpu_uploaded - cpu_before) / len(data) * 1e6, "us")
-    figures.add("server_seconds_until_indexed", done - began, "s")
+    figures.add("server_seconds_until_indexed", done - start_time, "s")
     figures.add("server_cpu_until_indexed", cpu_seconds(pid) - cpu_before, "s")
 
 
 def sweep(server, data):
-    """For each ef: (recall@10, CPU microseconds for one search), the median of some rounds."""
+    """Returns (recall@10, median CPU microseconds per search) for each `ef`."""
     path = f"/collections/{COLLECTION}/points/query"
     vectors = [",".join(f"{x:.7g}" for x in query) for query in data.queries]
     points = []
@@ -104,10 +105,10 @@ def sweep(server, data):
         costs = []
         for _ in range(ROUNDS):
             before = cpu_seconds(server.process.pid)
-            answers = [send(server, "POST", path, body) for body in bodies]
+            responses = [send(server, "POST", path, body) for body in bodies]
             costs.append((cpu_seconds(server.process.pid) - before) / len(bodies) * 1e6)
-        recall = statistics.fmean(data.recall(number, [hit["id"] for hit in answer.result["points"]])
-                                  for number, answer in enumerate(answers))
+        recall = statistics.fmean(data.recall(number, [hit["id"] for hit in response.result["points"]])
+                                  for number, response in enumerate(responses))
         points.append((recall, statistics.median(costs)))
         print(f"  ef {ef:4}: recall@10 {recall:.4f}, {points[-1][1]:.0f} us CPU per search", flush=True)
         if recall >= 0.999:
@@ -116,43 +117,43 @@ def sweep(server, data):
 
 
 def cost_at(points, recall):
-    """The cost at a recall, interpolated between the two nearest points of the sweep."""
+    """Returns the cost at a given recall, interpolated between the two nearest points of the sweep."""
     points = sorted(points)
     if points[0][0] >= recall:
         return points[0][1]
-    for (low, cheap), (high, dear) in zip(points, points[1:]):
+    for (low, low_cost), (high, high_cost) in zip(points, points[1:]):
         if low < recall <= high:
-            return cheap + (dear - cheap) * (recall - low) / (high - low)
-    raise SystemExit(f"no ef of the sweep reaches recall {recall}: best {points[-1][0]:.4f}")
+            return low_cost + (high_cost - low_cost) * (recall - low) / (high - low)
+    raise SystemExit(f"no ef in the sweep reaches recall {recall}; the best recall is {points[-1][0]:.4f}")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--json", type=Path, required=True, help="file for the figures")
-    parser.add_argument("--limit", type=int, help="only the first LIMIT points; for trying the benchmark itself")
+    parser.add_argument("--json", type=Path, required=True, help="output file for the results")
+    parser.add_argument("--limit", type=int, help="load only the first LIMIT points (for testing the benchmark)")
     args = parser.parse_args()
     data = shared_data.load(args.limit)
     print(f"server benchmark on {data.name}: {len(data)} points of {data.vectors.shape[1]} dimensions, "
           f"m {M}, ef_construct {EF_CONSTRUCT}", flush=True)
     figures = Figures(args.json)
-    folder = Path(tempfile.mkdtemp(prefix="qdrantd-bench-"))
-    server = ServerProcess(folder / "loaded")
+    directory = Path(tempfile.mkdtemp(prefix="qdrantd-bench-"))
+    server = ServerProcess(directory / "loaded")
     try:
-        measure_starts(folder, figures)
+        measure_starts(directory, figures)
         server.start()
         measure_upload(server, data, figures)
         points = sweep(server, data)
-        figures.add(f"server_cpu_per_search_at_recall_{RECALL_BAR}", cost_at(points, RECALL_BAR), "us", recall=RECALL_BAR)
+        figures.add(f"server_cpu_per_search_at_recall_{TARGET_RECALL}", cost_at(points, TARGET_RECALL), "us", recall=TARGET_RECALL)
         figures.add("server_resident_loaded", server.resident_bytes() / 2**20, "MiB")
         server.stop()
-        began = time.monotonic()
+        start_time = time.monotonic()
         server.start(120)
-        figures.add("server_start_to_first_answer_loaded", time.monotonic() - began, "s")
+        figures.add("server_start_to_first_answer_loaded", time.monotonic() - start_time, "s")
         server.stop()
         figures.write()
     finally:
         server.kill()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
     return 0
 
 

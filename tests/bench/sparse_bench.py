@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""CPU time of a search by sparse vectors: this server beside the original engine in process (qdrant-edge-py), on the same generated
-documents, and memory for each entry of them.
+"""Measures the CPU time of sparse vector search against in-process Qdrant Edge (qdrant-edge-py), and the memory per posting.
 
-Learnt vectors are made as SPLADE makes them: some 120 terms of 30,522, drawn by a law like Zipf's, with log-normal weights; queries have
-20, 50 and 100 terms. Texts have some 60 words weighted by BM25, queries 2 to 8 words weighted by how rare they are (`modifier: idf`).
-Both engines must give the same ten best. CPU is user and system time of the server process, REST included, and of this process while it
-asks the engine; the two take turns.
+The documents are generated. Learned vectors resemble SPLADE's: about 120 of 30,522 terms with a Zipf-like distribution and log-normal
+weights, and queries with 20, 50 and 100 terms. Text vectors have about 60 words with BM25 weights, and queries with 2 to 8 words
+weighted by `modifier: idf`. Both engines must return the same top ten. CPU time is user and system time: that of the server process,
+including REST, and that of this process while it queries Edge. The two are measured alternately.
 """
 
 import argparse
@@ -31,16 +30,16 @@ from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import let_run, wait_until  # noqa: E402
 
 Json = dict[str, Any]
-Sparse = tuple[np.ndarray, np.ndarray]  # terms in order, weights
+Sparse = tuple[np.ndarray, np.ndarray]  # sorted term IDs, weights
 
 VOCABULARY = 30_522
 BATCH = 500
 INDEX_SECONDS = 600
-TURNS = 5
+ROUNDS = 5
 LEARNT_TERMS = (20, 50, 100)
 WORDS = (2, 4, 8)
 K1, B, MEAN_WORDS = 1.2, 0.75, 60
-# `group` of a document is below 1000.
+# The `group` of a document is uniform in [0, 1000).
 FILTERS: dict[str, Json | None] = {
     "none": None,
     "half": {"must": [{"key": "group", "range": {"lt": 500}}]},
@@ -50,22 +49,22 @@ FILTERS: dict[str, Json | None] = {
 
 
 class Documents:
-    """Terms are numbered without regard to how frequent they are."""
+    """Generated documents. Term IDs are independent of term frequency."""
 
     def __init__(self, count: int, seed: int) -> None:
         self.rng = np.random.default_rng(seed)
-        shares = 1 / (np.arange(VOCABULARY) + 50.0)
-        self.until = np.cumsum(shares / shares.sum())
-        self.numbers = self.rng.permutation(VOCABULARY).astype(np.uint32)
+        frequencies = 1 / (np.arange(VOCABULARY) + 50.0)
+        self.cumulative = np.cumsum(frequencies / frequencies.sum())
+        self.term_ids = self.rng.permutation(VOCABULARY).astype(np.uint32)
         self.learnt = [self.learnt_vector(size) for size in self.rng.poisson(120, count)]
         self.texts = [self.text() for _ in range(count)]
         self.groups = self.rng.integers(0, 1000, count)
 
     def draw(self, count: int) -> np.ndarray:
-        return self.numbers[np.minimum(np.searchsorted(self.until, self.rng.random(count)), VOCABULARY - 1)]
+        return self.term_ids[np.minimum(np.searchsorted(self.cumulative, self.rng.random(count)), VOCABULARY - 1)]
 
     def terms(self, count: int) -> np.ndarray:
-        """So many different ones."""
+        """Returns `count` distinct terms."""
         drawn = self.draw(count)
         while len(found := np.unique(drawn)) < count:
             drawn = np.concatenate([found, self.draw(count - len(found))])
@@ -76,10 +75,10 @@ class Documents:
 
     def text(self) -> Sparse:
         length = int(self.rng.integers(10, 2 * MEAN_WORDS - 10))
-        words, often = np.unique(self.draw(length), return_counts=True)
-        return words, (often * (K1 + 1) / (often + K1 * (1 - B + B * length / MEAN_WORDS))).astype(np.float32)
+        words, counts = np.unique(self.draw(length), return_counts=True)
+        return words, (counts * (K1 + 1) / (counts + K1 * (1 - B + B * length / MEAN_WORDS))).astype(np.float32)
 
-    def question(self, size: int) -> Sparse:
+    def text_query(self, size: int) -> Sparse:
         return self.terms(size), np.ones(size, np.float32)
 
 
@@ -97,8 +96,8 @@ def batches(count: int) -> Iterator[range]:
 
 
 class Server:
-    def __init__(self, folder: Path, documents: Documents) -> None:
-        self.process = ServerProcess(folder / "server")
+    def __init__(self, directory: Path, documents: Documents) -> None:
+        self.process = ServerProcess(directory / "server")
         self.process.start()
         self.collection = self.process.client.collection("sparse")
         self.collection.create({"vectors": {}, "sparse_vectors": {"learnt": {}, "words": {"modifier": "idf"}}}).result
@@ -113,22 +112,22 @@ class Server:
             let_run(1)
             return bool(self.collection.info().result["status"] == "green" and cpu_seconds(self.pid) - before < 0.05)
 
-        wait_until(is_idle, "lists of all documents", INDEX_SECONDS, poll=0.2)
+        wait_until(is_idle, "all documents are indexed", INDEX_SECONDS, poll=0.2)
 
     @property
     def pid(self) -> int:
         return int(self.process.process.pid)
 
     def search(self, using: str, vector: Sparse, filter: Json | None) -> Callable[[], list[tuple[int, float]]]:
-        more = f',"filter":{str(filter).replace(chr(39), chr(34))}' if filter else ""
-        body = f'{{"query":{body_of(vector)},"using":"{using}","limit":10{more}}}'.encode()
+        filter_field = f',"filter":{str(filter).replace(chr(39), chr(34))}' if filter else ""
+        body = f'{{"query":{body_of(vector)},"using":"{using}","limit":10{filter_field}}}'.encode()
         path = f"{self.collection.path}/points/query"
         return lambda: [(hit["id"], hit["score"]) for hit in self.process.client.post(path, raw=body).result["points"]]
 
 
-class Original:
-    def __init__(self, folder: Path, documents: Documents) -> None:
-        self.shard = edge.EdgeShard.create(str(folder / "edge"), edge.EdgeConfig(
+class EdgeBaseline:
+    def __init__(self, directory: Path, documents: Documents) -> None:
+        self.shard = edge.EdgeShard.create(str(directory / "edge"), edge.EdgeConfig(
             sparse_vectors={"learnt": edge.EdgeSparseVectorParams(), "words": edge.EdgeSparseVectorParams(modifier=edge.Modifier.Idf)}))
         self.shard.update(edge.UpdateOperation.create_field_index("group", edge.IntegerIndexParams()))
         for rows in batches(len(documents.learnt)):
@@ -142,16 +141,16 @@ class Original:
         return lambda: [(hit.id, hit.score) for hit in self.shard.query(request)]
 
 
-def expect_same(found: list[tuple[int, float]], wanted: list[tuple[int, float]]) -> None:
-    """Sums in another order differ in their last digits, so neighbours of nearly equal scores may change places."""
-    scores, others = ([score for _, score in hits] for hits in (found, wanted))
-    assert len(found) == len(wanted) and np.allclose(scores, others, rtol=1e-5), f"{found}\n{wanted}"
-    clear = [{id for id, score in hits if score > others[-1] * (1 + 1e-5)} for hits in (found, wanted)]
-    assert clear[0] == clear[1], f"{found}\n{wanted}"
+def assert_same_ranking(found: list[tuple[int, float]], expected: list[tuple[int, float]]) -> None:
+    """Rounding depends on the order of summation, so hits with nearly equal scores may swap places."""
+    scores, others = ([score for _, score in hits] for hits in (found, expected))
+    assert len(found) == len(expected) and np.allclose(scores, others, rtol=1e-5), f"{found}\n{expected}"
+    untied = [{id for id, score in hits if score > others[-1] * (1 + 1e-5)} for hits in (found, expected)]
+    assert untied[0] == untied[1], f"{found}\n{expected}"
 
 
 def microseconds(searches: list[Callable[[], Any]], clock: Callable[[], float], seconds: float) -> float:
-    """Of one search, in whole rounds of `searches` for that long."""
+    """Returns the CPU time per search, averaged over complete passes through `searches` for the given duration."""
     begin, rounds, end = clock(), 0, time.monotonic() + seconds
     while time.monotonic() < end:
         for search in searches:
@@ -162,44 +161,44 @@ def microseconds(searches: list[Callable[[], Any]], clock: Callable[[], float], 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--json", type=Path, default=Path("build/bench/sparse.json"), help="for the lines without a filter")
+    parser.add_argument("--json", type=Path, default=Path("build/bench/sparse.json"), help="output file for the unfiltered results")
     parser.add_argument("--documents", "--limit", type=int, default=100_000)
-    parser.add_argument("--queries", type=int, default=50, help="of each kind")
-    parser.add_argument("--seconds", type=float, default=1.0, help="for each engine and line")
+    parser.add_argument("--queries", type=int, default=50, help="queries of each type")
+    parser.add_argument("--seconds", type=float, default=1.0, help="measurement time per engine and table row")
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     count = args.documents
     figures = Figures(args.json)
-    folder = Path(tempfile.mkdtemp(prefix="qdrantd-sparse-"))
+    directory = Path(tempfile.mkdtemp(prefix="qdrantd-sparse-"))
     server = None
     try:
         documents = Documents(count, args.seed)
-        original = Original(folder, documents)
-        server = Server(folder, documents)
+        baseline = EdgeBaseline(directory, documents)
+        server = Server(directory, documents)
         entries = sum(len(terms) for terms, _ in itertools.chain(documents.learnt, documents.texts))
-        print(f"{count} documents, {entries} entries, {anonymous_bytes(server.pid) / entries:.1f} bytes of memory for each\n"
-              f"{'vectors':8} {'terms':>5} {'filter':>6} {'ours, us':>9} {'theirs, us':>10} {'ratio':>6}", flush=True)
-        for using, sizes, make in (("learnt", LEARNT_TERMS, documents.learnt_vector), ("words", WORDS, documents.question)):
+        print(f"{count} documents, {entries} postings, {anonymous_bytes(server.pid) / entries:.1f} bytes of memory per posting\n"
+              f"{'vectors':8} {'terms':>5} {'filter':>6} {'ours, us':>9} {'Edge, us':>10} {'ratio':>6}", flush=True)
+        for using, sizes, make_query in (("learnt", LEARNT_TERMS, documents.learnt_vector), ("words", WORDS, documents.text_query)):
             for size in sizes:
-                queries = [make(size) for _ in range(args.queries)]
+                queries = [make_query(size) for _ in range(args.queries)]
                 for name, filter in FILTERS.items():
                     ours = [server.search(using, query, filter) for query in queries]
-                    theirs = [original.search(using, query, filter) for query in queries]
+                    theirs = [baseline.search(using, query, filter) for query in queries]
                     for mine, other in zip(ours, theirs, strict=True):
-                        expect_same(mine(), other())
-                    turns = [(microseconds(ours, lambda: cpu_seconds(server.pid), args.seconds / TURNS),
-                              microseconds(theirs, time.process_time, args.seconds / TURNS)) for _ in range(TURNS)]
-                    own, peer = np.median(turns, axis=0).tolist()
+                        assert_same_ranking(mine(), other())
+                    rounds = [(microseconds(ours, lambda: cpu_seconds(server.pid), args.seconds / ROUNDS),
+                               microseconds(theirs, time.process_time, args.seconds / ROUNDS)) for _ in range(ROUNDS)]
+                    our_time, their_time = np.median(rounds, axis=0).tolist()
                     if filter is None:
-                        figures.note(f"sparse search, {size} {'words' if using == 'words' else 'learnt terms'}", own, "us",
-                                     recall=1, peer=peer, peer_name="the original engine")
-                    print(f"{using:8} {size:5} {name:>6} {own:9.0f} {peer:10.0f} {own / peer:6.2f}", flush=True)
+                        figures.note(f"sparse search, {size} {'words' if using == 'words' else 'learnt terms'}", our_time, "us",
+                                     recall=1, peer=their_time, peer_name="the original engine")
+                    print(f"{using:8} {size:5} {name:>6} {our_time:9.0f} {their_time:10.0f} {our_time / their_time:6.2f}", flush=True)
         server.process.stop()
         figures.write()
     finally:
         if server is not None:
             server.process.kill()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
     return 0
 
 

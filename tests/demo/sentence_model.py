@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sentences to vectors, by a small model that Hugging Face's client downloads by name and keeps in its cache."""
+"""Sentence embeddings from a small model, which the Hugging Face client downloads and caches."""
 
 from collections.abc import Callable, Sequence
 
@@ -11,14 +11,14 @@ from tokenizers import Tokenizer
 
 Vectors = npt.NDArray[np.float32]
 
-# all-MiniLM-L6-v2 of sentence-transformers, in the format of ONNX.
+# The ONNX export of sentence-transformers' all-MiniLM-L6-v2.
 NAME = "Xenova/all-MiniLM-L6-v2"
 TOKENS_MAX = 128
 BATCH = 64
 
 
 class SentenceModel:
-    """Raises what the client of Hugging Face raises where the model is neither in its cache nor within reach."""
+    """The constructor raises the Hugging Face client's exception if the model is neither cached nor downloadable."""
 
     def __init__(self) -> None:
         self._tokenizer = Tokenizer.from_file(hf_hub_download(NAME, "tokenizer.json"))
@@ -27,14 +27,14 @@ class SentenceModel:
         self._session = onnxruntime.InferenceSession(hf_hub_download(NAME, "onnx/model.onnx"), providers=["CPUExecutionProvider"])
 
     def vectors(self, texts: Sequence[str], progress: Callable[[int], None] = lambda done: None) -> Vectors:
-        """Of unit length. Texts of one length go together, so that little is padding."""
+        """Returns unit-length embeddings. Texts of similar length are batched together to minimize padding."""
         order = sorted(range(len(texts)), key=lambda number: len(texts[number]))
-        found = np.empty((len(texts), 384), dtype=np.float32)
+        embeddings = np.empty((len(texts), 384), dtype=np.float32)
         for start in range(0, len(order), BATCH):
-            part = order[start:start + BATCH]
-            found[part] = self._batch([texts[number] for number in part])
-            progress(start + len(part))
-        return found
+            batch = order[start:start + BATCH]
+            embeddings[batch] = self._batch([texts[number] for number in batch])
+            progress(start + len(batch))
+        return embeddings
 
     def _batch(self, texts: list[str]) -> Vectors:
         encoded = self._tokenizer.encode_batch(texts)

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""compose.yaml, as far as it can be checked without a daemon: its parts fit together, and its commands, run as processes with
-the names of its services, form a cluster."""
+"""Checks compose.yaml without a Docker daemon.
+
+The file must be consistent, and its commands must form a cluster when they run as processes under the host names of their services.
+"""
 
 import itertools
 import os
@@ -27,14 +29,14 @@ def compose():
 
 
 def arguments(service):
-    """Flags of the server to their values."""
+    """Returns the server flags of a service as a dictionary."""
     words = service["command"]
     assert words[0] == "./qdrant"
     return dict(zip(words[1::2], words[2::2], strict=True))
 
 
-def test_parts_are_known(compose):
-    # Compose 1.29 of Debian 12 refuses `name`.
+def test_only_known_keys_are_used(compose):
+    # Compose 1.29 in Debian 12 rejects the top-level key `name`.
     assert set(compose) == {"x-peer", "services", "volumes"}
     assert len(compose["services"]) == 3
     for service in compose["services"].values():
@@ -49,7 +51,7 @@ def test_one_service_builds_the_image(compose):
     assert context == REPOSITORY and (context / built["dockerfile"]).is_file()
 
 
-def test_volumes_are_named_and_of_one_peer(compose):
+def test_each_peer_has_its_own_named_volumes(compose):
     mounts = [mount.split(":") for service in compose["services"].values() for mount in service["volumes"]]
     assert sorted(name for name, _ in mounts) == sorted(compose["volumes"]), "a volume is shared, not declared or not used"
     for service in compose["services"].values():
@@ -58,11 +60,11 @@ def test_volumes_are_named_and_of_one_peer(compose):
 
 def test_only_rest_is_published(compose):
     ports = [port.rsplit(":", 1) for service in compose["services"].values() for port in service["ports"]]
-    assert {inside for _, inside in ports} == {"6333"}, "port 6335 is for peers alone"
-    assert len({outside for outside, _ in ports}) == 3
+    assert {container_port for _, container_port in ports} == {"6333"}, "port 6335 is for peer-to-peer traffic and must not be published"
+    assert len({host_port for host_port, _ in ports}) == 3
 
 
-def test_addresses_are_those_of_services(compose):
+def test_uris_use_the_service_names(compose):
     for name, service in compose["services"].items():
         flags = arguments(service)
         assert HOST.match(flags["--uri"]).group(1) == name
@@ -74,20 +76,20 @@ def test_addresses_are_those_of_services(compose):
 
 @pytest.fixture
 def named_network():
-    """A network whose hosts know each other by the names of the services."""
-    folders = []
+    """Returns a function that lets the hosts of a network resolve each other by service name."""
+    directories = []
 
     def name_hosts(net, names):
         lines = "".join(f"{net.address(host)} {name}\n" for host, name in enumerate(names))
         for host in net.hosts:
-            folder = Path("/etc/netns") / net.name(host)
-            subprocess.run([*AS_ROOT, "mkdir", "-p", str(folder)], check=True)
-            folders.append(folder)
-            subprocess.run([*AS_ROOT, "tee", str(folder / "hosts")], input=f"127.0.0.1 localhost\n{lines}", text=True,
+            directory = Path("/etc/netns") / net.name(host)
+            subprocess.run([*AS_ROOT, "mkdir", "-p", str(directory)], check=True)
+            directories.append(directory)
+            subprocess.run([*AS_ROOT, "tee", str(directory / "hosts")], input=f"127.0.0.1 localhost\n{lines}", text=True,
                            stdout=subprocess.DEVNULL, check=True)
     yield name_hosts
-    for folder in folders:
-        subprocess.run([*AS_ROOT, "rm", "-r", str(folder)], check=True)
+    for directory in directories:
+        subprocess.run([*AS_ROOT, "rm", "-r", str(directory)], check=True)
 
 
 def test_commands_form_a_cluster(compose, named_network, new_server):
@@ -104,7 +106,7 @@ def test_commands_form_a_cluster(compose, named_network, new_server):
             group.add(name=name).launch().wait_answering()
         group.wait_formed()
         assert sorted(one["uri"] for one in group[0].cluster()["peers"].values()) == [f"http://{name}:6335/" for name in names]
-        # As after `docker compose restart`: all at once, with their data.
+        # Restart all peers at once with their data, as `docker compose restart` does.
         for peer in group:
             peer.stop()
         for peer in group:

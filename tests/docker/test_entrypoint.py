@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The script that starts the server in a container: a server that was killed while it loaded comes back in recovery mode."""
+"""The container entrypoint script restarts the server in recovery mode if it was killed while loading its data."""
 
 import os
 import signal
@@ -12,8 +12,8 @@ from support.server_process import REPOSITORY, ServerProcess
 from support.waiting import wait_until
 
 
-class ContainedServer(ServerProcess):
-    """The server below the script, as a container has it."""
+class EntrypointServer(ServerProcess):
+    """Runs the server as a child of the entrypoint script, as in the container."""
 
     prefix = (str(REPOSITORY / "docker" / "entrypoint.sh"),)
 
@@ -23,55 +23,55 @@ class ContainedServer(ServerProcess):
 
 
 @pytest.fixture
-def contained(new_server):
-    """Starts a server with a collection; without `opens` the mark of a finished start cannot be made."""
-    made = []
+def start_server(new_server):
+    """Returns a function that starts a server with one collection. If `initializes` is false, the server cannot write its init marker file."""
+    created = []
 
-    def make(opens, allowed=True):
-        server = new_server(kind=ContainedServer)
+    def make(initializes, allowed=True):
+        server = new_server(kind=EntrypointServer)
         server.settings["QDRANT_ALLOW_RECOVERY_MODE"] = str(allowed).lower()
-        if not opens:
+        if not initializes:
             server.settings["QDRANT_INIT_FILE_PATH"] = str(server.folder / "nowhere" / "mark")
         server.start()
-        made.append(server)
+        created.append(server)
         assert server.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}}).result is True
         return server
     yield make
-    for server in made:
+    for server in created:
         if server.running():
             server.stop()
 
 
-def test_killed_while_it_loads(contained):
-    server = contained(opens=False)
+def test_kill_during_loading_restarts_in_recovery_mode(start_server):
+    server = start_server(initializes=False)
     before = server.server_pid()
     os.kill(before, signal.SIGKILL)
 
-    def answers():
+    def responds():
         try:
             return server.server_pid() != before and server.client.post("/collections/c/points/count", {})
         except NotAnswering:
             return None
-    wait_until(answers, "the server answers again", 20).expect_error(500, "Failed to count,  ")
+    wait_until(responds, "the server responds again", 20).expect_error(500, "Failed to count,  ")
     assert "Qdrant is loaded in recovery mode: " in server.log_text()
-    # Once more only.
+    # The script restarts the server only once.
     os.kill(server.server_pid(), signal.SIGKILL)
     assert server.wait_exit() == 137
 
 
-def test_killed_later_or_not_allowed(contained):
-    for options in ({"opens": True}, {"opens": False, "allowed": False}):
-        server = contained(**options)
-        if options["opens"]:
-            wait_until((server.folder / ".qdrant-initialized").exists, "the mark of a finished start")
+def test_no_restart_after_startup_or_without_recovery_mode(start_server):
+    for options in ({"initializes": True}, {"initializes": False, "allowed": False}):
+        server = start_server(**options)
+        if options["initializes"]:
+            wait_until((server.folder / ".qdrant-initialized").exists, "the init marker file exists")
         os.kill(server.server_pid(), signal.SIGKILL)
         assert server.wait_exit() == 137
 
 
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_signals_reach_the_server(contained, number):
-    server = contained(opens=True)
+@pytest.mark.parametrize("signal_number", [signal.SIGTERM, signal.SIGINT])
+def test_signals_reach_the_server(start_server, signal_number):
+    server = start_server(initializes=True)
     server.client.close()
-    server.process.send_signal(number)
+    server.process.send_signal(signal_number)
     assert server.wait_exit() == 0
     assert "stopped" in server.log_text()

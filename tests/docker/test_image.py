@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Dockerfile, as far as it can be checked without a daemon: it copies what is there, and its packages hold every library
-that the server needs; its health check tells a live server from a dead one."""
+"""Checks the Dockerfile without a Docker daemon.
+
+The files that it copies must exist, its packages must provide every library that the server needs, and its health check must
+distinguish a running server from a dead one.
+"""
 
 import json
 import re
@@ -14,82 +17,82 @@ import pytest
 from support.server_process import REPOSITORY, binary_path
 
 DOCKERFILE = REPOSITORY / "docker" / "Dockerfile"
-WORDS = {"ARG", "CMD", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "FROM", "HEALTHCHECK", "RUN", "USER", "VOLUME", "WORKDIR"}
-# Not of the libraries: certificates, and the first process of a container.
-NOT_LIBRARIES = {"ca-certificates", "tini"}
-# What debian:bookworm-slim has by itself.
-BASE = {"libc6", "libgcc-s1"}
+KNOWN_INSTRUCTIONS = {"ARG", "CMD", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "FROM", "HEALTHCHECK", "RUN", "USER", "VOLUME", "WORKDIR"}
+# These provide the CA certificates and the init process of the container.
+NON_LIBRARY_PACKAGES = {"ca-certificates", "tini"}
+# debian:bookworm-slim already contains these.
+BASE_IMAGE_PACKAGES = {"libc6", "libgcc-s1"}
 
 
 def instructions():
-    """(word, rest) of each instruction, with continued lines joined."""
+    """Returns (instruction, arguments) pairs, with continuation lines joined."""
     lines = [line for line in DOCKERFILE.read_text().splitlines() if line.strip() and not line.lstrip().startswith("#")]
     joined = re.sub(r"\\\n\s*", "", "\n".join(lines))
     return [tuple(line.split(maxsplit=1)) for line in joined.splitlines()]
 
 
 def stages():
-    """The first has what stands before every FROM."""
+    """Groups the instructions by build stage. The first group holds those before the first FROM."""
     found = [[]]
-    for word, rest in instructions():
-        if word == "FROM":
+    for instruction, arguments in instructions():
+        if instruction == "FROM":
             found.append([])
-        found[-1].append((word, rest))
+        found[-1].append((instruction, arguments))
     return found
 
 
-def of(stage, word):
-    return [rest for found, rest in stage if found == word]
+def arguments_of(stage, instruction):
+    return [arguments for found, arguments in stage if found == instruction]
 
 
 def runtime_packages():
-    install = next(rest for rest in of(stages()[-1], "RUN") if "apt-get install" in rest)
+    install = next(arguments for arguments in arguments_of(stages()[-1], "RUN") if "apt-get install" in arguments)
     names = install.split("--no-install-recommends", 1)[1].split("&&", 1)[0].split()
-    assert names == sorted(names), "the packages are not in order"
+    assert names == sorted(names), "the packages must be sorted"
     return set(names)
 
 
 def test_instructions_are_known():
-    assert {word for word, _ in instructions()} <= WORDS
+    assert {instruction for instruction, _ in instructions()} <= KNOWN_INSTRUCTIONS
     first, build, server, run = stages()
-    assert (first, server) == ([("ARG", "SERVER=build")], [("FROM", "${SERVER} AS server")]), "built in the first stage unless an image is given"
-    assert all(rest.split()[0] == "debian:bookworm-slim" for rest in of(build, "FROM") + of(run, "FROM"))
-    assert of(run, "USER") == ["1000:1000"], "the server must not run as root"
-    for rest in of(build, "RUN") + of(run, "RUN"):
-        assert "apt-get install" not in rest or rest.endswith("rm -rf /var/lib/apt/lists/*") or "&& rm -rf /var/lib/apt/lists/*" in rest
+    assert (first, server) == ([("ARG", "SERVER=build")], [("FROM", "${SERVER} AS server")]), "the server must come from the build stage by default"
+    assert all(arguments.split()[0] == "debian:bookworm-slim" for arguments in arguments_of(build, "FROM") + arguments_of(run, "FROM"))
+    assert arguments_of(run, "USER") == ["1000:1000"], "the server must not run as root"
+    for arguments in arguments_of(build, "RUN") + arguments_of(run, "RUN"):
+        assert "apt-get install" not in arguments or arguments.endswith("rm -rf /var/lib/apt/lists/*") or "&& rm -rf /var/lib/apt/lists/*" in arguments
 
 
-def test_the_linter_has_no_complaint():
-    """DL3008 wants versions of Debian packages; the newest of bookworm, with its repairs, is wanted here."""
+def test_hadolint_passes():
+    """DL3008 (pin package versions) is ignored, because the image should get the latest bookworm fixes."""
     linter = Path(sys.executable).with_name("hadolint")
-    done = subprocess.run([linter, "--no-color", "--ignore", "DL3008", str(DOCKERFILE)], capture_output=True, text=True, check=False)
-    assert done.returncode == 0 and not done.stdout, done.stdout + done.stderr
+    result = subprocess.run([linter, "--no-color", "--ignore", "DL3008", str(DOCKERFILE)], capture_output=True, text=True, check=False)
+    assert result.returncode == 0 and not result.stdout, result.stdout + result.stderr
 
 
-def test_everything_copied_is_there():
+def test_copied_files_exist():
     ignored = (REPOSITORY / ".dockerignore").read_text().split()
     for stage in stages():
-        for rest in of(stage, "COPY"):
-            words = rest.split()
+        for arguments in arguments_of(stage, "COPY"):
+            words = arguments.split()
             if words[0].startswith("--from="):
                 assert words[0] == "--from=server" and words[1] == "/source/build/release/qdrantd"
                 continue
             for source in words[:-1]:
-                assert (REPOSITORY / source).exists(), f"COPY {source}: not there"
-                assert source.split("/")[0] not in ignored, f"COPY {source}: kept out by .dockerignore"
+                assert (REPOSITORY / source).exists(), f"COPY {source}: the file does not exist"
+                assert source.split("/")[0] not in ignored, f"COPY {source}: excluded by .dockerignore"
 
 
-def test_the_build_stage_copies_what_the_build_reads():
-    copied = {source for rest in of(stages()[1], "COPY") for source in rest.split()[:-1]}
+def test_build_stage_copies_all_build_inputs():
+    copied = {source for arguments in arguments_of(stages()[1], "COPY") for source in arguments.split()[:-1]}
     read = set(re.findall(r"\$\{CMAKE_SOURCE_DIR\}/([a-z]+)", "\n".join(
         path.read_text() for path in [REPOSITORY / "CMakeLists.txt", *sorted((REPOSITORY / "cmake").glob("*.cmake"))])))
-    # Tests are built where they are.
+    # The tests are built only if their directory exists.
     assert read - {"tests"} <= copied, f"not copied: {sorted(read - copied)}"
 
 
-def test_the_build_stage_configures(tmp_path):
-    for rest in of(stages()[1], "COPY"):
-        *sources, _ = rest.split()
+def test_build_stage_configures(tmp_path):
+    for arguments in arguments_of(stages()[1], "COPY"):
+        *sources, _ = arguments.split()
         for source in sources:
             path = REPOSITORY / source
             if path.is_dir():
@@ -97,12 +100,12 @@ def test_the_build_stage_configures(tmp_path):
             else:
                 (tmp_path / source).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(path, tmp_path / source)
-    done = subprocess.run(["cmake", "--preset", "release"], cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
+    result = subprocess.run(["cmake", "--preset", "release"], cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stderr
 
 
 def needed_packages():
-    """The packages of the libraries that the binary names itself."""
+    """Returns the Debian packages of the libraries that the binary links directly."""
     names = re.findall(r"\(NEEDED\).*\[(.+)\]", subprocess.run(["readelf", "-d", str(binary_path())], capture_output=True, text=True, check=True).stdout)
     assert len(names) > 10, names
     paths = dict(re.findall(r"(\S+) => (/\S+)", subprocess.run(["ldd", str(binary_path())], capture_output=True, text=True, check=True).stdout))
@@ -111,29 +114,29 @@ def needed_packages():
         if name.startswith("ld-linux"):
             continue
         path = subprocess.run(["realpath", paths[name]], capture_output=True, text=True, check=True).stdout.strip()
-        # Packages own /usr/lib paths or /lib ones, by age.
-        for spelled in (path, path.removeprefix("/usr")):
-            owner = subprocess.run(["dpkg", "-S", spelled], capture_output=True, text=True, check=False)
+        # dpkg records the path under /usr/lib or under /lib, depending on the age of the package.
+        for candidate in (path, path.removeprefix("/usr")):
+            owner = subprocess.run(["dpkg", "-S", candidate], capture_output=True, text=True, check=False)
             if owner.returncode == 0:
                 packages.add(owner.stdout.split(":")[0])
                 break
         else:
-            raise AssertionError(f"no package has {path}")
+            raise AssertionError(f"no package owns {path}")
     return packages
 
 
-def test_packages_hold_every_library():
+def test_packages_provide_exactly_the_needed_libraries():
     listed, needed = runtime_packages(), needed_packages()
-    assert needed - BASE <= listed, f"missing in the image: {sorted(needed - BASE - listed)}"
-    assert listed - needed == NOT_LIBRARIES, f"not needed in the image: {sorted(listed - needed - NOT_LIBRARIES)}"
+    assert needed - BASE_IMAGE_PACKAGES <= listed, f"missing in the image: {sorted(needed - BASE_IMAGE_PACKAGES - listed)}"
+    assert listed - needed == NON_LIBRARY_PACKAGES, f"not needed in the image: {sorted(listed - needed - NON_LIBRARY_PACKAGES)}"
 
 
 def health_check():
-    rest = of(stages()[-1], "HEALTHCHECK")[0]
-    return json.loads(rest[rest.index("CMD") + 3:])
+    arguments = arguments_of(stages()[-1], "HEALTHCHECK")[0]
+    return json.loads(arguments[arguments.index("CMD") + 3:])
 
 
-def test_the_health_check_tells_alive_from_dead(new_server):
+def test_health_check_distinguishes_a_live_server_from_a_dead_one(new_server):
     server = new_server().start()
 
     def healthy():
@@ -145,7 +148,7 @@ def test_the_health_check_tells_alive_from_dead(new_server):
 
 
 @pytest.mark.parametrize("name", ["docker/Dockerfile", "docker/compose.yaml", ".dockerignore"])
-def test_files_are_kept_in_the_repository(name):
+def test_files_are_not_ignored_by_git(name):
     assert shutil.which("git")
     known = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", name], cwd=REPOSITORY,
                            capture_output=True, text=True, check=True).stdout.split()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server for the integrations. Their packages are in requirements.txt here, in an environment of their own."""
+"""The server for the integration tests. These run in their own environment, with the packages in this directory's requirements.txt."""
 
 import pytest
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Haystack's document store as its users call it: dense, sparse and hybrid retrieval, groups, filters."""
+"""Haystack's Qdrant document store: dense, sparse and hybrid retrieval, grouping and filters."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ from haystack_integrations.components.retrievers.qdrant import (
 
 @pytest.fixture
 def store(server_url):
-    made = haystack_qdrant.QdrantDocumentStore(url=server_url, index="haystack", embedding_dim=2, similarity="dot_product",
-                                               use_sparse_embeddings=True, recreate_index=True)
-    made.write_documents([
+    document_store = haystack_qdrant.QdrantDocumentStore(url=server_url, index="haystack", embedding_dim=2, similarity="dot_product",
+                                                         use_sparse_embeddings=True, recreate_index=True)
+    document_store.write_documents([
         Document(content=f"text {i}", meta={"part": i // 2, "number": i}, embedding=[float(i), 1.0],
                  sparse_embedding=SparseEmbedding(indices=[i, 100], values=[1.0, 0.1 * i])) for i in range(6)])
-    return made
+    return document_store
 
 
-def numbers(answer: dict) -> list[int]:
-    return [document.meta["number"] for document in answer["documents"]]
+def numbers(response: dict) -> list[int]:
+    return [document.meta["number"] for document in response["documents"]]
 
 
 def test_dense_sparse_and_hybrid(store):

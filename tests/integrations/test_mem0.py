@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""mem0's vector store as mem0 itself calls it when it starts and remembers."""
+"""mem0's Qdrant vector store, with the calls that mem0 makes at startup and when it stores memories."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from mem0.vector_stores import qdrant as mem0_qdrant
 from qdrant_client import QdrantClient
 
 
-def test_memories_are_kept_and_found(server_url):
+def test_memories_are_stored_found_and_deleted(server_url):
     store = mem0_qdrant.Qdrant(collection_name="mem0", embedding_model_dims=3, client=QdrantClient(url=server_url))
     ids = [str(uuid.UUID(int=i)) for i in range(3)]
     store.insert(vectors=[[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]], ids=ids,

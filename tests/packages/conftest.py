@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Packages of the server under test, and bare distributions to try them in."""
+"""Fixtures that package the server under test and provide minimal distribution root file systems to install it in."""
 
 import os
 import subprocess
@@ -15,39 +15,43 @@ from support.server_process import REPOSITORY, binary_path
 
 @pytest.fixture(scope="session")
 def new_package(tmp_path_factory):
-    """new_package("deb", version="0.0.1") returns the file; each is made once."""
-    made = {}
+    """`new_package("deb", version="0.0.1")` returns the path of the package. Each package is built once per session."""
+    created = {}
 
     def make(kind, version="1.0.0"):
-        if (kind, version) not in made:
+        if (kind, version) not in created:
             out = tmp_path_factory.mktemp("packages")
-            done = subprocess.run([sys.executable, REPOSITORY / "cmake" / "packaging" / "package.py", kind, "--binary", binary_path(), "--version", version,
-                                   "--out", out], capture_output=True, text=True, check=False)
-            assert done.returncode == 0, done.stdout + done.stderr
-            made[kind, version], = out.iterdir()
-        return made[kind, version]
+            result = subprocess.run([sys.executable, REPOSITORY / "cmake" / "packaging" / "package.py", kind, "--binary", binary_path(),
+                                     "--version", version,
+                                     "--out", out], capture_output=True, text=True, check=False)
+            assert result.returncode == 0, result.stdout + result.stderr
+            created[kind, version], = out.iterdir()
+        return created[kind, version]
     return make
 
 
 @pytest.fixture(scope="session")
 def distributions(tmp_path_factory):
-    """A bare root of a release of Debian or Ubuntu, made once. QDRANTD_BARE_ROOTS names a folder that has some by these names already."""
-    given, made = os.environ.get("QDRANTD_BARE_ROOTS"), {}
+    """Returns a function that bootstraps a minimal Debian or Ubuntu root, once per release.
+
+    QDRANTD_BARE_ROOTS can name a directory of prebuilt roots, with one subdirectory per release.
+    """
+    prebuilt, created = os.environ.get("QDRANTD_BARE_ROOTS"), {}
 
     def root(suite):
-        if given and (Path(given) / suite).is_dir():
-            return BareRoot(Path(given) / suite)
-        if suite not in made:
-            made[suite] = BareRoot.make(tmp_path_factory.mktemp("roots") / suite, suite)
-        return made[suite]
+        if prebuilt and (Path(prebuilt) / suite).is_dir():
+            return BareRoot(Path(prebuilt) / suite)
+        if suite not in created:
+            created[suite] = BareRoot.make(tmp_path_factory.mktemp("roots") / suite, suite)
+        return created[suite]
     yield root
-    for one in made.values():
+    for one in created.values():
         one.remove()
 
 
 @pytest.fixture
 def bare_root(distributions, tmp_path):
-    """bare_root("bookworm"): a copy for one test."""
+    """`bare_root("bookworm")` returns a private copy of that root for one test."""
     copies = []
 
     def copy(suite):
@@ -60,8 +64,8 @@ def bare_root(distributions, tmp_path):
 
 @pytest.fixture
 def stopwatch():
-    """`seconds = stopwatch()` starts one; `seconds()` tells how long ago that was."""
+    """`elapsed = stopwatch()` starts a timer, and `elapsed()` returns the time since then as text."""
     def start():
-        began = time.monotonic()
-        return lambda: f"{time.monotonic() - began:.0f} s"
+        start_time = time.monotonic()
+        return lambda: f"{time.monotonic() - start_time:.0f} s"
     return start

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a person does in a notebook; run by the Python that the wheel was installed for. Prints the process of a server that is left
-running, and waits to be killed."""
+"""A typical notebook session, run by the interpreter in which the wheel is installed.
+
+At the end it leaves a server running, prints that server's port, and waits to be killed.
+"""
 
 import os
 import sys
@@ -19,24 +21,24 @@ with qdrantd.Server(api_key="secret") as server:
     temporary = server.folder
 assert not temporary.exists()
 
-# Data of a given folder stays.
-kept = sys.argv[1]
-with qdrantd.Server(kept) as server:
+# Data in an explicit directory persists.
+data_directory = sys.argv[1]
+with qdrantd.Server(data_directory) as server:
     server.client().create_collection("kept", models.VectorParams(size=2, distance=models.Distance.COSINE))
-with qdrantd.Server(kept) as server:
+with qdrantd.Server(data_directory) as server:
     assert server.client().collection_exists("kept")
     try:
-        qdrantd.Server(kept)
+        qdrantd.Server(data_directory)
     except qdrantd.StartFailed as error:
-        assert "the end of its log:\n" in str(error) and kept in str(error), error
+        assert "the end of its log:\n" in str(error) and data_directory in str(error), error
     else:
-        raise AssertionError("two servers in one folder")
+        raise AssertionError("a second server must not start in the same directory")
 
-# Started by a thread that ends before the server does.
-left: list[qdrantd.Server] = []
-starter = threading.Thread(target=lambda: left.append(qdrantd.Server(settings={"log_level": "DEBUG"})))
+# The server must outlive the thread that created it.
+servers: list[qdrantd.Server] = []
+starter = threading.Thread(target=lambda: servers.append(qdrantd.Server(settings={"log_level": "DEBUG"})))
 starter.start()
 starter.join()
-assert left[0].client().get_collections().collections == []
-print(f"port {left[0].http_port} of {os.getpid()}", flush=True)
+assert servers[0].client().get_collections().collections == []
+print(f"port {servers[0].http_port} of {os.getpid()}", flush=True)
 threading.Event().wait()

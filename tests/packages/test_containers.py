@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The image and docker/compose.yaml on a real engine: three peers, one of them killed, all of them taken down and up again."""
+"""The image and docker/compose.yaml on a real container engine: three peers survive a kill and a full down and up."""
 
 import subprocess
 import sys
@@ -18,7 +18,7 @@ PACKAGE = REPOSITORY / "cmake" / "packaging" / "package.py"
 
 @pytest.fixture
 def engine(distributions, tmp_path):
-    """With the base of the image, which no registry is asked for."""
+    """A container engine with a locally built base image, so that no registry is needed."""
     with ContainerEngine(tmp_path) as engine:
         base = tmp_path / "base.tar"
         subprocess.run([*AS_ROOT, "tar", "-C", distributions("bookworm").folder, "-cf", base, "."], check=True)
@@ -27,40 +27,40 @@ def engine(distributions, tmp_path):
 
 
 @pytest.mark.deep
-def test_three_peers(engine, tmp_path, say, stopwatch):
-    began = stopwatch()
+def test_three_peer_cluster_survives_a_kill_and_a_restart(engine, tmp_path, say, stopwatch):
+    elapsed = stopwatch()
     engine.run(sys.executable, PACKAGE, "image", "--binary", binary_path(), "--out", tmp_path / "packages")
-    say(f"the image is built after {began()}")
+    say(f"the image is built after {elapsed()}")
     clients = [CurlClient(engine.inside, port) for port in (6333, 6343, 6353)]
 
-    def compose(*words):
-        return engine.run("docker-compose", "-f", COMPOSE, *words)
+    def compose(*arguments):
+        return engine.run("docker-compose", "-f", COMPOSE, *arguments)
 
-    def wait_together():
-        def together():
+    def wait_for_cluster():
+        def formed():
             return all(client.ready() and len(client.ask("GET", "/cluster")["peers"]) == 3 for client in clients)
-        wait_until(together, lambda: compose("logs", "--tail", "30"), 90, poll=0.2)
+        wait_until(formed, lambda: compose("logs", "--tail", "30"), 90, poll=0.2)
 
-    def wait_complete():
+    def wait_for_all_points():
         wait_until(lambda: [client.count("first") for client in clients] == [300] * 3, "every peer has all points", 30, poll=0.2)
     try:
         compose("up", "--detach", "--no-build")
-        wait_together()
-        say(f"three peers are ready after {began()}")
+        wait_for_cluster()
+        say(f"three peers are ready after {elapsed()}")
         clients[0].ask("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}, "shard_number": 3, "replication_factor": 2})
         clients[1].ask("PUT", "/collections/first/points?wait=true", {"points": [{"id": number, "vector": [number, 1]} for number in range(300)]})
 
         killed = compose("ps", "-q", "qdrant_node_3").strip()
-        # The process, not by the engine, which would take it for a wish.
+        # Kill the process directly. The engine would treat `docker kill` as an intentional stop and not restart the container.
         engine.run("kill", "-9", engine.run("docker", "inspect", "-f", "{{.State.Pid}}", killed).strip())
-        wait_until(lambda: engine.run("docker", "inspect", "-f", "{{.RestartCount}}", killed).strip() == "1", "the killed peer is started again", 30)
-        wait_together()
-        wait_complete()
+        wait_until(lambda: engine.run("docker", "inspect", "-f", "{{.RestartCount}}", killed).strip() == "1", "the killed peer is restarted", 30)
+        wait_for_cluster()
+        wait_for_all_points()
 
         compose("down")
         compose("up", "--detach", "--no-build")
-        wait_together()
-        wait_complete()
+        wait_for_cluster()
+        wait_for_all_points()
         for container in compose("ps", "-q").split():
             wait_until(lambda one=container: engine.run("docker", "inspect", "-f", "{{.State.Health.Status}}", one).strip() == "healthy",
                        "the container is healthy", 60, poll=0.5)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Debian package in a bare Debian whose systemd runs: first installation, upgrade, removal, purge."""
+"""The Debian package on a minimal Debian system with systemd: installation, upgrade, removal and purge."""
 
 import subprocess
 
@@ -13,7 +13,7 @@ UPSERT = {"points": [{"id": 1, "vector": [0.1, 0.9], "payload": {"name": "one"}}
 
 
 class Service(CurlClient):
-    """What a user of the machine sees of the service."""
+    """The qdrantd service as a local user sees it, through systemctl and curl."""
 
     def __init__(self, machine):
         super().__init__(machine.run)
@@ -29,15 +29,15 @@ class Service(CurlClient):
 
 
 @pytest.mark.deep
-def test_life_on_a_server(new_package, bare_root, say, stopwatch):
+def test_install_upgrade_remove_and_purge(new_package, bare_root, say, stopwatch):
     root = bare_root("bookworm")
     older, newer = (root.put(new_package("deb", version), f"/packages/{version}.deb") for version in ("0.0.1", "0.0.2"))
-    began = stopwatch()
+    elapsed = stopwatch()
     root.run("apt-get", "update")
     root.run("apt-get", "install", "-y", "--no-install-recommends", "systemd-sysv", "curl")
-    # Nothing may be started where systemd does not run.
+    # systemd is not running yet, so the installation must not try to start the service.
     root.run("apt-get", "install", "-y", "--no-install-recommends", older)
-    say(f"the package is installed in a bare Debian after {began()}")
+    say(f"the package is installed on minimal Debian after {elapsed()}")
     assert root.run("stat", "-c", "%U %a", "/var/lib/qdrantd").split() == ["qdrantd", "750"]
     assert root.run("stat", "-c", "%U %G %a", "/etc/qdrantd/config.yaml", "/etc/qdrantd/environment").splitlines() == [
         "root qdrantd 640", "root root 600"]
@@ -45,11 +45,11 @@ def test_life_on_a_server(new_package, bare_root, say, stopwatch):
     with BootedRoot(root) as machine:
         service = Service(machine)
         service.wait_ready()
-        say(f"it is ready after {began()}, and a start of the system")
+        say(f"the system has booted and the service is ready after {elapsed()}")
         assert service.property("User") == "qdrantd"
         assert "mincore" in service.property("SystemCallFilter").split()
         listening = machine.run("cat", "/proc/net/tcp")
-        assert f"0100007F:{6333:04X}" in listening and f"00000000:{6333:04X}" not in listening, "reached from outside without a key"
+        assert f"0100007F:{6333:04X}" in listening and f"00000000:{6333:04X}" not in listening, "the server must listen on localhost only"
         service.ask("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}})
         service.ask("PUT", "/collections/first/points?wait=true", UPSERT)
         assert service.ask("POST", "/collections/first/snapshots")["size"] > 0
@@ -63,9 +63,9 @@ def test_life_on_a_server(new_package, bare_root, say, stopwatch):
         assert "log_level: WARN" in machine.run("cat", "/etc/qdrantd/config.yaml")
         assert service.nearest() == 1
 
-        # Killed, it comes back.
+        # systemd restarts the service after a crash.
         machine.run("systemctl", "kill", "-s", "KILL", "qdrantd")
-        wait_until(lambda: service.property("NRestarts") == "1", "systemd starts it again", 30, poll=0.1)
+        wait_until(lambda: service.property("NRestarts") == "1", "systemd restarts the service", 30, poll=0.1)
         service.wait_ready()
         assert service.nearest() == 1
 
@@ -82,6 +82,7 @@ def test_life_on_a_server(new_package, bare_root, say, stopwatch):
 
 
 @pytest.mark.deep
-def test_the_linter_has_no_errors(new_package):
-    done = subprocess.run(["lintian", "--allow-root", "--fail-on", "error", new_package("deb", "0.0.2")], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+def test_lintian_reports_no_errors(new_package):
+    result = subprocess.run(["lintian", "--allow-root", "--fail-on", "error", new_package("deb", "0.0.2")], capture_output=True, text=True,
+                            check=False)
+    assert result.returncode == 0, result.stdout + result.stderr

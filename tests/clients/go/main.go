@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What users of the Go client do. Usage: client-check PORT COLLECTION SCENARIO; ends with status 1 where an answer is wrong.
+// Runs typical usage scenarios with the official Go client. Usage: client-check PORT COLLECTION SCENARIO.
+// Exits with status 1 if a response is wrong.
 package main
 
 import (
@@ -23,7 +24,7 @@ import (
 
 const uuid = "58384991-3295-4e21-b711-fd3b94fa73e3"
 
-// products is a collection and the client that works on it.
+// products is a client bound to one collection.
 type products struct {
 	*qdrant.Client
 	name string
@@ -56,7 +57,7 @@ func run(arguments []string) error {
 		"search": p.search, "changes": p.changes, "service": p.service,
 	}[arguments[2]]
 	if !known {
-		return fmt.Errorf("no scenario %s", arguments[2])
+		return fmt.Errorf("unknown scenario %s", arguments[2])
 	}
 	if err := p.fill(ctx); err != nil {
 		return err
@@ -68,10 +69,10 @@ func run(arguments []string) error {
 		return err
 	}
 	exists, err := client.CollectionExists(ctx, p.name)
-	return expect("the collection after its deletion", exists, false, err)
+	return expect("collection exists after deletion", exists, false, err)
 }
 
-// fill makes five products with a dense and a sparse vector, and indexes for the filters.
+// fill creates five products with a dense and a sparse vector each, and payload indexes for the filters.
 func (p products) fill(ctx context.Context) error {
 	err := p.CreateCollection(ctx, &qdrant.CreateCollection{
 		CollectionName: p.name,
@@ -128,7 +129,7 @@ func (p products) search(ctx context.Context) error {
 		Using:          qdrant.PtrOf("dense"),
 		Limit:          qdrant.PtrOf(uint64(2)),
 	})
-	if err := expect("nearest", numbers(nearest), []uint64{1, 2}, err); err != nil {
+	if err := expect("nearest", numericIDs(nearest), []uint64{1, 2}, err); err != nil {
 		return err
 	}
 
@@ -142,7 +143,7 @@ func (p products) search(ctx context.Context) error {
 		}},
 		WithPayload: qdrant.NewWithPayload(true),
 	})
-	if err := expect("filtered", numbers(filtered), []uint64{3, 5}, err); err != nil {
+	if err := expect("filtered", numericIDs(filtered), []uint64{3, 5}, err); err != nil {
 		return err
 	}
 	if err := expectPayload(filtered[0].GetPayload(), map[string]any{"color": "red", "price": 30}); err != nil {
@@ -161,7 +162,7 @@ func (p products) search(ctx context.Context) error {
 		},
 		Query: qdrant.NewQueryFusion(qdrant.Fusion_RRF),
 	})
-	if err := expect("hybrid", numbers(hybrid), []uint64{1, 3, 2}, err); err != nil {
+	if err := expect("hybrid", numericIDs(hybrid), []uint64{1, 3, 2}, err); err != nil {
 		return err
 	}
 	near := math.Abs(float64(hybrid[0].GetScore())-5.0/6) < 1e-5
@@ -193,17 +194,17 @@ func (p products) changes(ctx context.Context) error {
 		return err
 	}
 
-	for _, chosen := range []*qdrant.PointsSelector{
+	for _, selector := range []*qdrant.PointsSelector{
 		qdrant.NewPointsSelectorFilter(&qdrant.Filter{Must: []*qdrant.Condition{qdrant.NewMatch("color", "blue")}}),
 		qdrant.NewPointsSelector(qdrant.NewIDNum(1)),
 	} {
-		_, err := p.Delete(ctx, &qdrant.DeletePoints{CollectionName: p.name, Points: chosen, Wait: qdrant.PtrOf(true)})
+		_, err := p.Delete(ctx, &qdrant.DeletePoints{CollectionName: p.name, Points: selector, Wait: qdrant.PtrOf(true)})
 		if err != nil {
 			return err
 		}
 	}
 	left, err := p.Count(ctx, &qdrant.CountPoints{CollectionName: p.name, Exact: qdrant.PtrOf(true)})
-	return expect("points left", left, uint64(4), err)
+	return expect("remaining points", left, uint64(4), err)
 }
 
 func (p products) scrollAll(ctx context.Context) error {
@@ -214,7 +215,7 @@ func (p products) scrollAll(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		seen = append(seen, numbers(page)...)
+		seen = append(seen, numericIDs(page)...)
 		if next == nil {
 			return expect("scrolled", seen, []uint64{1, 2, 3, 4, 5}, nil)
 		}
@@ -303,11 +304,11 @@ func (p products) service(ctx context.Context) error {
 	_, err = p.Query(ctx, &qdrant.QueryPoints{
 		CollectionName: p.name, Query: qdrant.NewQuery(1), Using: qdrant.PtrOf("dense"),
 	})
-	return expect("a short vector", status.Code(err), codes.InvalidArgument, nil)
+	return expect("a vector with too few dimensions", status.Code(err), codes.InvalidArgument, nil)
 }
 
 func (p products) snapshots(ctx context.Context) error {
-	made, err := p.CreateSnapshot(ctx, p.name)
+	created, err := p.CreateSnapshot(ctx, p.name)
 	if err != nil {
 		return err
 	}
@@ -315,10 +316,10 @@ func (p products) snapshots(ctx context.Context) error {
 	if err := expect("snapshots", len(listed), 1, err); err != nil {
 		return err
 	}
-	if err := expect("snapshot", listed[0].GetName(), made.GetName(), nil); err != nil {
+	if err := expect("snapshot", listed[0].GetName(), created.GetName(), nil); err != nil {
 		return err
 	}
-	if err := p.DeleteSnapshot(ctx, p.name, made.GetName()); err != nil {
+	if err := p.DeleteSnapshot(ctx, p.name, created.GetName()); err != nil {
 		return err
 	}
 	listed, err = p.ListSnapshots(ctx, p.name)
@@ -329,21 +330,21 @@ func (p products) expectStored(ctx context.Context, id *qdrant.PointId, payload 
 	found, err := p.Get(ctx, &qdrant.GetPoints{
 		CollectionName: p.name, Ids: []*qdrant.PointId{id}, WithPayload: qdrant.NewWithPayload(true),
 	})
-	if err := expect("points of one id", len(found), 1, err); err != nil {
+	if err := expect("points retrieved by ID", len(found), 1, err); err != nil {
 		return err
 	}
 	return expectPayload(found[0].GetPayload(), payload)
 }
 
-func expectPayload(found map[string]*qdrant.Value, wanted map[string]any) error {
-	// A message compares as a whole: values of protobuf have no equality of their own.
-	if proto.Equal(&qdrant.Struct{Fields: found}, &qdrant.Struct{Fields: qdrant.NewValueMap(wanted)}) {
+func expectPayload(found map[string]*qdrant.Value, want map[string]any) error {
+	// Protobuf values cannot be compared directly, so wrap them in a message and use proto.Equal.
+	if proto.Equal(&qdrant.Struct{Fields: found}, &qdrant.Struct{Fields: qdrant.NewValueMap(want)}) {
 		return nil
 	}
-	return fmt.Errorf("payload: %v instead of %v", found, wanted)
+	return fmt.Errorf("payload: got %v, want %v", found, want)
 }
 
-func numbers[Point interface{ GetId() *qdrant.PointId }](points []Point) []uint64 {
+func numericIDs[Point interface{ GetId() *qdrant.PointId }](points []Point) []uint64 {
 	var ids []uint64
 	for _, point := range points {
 		ids = append(ids, point.GetId().GetNum())
@@ -351,12 +352,12 @@ func numbers[Point interface{ GetId() *qdrant.PointId }](points []Point) []uint6
 	return ids
 }
 
-func expect(what string, found, wanted any, err error) error {
+func expect(what string, found, want any, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
-	if !reflect.DeepEqual(found, wanted) {
-		return fmt.Errorf("%s: %v instead of %v", what, found, wanted)
+	if !reflect.DeepEqual(found, want) {
+		return fmt.Errorf("%s: got %v, want %v", what, found, want)
 	}
 	return nil
 }

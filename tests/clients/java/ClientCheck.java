@@ -43,7 +43,10 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
-/** What users of the Java client do. Usage: ClientCheck PORT COLLECTION SCENARIO; throws where an answer is wrong. */
+/**
+ * Runs typical usage scenarios with the official Java client. Usage: ClientCheck PORT COLLECTION SCENARIO.
+ * Throws if a response is wrong.
+ */
 public final class ClientCheck {
     private static final UUID UUID_POINT = UUID.fromString("58384991-3295-4e21-b711-fd3b94fa73e3");
 
@@ -64,14 +67,14 @@ public final class ClientCheck {
                 case "search" -> check.search();
                 case "changes" -> check.changes();
                 case "service" -> check.service();
-                default -> throw new IllegalArgumentException("no scenario " + arguments[2]);
+                default -> throw new IllegalArgumentException("unknown scenario " + arguments[2]);
             }
             client.deleteCollectionAsync(check.collection).get();
-            expect("the collection after its deletion", client.collectionExistsAsync(check.collection).get(), false);
+            expect("collection exists after deletion", client.collectionExistsAsync(check.collection).get(), false);
         }
     }
 
-    /** Makes five products with a dense and a sparse vector, and indexes for the filters. */
+    /** Creates five products with a dense and a sparse vector each, and payload indexes for the filters. */
     private void fill() throws Exception {
         VectorParams dense = VectorParams.newBuilder().setSize(4).setDistance(Distance.Dot).build();
         client.createCollectionAsync(CreateCollection.newBuilder()
@@ -107,7 +110,7 @@ public final class ClientCheck {
                 .setUsing("dense")
                 .setLimit(2)
                 .build()).get();
-        expect("nearest", numbers(found), List.of(1L, 2L));
+        expect("nearest", numericIds(found), List.of(1L, 2L));
 
         found = client.queryAsync(QueryPoints.newBuilder()
                 .setCollectionName(collection)
@@ -118,7 +121,7 @@ public final class ClientCheck {
                         .addMust(range("price", Range.newBuilder().setGte(20).build())))
                 .setWithPayload(WithPayloadSelectorFactory.enable(true))
                 .build()).get();
-        expect("filtered", numbers(found), List.of(3L, 5L));
+        expect("filtered", numericIds(found), List.of(3L, 5L));
         expect("payload", found.get(0).getPayloadMap(), Map.of("color", value("red"), "price", value(30)));
 
         found = client.queryAsync(QueryPoints.newBuilder()
@@ -128,7 +131,7 @@ public final class ClientCheck {
                         .setQuery(nearest(List.of(1f), List.of(1))).setUsing("words").setLimit(2))
                 .setQuery(fusion(Fusion.RRF))
                 .build()).get();
-        expect("hybrid", numbers(found), List.of(1L, 3L, 2L));
+        expect("hybrid", numericIds(found), List.of(1L, 3L, 2L));
         float score = found.get(0).getScore();
         expect("fused score " + score + " near 5/6", Math.abs(score - 5.0 / 6) < 1e-5, true);
     }
@@ -158,7 +161,7 @@ public final class ClientCheck {
 
         client.deleteAsync(collection, Filter.newBuilder().addMust(matchKeyword("color", "blue")).build()).get();
         client.deleteAsync(collection, List.of(id(1))).get();
-        expect("points left", client.countAsync(collection, null, true).get(), 4L);
+        expect("remaining points", client.countAsync(collection, null, true).get(), 4L);
     }
 
     private List<Long> scrollAll() throws Exception {
@@ -193,35 +196,35 @@ public final class ClientCheck {
         client.deleteSnapshotAsync(collection, snapshot).get();
         expect("snapshots after the deletion", client.listSnapshotAsync(collection).get().size(), 0);
 
-        expectRefusal(client.getCollectionInfoAsync("no-such-collection"), Status.Code.NOT_FOUND);
-        expectRefusal(client.queryAsync(QueryPoints.newBuilder()
+        expectError(client.getCollectionInfoAsync("no-such-collection"), Status.Code.NOT_FOUND);
+        expectError(client.queryAsync(QueryPoints.newBuilder()
                 .setCollectionName(collection).setQuery(nearest(1f)).setUsing("dense").build()),
                 Status.Code.INVALID_ARGUMENT);
     }
 
     private Map<String, Value> payload(PointId point) throws Exception {
         List<RetrievedPoint> found = client.retrieveAsync(collection, point, true, false, null).get();
-        expect("points of one id", found.size(), 1);
+        expect("points retrieved by ID", found.size(), 1);
         return found.get(0).getPayloadMap();
     }
 
-    private static List<Long> numbers(List<ScoredPoint> points) {
+    private static List<Long> numericIds(List<ScoredPoint> points) {
         return points.stream().map(point -> point.getId().getNum()).toList();
     }
 
-    private static void expectRefusal(Future<?> answer, Status.Code code) throws InterruptedException {
+    private static void expectError(Future<?> response, Status.Code code) throws InterruptedException {
         try {
-            answer.get();
-        } catch (ExecutionException refused) {
-            expect("refusal", Status.fromThrowable(refused).getCode(), code);
+            response.get();
+        } catch (ExecutionException error) {
+            expect("status code", Status.fromThrowable(error).getCode(), code);
             return;
         }
-        throw new AssertionError("no refusal, " + code + " was due");
+        throw new AssertionError("expected " + code + ", but the call succeeded");
     }
 
-    private static void expect(String what, Object found, Object wanted) {
-        if (!Objects.equals(found, wanted)) {
-            throw new AssertionError(what + ": " + found + " instead of " + wanted);
+    private static void expect(String what, Object found, Object expected) {
+        if (!Objects.equals(found, expected)) {
+            throw new AssertionError(what + ": expected " + expected + ", got " + found);
         }
     }
 }

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- The libraries of ClientCheck.java: `mvn dependency:copy-dependencies` fetches them. -->
+<!-- The dependencies of ClientCheck.java, which `mvn dependency:copy-dependencies` downloads. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>qdrantd.tests</groupId>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What users of the JavaScript gRPC client do. Usage: node grpc.mjs PORT COLLECTION SCENARIO. It throws if an answer is wrong.
+// Runs typical usage scenarios with the official JavaScript gRPC client. Throws if a response is wrong.
+// Usage: node grpc.mjs PORT COLLECTION SCENARIO
 
 import assert from 'node:assert/strict';
 import {
@@ -20,13 +21,13 @@ const snapshots = client.api('snapshots');
 const uuid = '58384991-3295-4e21-b711-fd3b94fa73e3';
 const wait = true;
 
-// Messages with a choice of fields say the chosen one by `case`.
+// A protobuf oneof is represented as an object whose `case` names the field that is set.
 const number = (value) => ({ pointIdOptions: { case: 'num', value: BigInt(value) } });
 const denseInput = (data) => ({ variant: { case: 'nearest', value: { variant: { case: 'dense', value: { data } } } } });
 const sparseInput = (indices, values) => ({
     variant: { case: 'nearest', value: { variant: { case: 'sparse', value: { indices, values } } } },
 });
-const chosen = (...ids) => ({ pointsSelectorOneOf: { case: 'points', value: { ids: ids.map(number) } } });
+const byIds = (...ids) => ({ pointsSelectorOneOf: { case: 'points', value: { ids: ids.map(number) } } });
 const matches = (key, keyword) => ({
     conditionOneOf: { case: 'field', value: { key, match: { matchValue: { case: 'keyword', value: keyword } } } },
 });
@@ -68,7 +69,7 @@ async function payload(id) {
     return plainFields(result[0].payload);
 }
 
-// Five products with a dense and a sparse vector, and indexes for the filters.
+// Creates five products with a dense and a sparse vector each, and payload indexes for the filters.
 async function fill() {
     await collections.create({
         collectionName,
@@ -154,15 +155,15 @@ async function changes() {
     } while (offset !== undefined);
     assert.deepEqual(seen, [1, 2, 3, 4, 5]);
 
-    await points.setPayload({ collectionName, wait, payload: fields({ sold: true }), pointsSelector: chosen(1, 2) });
+    await points.setPayload({ collectionName, wait, payload: fields({ sold: true }), pointsSelector: byIds(1, 2) });
     await points.overwritePayload({
         collectionName,
         wait,
         payload: fields({ color: 'black' }),
-        pointsSelector: chosen(3),
+        pointsSelector: byIds(3),
     });
-    await points.deletePayload({ collectionName, wait, keys: ['price'], pointsSelector: chosen(4) });
-    await points.clearPayload({ collectionName, wait, points: chosen(5) });
+    await points.deletePayload({ collectionName, wait, keys: ['price'], pointsSelector: byIds(4) });
+    await points.clearPayload({ collectionName, wait, points: byIds(5) });
     assert.deepEqual(await payload(number(1)), { color: 'red', price: 10, sold: true });
     assert.deepEqual(await payload(number(3)), { color: 'black' });
     assert.deepEqual(await payload(number(4)), { color: 'green' });
@@ -176,7 +177,7 @@ async function changes() {
 
     const blue = { pointsSelectorOneOf: { case: 'filter', value: { must: [matches('color', 'blue')] } } };
     await points.delete({ collectionName, wait, points: blue });
-    await points.delete({ collectionName, wait, points: chosen(1) });
+    await points.delete({ collectionName, wait, points: byIds(1) });
     assert.equal((await points.count({ collectionName, exact: true })).result.count, 4n);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What users of the JavaScript REST client do. Usage: node rest.mjs PORT COLLECTION SCENARIO. It throws if an answer is wrong.
+// Runs typical usage scenarios with the official JavaScript REST client. Throws if a response is wrong.
+// Usage: node rest.mjs PORT COLLECTION SCENARIO
 
 import assert from 'node:assert/strict';
 import { QdrantClient } from '@qdrant/js-client-rest';
@@ -9,7 +10,7 @@ const client = new QdrantClient({ host: '127.0.0.1', port: Number(port) });
 const uuid = '58384991-3295-4e21-b711-fd3b94fa73e3';
 const wait = true;
 
-// Five products with a dense and a sparse vector, and indexes for the filters.
+// Creates five products with a dense and a sparse vector each, and payload indexes for the filters.
 async function fill() {
     await client.createCollection(collection, {
         vectors: { dense: { size: 4, distance: 'Dot' } },

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What users of the Python client do, by REST or gRPC, with the synchronous or the asynchronous client.
+"""Runs typical usage scenarios with the official Python client, over REST or gRPC, synchronously or asynchronously.
 
-usage: client_check.py KIND HTTP_PORT GRPC_PORT COLLECTION SCENARIO. It fails where an answer is wrong. KIND is one of KINDS.
+Usage: client_check.py KIND HTTP_PORT GRPC_PORT COLLECTION SCENARIO, where KIND is a key of KINDS. Fails if a response is wrong.
 """
 
 from __future__ import annotations
@@ -26,15 +26,15 @@ UUID = "58384991-3295-4e21-b711-fd3b94fa73e3"
 
 
 class Client:
-    """Calls of both clients are awaited, so that one text of a scenario serves both."""
+    """Makes every call awaitable, so that the same scenario code drives the synchronous and the asynchronous client."""
 
     def __init__(self, client: QdrantClient | AsyncQdrantClient) -> None:
         self._client = client
 
     def __getattr__(self, name: str) -> Callable[..., Awaitable[Any]]:
         async def call(*arguments: Any, **named: Any) -> Any:
-            answer = getattr(self._client, name)(*arguments, **named)
-            return await answer if inspect.isawaitable(answer) else answer
+            response = getattr(self._client, name)(*arguments, **named)
+            return await response if inspect.isawaitable(response) else response
         return call
 
 
@@ -44,7 +44,7 @@ def product(number: int, dense: list[float], words: dict[int, float], color: str
 
 
 async def fill(client: Client, name: str) -> None:
-    """Five products with a dense and a sparse vector, and indexes for the filters."""
+    """Creates five products with a dense and a sparse vector each, and payload indexes for the filters."""
     await client.create_collection(
         name, vectors_config={"dense": models.VectorParams(size=4, distance=models.Distance.DOT)},
         sparse_vectors_config={"words": models.SparseVectorParams()})
@@ -133,24 +133,24 @@ async def service(client: Client, name: str) -> None:
     await client.delete_snapshot(name, snapshot.name)
     assert await client.list_snapshots(name) == []
 
-    assert await refusal(client.get_collection("no-such-collection")) in (404, grpc.StatusCode.NOT_FOUND)
-    assert await refusal(client.query_points(name, query=[1.0], using="dense")) in (400, grpc.StatusCode.INVALID_ARGUMENT)
+    assert await error_status(client.get_collection("no-such-collection")) in (404, grpc.StatusCode.NOT_FOUND)
+    assert await error_status(client.query_points(name, query=[1.0], using="dense")) in (400, grpc.StatusCode.INVALID_ARGUMENT)
 
 
-async def refusal(answer: Awaitable[Any]) -> int | grpc.StatusCode | None:
-    """The status that a call was refused with."""
+async def error_status(response: Awaitable[Any]) -> int | grpc.StatusCode | None:
+    """Returns the HTTP or gRPC status of a call that must fail."""
     try:
-        await answer
-    except UnexpectedResponse as refused:
-        return refused.status_code
-    except grpc.RpcError as refused:
-        return refused.code()
-    raise AssertionError("no refusal")
+        await response
+    except UnexpectedResponse as error:
+        return error.status_code
+    except grpc.RpcError as error:
+        return error.code()
+    raise AssertionError("expected an error, but the call succeeded")
 
 
 async def main(kind: str, http_port: str, grpc_port: str, name: str, scenario: str) -> None:
-    make, prefer_grpc = KINDS[kind]
-    client = Client(make(host="127.0.0.1", port=int(http_port), grpc_port=int(grpc_port), prefer_grpc=prefer_grpc))
+    client_class, prefer_grpc = KINDS[kind]
+    client = Client(client_class(host="127.0.0.1", port=int(http_port), grpc_port=int(grpc_port), prefer_grpc=prefer_grpc))
     await fill(client, name)
     await {"search": search, "changes": changes, "service": service}[scenario](client, name)
     await client.delete_collection(name)

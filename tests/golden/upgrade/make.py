@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the data of a released version, which every later one must open: see README.md beside it.
+"""Generates the golden data of a released version, which every later version must open. See README.md in this directory.
 
-Usage: QDRANTD_BINARY=SERVER_OF_THE_RELEASE tests/golden/upgrade/make.py COMMIT
+Usage: QDRANTD_BINARY=RELEASED_SERVER_BINARY tests/golden/upgrade/make.py COMMIT
 """
 
 import json
@@ -33,7 +33,7 @@ def payload_of(number: int) -> dict[str, Any]:
 
 
 def fill_plain(client: RestClient) -> None:
-    """Indexes, updates of every kind, deletions, an alias, limits and metadata."""
+    """Covers payload indexes, several kinds of update, deletes, an alias, strict mode and metadata."""
     plain = client.collection("plain")
     assert plain.create({"vectors": {"size": 4, "distance": "Dot"}, "metadata": {"made": "before"},
                          "hnsw_config": {"m": 8, "payload_m": 4}, "optimizers_config": {"indexing_threshold": 1}}).result
@@ -59,7 +59,7 @@ def fill_named(client: RestClient) -> None:
 
 
 def fill_rich(client: RestClient) -> None:
-    """Every kind of vector, quantization, and text, geo and datetime indexes."""
+    """Covers every vector type, quantization, and text, geo and datetime indexes."""
     rich = client.collection("rich")
     assert rich.create({
         "vectors": {"dense": {"size": 4, "distance": "Euclid", "quantization_config": {"scalar": {"type": "int8"}}},
@@ -73,44 +73,44 @@ def fill_rich(client: RestClient) -> None:
                                       "words": {"text": text, "model": "qdrant/bm25"}},
                   "payload": {"text": text, "place": {"lon": i / 10, "lat": i / 10}, "day": f"2024-01-{i % 28 + 1:02}T12:00:00Z"}}
                  for i, text in texts.items()]).result
-    wait_until(lambda: rich.info().result["indexed_vectors_count"] > 0 and rich.info().result["status"] == "green", "the indexes")
+    wait_until(lambda: rich.info().result["indexed_vectors_count"] > 0 and rich.info().result["status"] == "green", "the vectors are indexed")
 
 
-def make_rich(release: str, folder: Path) -> dict[str, Any]:
-    """A storage directory, and a backup of it."""
-    server = ServerProcess(folder, settings={"QDRANT__BACKUPS__FOLDER": str(folder / "backups")}).start()
+def make_rich(release: str, directory: Path) -> dict[str, Any]:
+    """Writes a storage directory with the collection `rich`, and a backup of it. Returns the expected contents."""
+    server = ServerProcess(directory, settings={"QDRANT__BACKUPS__FOLDER": str(directory / "backups")}).start()
     fill_rich(server.client)
-    made = {"collections": described(server.client, ["rich"]), "searches": search_results(server.client)}
-    assert all(made["searches"].values()), made["searches"]
+    contents = {"collections": described(server.client, ["rich"]), "searches": search_results(server.client)}
+    assert all(contents["searches"].values()), contents["searches"]
     assert server.client.post("/backups?wait=true").result["state"] == "complete"
     assert server.stop() == 0
     pack(release, server.storage, "rich")
-    pack(release, folder / "backups", "rich_backup")
-    return made
+    pack(release, directory / "backups", "rich_backup")
+    return contents
 
 
-def make_single(release: str, folder: Path) -> dict[str, Any]:
-    server = ServerProcess(folder).start()
+def make_single(release: str, directory: Path) -> dict[str, Any]:
+    server = ServerProcess(directory).start()
     fill_plain(server.client)
     fill_named(server.client)
-    made = described(server.client, ["plain", "named", "empty"])
+    contents = described(server.client, ["plain", "named", "empty"])
     snapshot = server.client.post("/collections/plain/snapshots").result["name"]
     assert server.stop() == 0
-    archive = next((folder / "snapshots").rglob(snapshot))
+    archive = next((directory / "snapshots").rglob(snapshot))
     (HERE / release / "plain.snapshot.xz").write_bytes(lzma.compress(archive.read_bytes(), preset=9))
     pack(release, server.storage, "single")
-    return made
+    return contents
 
 
-def make_peer(release: str, folder: Path) -> dict[str, Any]:
-    """The second of three peers, with a copy of every shard."""
+def make_peer(release: str, directory: Path) -> dict[str, Any]:
+    """Writes the storage of the second of three peers, which holds a replica of every shard. Returns the expected contents."""
     count = iter(range(9))
-    group = PeerGroup(lambda kind=PeerProcess, **options: kind(folder / f"peer{next(count)}", **options), 3)
+    group = PeerGroup(lambda kind=PeerProcess, **options: kind(directory / f"peer{next(count)}", **options), 3)
     client = group[0].client
-    copied = client.collection("copied")
-    assert copied.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 3}).result
-    copied.create_index("number", "integer").result
-    copied.upsert([{"id": i, "vector": [i, 1], "payload": {"number": i}} for i in range(1, 61)]).result
+    replicated = client.collection("copied")
+    assert replicated.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 3}).result
+    replicated.create_index("number", "integer").result
+    replicated.upsert([{"id": i, "vector": [i, 1], "payload": {"number": i}} for i in range(1, 61)]).result
     tenants = client.collection("tenants")
     assert tenants.create({"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom", "replication_factor": 3}).result
     for key in ("north", 7):
@@ -118,19 +118,19 @@ def make_peer(release: str, folder: Path) -> dict[str, Any]:
         client.put("/collections/tenants/points?wait=true", {
             "shard_key": key, "points": [{"id": i + (100 if key == 7 else 0), "vector": [i, 2], "payload": {"of": key}} for i in range(1, 11)]}).result
     group.wait_equal()
-    made = described(client, ["copied", "tenants"])
+    contents = described(client, ["copied", "tenants"])
     for peer in reversed(group.peers):
         assert peer.stop() == 0
     pack(release, group[1].storage, "peer_of_three")
-    return made
+    return contents
 
 
 def main() -> None:
     release = sys.argv[1]
     (HERE / release).mkdir()
-    with tempfile.TemporaryDirectory() as folder:
-        expected = {"single": make_single(release, Path(folder) / "single"), "rich": make_rich(release, Path(folder) / "rich"),
-                    "peer_of_three": make_peer(release, Path(folder))}
+    with tempfile.TemporaryDirectory() as directory:
+        expected = {"single": make_single(release, Path(directory) / "single"), "rich": make_rich(release, Path(directory) / "rich"),
+                    "peer_of_three": make_peer(release, Path(directory))}
     (HERE / release / "expected.json").write_text(json.dumps(expected, sort_keys=True, separators=(",", ":")) + "\n")
 
 

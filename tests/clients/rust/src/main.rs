@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What users of the Rust client do. Usage: client-check URL COLLECTION SCENARIO; ends with a panic where an answer is wrong.
+//! Runs typical usage scenarios with the official Rust client. Panics if a response is wrong.
+//! Usage: client-check URL COLLECTION SCENARIO
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -32,14 +33,14 @@ async fn main() -> Outcome {
         "search" => search(&client, collection).await?,
         "changes" => changes(&client, collection).await?,
         "service" => service(&client, collection).await?,
-        _ => return Err(format!("no scenario {scenario}").into()),
+        _ => return Err(format!("unknown scenario {scenario}").into()),
     }
     client.delete_collection(collection).await?;
     assert!(!client.collection_exists(collection).await?);
     Ok(())
 }
 
-/// Five products with a dense and a sparse vector, and indexes for the filters.
+/// Creates five products with a dense and a sparse vector each, and indexes for the filters.
 async fn fill(client: &Qdrant, collection: &str) -> Outcome {
     let mut dense = VectorsConfigBuilder::default();
     dense.add_named_vector_params("dense", VectorParamsBuilder::new(4, Distance::Dot));
@@ -97,7 +98,7 @@ async fn search(client: &Qdrant, collection: &str) -> Outcome {
         )
         .await?;
     assert_eq!(
-        numbers(nearest.result.iter().map(|point| &point.id)),
+        numeric_ids(nearest.result.iter().map(|point| &point.id)),
         [1, 2]
     );
 
@@ -121,11 +122,11 @@ async fn search(client: &Qdrant, collection: &str) -> Outcome {
         )
         .await?;
     assert_eq!(
-        numbers(filtered.result.iter().map(|point| &point.id)),
+        numeric_ids(filtered.result.iter().map(|point| &point.id)),
         [3, 5]
     );
     assert_eq!(
-        plain(&filtered.result[0].payload),
+        to_json(&filtered.result[0].payload),
         json!({"color": "red", "price": 30})
     );
 
@@ -151,7 +152,7 @@ async fn search(client: &Qdrant, collection: &str) -> Outcome {
         )
         .await?;
     assert_eq!(
-        numbers(hybrid.result.iter().map(|point| &point.id)),
+        numeric_ids(hybrid.result.iter().map(|point| &point.id)),
         [1, 3, 2]
     );
     assert!(
@@ -166,9 +167,9 @@ async fn changes(client: &Qdrant, collection: &str) -> Outcome {
     let mut seen = Vec::new();
     let mut page = ScrollPointsBuilder::new(collection).limit(2);
     loop {
-        let answer = client.scroll(page).await?;
-        seen.extend(numbers(answer.result.iter().map(|point| &point.id)));
-        let Some(next) = answer.next_page_offset else {
+        let response = client.scroll(page).await?;
+        seen.extend(numeric_ids(response.result.iter().map(|point| &point.id)));
+        let Some(next) = response.next_page_offset else {
             break;
         };
         page = ScrollPointsBuilder::new(collection).limit(2).offset(next);
@@ -272,8 +273,8 @@ async fn service(client: &Qdrant, collection: &str) -> Outcome {
     assert_eq!(through_alias.result.map(|result| result.count), Some(5));
     client.delete_alias(alias.as_str()).await?;
 
-    let made = client.create_snapshot(collection).await?;
-    let name = made.snapshot_description.ok_or("no snapshot")?.name;
+    let created = client.create_snapshot(collection).await?;
+    let name = created.snapshot_description.ok_or("no snapshot")?.name;
     let listed = client
         .list_snapshots(collection)
         .await?
@@ -304,17 +305,17 @@ async fn service(client: &Qdrant, collection: &str) -> Outcome {
     Ok(())
 }
 
-fn numbers<'a>(ids: impl Iterator<Item = &'a Option<PointId>>) -> Vec<u64> {
+fn numeric_ids<'a>(ids: impl Iterator<Item = &'a Option<PointId>>) -> Vec<u64> {
     ids.map(
         |id| match id.as_ref().and_then(|id| id.point_id_options.as_ref()) {
             Some(PointIdOptions::Num(number)) => *number,
-            other => panic!("not a number: {other:?}"),
+            other => panic!("not a numeric point ID: {other:?}"),
         },
     )
     .collect()
 }
 
-fn plain(payload: &HashMap<String, Value>) -> serde_json::Value {
+fn to_json(payload: &HashMap<String, Value>) -> serde_json::Value {
     Payload::from(payload.clone()).into()
 }
 
@@ -326,12 +327,12 @@ async fn payload(
     let request = GetPointsBuilder::new(collection, vec![id.into()]).with_payload(true);
     let points = client.get_points(request).await?.result;
     assert_eq!(points.len(), 1);
-    Ok(plain(&points[0].payload))
+    Ok(to_json(&points[0].payload))
 }
 
 fn status_code(error: QdrantError) -> i32 {
     match error {
         QdrantError::ResponseError { status } => status.code().into(),
-        other => panic!("no answer of the server: {other}"),
+        other => panic!("expected an error response from the server: {other}"),
     }
 }
