@@ -114,7 +114,7 @@ stage_upgrades() {
 }
 # Each mutant is a deliberate bug in the Raft or the replication core, which the simulation must find.
 stage_mutants() {
-    build_targets release raft_sim replication_sim stand_in_sim
+    build_targets release raft_sim replication_sim degraded_sim
     run_ctest release '^mutants$' 7200
 }
 # Tests the packages in minimal distributions and on a container engine.

@@ -62,7 +62,7 @@ def machine() -> str:
 def flags() -> str:
     presets = json.loads((REPOSITORY / "CMakePresets.json").read_text())["configurePresets"]
     ours = next(preset for preset in presets if preset["name"] == "release")["cacheVariables"]["CMAKE_CXX_FLAGS_RELEASE"]
-    hnswlib_flags = re.search(r'hnswlib_peer.cpp PROPERTIES COMPILE_OPTIONS "([^"]*)"', (REPOSITORY / "src/index/CMakeLists.txt").read_text())
+    hnswlib_flags = re.search(r'hnswlib_baseline.cpp PROPERTIES COMPILE_OPTIONS "([^"]*)"', (REPOSITORY / "src/index/CMakeLists.txt").read_text())
     assert hnswlib_flags is not None
     wheels = [f"{name} {metadata.version(name)}" for name in ("faiss-cpu", "qdrant-edge-py") if list(metadata.distributions(name=name))]
     return f"qdrantd {ours}; hnswlib {hnswlib_flags[1].replace(';', ' ')}; prebuilt wheels: {', '.join(wheels)}"

@@ -21,7 +21,7 @@ CONFINED = {
     "google/protobuf/": ("p2p", "api/grpc"),
     "unicode/": ("text",),
     "libstemmer.h": ("text/stemmer.cpp",),
-    "hnswlib/": ("index/hnswlib_peer.cpp",),
+    "hnswlib/": ("index/testing/hnswlib_baseline.cpp",),
 }
 # Behind one source file of a module each.
 SINGLE_SOURCE = ("spdlog/", "yaml-cpp/", "CLI/")
