@@ -17,6 +17,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 COPY CMakeLists.txt CMakePresets.json ./
 COPY cmake cmake
+COPY docs/reference/openapi docs/reference/openapi
 COPY include include
 COPY proto proto
 COPY src src

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Packs the files of a folder for page_files.cpp: their contents in one file, and a header that names their places.
 
-usage: pack.py FOLDER CONTENT HEADER
+usage: pack.py FOLDER CONTENT HEADER [FILE...]
+
+Each FILE is packed as if it were at the top of FOLDER.
 """
 
 import hashlib
@@ -20,6 +22,7 @@ def main() -> None:
     files = {path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     if "index.html" not in files:
         sys.exit(f"{folder} has no index.html")
+    files.update({Path(extra).name: Path(extra).read_bytes() for extra in sys.argv[4:]})
     whole = bytearray()
     rows = []
     for name in sorted(files, key=lambda name: name.encode()):

@@ -41,7 +41,7 @@ def send(server: ServerProcess, method: str, path: str, key: str | None, body: A
 
 
 def test_only_health_probes_need_no_key(secured: ServerProcess) -> None:
-    for path in ("/", "/healthz", "/livez", "/readyz"):
+    for path in ("/", "/healthz", "/livez", "/readyz", "/openapi.json"):
         assert send(secured, "GET", path, None).status == 200
     for path in ("/collections", "/metrics", "/telemetry", "/no/such/path", "/collections/mine%2f"):
         rejected = send(secured, "GET", path, None)

@@ -25,6 +25,7 @@ constexpr std::array kServer{
     Route{kHead, "/readyz", kOpen, ""},
     Route{kGet, "/dashboard", kOpen, ""},
     Route{kHead, "/dashboard", kOpen, ""},
+    Route{kGet, "/openapi.json", kOpen, ""},
     Route{kGet, "/metrics", kReadAll, ""},
     Route{kHead, "/metrics", kReadAll, ""},
     Route{kGet, "/telemetry", kAny, ""},

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+
+#include <qdrantd/base/assert.hpp>
+#include <qdrantd/ui/web_assets.hpp>
+
 #include "api/rest/codec/monitoring/encode_cluster.hpp"
 #include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
@@ -49,6 +54,15 @@ void ready(const Services& services, Responder responder) {
         });
 }
 
+/// The build packs the document with the files of the web UI, even if it cannot build the web UI.
+void send_openapi(const Services& /*services*/, Request& /*request*/, Responder responder) {
+    const auto* document = ui::find_web_asset("openapi.json");
+    QD_ASSERT(document != nullptr);
+    Response response;
+    response.body = std::string(document->content);
+    responder.send(std::move(response));
+}
+
 }  // namespace
 
 void add_service_routes(Router& router, const Services& services) {
@@ -62,6 +76,7 @@ void add_service_routes(Router& router, const Services& services) {
     router.add_probe("/readyz", [&services](Request&, Responder responder) {
         ready(services, std::move(responder));
     });
+    add_route(router, services, Method::kGet, "/openapi.json", send_openapi);
 }
 
 void add_unimplemented_routes(Router& router) {
