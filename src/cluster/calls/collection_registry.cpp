@@ -21,7 +21,8 @@ Result<CollectionRegistry::CollectionPtr> CollectionRegistry::find(std::string_v
     return found->second;
 }
 
-CollectionRegistry::CollectionPtr CollectionRegistry::find(std::uint64_t uid, std::uint64_t incarnation) const {
+CollectionRegistry::CollectionPtr CollectionRegistry::find(std::uint64_t uid,
+                                                           std::uint64_t incarnation) const {
     const auto current = table();
     const auto found = current->by_incarnation.find({uid, incarnation});
     return found == current->by_incarnation.end() ? nullptr : found->second;

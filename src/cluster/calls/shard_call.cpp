@@ -10,20 +10,22 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
-// Of reads:
+// Flags of a read.
 constexpr int kStaleAllowed = 1;
-constexpr int kHiddenToo = 2;  // of collections alone that hide points
-constexpr int kReported = 4;   // older peers take no notice, and tell nothing
-constexpr int kDetailed = 8;   // beside kReported
-/// Begins an answer with a report; others begin with kVersion.
-constexpr std::uint8_t kReportInFront = 2;
-// What may follow the state of a shard:
-constexpr std::uint8_t kHiddenPoints = 1;
+constexpr int kIncludeDeferred = 2;  // set only for collections that defer points
+constexpr int kReported = 4;         // older peers ignore this flag and send no report
+constexpr int kDetailed = 8;         // only together with kReported
+/// The first byte of a response with a report. Other responses begin with kVersion.
+constexpr std::uint8_t kReportTag = 2;
+// Tags the optional field at the end of an encoded ShardInfo.
+constexpr std::uint8_t kDeferredPointsTag = 1;
 
-Error corrupt() { return {ErrorCode::kFormat, "a call of another peer is damaged"}; }
+Error corrupt() {
+    return {ErrorCode::kFormat, "malformed shard request or response from another peer"};
+}
 
-/// `in` was read from the front of `bytes`.
-Status keep_rest(const ByteReader& in, std::string_view& bytes) {
+/// Removes the prefix of `bytes` that `in` has read.
+Status advance_past(const ByteReader& in, std::string_view& bytes) {
     if (!in.ok()) return corrupt();
     bytes.remove_prefix(bytes.size() - in.left());
     return {};
@@ -68,7 +70,7 @@ Result<ShardAddress> consume_address(std::string_view& bytes) {
     const auto shard = in.varint();
     if (version != kVersion || shard > UINT32_MAX) return corrupt();
     address.shard = ShardId(static_cast<std::uint32_t>(shard));
-    QD_TRY(keep_rest(in, bytes));
+    QD_TRY(advance_past(in, bytes));
     return address;
 }
 
@@ -80,12 +82,12 @@ void append_write_options(const collection::WriteOptions& options, std::string& 
     writer.varint(options.routing_version);
     writer.u8(options.deadline.is_never() ? 0 : 1);
     if (options.deadline.is_never()) return;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(options.deadline.left());
-    writer.varint(static_cast<std::uint64_t>(left.count()));
+    const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(options.deadline.left());
+    writer.varint(static_cast<std::uint64_t>(left_ms.count()));
 }
 
 Result<collection::WriteOptions> consume_write_options(std::string_view& bytes, Deadline call) {
-    constexpr std::uint64_t kLongestMs = 365ULL * 24 * 3600 * 1000;
+    constexpr std::uint64_t kTimeoutMsMax = 365ULL * 24 * 3600 * 1000;
     ByteReader in(bytes);
     collection::WriteOptions options;
     options.wait = in.u8() != 0;
@@ -93,20 +95,21 @@ Result<collection::WriteOptions> consume_write_options(std::string_view& bytes, 
     options.id.counter = in.varint();
     options.routing_version = in.varint();
     if (in.u8() != 0) {
-        const auto left = std::min(in.varint(), kLongestMs);
+        const auto left_ms = std::min(in.varint(), kTimeoutMsMax);
         options.deadline =
-            Deadline::after(std::chrono::milliseconds(static_cast<std::int64_t>(left)));
+            Deadline::after(std::chrono::milliseconds(static_cast<std::int64_t>(left_ms)));
     }
     if (!call.is_never()) {
         options.deadline =
             Deadline::at(std::min(options.deadline.when(), call.when() - kWriteGrace));
     }
-    QD_TRY(keep_rest(in, bytes));
+    QD_TRY(advance_past(in, bytes));
     return options;
 }
 
 void append_read_options(const collection::ReadOptions& options, std::string& out) {
-    int flags = (options.stale_allowed ? kStaleAllowed : 0) | (options.include_deferred ? kHiddenToo : 0);
+    int flags = (options.stale_allowed ? kStaleAllowed : 0) |
+                (options.include_deferred ? kIncludeDeferred : 0);
     if (options.report) flags |= kReported | (options.report->detailed() ? kDetailed : 0);
     ByteWriter(out).u8(static_cast<std::uint8_t>(flags));
 }
@@ -115,34 +118,34 @@ Result<collection::ReadOptions> consume_read_options(std::string_view& bytes, De
     ByteReader in(bytes);
     const auto flags = in.u8();
     collection::ReadOptions options{deadline, (flags & kStaleAllowed) != 0,
-                                    (flags & kHiddenToo) != 0};
+                                    (flags & kIncludeDeferred) != 0};
     if ((flags & kReported) != 0) {
         options.report =
             std::make_shared<model::StageReport>(std::string(), 0, (flags & kDetailed) != 0);
     }
-    QD_TRY(keep_rest(in, bytes));
+    QD_TRY(advance_past(in, bytes));
     return options;
 }
 
-std::string prepend_read_report(const model::ReadReport& report, std::string_view answer) {
-    std::string told;
-    model::append_report(report, told);
+std::string prepend_read_report(const model::ReadReport& report, std::string_view response) {
+    std::string encoded_report;
+    model::append_report(report, encoded_report);
     std::string out;
-    out.reserve(1 + 10 + told.size() + answer.size());
+    out.reserve(1 + 10 + encoded_report.size() + response.size());
     ByteWriter writer(out);
-    writer.u8(kReportInFront);
-    writer.str(told);
-    out.append(answer);
+    writer.u8(kReportTag);
+    writer.str(encoded_report);
+    out.append(response);
     return out;
 }
 
-Result<std::optional<model::ReadReport>> consume_read_report(std::string& answer) {
-    ByteReader in(answer);
-    if (in.u8() != kReportInFront) return std::optional<model::ReadReport>();
-    const auto told = in.str();
+Result<std::optional<model::ReadReport>> consume_read_report(std::string& response) {
+    ByteReader in(response);
+    if (in.u8() != kReportTag) return std::optional<model::ReadReport>();
+    const auto encoded_report = in.str();
     if (!in.ok()) return corrupt();
-    QD_ASSIGN(auto report, model::read_report(told));
-    answer.erase(0, answer.size() - in.left());
+    QD_ASSIGN(auto report, model::read_report(encoded_report));
+    response.erase(0, response.size() - in.left());
     return std::optional(std::move(report));
 }
 
@@ -163,19 +166,19 @@ Result<WaitIndexedRequest> decode_wait_indexed_request(std::string_view bytes) {
     return index;
 }
 
-void append_writes_drained_request(const WritesDrainedRequest& asked, std::string& out) {
+void append_writes_drained_request(const WritesDrainedRequest& request, std::string& out) {
     ByteWriter writer(out);
-    writer.varint(asked.applied);
-    writer.varint(asked.keys_version);
+    writer.varint(request.applied);
+    writer.varint(request.keys_version);
 }
 
 Result<WritesDrainedRequest> decode_writes_drained_request(std::string_view bytes) {
     ByteReader in(bytes);
-    WritesDrainedRequest asked;
-    asked.applied = in.varint();
-    asked.keys_version = in.varint();
+    WritesDrainedRequest request;
+    request.applied = in.varint();
+    request.keys_version = in.varint();
     if (!in.ok() || !in.at_end()) return corrupt();
-    return asked;
+    return request;
 }
 
 std::string encode_changed_points(const shard::ChangedPoints& changed) {
@@ -189,7 +192,7 @@ Result<shard::ChangedPoints> decode_changed_points(std::string_view bytes) {
     ByteReader in(bytes);
     shard::ChangedPoints changed;
     changed.until = OpSeq(in.varint());
-    QD_TRY(keep_rest(in, bytes));
+    QD_TRY(advance_past(in, bytes));
     QD_ASSIGN(auto points, model::read_wire<model::RetrieveRequest>(bytes));
     changed.ids = std::move(points.ids);
     return changed;
@@ -241,10 +244,11 @@ std::string encode_shard_info(const shard::ShardInfo& info) {
     writer.u8(info.optimizing ? 1 : 0);
     writer.str(info.failure);
     put_table(info.indexed_payloads, writer, [&](auto points) { writer.varint(points); });
-    put_table(info.failed_indexes, writer, [&](const auto& why) { writer.str(why); });
-    // Peers that do not know it have no collections that hide points.
+    put_table(info.failed_indexes, writer, [&](const auto& reason) { writer.str(reason); });
+    // The field is omitted when zero: peers that do not know it have no collections that defer
+    // points.
     if (info.deferred_points > 0) {
-        writer.u8(kHiddenPoints);
+        writer.u8(kDeferredPointsTag);
         writer.varint(info.deferred_points);
     }
     return out;
@@ -263,7 +267,7 @@ Result<shard::ShardInfo> decode_shard_info(std::string_view bytes) {
     QD_TRY(take_table(info.indexed_payloads, in, [&] { return in.varint(); }));
     QD_TRY(take_table(info.failed_indexes, in, [&] { return std::string(in.str()); }));
     if (in.ok() && !in.at_end()) {
-        if (in.u8() != kHiddenPoints) return corrupt();
+        if (in.u8() != kDeferredPointsTag) return corrupt();
         info.deferred_points = in.varint();
     }
     if (!in.ok() || !in.at_end()) return corrupt();

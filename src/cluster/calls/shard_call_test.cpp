@@ -6,7 +6,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-TEST(ShardCall, HeadsComeBackAndLeaveTheRequest) {
+TEST(ShardCall, RoundTripsHeadersAndLeavesTheRequest) {
     const ShardAddress address{70, UINT64_MAX, ShardId(3)};
     std::string body;
     append_address(address, body);
@@ -33,7 +33,7 @@ TEST(ShardCall, HeadsComeBackAndLeaveTheRequest) {
     EXPECT_EQ(rest, "request");
 }
 
-TEST(ShardCall, AWriteDoesNotOutliveItsCall) {
+TEST(ShardCall, WriteDeadlineDoesNotExceedCallDeadline) {
     std::string body;
     append_write_options({true, Deadline::after(std::chrono::seconds(60)), {}}, body);
     const auto call = Deadline::after(std::chrono::seconds(20));
@@ -44,7 +44,7 @@ TEST(ShardCall, AWriteDoesNotOutliveItsCall) {
     EXPECT_LE(consume_write_options(rest, later)->deadline.left(), std::chrono::seconds(60));
 }
 
-TEST(ShardCall, AnswersComeBack) {
+TEST(ShardCall, RoundTripsResponses) {
     shard::ShardInfo info;
     info.points = 1;
     info.slots = 2;
@@ -62,13 +62,13 @@ TEST(ShardCall, AnswersComeBack) {
     const auto plain = encode_shard_info(info);
     info.deferred_points = 400;
     EXPECT_TRUE(encode_shard_info(info).starts_with(plain));
-    const auto back = decode_shard_info(encode_shard_info(info));
-    ASSERT_TRUE(back.ok());
-    EXPECT_EQ(back->deferred_points, 400U);
-    EXPECT_EQ(encode_shard_info(*back), encode_shard_info(info));
-    EXPECT_EQ(back->applied, OpSeq(7));
-    EXPECT_EQ(back->indexed_payloads, info.indexed_payloads);
-    EXPECT_EQ(back->failed_indexes, info.failed_indexes);
+    const auto decoded = decode_shard_info(encode_shard_info(info));
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_EQ(decoded->deferred_points, 400U);
+    EXPECT_EQ(encode_shard_info(*decoded), encode_shard_info(info));
+    EXPECT_EQ(decoded->applied, OpSeq(7));
+    EXPECT_EQ(decoded->indexed_payloads, info.indexed_payloads);
+    EXPECT_EQ(decoded->failed_indexes, info.failed_indexes);
     EXPECT_EQ(*decode_number_response(encode_number_response(UINT64_MAX)), UINT64_MAX);
     std::string index;
     const model::FieldSchema schema{model::FieldType::kFloat, true};
@@ -77,7 +77,7 @@ TEST(ShardCall, AnswersComeBack) {
     EXPECT_EQ(decode_wait_indexed_request(index)->applied, 300U);
 }
 
-TEST(ShardCall, CutBytesAreRefused) {
+TEST(ShardCall, RejectsTruncatedInput) {
     const auto info = encode_shard_info({});
     for (std::size_t size = 0; size < info.size(); ++size)
         EXPECT_FALSE(decode_shard_info(std::string_view(info).substr(0, size)).ok());
@@ -90,7 +90,7 @@ TEST(ShardCall, CutBytesAreRefused) {
     EXPECT_FALSE(decode_wait_indexed_request("").ok());
 }
 
-TEST(ShardCall, WhatReshardingAsksForKeepsItsMeaning) {
+TEST(ShardCall, RoundTripsReshardingResponses) {
     const shard::ChangedPoints changed{{model::PointId(3), model::PointId(7)}, OpSeq(900)};
     const auto read = decode_changed_points(encode_changed_points(changed)).value();
     EXPECT_EQ(read.ids, changed.ids);
@@ -102,37 +102,37 @@ TEST(ShardCall, WhatReshardingAsksForKeepsItsMeaning) {
     EXPECT_FALSE(decode_routing_versions("x").ok());
 }
 
-TEST(ShardCall, ReportsAreAskedForAndStandInFrontOfTheAnswer) {
+TEST(ShardCall, RequestsAndPrependsReadReports) {
     collection::ReadOptions options;
     std::string plain;
     append_read_options(options, plain);
     options.report = std::make_shared<model::StageReport>("query", 0, true);
     std::string body;
     append_read_options(options, body);
-    EXPECT_EQ(plain.size(), body.size());  // older peers read the same
+    EXPECT_EQ(plain.size(), body.size());  // older peers can still decode it
     std::string_view bytes = body;
-    const auto taken = consume_read_options(bytes, Deadline::never());
-    ASSERT_TRUE(taken.ok());
-    ASSERT_NE(taken->report, nullptr);
-    EXPECT_TRUE(taken->report->detailed());
+    const auto decoded = consume_read_options(bytes, Deadline::never());
+    ASSERT_TRUE(decoded.ok());
+    ASSERT_NE(decoded->report, nullptr);
+    EXPECT_TRUE(decoded->report->detailed());
     model::ReadReport report;
     report.payloads_read = 5;
-    auto answer = prepend_read_report(report, "\x01the answer");
-    const auto told = consume_read_report(answer);
-    ASSERT_TRUE(told.ok());
-    ASSERT_TRUE(told->has_value());
-    EXPECT_EQ((*told)->payloads_read, 5U);
-    EXPECT_EQ(answer, "\x01the answer");
+    auto response = prepend_read_report(report, "\x01the answer");
+    const auto consumed = consume_read_report(response);
+    ASSERT_TRUE(consumed.ok());
+    ASSERT_TRUE(consumed->has_value());
+    EXPECT_EQ((*consumed)->payloads_read, 5U);
+    EXPECT_EQ(response, "\x01the answer");
 }
 
-TEST(ShardCall, AnswersOfOlderPeersTellNothing) {
-    std::string answer("\x01 an answer");
-    const auto told = consume_read_report(answer);
-    ASSERT_TRUE(told.ok());
-    EXPECT_FALSE(told->has_value());
-    EXPECT_EQ(answer, "\x01 an answer");
-    std::string cut("\x02\x7f", 2);
-    EXPECT_FALSE(consume_read_report(cut).ok());
+TEST(ShardCall, AcceptsResponseWithoutReportFromOlderPeer) {
+    std::string response("\x01 an answer");
+    const auto consumed = consume_read_report(response);
+    ASSERT_TRUE(consumed.ok());
+    EXPECT_FALSE(consumed->has_value());
+    EXPECT_EQ(response, "\x01 an answer");
+    std::string truncated("\x02\x7f", 2);
+    EXPECT_FALSE(consume_read_report(truncated).ok());
 }
 
 }  // namespace

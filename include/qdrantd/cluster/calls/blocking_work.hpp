@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What work that takes long shares: files that go again, and answers that are waited for.
-// Thread safety: free functions; a Leftover belongs to one thread.
+// Helpers for long-running, blocking work such as snapshots and backups: waiting for asynchronous
+// replies and removing temporary files.
+// Thread safety: the free functions are thread-safe; a TempPathGuard belongs to one thread.
 #pragma once
 
 #include <functional>
@@ -13,44 +14,45 @@
 
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/log.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/log.hpp>
 #include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
-/// For a change of the metadata that the work needs.
+/// How long blocking work waits for a metadata change to commit.
 inline constexpr Duration kMetadataChangeTimeout = std::chrono::seconds(60);
 
 inline Error collection_not_found(std::string_view name) {
     return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
 }
 
-/// Waits for the answer of a call; it comes, for every service answers what it still has when it
-/// stops. `check_cancelled` may end the waiting before.
+/// Blocks until `call` replies. The reply always arrives, because every service fails its pending
+/// requests when it stops. An error from `check_cancelled` ends the wait early.
 template <typename T, typename Call>
 Result<T> await_reply(Call&& call, const std::function<Status()>& check_cancelled = {}) {
     auto promise = std::make_shared<std::promise<Result<T>>>();
-    auto answer = promise->get_future();
+    auto future = promise->get_future();
     call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
     while (check_cancelled &&
-           answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
+           future.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
         QD_TRY(check_cancelled());
-    return answer.get();
+    return future.get();
 }
 
-/// Answers where the work fails; what goes well answers by itself, or goes on in another lane.
+/// Runs `work` on `pool`, and replies only if the work fails or cannot be posted. On success, the
+/// work itself must reply or pass the request on.
 template <typename T>
-void post_or_reply_error(ThreadPool& lane, const std::shared_ptr<Reply<T>>& answer,
-             std::function<Status()> work) {
-    const auto posted = lane.post([answer, work = std::move(work)] {
-        auto done = work();
-        if (!done.ok()) (*answer)(std::move(done).error());
+void post_or_reply_error(ThreadPool& pool, const std::shared_ptr<Reply<T>>& reply,
+                         std::function<Status()> work) {
+    const auto posted = pool.post([reply, work = std::move(work)] {
+        auto status = work();
+        if (!status.ok()) (*reply)(std::move(status).error());
     });
-    if (!posted.ok()) (*answer)(posted.error());
+    if (!posted.ok()) (*reply)(posted.error());
 }
 
-/// Removes a file or folder when it goes out of scope.
+/// Removes a file or directory when it goes out of scope.
 class TempPathGuard {
   public:
     explicit TempPathGuard(std::string path) : path_(std::move(path)) {}
@@ -59,7 +61,8 @@ class TempPathGuard {
     ~TempPathGuard() {
         const auto removed = storage::remove_tree(path_);
         if (!removed.ok())
-            log_warn("cluster", "snapshot_leftover", "error={:?}", describe(removed.error()));
+            log_warn("cluster", "snapshot_temp_not_removed", "path={:?} error={:?}", path_,
+                     describe(removed.error()));
     }
 
   private:

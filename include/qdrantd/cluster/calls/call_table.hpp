@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who answers which kind of call of other peers. How to use: serve() and set_listener() while the node is
-// put together, then hand it to the network. Thread safety: serve() and set_listener() before the first
-// call only. Ownership: owns the functions. Errors: kUnsupported for a kind that nobody serves.
+// Dispatches calls from other peers to the handler registered for their kind.
+// How to use: call serve() and set_listener() during start-up, then pass the table to the network.
+// Thread safety: serve() and set_listener() may be used only before the first call arrives.
+// Ownership: owns the handlers.
+// Errors: kUnsupported for a kind without a handler.
 #pragma once
 
 #include <functional>
@@ -20,7 +22,7 @@ class CallTable final : public PeerCallHandler {
         std::function<void(PeerId from, std::string body, Deadline, Reply<std::string>)>;
     using Listener = std::function<void(PeerId from, std::string message)>;
 
-    void serve(CallKind kind, RequestHandler answerer) { handlers_[kind] = std::move(answerer); }
+    void serve(CallKind kind, RequestHandler handler) { handlers_[kind] = std::move(handler); }
     void set_listener(Listener listener) { listener_ = std::move(listener); }
 
     void handle(PeerId from, CallKind kind, std::string body, Deadline deadline,

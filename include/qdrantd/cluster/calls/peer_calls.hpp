@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls and messages between peers that do not go through consensus: requests to shards elsewhere,
-// replication, reports. p2p carries them, many under way, on one stream per pair of peers. How to
-// use: call() with bytes of model/wire.hpp; the other side's PeerCallHandler answers. Thread
-// safety: all methods; none blocks. Ownership: bodies are handed over. Errors: those of the other
-// side with their code, reason, text and time to wait; kUnavailable where the peer cannot be
-// reached, the stream broke before the answer came or too much waits for it; kTimeout past the
-// deadline. Unless the reason is kNotSentText, a failed call may have been executed: repeat a write
-// only under the same OperationId.
+// RPCs and one-way messages between peers that bypass consensus: requests to remote shards,
+// replication and reports. The p2p module multiplexes them on one stream per pair of peers.
+// How to use: call() with a body encoded by model/wire.hpp; the remote PeerCallHandler responds.
+// Thread safety: all methods; none blocks.
+// Ownership: takes ownership of the bodies.
+// Errors: remote errors keep their code, reason, message and retry delay. kUnavailable if the peer
+// is unreachable, the stream broke before the response arrived, or too much is queued for the peer;
+// kTimeout after the deadline. Unless the reason is kNotSentText, a failed call may have been
+// executed, so retry a write only with the same OperationId.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 
-/// What is asked. The numbers are part of the wire format.
+/// The type of a request. The values are part of the wire format.
 enum class CallKind : std::uint8_t {
     kUpdate = 1,
     kQuery = 2,
@@ -66,21 +67,21 @@ class PeerCalls {
   public:
     virtual ~PeerCalls() = default;
 
-    /// `reply` comes on a thread of the network and must not block. Cancelling `deadline` ends the
-    /// call with kTimeout, and stops a read on the other peer.
+    /// `reply` runs on a network thread and must not block. Cancelling `deadline` fails the call
+    /// with kTimeout and stops a read on the remote peer.
     virtual void call(PeerId to, CallKind kind, std::string body, Deadline deadline,
                       Reply<std::string> reply) = 0;
-    /// One way. May be lost; what arrives keeps its order while the stream lives. Dropped where too
-    /// much waits.
+    /// Sends a one-way message, which may be lost. Messages on the same stream arrive in order. The
+    /// message is dropped if too much is queued for the peer.
     virtual void send_message(PeerId to, std::string message) = 0;
-    /// Whether the peer's port refused the last try to reach it: its process is gone.
+    /// Whether the peer refused the last connection attempt, which means that its process is down.
     [[nodiscard]] virtual bool connection_refused(PeerId peer) const = 0;
-    /// Whether the peer has given no sign of life for as long as a connection may take to open,
-    /// though it was asked for one: it is stopped or cut off.
+    /// Whether the peer has ignored heartbeats for longer than the connect timeout, which means
+    /// that it is paused or partitioned.
     [[nodiscard]] virtual bool unresponsive(PeerId /*peer*/) const { return false; }
 };
 
-/// What answers calls of other peers. Called on threads of the network; must not block.
+/// Handles calls from other peers. The methods run on network threads and must not block.
 class PeerCallHandler {
   public:
     virtual ~PeerCallHandler() = default;

@@ -1,30 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-// A reply that the work or the deadline gives, whichever comes first. How to use: keep what make()
-// returns as the reply of the work. Thread safety: all methods. Ownership: kept by whoever answers.
+// Wraps a reply so that it is called once: by the work or at the deadline, whichever comes first.
+// How to use: pass the result of make() to the work as its reply.
+// Thread safety: all methods.
+// Ownership: the returned reply owns the state.
 #pragma once
 
 #include <memory>
 #include <mutex>
 #include <utility>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
 
 namespace qdrantd::cluster {
 
 template <typename T>
 class TimedReply {
   public:
-    /// At `deadline` the answer is `late`.
-    static Reply<T> make(Reply<T> reply, Deadline deadline, Result<T> late) {
+    /// If the work has not replied by `deadline`, `reply` receives `timeout_result`.
+    static Reply<T> make(Reply<T> reply, Deadline deadline, Result<T> timeout_result) {
         if (deadline.is_never()) return reply;
         auto timed = std::make_shared<TimedReply>(std::move(reply));
-        // Held weakly, so that an answered reply does not live until its deadline.
-        Timer::instance().at(deadline.when(), [held = std::weak_ptr<TimedReply>(timed),
-                                               late = std::move(late)]() mutable {
-            if (const auto waiting = held.lock()) waiting->complete(std::move(late));
-        });
+        // The timer holds a weak reference, so that a completed reply is freed before its deadline.
+        Timer::instance().at(deadline.when(),
+                             [weak = std::weak_ptr<TimedReply>(timed),
+                              timeout_result = std::move(timeout_result)]() mutable {
+                                 if (const auto pending = weak.lock())
+                                     pending->complete(std::move(timeout_result));
+                             });
         return [timed = std::move(timed)](Result<T> result) { timed->complete(std::move(result)); };
     }
 
