@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <qdrantd/cluster/routing/in_flight_requests.hpp>
-#include <qdrantd/base/metrics.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/metrics.hpp>
+#include <qdrantd/cluster/routing/in_flight_requests.hpp>
 
 namespace qdrantd::cluster {
 

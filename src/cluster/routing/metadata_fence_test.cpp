@@ -92,7 +92,7 @@ TEST_F(MetadataFenceTest, OutdatedRoutesHoldUpOnlyTheirCollection) {
     EXPECT_TRUE(held.get().ok());
 }
 
-TEST_F(MetadataFenceTest, TheWaitIsBoundedInTimeAndNumberAndEndsOnStop) {
+TEST_F(MetadataFenceTest, BoundsWaitTimeAndWaiterCountAndFailsOnStop) {
     const auto expired = wait("docs", Deadline::after(std::chrono::milliseconds(1))).get();
     ASSERT_FALSE(expired.ok());
     EXPECT_EQ(expired.error().code, ErrorCode::kUnavailable);

@@ -5,10 +5,9 @@
 
 namespace qdrantd::cluster {
 
-std::shared_ptr<collection::ShardClient> make_remote_shard_client(PeerCalls* calls, AppliedIndexGetter applied,
-                                                         const std::string& collection,
-                                                         const meta::CollectionRecord& record,
-                                                         const meta::ShardPlacement& placement) {
+std::shared_ptr<collection::ShardClient> make_remote_shard_client(
+    PeerCalls* calls, AppliedIndexGetter applied, const std::string& collection,
+    const meta::CollectionRecord& record, const meta::ShardPlacement& placement) {
     std::string reason = "which has no replica";
     const auto holders = placement.peers();
     if (holders.size() == 1) {

@@ -5,10 +5,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/shard_call.hpp>
 
 #include "cluster/routing/routed_read.hpp"
 #include "cluster/routing/routed_write.hpp"
@@ -19,9 +19,9 @@ namespace {
 
 using replication::ReplicaState;
 
-constexpr Duration kSuspicion = std::chrono::seconds(3);
+constexpr Duration kSuspicionPeriod = std::chrono::seconds(3);
 
-ReplicaRouter::Dependencies complete(ReplicaRouter::Dependencies deps) {
+ReplicaRouter::Dependencies with_defaults(ReplicaRouter::Dependencies deps) {
     QD_ASSERT(deps.retries != nullptr);
     if (!deps.open) deps.open = std::make_shared<InFlightRequests>();
     return deps;
@@ -34,28 +34,30 @@ std::vector<PeerId> plan_read(ReplicaRouter::Shared& shared, ReadPlan plan, std:
     const auto& deps = shared.deps;
     const auto set = deps.set();
     std::vector<PeerId> members;
-    std::vector<PeerId> others;  // copies that lag, for the very last
-    for (const auto& copy : set->replicas) {
-        if (copy.state == ReplicaState::kDropped || copy.state == ReplicaState::kListener) continue;
-        (copy.in_sync ? members : others).push_back(copy.peer);
+    std::vector<PeerId> others;  // lagging replicas, the last resort
+    for (const auto& replica : set->replicas) {
+        if (replica.state == ReplicaState::kDropped || replica.state == ReplicaState::kListener)
+            continue;
+        (replica.in_sync ? members : others).push_back(replica.peer);
     }
     std::erase_if(members, [&](PeerId peer) { return is_unresponsive(deps, peer); });
     std::erase_if(others, [&](PeerId peer) { return is_unresponsive(deps, peer); });
     std::map<PeerId, TimePoint> suspects;
     if (set->replicas.size() > 1) suspects = *shared.suspects.read();
     const auto is_bad = [&](PeerId peer) {
-        const auto at = suspects.find(peer);
-        return (at != suspects.end() && at->second > now) || deps.connection_refused(peer);
+        const auto entry = suspects.find(peer);
+        return (entry != suspects.end() && entry->second > now) || deps.connection_refused(peer);
     };
-    // One whose index still catches up searches slowly.
-    enum class Worth : std::uint8_t { kGood, kSlow, kBad };
-    using Rank = std::pair<Worth, std::uint64_t>;
+    // A replica whose index is still catching up searches slowly.
+    enum class Health : std::uint8_t { kGood, kSlow, kBad };
+    using Rank = std::pair<Health, std::uint64_t>;
     const auto rank = [&](PeerId peer) -> Rank {
-        auto worth = set->find(peer)->state == ReplicaState::kActive ? Worth::kGood : Worth::kSlow;
-        if (peer != deps.self && is_bad(peer)) worth = Worth::kBad;
-        if (affinity != 0) return {worth, checksum64(std::to_string(peer.value), affinity)};
-        if (peer == deps.self) return {worth, 0};
-        return {worth, peer == set->primary ? 1 : 2};
+        auto health =
+            set->find(peer)->state == ReplicaState::kActive ? Health::kGood : Health::kSlow;
+        if (peer != deps.self && is_bad(peer)) health = Health::kBad;
+        if (affinity != 0) return {health, checksum64(std::to_string(peer.value), affinity)};
+        if (peer == deps.self) return {health, 0};
+        return {health, peer == set->primary ? 1 : 2};
     };
     const auto by_rank = [&](PeerId a, PeerId b) { return rank(a) < rank(b); };
     std::stable_sort(members.begin(), members.end(), by_rank);
@@ -71,15 +73,16 @@ bool redirect_to_primary(ReplicaRouter::Shared& shared, std::vector<PeerId>& pla
     const auto& deps = shared.deps;
     const auto set = deps.set();
     if (plan.size() < 2 || plan[0] != deps.self || plan[1] != set->primary) return false;
-    // It may stand second for want of a better one.
-    if (set->find(plan[1])->state != ReplicaState::kActive || deps.connection_refused(plan[1])) return false;
+    // The primary may rank second only because no better replica exists.
+    if (set->find(plan[1])->state != ReplicaState::kActive || deps.connection_refused(plan[1]))
+        return false;
     {
         const auto suspects = shared.suspects.read();
-        const auto at = suspects->find(plan[1]);
-        if (at != suspects->end() && at->second > now) return false;
+        const auto entry = suspects->find(plan[1]);
+        if (entry != suspects->end() && entry->second > now) return false;
     }
-    const auto here = deps.replica_on(deps.self);
-    if (!here || !here->has_unapplied_entries()) return false;
+    const auto local = deps.replica_on(deps.self);
+    if (!local || !local->has_unapplied_entries()) return false;
     if (++shared.redirected_reads > kRedirectedReadsMax) {
         --shared.redirected_reads;
         return false;
@@ -98,17 +101,17 @@ bool is_unreachable(const ReplicaRouter::Dependencies& deps, PeerId peer) {
 
 std::optional<Error> all_unreachable_error(const ReplicaRouter::Dependencies& deps) {
     std::string peers;
-    bool gone = true;
-    for (const auto& copy : deps.set()->replicas) {
-        if (!copy.in_sync) continue;
-        if (!is_unreachable(deps, copy.peer)) return std::nullopt;
-        gone = gone && deps.connection_refused(copy.peer);
-        peers += fmt::format("{}{}", peers.empty() ? "" : ", ", copy.peer.value);
+    bool all_down = true;
+    for (const auto& replica : deps.set()->replicas) {
+        if (!replica.in_sync) continue;
+        if (!is_unreachable(deps, replica.peer)) return std::nullopt;
+        all_down = all_down && deps.connection_refused(replica.peer);
+        peers += fmt::format("{}{}", peers.empty() ? "" : ", ", replica.peer.value);
     }
     if (peers.empty()) return no_active_replica(deps);
     return Error{ErrorCode::kUnavailable,
-                 fmt::format("shard {} is on peer {}, which does not {}", deps.shard.value, peers,
-                             gone ? "run" : "answer")};
+                 fmt::format("shard {} is on peer {}, which {}", deps.shard.value, peers,
+                             all_down ? "is not running" : "is not responding")};
 }
 
 Error no_active_replica(const ReplicaRouter::Dependencies& deps) {
@@ -133,11 +136,11 @@ bool is_shard_moving(const Error& error) {
 }
 
 void record_unresponsive_peers(const ReplicaRouter::Dependencies& deps, ReadFailures& read) {
-    for (const auto& copy : deps.set()->replicas) {
-        if (!copy.in_sync || !is_unresponsive(deps, copy.peer)) continue;
-        read.asked.insert(copy.peer);
-        read.failures[copy.peer] = "it gives no sign of life";
-        if (!read.last) read.last = Error{ErrorCode::kUnavailable, read.failures[copy.peer]};
+    for (const auto& replica : deps.set()->replicas) {
+        if (!replica.in_sync || !is_unresponsive(deps, replica.peer)) continue;
+        read.attempted.insert(replica.peer);
+        read.failures[replica.peer] = "the peer is not responding";
+        if (!read.last) read.last = Error{ErrorCode::kUnavailable, read.failures[replica.peer]};
     }
 }
 
@@ -146,7 +149,7 @@ Error read_error(const ReplicaRouter::Shared& shared, const ReadFailures& read) 
     if (last && !may_catch_up(*last)) {
         auto error = *last;
         error.message = fmt::format("{} of {} read operations failed:", read.failures.size(),
-                                    read.asked.size());
+                                    read.attempted.size());
         for (const auto& [peer, failure] : read.failures)
             error.message += fmt::format("\n  peer {}: {}", peer.value, failure);
         return error;
@@ -162,16 +165,16 @@ Error read_error(const ReplicaRouter::Shared& shared, const ReadFailures& read) 
 }
 
 void suspect(ReplicaRouter::Shared& shared, PeerId peer, TimePoint now) {
-    (*shared.suspects.lock())[peer] = now + kSuspicion;
+    (*shared.suspects.lock())[peer] = now + kSuspicionPeriod;
 }
 
 ReplicaRouter::ReplicaRouter(Dependencies deps)
-    : shared_(std::make_shared<Shared>(complete(std::move(deps)))) {}
+    : shared_(std::make_shared<Shared>(with_defaults(std::move(deps)))) {}
 
 Status ReplicaRouter::usable() const {
     const auto pass = shared_->enter();
     if (!pass) return InFlightRequests::stopping();
-    if (auto away = all_unreachable_error(shared_->deps)) return std::move(*away);
+    if (auto unreachable = all_unreachable_error(shared_->deps)) return std::move(*unreachable);
     return {};
 }
 
@@ -190,8 +193,8 @@ void read(const std::shared_ptr<ReplicaRouter::Shared>& shared,
           const collection::ReadOptions& options, Reply<T> reply) {
     RoutedRead<T>::start(
         shared, options, StaleReadPolicy::kWhenPartitioned,
-        [method, request = std::move(request)](auto& copy, auto how, auto answer) {
-            (copy.*method)(request, how, std::move(answer));
+        [method, request = std::move(request)](auto& replica, auto read_options, auto on_result) {
+            (replica.*method)(request, read_options, std::move(on_result));
         },
         std::move(reply));
 }
@@ -229,25 +232,31 @@ void ReplicaRouter::facet(model::FacetRequest request, collection::ReadOptions o
 }
 
 void ReplicaRouter::info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) {
-    // An old copy knows about how many points there are, but requests for them fail.
-    auto told = [shared = shared_,
-                 reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
+    // A stale replica still knows the approximate point count, so the info is returned with a
+    // failure that says why requests for the points fail.
+    auto add_failure = [shared = shared_,
+                        reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
         const auto pass = shared->enter();
         if (pass && info.ok() && info->failure.empty()) {
-            if (auto away = all_unreachable_error(shared->deps)) info->failure = std::move(away->message);
+            if (auto unreachable = all_unreachable_error(shared->deps))
+                info->failure = std::move(unreachable->message);
         }
         reply(std::move(info));
     };
     RoutedRead<shard::ShardInfo>::start(
         shared_, options, StaleReadPolicy::kAfterFirstRound,
-        [](auto& copy, auto how, auto answer) { copy.info(how, std::move(answer)); },
-        std::move(told));
+        [](auto& replica, auto read_options, auto on_result) {
+            replica.info(read_options, std::move(on_result));
+        },
+        std::move(add_failure));
 }
 
 void ReplicaRouter::sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) {
     RoutedRead<model::StoredSizes>::start(
         shared_, options, StaleReadPolicy::kAfterFirstRound,
-        [](auto& copy, auto how, auto answer) { copy.sizes(how, std::move(answer)); },
+        [](auto& replica, auto read_options, auto on_result) {
+            replica.sizes(read_options, std::move(on_result));
+        },
         std::move(reply));
 }
 
@@ -258,37 +267,43 @@ void ReplicaRouter::when_indexed(const model::JsonPath& path, const model::Field
     if (!pass) return reply(InFlightRequests::stopping());
     std::vector<std::pair<PeerId, std::shared_ptr<collection::ShardClient>>> replicas;
     const auto& deps = shared_->deps;
-    for (const auto& copy : deps.set()->replicas) {
-        if (!copy.in_sync || (copy.peer != deps.self && deps.connection_refused(copy.peer))) continue;
-        if (auto client = deps.replica_on(copy.peer))
-            replicas.emplace_back(copy.peer, std::move(client));
+    for (const auto& replica : deps.set()->replicas) {
+        if (!replica.in_sync ||
+            (replica.peer != deps.self && deps.connection_refused(replica.peer)))
+            continue;
+        if (auto client = deps.replica_on(replica.peer))
+            replicas.emplace_back(replica.peer, std::move(client));
     }
     auto gather = Gather<Result<OpSeq>>::make(
-        replicas.size(), [reply = std::move(reply)](Result<std::vector<Result<OpSeq>>> all) mutable {
-            Result<OpSeq> sum = OpSeq();
-            for (auto& one : *all) {
-                if (!one.ok() && !is_replica_specific(one.error())) return reply(std::move(one));
-                if (!one.ok()) {
-                    sum = Error{ErrorCode::kTimeout,
-                                "a replica did not answer: " + one.error().message};
-                } else if (sum.ok()) {
-                    sum = std::max(*sum, *one);
+        replicas.size(),
+        [reply = std::move(reply)](Result<std::vector<Result<OpSeq>>> results) mutable {
+            Result<OpSeq> combined = OpSeq();
+            for (auto& result : *results) {
+                if (!result.ok() && !is_replica_specific(result.error()))
+                    return reply(std::move(result));
+                if (!result.ok()) {
+                    combined = Error{ErrorCode::kTimeout,
+                                     "a replica did not respond: " + result.error().message};
+                } else if (combined.ok()) {
+                    combined = std::max(*combined, *result);
                 }
             }
-            reply(std::move(sum));
+            reply(std::move(combined));
         });
     std::size_t number = 0;
-    for (const auto& [peer, copy] : replicas) {
-        copy->when_indexed(path, schema, deadline,
-                           [part = gather->part(number++), shared = shared_,
-                            peer = peer](Result<OpSeq> done) mutable {
-                               // Gone meanwhile: it builds the index when it is back.
-                               const auto still = shared->enter();
-                               if (still && !done.ok() && is_replica_specific(done.error()) &&
-                                   peer != shared->deps.self && shared->deps.connection_refused(peer))
-                                   done = OpSeq();
-                               part(Result<Result<OpSeq>>(std::move(done)));
-                           });
+    for (const auto& [peer, replica] : replicas) {
+        replica->when_indexed(
+            path, schema, deadline,
+            [part = gather->part(number++), shared = shared_,
+             peer = peer](Result<OpSeq> indexed) mutable {
+                // The peer went down meanwhile and will build the index when it
+                // returns.
+                const auto callback_pass = shared->enter();
+                if (callback_pass && !indexed.ok() && is_replica_specific(indexed.error()) &&
+                    peer != shared->deps.self && shared->deps.connection_refused(peer))
+                    indexed = OpSeq();
+                part(Result<Result<OpSeq>>(std::move(indexed)));
+            });
     }
 }
 

@@ -22,15 +22,15 @@ constexpr PeerId kSelf{1};
 constexpr PeerId kTwo{2};
 constexpr PeerId kThree{3};
 
-/// A copy that answers as told.
-class FakeCopy final : public collection::ShardClient {
+/// A replica whose responses the test controls.
+class FakeReplica final : public collection::ShardClient {
   public:
     void update(model::UpdateOperation, collection::WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         std::unique_lock lock(mutex);
         ids.push_back(options.id);
         if (unresponsive) {
-            unanswered.push_back(std::move(reply));
+            pending_writes.push_back(std::move(reply));
             return;
         }
         lock.unlock();
@@ -39,74 +39,74 @@ class FakeCopy final : public collection::ShardClient {
     }
     void query(model::QueryRequest, collection::ReadOptions,
                Reply<std::vector<model::ScoredPoint>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not here"});
+        reply(Error{ErrorCode::kUnsupported, "not implemented"});
     }
     void retrieve(model::RetrieveRequest, collection::ReadOptions,
                   Reply<std::vector<model::Record>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not here"});
+        reply(Error{ErrorCode::kUnsupported, "not implemented"});
     }
     void scroll(model::ScrollRequest, collection::ReadOptions,
                 Reply<model::ScrollPage> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not here"});
+        reply(Error{ErrorCode::kUnsupported, "not implemented"});
     }
     void count(model::CountRequest, collection::ReadOptions options,
                Reply<std::uint64_t> reply) override {
         ++reads;
         if (unresponsive) {
-            unread.push_back(std::move(reply));
+            pending_reads.push_back(std::move(reply));
         } else if (read_error) {
             reply(*read_error);
         } else if (options.stale_allowed) {
             ++stale_reads;
-            reply(Result<std::uint64_t>(answer));
-        } else if (!settled) {
-            reply(Error{ErrorCode::kPreconditionFailed, "not settled"});
+            reply(Result<std::uint64_t>(result_value));
+        } else if (!caught_up) {
+            reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
         } else {
-            reply(Result<std::uint64_t>(answer));
+            reply(Result<std::uint64_t>(result_value));
         }
     }
     void facet(model::FacetRequest, collection::ReadOptions,
                Reply<std::vector<model::FacetHit>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not here"});
+        reply(Error{ErrorCode::kUnsupported, "not implemented"});
     }
     void info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) override {
-        if (!settled && !options.stale_allowed)
-            return reply(Error{ErrorCode::kPreconditionFailed, "not settled"});
+        if (!caught_up && !options.stale_allowed)
+            return reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
         shard::ShardInfo info;
-        info.points = answer;
+        info.points = result_value;
         reply(std::move(info));
     }
     void sizes(collection::ReadOptions, Reply<model::StoredSizes> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not here"});
+        reply(Error{ErrorCode::kUnsupported, "not implemented"});
     }
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq> reply) override {
         if (read_error) return reply(*read_error);
-        reply(OpSeq(answer));
+        reply(OpSeq(result_value));
     }
 
-    [[nodiscard]] bool has_unapplied_entries() override { return waits; }
+    [[nodiscard]] bool has_unapplied_entries() override { return unapplied_entries; }
 
     std::mutex mutex;
     std::vector<OperationId> ids;
-    std::vector<Reply<model::UpdateResult>> unanswered;
-    std::vector<Reply<std::uint64_t>> unread;
+    std::vector<Reply<model::UpdateResult>> pending_writes;
+    std::vector<Reply<std::uint64_t>> pending_reads;
     std::optional<Error> write_error;
     std::optional<Error> read_error;
-    std::uint64_t answer = 0;
+    std::uint64_t result_value = 0;
     std::atomic<int> reads = 0;
     std::atomic<int> stale_reads = 0;
     bool unresponsive = false;
-    std::atomic<bool> settled = true;
-    std::atomic<bool> waits = false;
+    std::atomic<bool> caught_up = true;
+    std::atomic<bool> unapplied_entries = false;
 };
 
 class ReplicaRouterTest : public ::testing::Test {
   protected:
     ReplicaRouterTest() : pool_({.name = "retry"}) {
         for (const auto peer : {kSelf, kTwo, kThree}) {
-            copies_[peer] = std::make_shared<FakeCopy>();
-            copies_[peer]->answer = peer.value;
+            replicas_[peer] = std::make_shared<FakeReplica>();
+            replicas_[peer]->result_value = peer.value;
         }
         place({kSelf, kTwo, kThree}, kTwo);
     }
@@ -117,15 +117,15 @@ class ReplicaRouterTest : public ::testing::Test {
         set->primary = primary;
         set->epoch = Epoch(epoch);
         for (const auto peer : members) {
-            replication::ReplicaRecord copy;
-            copy.peer = peer;
-            copy.in_sync = true;
-            copy.state = replication::ReplicaState::kActive;
-            set->replicas.push_back(copy);
+            replication::ReplicaRecord record;
+            record.peer = peer;
+            record.in_sync = true;
+            record.state = replication::ReplicaState::kActive;
+            set->replicas.push_back(record);
         }
         *set_.lock() = std::move(set);
     }
-    ReplicaRouter make() {
+    ReplicaRouter make_router() {
         ReplicaRouter::Dependencies deps;
         deps.self = self_;
         deps.shard = ShardId(3);
@@ -134,29 +134,29 @@ class ReplicaRouterTest : public ::testing::Test {
             return *set_.read();
         };
         deps.replica_on = [this](PeerId peer) -> std::shared_ptr<collection::ShardClient> {
-            if (gone_.contains(peer)) return nullptr;
-            return copies_.at(peer);
+            if (down_.contains(peer)) return nullptr;
+            return replicas_.at(peer);
         };
         deps.connection_refused = [this](PeerId peer) {
-            return refusing_.contains(peer) || (gone_.contains(peer) && gone_.size() == 2);
+            return refusing_.contains(peer) || (down_.contains(peer) && down_.size() == 2);
         };
-        deps.unresponsive = [this](PeerId peer) { return mute_.read()->contains(peer); };
+        deps.unresponsive = [this](PeerId peer) { return unresponsive_.read()->contains(peer); };
         deps.next_id = [this] { return OperationId{9, ++last_id_}; };
         deps.majority = [this] {
             ++uses_;
             return majority_.load();
         };
-        deps.cut_off = [this] { return cut_off_.load(); };
-        deps.on_commit_stalled = [this] { ++unconfirmed_; };
-        deps.why_no_degraded_primary = [this] { return *why_no_stand_in_.read(); };
-        deps.has_uncommitted_tail = [this] { return lacks_.load(); };
+        deps.cut_off = [this] { return partitioned_.load(); };
+        deps.on_commit_stalled = [this] { ++commit_stalls_; };
+        deps.why_no_degraded_primary = [this] { return *why_no_degraded_primary_.read(); };
+        deps.has_uncommitted_tail = [this] { return uncommitted_tail_.load(); };
         deps.is_corrupt = [this](PeerId peer) { return peer == corrupt_; };
         deps.corruption_report_interval = milliseconds(20);
         deps.open = open_;
         deps.retries = &pool_;
         deps.write_check_interval = milliseconds(20);
         deps.read_hedge_delay = milliseconds(30);
-        deps.read_retry_timeout = read_rounds_;
+        deps.read_retry_timeout = read_retry_timeout_;
         deps.read_backoff_max = milliseconds(20);
         deps.no_quorum_timeout = milliseconds(50);
         deps.disk_full_failover_timeout = deps.lagging_replica_timeout = milliseconds(100);
@@ -171,233 +171,235 @@ class ReplicaRouterTest : public ::testing::Test {
                       });
         return promise->get_future();
     }
-    static std::future<Result<std::uint64_t>> counting(ReplicaRouter& router,
-                                                       const collection::ReadOptions& options) {
+    static std::future<Result<std::uint64_t>> start_count(ReplicaRouter& router,
+                                                          const collection::ReadOptions& options) {
         auto promise = std::make_shared<std::promise<Result<std::uint64_t>>>();
         router.count({}, options, [promise](Result<std::uint64_t> result) {
             promise->set_value(std::move(result));
         });
         return promise->get_future();
     }
-    static std::future<Result<std::uint64_t>> counting(ReplicaRouter& router,
-                                                       bool stale_allowed = true,
-                                                       Duration time = seconds(30)) {
+    static std::future<Result<std::uint64_t>> start_count(ReplicaRouter& router,
+                                                          bool stale_allowed = true,
+                                                          Duration time = seconds(30)) {
         collection::ReadOptions options;
         options.deadline = Deadline::after(time);
         options.stale_allowed = stale_allowed;
-        return counting(router, options);
+        return start_count(router, options);
     }
     static Result<std::uint64_t> count(ReplicaRouter& router,
                                        const collection::ReadOptions& options) {
-        return counting(router, options).get();
+        return start_count(router, options).get();
     }
     Result<std::uint64_t> count(ReplicaRouter& router, bool stale_allowed = true) {
-        return counting(router, stale_allowed).get();
+        return start_count(router, stale_allowed).get();
     }
-    void unsettle() {
-        for (auto& [peer, one] : copies_)
-            one->settled = false;
+    void make_all_lag() {
+        for (auto& [peer, entry] : replicas_)
+            entry->caught_up = false;
     }
     int stale_reads() {
         int sum = 0;
-        for (auto& [peer, one] : copies_)
-            sum += one->stale_reads;
+        for (auto& [peer, entry] : replicas_)
+            sum += entry->stale_reads;
         return sum;
     }
-    /// Every copy was asked more than once, so that another round has begun.
+    /// Waits until `peer` has received several reads, which shows that the router is retrying.
     void wait_for_second_round(PeerId peer) {
         const auto deadline = Deadline::after(seconds(20));
-        while (copy(peer).reads < 3 && !deadline.passed())
+        while (replica(peer).reads < 3 && !deadline.passed())
             std::this_thread::yield();
-        ASSERT_GE(copy(peer).reads, 3);
+        ASSERT_GE(replica(peer).reads, 3);
     }
-    void wait_until_unconfirmed() {
+    void wait_for_commit_stall() {
         const auto deadline = Deadline::after(seconds(20));
-        while (unconfirmed_ == 0 && !deadline.passed())
+        while (commit_stalls_ == 0 && !deadline.passed())
             std::this_thread::yield();
-        ASSERT_GT(unconfirmed_, 0);
+        ASSERT_GT(commit_stalls_, 0);
     }
-    FakeCopy& copy(PeerId peer) { return *copies_.at(peer); }
-    std::size_t asked(PeerId peer) {
-        const std::lock_guard lock(copy(peer).mutex);
-        return copy(peer).ids.size();
+    FakeReplica& replica(PeerId peer) { return *replicas_.at(peer); }
+    std::size_t writes_received(PeerId peer) {
+        const std::lock_guard lock(replica(peer).mutex);
+        return replica(peer).ids.size();
     }
-    void wait_until_asked(PeerId peer, std::size_t times) {
+    void wait_for_writes(PeerId peer, std::size_t times) {
         const auto deadline = Deadline::after(seconds(20));
-        while (asked(peer) < times && !deadline.passed())
+        while (writes_received(peer) < times && !deadline.passed())
             std::this_thread::yield();
-        ASSERT_GE(asked(peer), times);
+        ASSERT_GE(writes_received(peer), times);
     }
 
     ThreadPool pool_;
-    std::map<PeerId, std::shared_ptr<FakeCopy>> copies_;
+    std::map<PeerId, std::shared_ptr<FakeReplica>> replicas_;
     Guarded<std::shared_ptr<const replication::ReplicaSet>> set_;
-    std::set<PeerId> gone_;
+    std::set<PeerId> down_;
     std::set<PeerId> refusing_;
-    Guarded<std::set<PeerId>> mute_;
+    Guarded<std::set<PeerId>> unresponsive_;
     PeerId self_ = kSelf;
     std::atomic<std::uint64_t> last_id_ = 0;
     std::atomic<bool> majority_ = true;
-    std::atomic<bool> cut_off_ = false;
-    std::atomic<bool> lacks_ = false;
-    std::atomic<int> unconfirmed_ = 0;
-    Guarded<std::optional<std::string>> why_no_stand_in_{std::string()};
-    Duration read_rounds_ = seconds(30);
-    std::atomic<int> uses_ = 0;  // of what goes with the process
+    std::atomic<bool> partitioned_ = false;
+    std::atomic<bool> uncommitted_tail_ = false;
+    std::atomic<int> commit_stalls_ = 0;
+    Guarded<std::optional<std::string>> why_no_degraded_primary_{std::string()};
+    Duration read_retry_timeout_ = seconds(30);
+    std::atomic<int> uses_ = 0;  // calls of dependencies that shutdown would destroy
     const std::shared_ptr<InFlightRequests> open_ = std::make_shared<InFlightRequests>();
     PeerId corrupt_;
 };
 
-TEST_F(ReplicaRouterTest, AWriteFailsEarlyWhenEveryInSyncReplicaIsCorrupt) {
+TEST_F(ReplicaRouterTest, FailsWriteEarlyWhenAllInSyncReplicasAreCorrupt) {
     place({kTwo}, kTwo);
     corrupt_ = kTwo;
-    copies_[kTwo]->write_error = Error{ErrorCode::kUnavailable, "the shard is not open"};
-    auto router = make();
+    replicas_[kTwo]->write_error = Error{ErrorCode::kUnavailable, "the shard is not open"};
+    auto router = make_router();
     const auto result = write(router).get();
     ASSERT_FALSE(result.ok());
     EXPECT_NE(result.error().message.find("replica of shard 3 is corrupt"), std::string::npos)
         << result.error().message;
 }
 
-TEST_F(ReplicaRouterTest, WritesGoToThePrimaryOnce) {
-    auto router = make();
+TEST_F(ReplicaRouterTest, SendsWriteToPrimaryOnce) {
+    auto router = make_router();
     EXPECT_TRUE(write(router).get().ok());
-    EXPECT_EQ(asked(kTwo), 1U);
-    EXPECT_EQ(asked(kSelf) + asked(kThree), 0U);
-    EXPECT_EQ(copy(kTwo).ids[0], (OperationId{9, 1}));
+    EXPECT_EQ(writes_received(kTwo), 1U);
+    EXPECT_EQ(writes_received(kSelf) + writes_received(kThree), 0U);
+    EXPECT_EQ(replica(kTwo).ids[0], (OperationId{9, 1}));
 }
 
-TEST_F(ReplicaRouterTest, ARefusedWriteGoesToTheNextPrimaryUnderTheSameId) {
-    copy(kTwo).write_error =
+TEST_F(ReplicaRouterTest, RetriesRejectedWriteOnNewPrimaryWithSameId) {
+    replica(kTwo).write_error =
         WriteFailure{WriteFailure::Kind::kUnknown, kThree, "deposed"}.to_error();
-    auto router = make();
+    auto router = make_router();
     auto written = write(router);
-    wait_until_asked(kTwo, 2);
+    wait_for_writes(kTwo, 2);
     place({kSelf, kThree}, kThree, 2);
     ASSERT_TRUE(written.get().ok());
-    EXPECT_EQ(asked(kThree), 1U);
-    for (const auto& id : copy(kTwo).ids)
-        EXPECT_EQ(id, copy(kThree).ids[0]);
+    EXPECT_EQ(writes_received(kThree), 1U);
+    for (const auto& id : replica(kTwo).ids)
+        EXPECT_EQ(id, replica(kThree).ids[0]);
 }
 
-TEST_F(ReplicaRouterTest, ASilentPrimaryIsNotWaitedForOnceAnotherReigns) {
-    copy(kTwo).unresponsive = true;
-    auto router = make();
+TEST_F(ReplicaRouterTest, AbandonsUnresponsivePrimaryAfterFailover) {
+    replica(kTwo).unresponsive = true;
+    auto router = make_router();
     auto written = write(router);
-    wait_until_asked(kTwo, 1);
+    wait_for_writes(kTwo, 1);
     place({kSelf, kThree}, kThree, 2);
     ASSERT_TRUE(written.get().ok());
-    EXPECT_EQ(copy(kTwo).ids[0], copy(kThree).ids[0]);
-    // Its late answer changes nothing.
-    copy(kTwo).unanswered[0](Error{ErrorCode::kInternal, "late"});
+    EXPECT_EQ(replica(kTwo).ids[0], replica(kThree).ids[0]);
+    // The late response of the old primary changes nothing.
+    replica(kTwo).pending_writes[0](Error{ErrorCode::kInternal, "late"});
 }
 
-TEST_F(ReplicaRouterTest, AnErrorOfTheRequestIsFinal) {
-    copy(kTwo).write_error = Error{ErrorCode::kBadInput, "wrong size"};
-    auto router = make();
+TEST_F(ReplicaRouterTest, DoesNotRetryInvalidWrite) {
+    replica(kTwo).write_error = Error{ErrorCode::kBadInput, "wrong size"};
+    auto router = make_router();
     EXPECT_EQ(write(router).get().error().code, ErrorCode::kBadInput);
-    EXPECT_EQ(asked(kTwo), 1U);
+    EXPECT_EQ(writes_received(kTwo), 1U);
 }
 
-TEST_F(ReplicaRouterTest, AFullQueueOfThePrimaryIsToldAtOnce) {
-    copy(kTwo).write_error = Error{ErrorCode::kUnavailable, "the update queue is full", 1};
-    auto router = make();
-    EXPECT_EQ(write(router).get().error(), *copy(kTwo).write_error);
-    EXPECT_EQ(asked(kTwo), 1U) << "another try would only add to it";
+TEST_F(ReplicaRouterTest, ReportsFullQueueOfPrimaryImmediately) {
+    replica(kTwo).write_error = Error{ErrorCode::kUnavailable, "the update queue is full", 1};
+    auto router = make_router();
+    EXPECT_EQ(write(router).get().error(), *replica(kTwo).write_error);
+    EXPECT_EQ(writes_received(kTwo), 1U) << "a retry would only add to the overload";
 }
 
-TEST_F(ReplicaRouterTest, WhatOtherCopiesHoldUpIsNotTriedForEver) {
-    copy(kTwo).write_error =
+TEST_F(ReplicaRouterTest, StopsRetryingUnderLastingBackpressure) {
+    replica(kTwo).write_error =
         WriteFailure{WriteFailure::Kind::kBackpressure, kTwo, "too many wait"}.to_error();
-    auto router = make();
+    auto router = make_router();
     const auto written = write(router).get();
     ASSERT_FALSE(written.ok());
     EXPECT_EQ(written.error(), (Error{ErrorCode::kUnavailable, "shard 3: too many wait", 1}));
-    EXPECT_GT(asked(kTwo), 1U);
+    EXPECT_GT(writes_received(kTwo), 1U);
 }
 
-TEST_F(ReplicaRouterTest, AWriteWithoutRoomWaitsForACopyThatHasIt) {
-    copy(kTwo).write_error =
+TEST_F(ReplicaRouterTest, WaitsForFailoverWhenDiskOfPrimaryIsFull) {
+    replica(kTwo).write_error =
         WriteFailure{WriteFailure::Kind::kCannotLog, kTwo, "No space left on device"}.to_error();
-    auto router = make();
+    auto router = make_router();
     EXPECT_EQ(write(router).get().error(), (Error{ErrorCode::kIo, "No space left on device"}));
     auto written = write(router);
     place({kSelf, kTwo, kThree}, kThree, 2);
     EXPECT_TRUE(written.get().ok());
 }
 
-TEST_F(ReplicaRouterTest, OverAQuotaOnlyTheFirstWritesWaitForAnotherCopy) {
-    copy(kTwo).write_error =
+TEST_F(ReplicaRouterTest, OnlyFirstWritesOverQuotaWaitForFailover) {
+    replica(kTwo).write_error =
         WriteFailure{WriteFailure::Kind::kOverQuota, kTwo, "Disk usage is at 91%"}.to_error();
-    auto router = make();
-    const Error refused{ErrorCode::kInsufficientStorage, "Disk usage is at 91%"};
-    EXPECT_EQ(write(router).get().error(), refused);
-    const auto before = asked(kTwo);
+    auto router = make_router();
+    const Error failure{ErrorCode::kInsufficientStorage, "Disk usage is at 91%"};
+    EXPECT_EQ(write(router).get().error(), failure);
+    const auto before = writes_received(kTwo);
     EXPECT_GT(before, 1U);
-    EXPECT_EQ(write(router).get().error(), refused);
-    EXPECT_EQ(asked(kTwo), before + 1);
+    EXPECT_EQ(write(router).get().error(), failure);
+    EXPECT_EQ(writes_received(kTwo), before + 1);
     place({kSelf, kTwo, kThree}, kThree, 2);
     EXPECT_TRUE(write(router).get().ok());
 }
 
-TEST_F(ReplicaRouterTest, WithoutAMajorityAWriteFailsBeforeItsDeadline) {
+TEST_F(ReplicaRouterTest, FailsWriteBeforeDeadlineWithoutQuorum) {
     majority_ = false;
-    gone_ = {kTwo};
-    auto router = make();
+    down_ = {kTwo};
+    auto router = make_router();
     const auto written = write(router).get();
     ASSERT_FALSE(written.ok());
     EXPECT_EQ(written.error().code, ErrorCode::kUnavailable);
     EXPECT_NE(written.error().message.find("no majority"), std::string::npos);
 }
 
-TEST_F(ReplicaRouterTest, WhereAllCopiesAreGoneAWriteFailsSoon) {
+TEST_F(ReplicaRouterTest, FailsWriteEarlyWhenAllReplicasAreDown) {
     place({kTwo, kThree}, kTwo);
-    gone_ = {kTwo, kThree};
-    auto router = make();
+    down_ = {kTwo, kThree};
+    auto router = make_router();
     const auto written = write(router).get();
     ASSERT_FALSE(written.ok());
     EXPECT_EQ(written.error().code, ErrorCode::kUnavailable);
 }
 
-TEST_F(ReplicaRouterTest, WhereAllCopiesAreSilentNobodyIsWaitedFor) {
+TEST_F(ReplicaRouterTest, FailsRequestsEarlyWhenAllReplicasAreUnresponsive) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).unresponsive = true;
-    copy(kThree).unresponsive = true;
-    auto router = make();
+    replica(kTwo).unresponsive = true;
+    replica(kThree).unresponsive = true;
+    auto router = make_router();
     auto written = write(router);
-    auto counted = counting(router);
-    wait_until_asked(kTwo, 1);
-    *mute_.lock() = {kTwo};
-    EXPECT_TRUE(router.usable().ok()) << "the other one may take over";
-    *mute_.lock() = {kTwo, kThree};
-    const std::string away = "shard 3 is on peer 2, 3, which does not answer";
-    EXPECT_EQ(router.usable().error(), (Error{ErrorCode::kUnavailable, away}));
+    auto counted = start_count(router);
+    wait_for_writes(kTwo, 1);
+    *unresponsive_.lock() = {kTwo};
+    EXPECT_TRUE(router.usable().ok()) << "the other replica may become primary";
+    *unresponsive_.lock() = {kTwo, kThree};
+    const std::string unreachable = "shard 3 is on peer 2, 3, which is not responding";
+    EXPECT_EQ(router.usable().error(), (Error{ErrorCode::kUnavailable, unreachable}));
     EXPECT_EQ(counted.get().error(),
               (Error{ErrorCode::kInternal,
-                     "2 of 2 read operations failed:\n  peer 2: it gives no sign of life\n"
-                     "  peer 3: it gives no sign of life"}));
-    EXPECT_EQ(written.get().error(),
-              (Error{ErrorCode::kUnavailable, away + "; the write may have been carried out"}));
-    const auto times = asked(kTwo);
-    EXPECT_EQ(write(router).get().error(), (Error{ErrorCode::kUnavailable, away}));
-    EXPECT_EQ(asked(kTwo), times) << "it would find the write when it goes on";
+                     "2 of 2 read operations failed:\n  peer 2: the peer is not responding\n"
+                     "  peer 3: the peer is not responding"}));
+    EXPECT_EQ(
+        written.get().error(),
+        (Error{ErrorCode::kUnavailable, unreachable + "; the write may have been carried out"}));
+    const auto times = writes_received(kTwo);
+    EXPECT_EQ(write(router).get().error(), (Error{ErrorCode::kUnavailable, unreachable}));
+    EXPECT_EQ(writes_received(kTwo), times)
+        << "a paused peer would apply the write when it resumes";
 }
 
-TEST_F(ReplicaRouterTest, AShardWhoseMembersAreGoneIsNotUsable) {
-    auto router = make();
+TEST_F(ReplicaRouterTest, IsUnusableWhenAllInSyncReplicasAreDown) {
+    auto router = make_router();
     refusing_ = {kTwo};
     EXPECT_TRUE(router.usable().ok());
     place({kTwo, kThree}, kTwo);
     EXPECT_TRUE(router.usable().ok());
     refusing_ = {kTwo, kThree};
-    const auto refused = router.usable();
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(refused.error().message, "shard 3 is on peer 2, 3, which does not run");
+    const auto failure = router.usable();
+    EXPECT_EQ(failure.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(failure.error().message, "shard 3 is on peer 2, 3, which is not running");
 }
 
-TEST_F(ReplicaRouterTest, AShardWithoutCopiesHasNoActiveReplica) {
+TEST_F(ReplicaRouterTest, ReportsNoActiveReplicaForEmptyReplicaSet) {
     place({}, replication::kNoPeer);
-    auto router = make();
+    auto router = make_router();
     EXPECT_EQ(router.usable().error().code, ErrorCode::kInternal);
     const auto written = write(router).get();
     ASSERT_FALSE(written.ok());
@@ -411,305 +413,307 @@ TEST_F(ReplicaRouterTest, AShardWithoutCopiesHasNoActiveReplica) {
               "The replica set for shard 3 on peer 1 does not have enough active replicas");
 }
 
-TEST_F(ReplicaRouterTest, WithoutAPrimaryAWriteFailsAtItsDeadline) {
-    gone_ = {kTwo};
-    auto router = make();
+TEST_F(ReplicaRouterTest, FailsWriteAtDeadlineWithoutPrimary) {
+    down_ = {kTwo};
+    auto router = make_router();
     const auto written = write(router, milliseconds(100)).get();
     ASSERT_FALSE(written.ok());
     EXPECT_NE(written.error().message.find("no active replica"), std::string::npos);
 }
 
-TEST_F(ReplicaRouterTest, ReadsAreLocalWhereTheCopyHereIsSettled) {
-    auto router = make();
+TEST_F(ReplicaRouterTest, ReadsLocallyWhenCaughtUp) {
+    auto router = make_router();
     EXPECT_EQ(count(router).value(), 1U);
-    EXPECT_EQ(copy(kTwo).reads + copy(kThree).reads, 0);
-    copy(kSelf).settled = false;
-    EXPECT_EQ(count(router).value(), 2U) << "then the primary's";
-    copy(kTwo).settled = false;
+    EXPECT_EQ(replica(kTwo).reads + replica(kThree).reads, 0);
+    replica(kSelf).caught_up = false;
+    EXPECT_EQ(count(router).value(), 2U) << "the primary comes second";
+    replica(kTwo).caught_up = false;
     EXPECT_EQ(count(router).value(), 3U);
 }
 
-TEST_F(ReplicaRouterTest, ACopyWhoseIndexCatchesUpIsAskedAfterTheOthers) {
+TEST_F(ReplicaRouterTest, TriesReplicaThatIsStillIndexingLast) {
     auto set = **set_.read();
     set.find(kSelf)->state = replication::ReplicaState::kCatchingUp;
     *set_.lock() = std::make_shared<replication::ReplicaSet>(set);
-    auto router = make();
+    auto router = make_router();
     EXPECT_EQ(count(router).value(), 2U);
-    copy(kTwo).settled = copy(kThree).settled = false;
-    EXPECT_EQ(count(router).value(), 1U) << "it has everything";
+    replica(kTwo).caught_up = replica(kThree).caught_up = false;
+    EXPECT_EQ(count(router).value(), 1U) << "the local replica has every write";
 }
 
-TEST_F(ReplicaRouterTest, AFewReadsGoToThePrimaryWhereTheCopyHereWouldWait) {
-    copy(kSelf).waits = true;
-    copy(kTwo).unresponsive = true;
-    auto router = make();
+TEST_F(ReplicaRouterTest, RedirectsFewReadsToPrimaryWhenLocalReplicaWouldWait) {
+    replica(kSelf).unapplied_entries = true;
+    replica(kTwo).unresponsive = true;
+    auto router = make_router();
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
     options.fan_out_delay = seconds(20);
     std::vector<std::future<Result<std::uint64_t>>> redirected_reads;
     for (std::uint32_t i = 0; i < kRedirectedReadsMax; ++i)
-        redirected_reads.push_back(counting(router, options));
-    EXPECT_EQ(copy(kSelf).reads, 0);
+        redirected_reads.push_back(start_count(router, options));
+    EXPECT_EQ(replica(kSelf).reads, 0);
     EXPECT_EQ(*count(router, options), kSelf.value) << "the work is spread";
-    for (auto& reply : std::exchange(copy(kTwo).unread, {}))
+    for (auto& reply : std::exchange(replica(kTwo).pending_reads, {}))
         reply(Result<std::uint64_t>(kTwo.value));
-    for (auto& one : redirected_reads)
-        EXPECT_EQ(*one.get(), kTwo.value);
-    copy(kTwo).unresponsive = false;
+    for (auto& entry : redirected_reads)
+        EXPECT_EQ(*entry.get(), kTwo.value);
+    replica(kTwo).unresponsive = false;
     EXPECT_EQ(*count(router, options), kTwo.value);
-    copy(kTwo).settled = false;
-    EXPECT_EQ(*count(router, options), kSelf.value) << "it may be the first after all";
+    replica(kTwo).caught_up = false;
+    EXPECT_EQ(*count(router, options), kSelf.value) << "the local replica remains the fallback";
 }
 
-TEST_F(ReplicaRouterTest, NoReadIsPassedOnToAPrimaryThatRefuses) {
+TEST_F(ReplicaRouterTest, DoesNotRedirectReadsToPrimaryThatIsDown) {
     place({kSelf, kTwo}, kTwo);
-    copy(kSelf).waits = true;
+    replica(kSelf).unapplied_entries = true;
     refusing_.insert(kTwo);
-    auto router = make();
+    auto router = make_router();
     EXPECT_EQ(*count(router), kSelf.value);
     refusing_.clear();
     EXPECT_EQ(*count(router), kTwo.value);
 }
 
-TEST_F(ReplicaRouterTest, DuringATakeoverAReadWaitsAndIsNeverStale) {
-    unsettle();
-    auto router = make();
-    auto counted = counting(router);
+TEST_F(ReplicaRouterTest, ReadWaitsDuringFailoverAndIsNeverStale) {
+    make_all_lag();
+    auto router = make_router();
+    auto counted = start_count(router);
     wait_for_second_round(kThree);
-    copy(kThree).settled = true;
+    replica(kThree).caught_up = true;
     EXPECT_EQ(counted.get().value(), 3U);
     EXPECT_EQ(stale_reads(), 0);
 }
 
-TEST_F(ReplicaRouterTest, DuringATakeoverASilentPrimaryIsNotTheLastWord) {
+TEST_F(ReplicaRouterTest, ReadSurvivesUnresponsivePrimaryDuringFailover) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).unresponsive = true;
-    unsettle();
-    auto router = make();
-    auto counted = counting(router);
+    replica(kTwo).unresponsive = true;
+    make_all_lag();
+    auto router = make_router();
+    auto counted = start_count(router);
     wait_for_second_round(kThree);
-    EXPECT_EQ(copy(kTwo).reads, 1) << "its answer may still come";
+    EXPECT_EQ(replica(kTwo).reads, 1) << "the first response may still arrive";
     place({kThree}, kThree, 2);
-    copy(kThree).settled = true;
+    replica(kThree).caught_up = true;
     EXPECT_EQ(counted.get().value(), 3U);
     EXPECT_EQ(stale_reads(), 0);
-    copy(kTwo).unread[0](Result<std::uint64_t>(2));
+    replica(kTwo).pending_reads[0](Result<std::uint64_t>(2));
 }
 
-TEST_F(ReplicaRouterTest, AReadFollowsTheSetToANewMember) {
+TEST_F(ReplicaRouterTest, ReadTriesReplicaThatJoinsInSyncSet) {
     place({kTwo}, kTwo);
-    unsettle();
-    copy(kThree).settled = true;
-    auto router = make();
-    auto counted = counting(router);
+    make_all_lag();
+    replica(kThree).caught_up = true;
+    auto router = make_router();
+    auto counted = start_count(router);
     wait_for_second_round(kTwo);
     place({kTwo, kThree}, kTwo, 2);
     EXPECT_EQ(counted.get().value(), 3U);
 }
 
-TEST_F(ReplicaRouterTest, AReadFollowsAShardThatLeftItsOnlyPeer) {
-    copy(kTwo).read_error =
+TEST_F(ReplicaRouterTest, ReadFollowsShardThatMoved) {
+    replica(kTwo).read_error =
         make_error(ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer, "moved");
     place({kTwo}, kTwo);
-    auto router = make();
-    auto counted = counting(router);
+    auto router = make_router();
+    auto counted = start_count(router);
     wait_for_second_round(kTwo);
     place({kThree}, kThree, 2);
     const auto found = counted.get();
     ASSERT_TRUE(found.ok()) << found.error().message;
     EXPECT_EQ(*found, 3U);
-    // Where it does not show up anywhere there is an end.
+    // If the shard never appears on another peer, the read gives up.
     place({kTwo}, kTwo, 3);
     EXPECT_EQ(count(router).error().code, ErrorCode::kInternal);
 }
 
-TEST_F(ReplicaRouterTest, WithoutAMajorityAWriteGoesToTheCopyThatTakesItAlone) {
+TEST_F(ReplicaRouterTest, SendsWriteToDegradedPrimaryWithoutQuorum) {
     majority_ = false;
-    gone_ = {kTwo};
-    *why_no_stand_in_.lock() = std::nullopt;
-    auto router = make();
+    down_ = {kTwo};
+    *why_no_degraded_primary_.lock() = std::nullopt;
+    auto router = make_router();
     auto written = write(router);
-    wait_until_unconfirmed();
+    wait_for_commit_stall();
     place({kSelf}, kSelf, 1UL << 40U);
     ASSERT_TRUE(written.get().ok());
-    EXPECT_EQ(asked(kSelf), 1U);
+    EXPECT_EQ(writes_received(kSelf), 1U);
 }
 
-TEST_F(ReplicaRouterTest, WhereNobodyMayTakeAWriteAloneItsErrorSaysWhy) {
+TEST_F(ReplicaRouterTest, WriteErrorExplainsMissingDegradedPrimary) {
     majority_ = false;
-    cut_off_ = true;
-    gone_ = {kTwo};
-    *why_no_stand_in_.lock() = "2 of 3 peers cannot be reached";
-    auto router = make();
-    EXPECT_EQ(write(router).get().error(), (Error{ErrorCode::kUnavailable,
-                                                  "shard 3: no majority of the cluster's peers is "
-                                                  "there, and 2 of 3 peers cannot be reached"}));
+    partitioned_ = true;
+    down_ = {kTwo};
+    *why_no_degraded_primary_.lock() = "2 of 3 peers cannot be reached";
+    auto router = make_router();
+    EXPECT_EQ(write(router).get().error(),
+              (Error{ErrorCode::kUnavailable,
+                     "shard 3: no majority of the cluster's peers is "
+                     "reachable, and 2 of 3 peers cannot be reached"}));
 }
 
-TEST_F(ReplicaRouterTest, ACutOffCopyThatLacksWritesDoesNotAnswer) {
+TEST_F(ReplicaRouterTest, PartitionedReplicaWithUncommittedTailRejectsReads) {
     place({kSelf}, kTwo);
-    unsettle();
-    cut_off_ = true;
-    lacks_ = true;
-    auto router = make();
+    make_all_lag();
+    partitioned_ = true;
+    uncommitted_tail_ = true;
+    auto router = make_router();
     const auto counted = count(router);
     ASSERT_FALSE(counted.ok());
-    EXPECT_NE(counted.error().message.find("no majority confirms"), std::string::npos)
+    EXPECT_NE(counted.error().message.find("no majority has confirmed"), std::string::npos)
         << counted.error().message;
     EXPECT_EQ(stale_reads(), 0);
-    lacks_ = false;
+    uncommitted_tail_ = false;
     EXPECT_EQ(count(router).value(), 1U);
 }
 
-TEST_F(ReplicaRouterTest, WhereThisPeerIsCutOffTheLastResortIsWhatIsHere) {
-    unsettle();
-    cut_off_ = true;
-    auto router = make();
+TEST_F(ReplicaRouterTest, PartitionedPeerFallsBackToStaleLocalRead) {
+    make_all_lag();
+    partitioned_ = true;
+    auto router = make_router();
     EXPECT_EQ(count(router).value(), 1U);
     EXPECT_EQ(stale_reads(), 1);
-    const auto refused = count(router, false);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
+    const auto failure = count(router, false);
+    ASSERT_FALSE(failure.ok());
+    EXPECT_EQ(failure.error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(stale_reads(), 1);
 }
 
-TEST_F(ReplicaRouterTest, AReadThatWaitsIsAnsweredWhenThisPeerIsFoundCutOff) {
-    unsettle();
-    auto router = make();
-    auto counted = counting(router);
+TEST_F(ReplicaRouterTest, WaitingReadCompletesOncePeerIsPartitioned) {
+    make_all_lag();
+    auto router = make_router();
+    auto counted = start_count(router);
     wait_for_second_round(kSelf);
-    cut_off_ = true;
+    partitioned_ = true;
     EXPECT_EQ(counted.get().value(), 1U);
 }
 
-TEST_F(ReplicaRouterTest, AReadWithAConsistencyIsRefusedAfterOneRound) {
-    unsettle();
-    auto router = make();
-    const auto refused = count(router, false);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(copy(kSelf).reads + copy(kTwo).reads + copy(kThree).reads, 3);
+TEST_F(ReplicaRouterTest, FailsConsistentReadAfterOneRound) {
+    make_all_lag();
+    auto router = make_router();
+    const auto failure = count(router, false);
+    ASSERT_FALSE(failure.ok());
+    EXPECT_EQ(failure.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(replica(kSelf).reads + replica(kTwo).reads + replica(kThree).reads, 3);
 }
 
-TEST_F(ReplicaRouterTest, CopiesThatCannotBeReachedAreNotWaitedFor) {
+TEST_F(ReplicaRouterTest, DoesNotWaitForUnreachableReplicas) {
     place({kTwo, kThree}, kTwo);
     for (const auto peer : {kTwo, kThree})
-        copy(peer).read_error = Error{ErrorCode::kUnavailable, "away"};
-    auto router = make();
-    const auto refused = count(router);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kInternal);
-    EXPECT_EQ(refused.error().message,
+        replica(peer).read_error = Error{ErrorCode::kUnavailable, "away"};
+    auto router = make_router();
+    const auto failure = count(router);
+    ASSERT_FALSE(failure.ok());
+    EXPECT_EQ(failure.error().code, ErrorCode::kInternal);
+    EXPECT_EQ(failure.error().message,
               "2 of 2 read operations failed:\n  peer 2: away\n  peer 3: away");
-    EXPECT_EQ(copy(kTwo).reads + copy(kThree).reads, 2);
+    EXPECT_EQ(replica(kTwo).reads + replica(kThree).reads, 2);
     EXPECT_EQ(count(router, false).error().code, ErrorCode::kUnavailable)
-        << "proof may be had later";
+        << "a consistent read may succeed later";
 }
 
-TEST_F(ReplicaRouterTest, AReadWaitsUntilItsDeadlineOrTheLongestTakeover) {
-    unsettle();
-    auto router = make();
-    const auto late = counting(router, true, milliseconds(60)).get();
+TEST_F(ReplicaRouterTest, ReadWaitsUntilDeadlineOrRetryTimeout) {
+    make_all_lag();
+    auto router = make_router();
+    const auto late = start_count(router, true, milliseconds(60)).get();
     ASSERT_FALSE(late.ok());
     EXPECT_EQ(late.error().code, ErrorCode::kUnavailable);
-    read_rounds_ = milliseconds(40);
-    auto short_router = make();
-    const auto refused = count(short_router);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
+    read_retry_timeout_ = milliseconds(40);
+    auto short_router = make_router();
+    const auto failure = count(short_router);
+    ASSERT_FALSE(failure.ok());
+    EXPECT_EQ(failure.error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(stale_reads(), 0);
 }
 
-TEST_F(ReplicaRouterTest, EstimatesDoNotWaitForATakeover) {
-    unsettle();
-    auto router = make();
+TEST_F(ReplicaRouterTest, EstimatesDoNotWaitForFailover) {
+    make_all_lag();
+    auto router = make_router();
     std::promise<Result<shard::ShardInfo>> promise;
     router.info({Deadline::after(seconds(30)), true},
                 [&](Result<shard::ShardInfo> info) { promise.set_value(std::move(info)); });
     EXPECT_EQ(promise.get_future().get().value().points, 1U);
 }
 
-TEST_F(ReplicaRouterTest, ASilentPeerIsNotWaitedForAndThenAskedLast) {
+TEST_F(ReplicaRouterTest, HedgesAroundUnresponsivePeerThenTriesItLast) {
     place({kTwo, kThree}, kTwo);
-    copy(kTwo).unresponsive = true;
-    auto router = make();
+    replica(kTwo).unresponsive = true;
+    auto router = make_router();
     EXPECT_EQ(count(router).value(), 3U);
-    EXPECT_EQ(copy(kTwo).reads, 1);
+    EXPECT_EQ(replica(kTwo).reads, 1);
     EXPECT_EQ(count(router).value(), 3U);
-    EXPECT_EQ(copy(kTwo).reads, 1) << "suspected, it was not asked again";
-    copy(kTwo).unread[0](Error{ErrorCode::kUnavailable, "late"});
+    EXPECT_EQ(replica(kTwo).reads, 1) << "the suspected peer was not tried again";
+    replica(kTwo).pending_reads[0](Error{ErrorCode::kUnavailable, "late"});
 }
 
-TEST_F(ReplicaRouterTest, FanOutAsksSoManyMoreCopiesAtOnce) {
+TEST_F(ReplicaRouterTest, FanOutQueriesExtraReplicasConcurrently) {
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
     options.fan_out = 1;
-    copy(kSelf).unresponsive = true;
-    auto router = make();
-    EXPECT_EQ(count(router, options).value(), 2U) << "the first that answers";
-    EXPECT_EQ(copy(kSelf).reads, 1);
-    EXPECT_EQ(copy(kThree).reads, 0);
+    replica(kSelf).unresponsive = true;
+    auto router = make_router();
+    EXPECT_EQ(count(router, options).value(), 2U) << "the first response wins";
+    EXPECT_EQ(replica(kSelf).reads, 1);
+    EXPECT_EQ(replica(kThree).reads, 0);
     options.fan_out = 100;
-    copy(kTwo).unresponsive = true;
-    EXPECT_EQ(count(router, options).value(), 3U) << "no more than there are";
-    EXPECT_EQ(copy(kSelf).reads, 2);
-    EXPECT_EQ(copy(kTwo).reads, 2);
+    replica(kTwo).unresponsive = true;
+    EXPECT_EQ(count(router, options).value(), 3U)
+        << "the fan-out is capped at the number of replicas";
+    EXPECT_EQ(replica(kSelf).reads, 2);
+    EXPECT_EQ(replica(kTwo).reads, 2);
 }
 
-TEST_F(ReplicaRouterTest, TheDelayOfTheCollectionBringsAnotherCopyIn) {
+TEST_F(ReplicaRouterTest, FanOutDelayAddsAnotherReplica) {
     collection::ReadOptions options;
     options.deadline = Deadline::after(seconds(30));
-    copy(kSelf).unresponsive = true;
-    copy(kTwo).unresponsive = true;
+    replica(kSelf).unresponsive = true;
+    replica(kTwo).unresponsive = true;
     options.fan_out_delay = milliseconds(1);
-    auto router = make();
+    auto router = make_router();
     EXPECT_EQ(count(router, options).value(), 3U);
-    EXPECT_EQ(copy(kSelf).reads, 1) << "the copy here was asked first";
-    copy(kTwo).unresponsive = false;
+    EXPECT_EQ(replica(kSelf).reads, 1) << "the local replica was tried first";
+    replica(kTwo).unresponsive = false;
     EXPECT_EQ(count(router, options).value(), 2U) << "slowness alone is no reason for suspicion";
 }
 
-TEST_F(ReplicaRouterTest, AnAffinityOrdersTheCopiesTheSameOnEveryPeer) {
+TEST_F(ReplicaRouterTest, AffinityOrdersReplicasIdenticallyOnEveryPeer) {
     std::set<std::uint64_t> first;
     for (std::uint64_t affinity = 1; affinity <= 50; ++affinity) {
         collection::ReadOptions options;
         options.deadline = Deadline::after(seconds(30));
         options.affinity = affinity;
-        std::set<std::uint64_t> answers;
+        std::set<std::uint64_t> responders;
         for (const auto self : {kSelf, kTwo, kThree}) {
             self_ = self;
-            auto router = make();
-            answers.insert(count(router, options).value());
+            auto router = make_router();
+            responders.insert(count(router, options).value());
         }
-        EXPECT_EQ(answers.size(), 1U);
-        first.insert(answers.begin(), answers.end());
-        const PeerId preferred{*answers.begin()};
+        EXPECT_EQ(responders.size(), 1U);
+        first.insert(responders.begin(), responders.end());
+        const PeerId preferred{*responders.begin()};
         refusing_ = {preferred};
         self_ = preferred == kSelf ? kTwo : kSelf;
-        auto router = make();
-        EXPECT_NE(count(router, options).value(), preferred.value) << "the next while it is away";
+        auto router = make_router();
+        EXPECT_NE(count(router, options).value(), preferred.value) << "the preferred peer is down";
         refusing_.clear();
     }
-    EXPECT_EQ(first.size(), 3U) << "words are spread over the copies";
+    EXPECT_EQ(first.size(), 3U) << "affinities are spread over the replicas";
 }
 
-TEST_F(ReplicaRouterTest, AnErrorOfARequestEndsARead) {
-    copy(kSelf).read_error = Error{ErrorCode::kBadInput, "bad filter"};
-    auto router = make();
+TEST_F(ReplicaRouterTest, DoesNotRetryInvalidRead) {
+    replica(kSelf).read_error = Error{ErrorCode::kBadInput, "bad filter"};
+    auto router = make_router();
     EXPECT_EQ(count(router).error().code, ErrorCode::kBadInput);
-    EXPECT_EQ(copy(kTwo).reads, 0);
+    EXPECT_EQ(replica(kTwo).reads, 0);
 }
 
-TEST_F(ReplicaRouterTest, TheEndAnswersWhoWaitsAndLateAnswersTouchNothing) {
+TEST_F(ReplicaRouterTest, CloseFailsPendingRequestsAndIgnoresLateResponses) {
     place({kTwo, kThree}, kTwo);
     for (const auto peer : {kTwo, kThree})
-        copy(peer).unresponsive = true;
-    auto router = std::make_unique<ReplicaRouter>(make());
+        replica(peer).unresponsive = true;
+    auto router = std::make_unique<ReplicaRouter>(make_router());
     auto written = write(*router);
     std::promise<Result<std::uint64_t>> counted;
     router->count({}, {Deadline::after(seconds(30))},
                   [&](Result<std::uint64_t> result) { counted.set_value(std::move(result)); });
-    wait_until_asked(kTwo, 1);
+    wait_for_writes(kTwo, 1);
     EXPECT_EQ(open_->size(), 2U);
     open_->close();
     EXPECT_EQ(written.get().error().code, ErrorCode::kUnavailable);
@@ -720,33 +724,34 @@ TEST_F(ReplicaRouterTest, TheEndAnswersWhoWaitsAndLateAnswersTouchNothing) {
     pool_.stop();
     const int uses = uses_;
     for (const auto peer : {kTwo, kThree}) {
-        for (auto& late : copy(peer).unanswered)
+        for (auto& late : replica(peer).pending_writes)
             late(WriteFailure{WriteFailure::Kind::kUnknown, kThree, "late"}.to_error());
-        for (auto& late : copy(peer).unread)
+        for (auto& late : replica(peer).pending_reads)
             late(Error{ErrorCode::kUnavailable, "late"});
-        copy(peer).unanswered.clear();
-        copy(peer).unread.clear();
+        replica(peer).pending_writes.clear();
+        replica(peer).pending_reads.clear();
     }
     EXPECT_EQ(uses_, uses);
     EXPECT_EQ(open_->size(), 0U);
 }
 
-TEST_F(ReplicaRouterTest, IndexesAreAwaitedOnAllMembersThatAnswer) {
-    const auto ask = [this] {
-        auto router = make();
+TEST_F(ReplicaRouterTest, WaitsForIndexOnAllRunningInSyncReplicas) {
+    const auto wait_indexed = [this] {
+        auto router = make_router();
         std::promise<Result<OpSeq>> promise;
         router.when_indexed({}, {}, Deadline::after(seconds(5)),
                             [&](Result<OpSeq> done) { promise.set_value(std::move(done)); });
         return promise.get_future().get();
     };
-    EXPECT_EQ(ask().value(), OpSeq(3));
-    copy(kThree).read_error = Error{ErrorCode::kUnavailable, "away"};
-    EXPECT_EQ(ask().error().code, ErrorCode::kTimeout) << "it may have built it or not";
+    EXPECT_EQ(wait_indexed().value(), OpSeq(3));
+    replica(kThree).read_error = Error{ErrorCode::kUnavailable, "away"};
+    EXPECT_EQ(wait_indexed().error().code, ErrorCode::kTimeout)
+        << "the state of that index is unknown";
     refusing_ = {kThree};
-    EXPECT_EQ(ask().value(), OpSeq(2)) << "it builds it when it is back";
+    EXPECT_EQ(wait_indexed().value(), OpSeq(2)) << "the peer builds the index when it returns";
     refusing_.clear();
-    copy(kThree).read_error = Error{ErrorCode::kBadInput, "cannot be indexed"};
-    EXPECT_EQ(ask().error().code, ErrorCode::kBadInput);
+    replica(kThree).read_error = Error{ErrorCode::kBadInput, "cannot be indexed"};
+    EXPECT_EQ(wait_indexed().error().code, ErrorCode::kBadInput);
 }
 
 }  // namespace

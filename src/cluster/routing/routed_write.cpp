@@ -5,26 +5,26 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/shard/write_failure.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr Duration kFirstPause = std::chrono::milliseconds(5);
-constexpr Duration kLongestPause = std::chrono::milliseconds(500);
-constexpr Duration kGraceOfGone = std::chrono::seconds(1);
-constexpr Duration kQuotaRemembered = std::chrono::seconds(10);
-constexpr Duration kAnswerWay = std::chrono::milliseconds(200);
+constexpr Duration kWriteBackoffMin = std::chrono::milliseconds(5);
+constexpr Duration kWriteBackoffMax = std::chrono::milliseconds(500);
+constexpr Duration kPeerRestartGrace = std::chrono::seconds(1);
+constexpr Duration kOverQuotaMemory = std::chrono::seconds(10);
+constexpr Duration kResponseTransitTime = std::chrono::milliseconds(200);
 
 using Kind = shard::WriteFailure::Kind;
 
 TimePoint now() { return SystemClock::instance().now(); }
 
-/// Of a try that was sent, or may have been.
-bool may_be_done(const Error& error) {
+/// Whether an attempt that failed with `error` may have been applied nevertheless.
+bool may_have_been_applied(const Error& error) {
     if (const auto failure = shard::WriteFailure::of(error))
         return failure->kind == Kind::kUnknown || failure->kind == Kind::kNoMajority;
     if (error.code == ErrorCode::kTimeout) return true;
@@ -54,7 +54,7 @@ RoutedWrite::RoutedWrite(std::shared_ptr<ReplicaRouter::Shared> shared,
       options_(options),
       started_at_(now()),
       reply_(std::move(reply)),
-      backoff_(kFirstPause) {}
+      backoff_(kWriteBackoffMin) {}
 
 void RoutedWrite::try_primary() {
     const auto pass = shared_->enter();
@@ -75,11 +75,11 @@ void RoutedWrite::try_primary() {
         return;
     }
     if (is_unresponsive(deps, set->primary)) {
-        // It would find the write when it goes on, whatever the client was told.
+        // A paused peer would apply the write when it resumes, even if the client saw an error.
         on_response(number,
-                 make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
-                            fmt::format("peer {} cannot be reached: it gives no sign of life",
-                                        set->primary.value)));
+                    make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
+                               fmt::format("peer {} cannot be reached: it is not responding",
+                                           set->primary.value)));
         return;
     }
     {
@@ -96,32 +96,34 @@ void RoutedWrite::try_primary() {
 void RoutedWrite::record_attempt_result(const Result<model::UpdateResult>& result) {
     const std::lock_guard lock(mutex_);
     --in_flight_;
-    outcome_unknown_ = outcome_unknown_ || (!result.ok() && may_be_done(result.error()));
+    outcome_unknown_ = outcome_unknown_ || (!result.ok() && may_have_been_applied(result.error()));
 }
 
-Error RoutedWrite::give_up_error(Error why) const {
+Error RoutedWrite::give_up_error(Error error) const {
     const std::lock_guard lock(mutex_);
-    if (outcome_unknown_ || in_flight_ > 0) why.message += "; the write may have been carried out";
-    return why;
+    if (outcome_unknown_ || in_flight_ > 0)
+        error.message += "; the write may have been carried out";
+    return error;
 }
 
 std::optional<Error> RoutedWrite::unrecoverable_error() const {
     const auto& deps = shared_->deps;
     const auto set = deps.set();
-    const bool one_is_gone =
-        std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& copy) {
-            return copy.in_sync && copy.peer != deps.self && deps.connection_refused(copy.peer);
+    const bool any_down =
+        std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
+            return replica.in_sync && replica.peer != deps.self &&
+                   deps.connection_refused(replica.peer);
         });
-    if (one_is_gone && now() - started_at_ < kGraceOfGone) return std::nullopt;
-    const auto is_lost = [&](const auto& copy) {
-        return !copy.in_sync || deps.is_corrupt(copy.peer);
+    if (any_down && now() - started_at_ < kPeerRestartGrace) return std::nullopt;
+    const auto is_lost = [&](const auto& replica) {
+        return !replica.in_sync || deps.is_corrupt(replica.peer);
     };
     if (now() - started_at_ >= deps.corruption_report_interval && set->in_sync_count() > 0 &&
         std::all_of(set->replicas.begin(), set->replicas.end(), is_lost)) {
         return Error{
             ErrorCode::kInternal,
             fmt::format("every in-sync replica of shard {} is corrupt; `GET /cluster/health` "
-                        "tells how to recover the shard",
+                        "explains how to recover the shard",
                         deps.shard.value)};
     }
     return all_unreachable_error(deps);
@@ -129,58 +131,62 @@ std::optional<Error> RoutedWrite::unrecoverable_error() const {
 
 bool RoutedWrite::primary_changed() const { return shared_->deps.set()->epoch != attempt_epoch_; }
 
-/// Who comes while others wait, or soon after, need not wait as long: a quota is often reached for
-/// hours.
+/// The waiting time is shared between writes that overlap or follow closely, because a quota often
+/// stays exceeded for hours and only the first writes should wait for a failover.
 bool RoutedWrite::all_over_quota() const {
     const auto epoch = shared_->deps.set()->epoch;
     const auto time = now();
-    auto known = shared_->over_quota.lock();
-    if (known->epoch != epoch || time - known->last >= kQuotaRemembered) known->since = time;
-    known->epoch = epoch;
-    known->last = time;
-    return time - known->since >= shared_->deps.disk_full_failover_timeout;
+    auto over_quota = shared_->over_quota.lock();
+    if (over_quota->epoch != epoch || time - over_quota->last >= kOverQuotaMemory)
+        over_quota->since = time;
+    over_quota->epoch = epoch;
+    over_quota->last = time;
+    return time - over_quota->since >= shared_->deps.disk_full_failover_timeout;
 }
 
 std::optional<Error> RoutedWrite::final_error(const Error& error) const {
     const auto failure = shard::WriteFailure::of(error);
     if (!failure && error.code != ErrorCode::kUnavailable) return error;
-    // The primary's queue is full, and so is the queue for it: another try would only add to them.
+    // The primary's queue, or the queue of calls to it, is full. A retry would only add load.
     if (!failure && error.retry_after_sec) return error;
     const auto waited = now() - started_at_;
-    if (failure && failure->kind == Kind::kBackpressure && waited >= shared_->deps.lagging_replica_timeout) {
+    if (failure && failure->kind == Kind::kBackpressure &&
+        waited >= shared_->deps.lagging_replica_timeout) {
         return Error{ErrorCode::kUnavailable,
                      fmt::format("shard {}: {}", shared_->deps.shard.value, failure->why), 1};
     }
-    if (failure && failure->kind == Kind::kCannotLog && waited >= shared_->deps.disk_full_failover_timeout)
+    if (failure && failure->kind == Kind::kCannotLog &&
+        waited >= shared_->deps.disk_full_failover_timeout)
         return Error{ErrorCode::kIo, failure->why};
     if (failure && failure->kind == Kind::kOverQuota &&
         (waited >= shared_->deps.disk_full_failover_timeout || all_over_quota()))
         return give_up_error({ErrorCode::kInsufficientStorage, failure->why});
     if (shared_->deps.set()->in_sync_count() == 0) return no_active_replica(shared_->deps);
     if (options_.deadline.passed()) return error;
-    if (auto why = unrecoverable_error()) return give_up_error(std::move(*why));
-    const bool no_quorum_timeout = failure && failure->kind == Kind::kNoMajority;
-    if (no_quorum_timeout || !shared_->deps.majority()) return no_quorum_error(error, waited);
+    if (auto cause = unrecoverable_error()) return give_up_error(std::move(*cause));
+    const bool no_quorum = failure && failure->kind == Kind::kNoMajority;
+    if (no_quorum || !shared_->deps.majority()) return no_quorum_error(error, waited);
     return std::nullopt;
 }
 
 std::optional<Error> RoutedWrite::partitioned_error() const {
     const auto& deps = shared_->deps;
-    const auto why = deps.cut_off() ? deps.why_no_degraded_primary() : std::nullopt;
-    if (!why || why->empty()) return std::nullopt;
+    const auto reason = deps.cut_off() ? deps.why_no_degraded_primary() : std::nullopt;
+    if (!reason || reason->empty()) return std::nullopt;
     return Error{ErrorCode::kUnavailable,
-                 fmt::format("shard {}: no majority of the cluster's peers is there, and {}",
-                             deps.shard.value, *why)};
+                 fmt::format("shard {}: no majority of the cluster's peers is reachable, and {}",
+                             deps.shard.value, *reason)};
 }
 
 std::optional<Error> RoutedWrite::no_quorum_error(const Error& error, Duration waited) const {
     const auto& deps = shared_->deps;
-    if (auto refused = partitioned_error()) return give_up_error(std::move(*refused));
-    const auto why = deps.why_no_degraded_primary();
-    if (waited < deps.no_quorum_timeout + (why ? Duration(0) : deps.degraded_primary_timeout)) return std::nullopt;
+    if (auto partitioned = partitioned_error()) return give_up_error(std::move(*partitioned));
+    const auto reason = deps.why_no_degraded_primary();
+    if (waited < deps.no_quorum_timeout + (reason ? Duration(0) : deps.degraded_primary_timeout))
+        return std::nullopt;
     return give_up_error(
-        with_context(fmt::format("shard {}: no majority of the cluster's peers is there "
-                                 "that could name another primary",
+        with_context(fmt::format("shard {}: no majority of the cluster's peers is reachable "
+                                 "to appoint another primary",
                                  deps.shard.value),
                      error));
 }
@@ -193,7 +199,7 @@ void RoutedWrite::on_response(std::uint64_t number, Result<model::UpdateResult> 
     const auto pass = shared_->enter();
     if (!pass) return finish(InFlightRequests::stopping());
     if (auto error = final_error(result.error())) {
-        // Of an old try: another one is under way, which may do better.
+        // Ignore the failure of an old attempt, because a newer one may still succeed.
         {
             const std::lock_guard lock(mutex_);
             if (number != attempts_ && !options_.deadline.passed()) return;
@@ -201,21 +207,21 @@ void RoutedWrite::on_response(std::uint64_t number, Result<model::UpdateResult> 
         finish(std::move(*error));
         return;
     }
-    Duration pause{};
+    Duration delay{};
     {
         const std::lock_guard lock(mutex_);
         if (!reply_ || number != attempts_) return;
         if (!primary_changed()) {
-            pause = backoff_;
-            backoff_ = std::min(backoff_ * 2, kLongestPause);
+            delay = backoff_;
+            backoff_ = std::min(backoff_ * 2, kWriteBackoffMax);
         }
     }
-    retry_after_delay(pause);
+    retry_after_delay(delay);
 }
 
-void RoutedWrite::retry_after_delay(Duration pause) {
+void RoutedWrite::retry_after_delay(Duration delay) {
     const auto left = options_.deadline.left();
-    Timer::instance().after(std::min(pause, left), [self = shared_from_this()] {
+    Timer::instance().after(std::min(delay, left), [self = shared_from_this()] {
         const auto pass = self->shared_->enter();
         if (!pass) return self->finish(InFlightRequests::stopping());
         {
@@ -229,34 +235,34 @@ void RoutedWrite::retry_after_delay(Duration pause) {
     });
 }
 
-/// Looks now and then whether another one reigns: the one that was asked may never answer.
+/// Checks periodically for a failover, because the old primary may never respond.
 void RoutedWrite::arm_check_timer() {
     const std::lock_guard lock(mutex_);
     if (!reply_) return;
-    timer_ = Timer::instance().after(shared_->deps.write_check_interval, [held = weak_from_this()] {
-        if (const auto self = held.lock()) self->on_check_timer();
+    timer_ = Timer::instance().after(shared_->deps.write_check_interval, [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) self->on_check_timer();
     });
 }
 
 void RoutedWrite::on_check_timer() {
     const auto pass = shared_->enter();
     if (!pass) return finish(InFlightRequests::stopping());
-    bool again = false;
+    bool retry = false;
     {
         const std::lock_guard lock(mutex_);
         if (!reply_) return;
-        again = std::exchange(retry_rejected_, false) || primary_changed();
+        retry = std::exchange(retry_rejected_, false) || primary_changed();
     }
-    // Who was asked in time answers first.
-    if (!options_.deadline.is_never() && now() >= options_.deadline.when() + kAnswerWay) {
+    // Give a primary that received the write in time the chance to respond first.
+    if (!options_.deadline.is_never() && now() >= options_.deadline.when() + kResponseTransitTime) {
         finish(give_up_error({ErrorCode::kTimeout, "the write was not acknowledged in time"}));
         return;
     }
-    // Who was asked may never answer, nor may anybody else.
-    if (auto why = unrecoverable_error()) return finish(give_up_error(std::move(*why)));
-    if (auto why = partitioned_error()) return finish(give_up_error(std::move(*why)));
+    // Fail early if neither the primary nor any other replica can respond.
+    if (auto error = unrecoverable_error()) return finish(give_up_error(std::move(*error)));
+    if (auto error = partitioned_error()) return finish(give_up_error(std::move(*error)));
     shared_->deps.on_commit_stalled();
-    if (again) retry_after_delay(Duration(0));
+    if (retry) retry_after_delay(Duration(0));
     arm_check_timer();
 }
 
@@ -266,7 +272,7 @@ void RoutedWrite::finish(Result<model::UpdateResult> result) {
     {
         const std::lock_guard lock(mutex_);
         const bool late = !result.ok() && options_.timed && options_.deadline.passed();
-        // Spec cluster.md §5.4: the end of the client's own time is no failure.
+        // As in Qdrant, reaching the client's own timeout yields `wait_timeout`, not an error.
         if (late && options_.wait && (outcome_unknown_ || in_flight_ > 0))
             result = model::UpdateResult{std::nullopt, model::UpdateStatus::kWaitTimeout};
         reply = std::exchange(reply_, {});

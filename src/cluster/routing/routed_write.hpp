@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// One write on its way to whoever reigns over its shard, through takeovers: every try carries the
-// same operation id, so that it is done once. One that is given up says so where a try may have
-// been carried out, or may be yet. How to use: RoutedWrite::start(). Thread safety: replies come on
-// any thread. Ownership: kept alive by its tries and its timer. Errors: as ReplicaRouter.
+// Routes one write to the primary of its shard, across failovers. Every attempt carries the same
+// operation id, so the write is applied at most once. If the write fails although an attempt may
+// have been applied, or may still be, the error says so.
+// How to use: RoutedWrite::start().
+// Thread safety: responses may arrive on any thread.
+// Ownership: kept alive by its attempts and its timer.
+// Errors: see ReplicaRouter.
 #pragma once
 
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/cluster/routing/replica_router.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/cluster/routing/replica_router.hpp>
 
 namespace qdrantd::cluster {
 
@@ -26,20 +29,20 @@ class RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
     void try_primary();
     void on_response(std::uint64_t number, Result<model::UpdateResult> result);
     void record_attempt_result(const Result<model::UpdateResult>& result);
-    [[nodiscard]] Error give_up_error(Error why) const;
-    /// Set when only the return of a member would help, and none may be starting right now.
+    [[nodiscard]] Error give_up_error(Error error) const;
+    /// Returns an error if no in-sync replica is usable and none may be restarting right now.
     [[nodiscard]] std::optional<Error> unrecoverable_error() const;
-    /// Another copy that is within its quota would have taken over by now.
+    /// Whether a replica within its quota would have become primary by now, if there were one.
     [[nodiscard]] bool all_over_quota() const;
-    /// What a failed try ends with, or nothing when another one is to be made.
+    /// Returns the error to finish with after a failed attempt, or nullopt to retry.
     [[nodiscard]] std::optional<Error> final_error(const Error& error) const;
-    /// Set when this peer is cut off, and it is known that no copy takes writes alone.
+    /// Returns an error if this peer is partitioned and knows that there is no degraded primary.
     [[nodiscard]] std::optional<Error> partitioned_error() const;
-    /// Of a write that nobody can confirm; nothing while a copy may yet take it alone.
+    /// Returns the error for a write without quorum, or nullopt while it should keep waiting.
     [[nodiscard]] std::optional<Error> no_quorum_error(const Error& error, Duration waited) const;
     void arm_check_timer();
     void on_check_timer();
-    void retry_after_delay(Duration pause);
+    void retry_after_delay(Duration delay);
     void finish(Result<model::UpdateResult> result);
     [[nodiscard]] bool primary_changed() const;
 
@@ -49,13 +52,13 @@ class RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
     const TimePoint started_at_;
 
     mutable std::mutex mutex_;
-    Reply<model::UpdateResult> reply_;  // empty once answered
+    Reply<model::UpdateResult> reply_;  // empty once finished
     std::uint64_t attempts_ = 0;
-    std::uint64_t in_flight_ = 0;  // tries that nobody answered
-    bool outcome_unknown_ = false;          // one ended without telling whether it was carried out
-    Epoch attempt_epoch_;                  // of the last try
+    std::uint64_t in_flight_ = 0;   // attempts without a response
+    bool outcome_unknown_ = false;  // a failed attempt may have been applied
+    Epoch attempt_epoch_;           // of the last attempt
     Duration backoff_;
-    bool retry_rejected_ = false;  // the pool took no other try; the watch makes it
+    bool retry_rejected_ = false;  // the pool rejected a retry, so the check timer makes it
     Timer::Ticket timer_{};
 };
 

@@ -42,18 +42,18 @@ class UnloadedShard final : public collection::ShardClient {
                Reply<std::vector<model::FacetHit>> reply) override {
         reply(rejection("facet"));
     }
-    /// Nothing, and why, where nobody else tells more.
+    /// Reports an empty shard with the recovery message, unless another replica can report more.
     void info(collection::ReadOptions, Reply<shard::ShardInfo> reply) override {
         if (has_others_()) return reply(rejection("info"));
-        shard::ShardInfo none;
-        none.segments = 0;
-        none.failure = fmt::format("recovery mode: {}", text_);
-        reply(std::move(none));
+        shard::ShardInfo empty_info;
+        empty_info.segments = 0;
+        empty_info.failure = fmt::format("recovery mode: {}", text_);
+        reply(std::move(empty_info));
     }
     void sizes(collection::ReadOptions, Reply<model::StoredSizes> reply) override {
         reply(rejection("count"));
     }
-    /// The metadata has it; it is built when the shard is opened again.
+    /// The index is recorded in the metadata and is built when the shard is next opened.
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq> reply) override {
         reply(OpSeq());

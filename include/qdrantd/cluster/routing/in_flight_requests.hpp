@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests of one process that wait for answers of shards' copies, so that its end answers them
-// all and nothing of theirs touches it afterwards. How to use: track() each reply; have a pass of
-// enter() wherever something of the process is used from a timer or a late answer; close() before
-// that goes. Thread safety: all methods; close() not from within a pass. Ownership: shared by the
-// requests, so that late answers find it closed. Errors: kUnavailable for who waited.
+// Tracks the requests that wait for replicas, so that shutdown can fail them all and no late
+// callback touches destroyed state.
+// How to use: track() each reply. Hold a pass from enter() wherever a timer or a late response uses
+// shared state, and call close() before that state is destroyed.
+// Thread safety: all methods; do not call close() while holding a pass.
+// Ownership: shared by the requests, so that a late response finds it closed.
+// Errors: requests that are pending at close() fail with kUnavailable.
 #pragma once
 
 #include <list>
@@ -20,27 +22,29 @@ class InFlightRequests : public std::enable_shared_from_this<InFlightRequests> {
   public:
     static Error stopping() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
 
-    /// `reply`, which close() calls if nobody else did; what comes later is dropped.
+    /// Wraps `reply` so that close() fails it if it is still pending. A later result is dropped.
     template <typename T>
     Reply<T> track(Reply<T> reply) {
-        auto held = std::make_shared<TrackedReply<T>>(std::move(reply));
-        if (!add(held)) held->end();
-        return [held = std::move(held)](Result<T> result) { held->complete(std::move(result)); };
+        auto tracked = std::make_shared<TrackedReply<T>>(std::move(reply));
+        if (!add(tracked)) tracked->end();
+        return [tracked = std::move(tracked)](Result<T> result) {
+            tracked->complete(std::move(result));
+        };
     }
 
-    /// False once it was closed.
+    /// The pass converts to false after close().
     [[nodiscard]] Gate::Pass enter() { return gate_.enter(); }
-    /// Waits for the passes, then answers whoever waits. May be called more than once.
+    /// Waits until all passes are released, then fails the pending requests. Idempotent.
     void close() {
         gate_.close();
-        std::list<std::weak_ptr<Entry>> waiting;
+        std::list<std::weak_ptr<Entry>> pending;
         {
             const std::lock_guard lock(mutex_);
             closed_ = true;
-            waiting = entries_;  // those that are answered meanwhile leave it
+            pending = entries_;  // copied, because finished requests remove themselves
         }
-        for (const auto& entry : waiting) {
-            if (const auto open = entry.lock()) open->end();
+        for (const auto& entry : pending) {
+            if (const auto request = entry.lock()) request->end();
         }
     }
     [[nodiscard]] std::size_t size() const {
@@ -49,7 +53,7 @@ class InFlightRequests : public std::enable_shared_from_this<InFlightRequests> {
     }
 
   private:
-    /// Something that waits; leaves the list when it goes.
+    /// A pending request, which removes itself from the list when it is destroyed.
     class Entry {
       public:
         virtual ~Entry() {
@@ -79,10 +83,10 @@ class InFlightRequests : public std::enable_shared_from_this<InFlightRequests> {
 
       private:
         std::mutex mutex_;
-        Reply<T> reply_;  // empty once answered
+        Reply<T> reply_;  // empty once completed
     };
 
-    /// False once it was closed.
+    /// Returns false after close().
     bool add(const std::shared_ptr<Entry>& entry) {
         const std::lock_guard lock(mutex_);
         if (closed_) return false;
@@ -90,9 +94,9 @@ class InFlightRequests : public std::enable_shared_from_this<InFlightRequests> {
         entry->owner_ = shared_from_this();
         return true;
     }
-    void remove(std::list<std::weak_ptr<Entry>>::iterator place) {
+    void remove(std::list<std::weak_ptr<Entry>>::iterator position) {
         const std::lock_guard lock(mutex_);
-        entries_.erase(place);
+        entries_.erase(position);
     }
 
     Gate gate_;

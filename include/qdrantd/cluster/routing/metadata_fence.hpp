@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps a peer from routing requests by stale metadata (aliases, shard keys, the hash ring). A
 // request passes while the peer holds a serving lease, or after a Raft read barrier that began
-// after the request arrived. A peer without quorum can get neither and serves by what it has.
+// after the request arrived. A peer without quorum can get neither and uses its local metadata.
 // The other half of the protocol is PeerCatchUp: a metadata change is acknowledged only when every
 // peer has applied it or has lost its lease.
 // How to use: is_open() for each request, and wait() if it is false; stop() before the dependencies
@@ -18,10 +18,10 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
 
 namespace qdrantd::cluster {
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shard that another peer has on its disk: each request is encoded once and asked there, where
-// a ShardRpcHandler answers. How to use: as any ShardClient; it never routes on to a third peer.
-// Thread safety: all methods. Ownership: borrows the calls. Errors: those of the shard there;
-// kUnavailable where the peer cannot be reached or broke off, after which a write may have been
-// made; usable() where its process is known to be gone.
+// Client for a shard on another peer. Each request is encoded once and sent to that peer's
+// ShardRpcHandler; it is never forwarded to a third peer.
+// Thread safety: all methods.
+// Ownership: borrows `calls`.
+// Errors: those of the remote shard; kUnavailable if the peer is unreachable or the connection
+// broke, in which case a write may have been applied. usable() fails if the peer is known to be
+// down.
 #pragma once
 
 #include <functional>
@@ -14,7 +16,7 @@
 
 namespace qdrantd::cluster {
 
-/// The index up to which the metadata is applied here: what is asked for may rest on it.
+/// Returns the metadata index that this peer has applied, on which a request may depend.
 using AppliedIndexGetter = std::function<std::uint64_t()>;
 
 std::shared_ptr<collection::ShardClient> make_remote_shard(PeerCalls& calls, PeerId peer,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What answers for a shard that this peer does not serve alone: the one other peer that has it, or
-// a refusal that names who has it.
-// Thread safety: pure.
+// Makes the client for a shard that this peer does not hold alone. If a single other peer holds the
+// shard, the client calls that peer; otherwise it fails with an error that names the holders.
+// Thread safety: pure function.
 #pragma once
 
 #include <memory>
@@ -14,10 +14,9 @@
 
 namespace qdrantd::cluster {
 
-/// `calls` is borrowed; null where no other peer can be asked, and then `applied` is, too.
-std::shared_ptr<collection::ShardClient> make_remote_shard_client(PeerCalls* calls, AppliedIndexGetter applied,
-                                                         const std::string& collection,
-                                                         const meta::CollectionRecord& record,
-                                                         const meta::ShardPlacement& placement);
+/// `calls` is borrowed. Outside cluster mode, both `calls` and `applied` are null.
+std::shared_ptr<collection::ShardClient> make_remote_shard_client(
+    PeerCalls* calls, AppliedIndexGetter applied, const std::string& collection,
+    const meta::CollectionRecord& record, const meta::ShardPlacement& placement);
 
 }  // namespace qdrantd::cluster

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The client of a shard with copies. Writes go to the primary under one operation id and are tried
-// again over takeovers until their deadline. Reads go to the copy here where it can show that it
-// has every acknowledged write, else to one that can, the primary first, and wait for one over a
-// takeover; only a peer that is cut off from the majority answers from what is there, where its log
-// holds no more than that. How to use: as any ShardClient. Thread safety: all methods. Ownership:
-// shares Parts with what is under way, which ends with Parts::open. Errors: those of the copies;
-// kUnavailable where no primary takes a write, no copy can show what it has and the caller wants
-// that, or the process ends. Source: docs/replication.md.
+// Client for a replicated shard; see docs/replication.md.
+// Writes go to the primary under one operation id and are retried across failovers until their
+// deadline. Reads go to the local replica if it can prove that it has every acknowledged write, and
+// otherwise to a replica that can, the primary first; during a failover they wait. Only a peer that
+// is partitioned from the majority serves stale reads, and only if its log has no uncommitted tail.
+// Thread safety: all methods.
+// Ownership: in-flight requests share the Dependencies, until Dependencies::open is closed.
+// Errors: those of the replicas; kUnavailable if no primary accepts a write, if no replica is
+// provably current and the caller forbids stale reads, or on shutdown.
 #pragma once
 
 #include <atomic>
@@ -15,11 +16,11 @@
 #include <memory>
 #include <optional>
 
-#include <qdrantd/cluster/routing/in_flight_requests.hpp>
-#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/cluster/routing/in_flight_requests.hpp>
+#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::cluster {
@@ -29,51 +30,56 @@ class ReplicaRouter final : public collection::ShardClient {
     struct Dependencies {
         PeerId self;
         ShardId shard;
-        /// As applied here; never null.
+        /// Returns the replica set from the locally applied metadata, never null.
         std::function<std::shared_ptr<const replication::ReplicaSet>()> set;
-        /// The copy of a peer; null when there is none to be asked. Must not block.
+        /// Returns the client for a peer's replica, or null if there is none. Must not block.
         std::function<std::shared_ptr<collection::ShardClient>(PeerId)> replica_on;
-        std::function<bool(PeerId)> connection_refused;  // its process is gone
-        /// It gives no sign of life; see PeerCalls.
+        std::function<bool(PeerId)> connection_refused;  // the peer's process is down
+        /// Whether the peer ignores heartbeats; see PeerCalls.
         std::function<bool(PeerId)> unresponsive = [](PeerId) { return false; };
         std::function<OperationId()> next_id;
-        /// Whether a leader that a majority follows is known.
+        /// Whether this peer knows of a Raft leader that has a quorum.
         std::function<bool()> majority;
-        /// Whether this peer has had no serving lease for so long that reads are answered from what
-        /// is there.
+        /// Whether this peer has been without a serving lease for so long that it serves stale
+        /// reads.
         std::function<bool()> cut_off;
-        /// A write waits, and nobody has confirmed it for a moment; or a read waits for what is
-        /// logged here. Without a majority a copy may take the shard alone, and `set` names that
-        /// one then.
+        /// Called when a write has stayed uncommitted for a while, or when a read waits for the
+        /// local uncommitted tail. Without quorum, a replica may then become degraded primary, and
+        /// `set` names it from then on.
         std::function<void()> on_commit_stalled = [] {};
-        /// Why no copy does; nothing while one does or may yet, empty where that is not known.
-        std::function<std::optional<std::string>()> why_no_degraded_primary = [] { return std::string(); };
-        /// Whether the copy here has logged what it cannot show, and what may be acknowledged.
+        /// Explains why there is no degraded primary. Returns nullopt while there is one or may yet
+        /// be one, and an empty string if the reason is unknown.
+        std::function<std::optional<std::string>()> why_no_degraded_primary = [] {
+            return std::string();
+        };
+        /// Whether the local replica has appended entries that it cannot serve yet, although they
+        /// may have been acknowledged.
         std::function<bool()> has_uncommitted_tail = [] { return false; };
         /// Whether the replica on that peer was reported as corrupt and closed.
         std::function<bool(PeerId)> is_corrupt = [](PeerId) { return false; };
-        Executor* retries = nullptr;  // carries second tries out
-        /// All above is used under its passes; closed before that goes. Null: made here.
+        Executor* retries = nullptr;  // runs the retries
+        /// Everything above is used only under a pass from this object, which must be closed before
+        /// the rest is destroyed. If it is null, the router creates one.
         std::shared_ptr<InFlightRequests> open;
         Duration write_check_interval = std::chrono::milliseconds(250);
-        /// An answer of another peer that is out so long is asked for elsewhere, too.
+        /// A remote read that is outstanding for this long is also sent to another replica.
         Duration read_hedge_delay = std::chrono::seconds(1);
-        /// Reads wait so long for a copy that can show what it has: longer than a takeover takes.
+        /// How long a read waits for a provably current replica. It must exceed the failover time.
         Duration read_retry_timeout = std::chrono::seconds(30);
         Duration read_backoff_max = std::chrono::milliseconds(200);
         Duration no_quorum_timeout = std::chrono::seconds(10);
-        /// Beyond that a write waits so long for a copy that may take it alone.
+        /// How much longer than `no_quorum_timeout` a write waits for a degraded primary.
         Duration degraded_primary_timeout = std::chrono::seconds(6);
-        /// Within this time another copy reigns that has room on its disk, if there is one.
+        /// Within this time, a replica with free disk space becomes primary, if there is one.
         Duration disk_full_failover_timeout = std::chrono::seconds(5);
         /// A report of corruption is renewed within this time, unless the replica was repaired.
         Duration corruption_report_interval = std::chrono::seconds(4);
-        /// Within this time copies that hold up others are out of the set.
+        /// Within this time, replicas that delay commits are removed from the in-sync set.
         Duration lagging_replica_timeout = std::chrono::seconds(10);
     };
     explicit ReplicaRouter(Dependencies deps);
 
-    /// An error where every process that holds a copy in sync is gone or silent.
+    /// Fails if every in-sync replica is on a peer that is down or unresponsive.
     [[nodiscard]] Status usable() const override;
     void update(model::UpdateOperation operation, collection::WriteOptions options,
                 Reply<model::UpdateResult> reply) override;
@@ -91,19 +97,21 @@ class ReplicaRouter final : public collection::ShardClient {
                Reply<std::vector<model::FacetHit>> reply) override;
     void info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) override;
     void sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) override;
-    /// On every member of the set, but those whose process is gone: they build it when they are
-    /// back. Where one does not answer it is kTimeout.
+    /// Waits for every in-sync replica except those whose peer is down, which build the index when
+    /// they return. Fails with kTimeout if a replica does not respond.
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                       Deadline deadline, Reply<OpSeq> reply) override;
 
-    /// Parts, and what recent tries have shown of the peers.
+    /// The state that requests share: the dependencies, and what recent attempts revealed about
+    /// peers.
     struct Shared {
-        explicit Shared(Dependencies given) : deps(std::move(given)) {}
+        explicit Shared(Dependencies dependencies) : deps(std::move(dependencies)) {}
         const Dependencies deps;
         [[nodiscard]] Gate::Pass enter() const { return deps.open->enter(); }
-        Guarded<std::map<PeerId, TimePoint>> suspects;  // asked last until then
-        std::atomic<std::uint32_t> redirected_reads{0};        // reads; see pass_on()
-        /// Writes that the primary of an epoch refused for its quota: since when, and the last one.
+        // Peers that are tried last until the given time.
+        Guarded<std::map<PeerId, TimePoint>> suspects;
+        std::atomic<std::uint32_t> redirected_reads{0};  // in flight; see redirect_to_primary()
+        /// When the primary of an epoch first and last rejected a write for exceeding its quota.
         struct OverQuota {
             Epoch epoch;
             TimePoint since;
@@ -116,14 +124,15 @@ class ReplicaRouter final : public collection::ShardClient {
     const std::shared_ptr<Shared> shared_;
 };
 
-/// Whether it is of no use to ask `peer`. One that refuses connections may be back.
+/// Whether calling `peer` is pointless. A peer that refused the last connection does not count,
+/// because it may have restarted since.
 bool is_unresponsive(const ReplicaRouter::Dependencies& deps, PeerId peer);
-/// Whether `peer` is known not to answer.
+/// Whether `peer` is known to be down or unresponsive.
 bool is_unreachable(const ReplicaRouter::Dependencies& deps, PeerId peer);
-/// What names the members of the set where all of them are away: no other copy can take over, only
-/// the return of one helps. Nothing where one is there.
+/// Returns an error that names the in-sync replicas if all of them are unreachable, and otherwise
+/// nullopt. Failover is impossible in that state; one of them has to return.
 std::optional<Error> all_unreachable_error(const ReplicaRouter::Dependencies& deps);
-/// Of a shard that has lost its last copy (spec cluster.md §5.4).
+/// Qdrant's error for a shard that has lost its last replica.
 Error no_active_replica(const ReplicaRouter::Dependencies& deps);
 
 }  // namespace qdrantd::cluster

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Serves the shards on this disk to other peers: decodes a call, finds the shard by the life of its
-// collection, and answers with what it says. A collection that this peer has not heard of yet is
-// waited for a moment. How to use: register_handlers() the table of calls. Thread safety: the calls may come
-// on any thread; nothing blocks. Ownership: borrows Parts until the network has stopped. Errors:
-// those of the shard; kUnavailable for a shard that is not here; kFormat for bytes that do not
-// read; what the collection's configuration does not allow.
+// Serves the local shards to other peers: decodes a call, finds the shard by the incarnation of its
+// collection, and returns the shard's response. A call for a collection that this peer does not
+// know yet waits briefly for the metadata.
+// How to use: register_handlers() with the call table.
+// Thread safety: calls may arrive on any thread; nothing blocks.
+// Ownership: borrows the Dependencies until the network has stopped.
+// Errors: those of the shard; kUnavailable if the shard is not on this peer; kFormat for a
+// malformed request; validation errors from the collection's configuration.
 #pragma once
 
 #include <functional>
@@ -21,9 +23,9 @@ class ShardRpcHandler {
     struct Dependencies {
         PeerId self;
         const CollectionRegistry* registry = nullptr;
-        /// Replies once the collection is known here, or known not to be, and its shards are as
-        /// everything says that this peer has applied, and at least entry `index`; not long after
-        /// the deadline in any case.
+        /// Replies once this peer knows whether the collection exists and has reconciled its shards
+        /// with all applied metadata, which must reach at least `index`. Replies soon after the
+        /// deadline at the latest.
         std::function<void(std::uint64_t uid, std::uint64_t index, Deadline, Reply<bool>)>
             when_reconciled;
     };
@@ -32,7 +34,7 @@ class ShardRpcHandler {
     void register_handlers(CallTable& table) const;
 
   private:
-    /// The collection and its shard here.
+    /// A collection and one of its local shards.
     struct ResolvedShard {
         std::uint64_t uid = 0;
         CollectionRegistry::CollectionPtr collection;
@@ -42,17 +44,18 @@ class ShardRpcHandler {
     using ResolveCallback = UniqueFunction<void(Result<ResolvedShard>)>;
 
     [[nodiscard]] Result<ResolvedShard> find(const ShardAddress& address) const;
-    void find_or_wait(const ShardAddress& address, Deadline deadline, ResolveCallback then) const;
+    void find_or_wait(const ShardAddress& address, Deadline deadline,
+                      ResolveCallback callback) const;
     template <typename Work>
     void serve(CallTable& table, CallKind kind, Work work) const;
-    /// `work(request, reply)` if `check` allows it. Names of vectors come and go, so what is
-    /// refused is looked at again once the shards here have been told all that this peer knows.
+    /// Calls `work(request, reply)` if `check` accepts the request. Named vectors can be added and
+    /// removed, so a rejected request is checked again after the local shards have been reconciled.
     template <typename Request, typename Check, typename Work>
-    void when_valid(const ResolvedShard& to, Request request, Deadline deadline, Check check, Work work,
-                    Reply<std::string> reply) const;
+    void when_valid(const ResolvedShard& target, Request request, Deadline deadline, Check check,
+                    Work work, Reply<std::string> reply) const;
 
     const Dependencies deps_;
-    /// Apart from those for clients, who may read slowly.
+    /// Separate from the budget for clients, which may read their responses slowly.
     const ResponseBudget response_budgets_;
 };
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Answers for a shard whose files are here and stay closed, for the process runs in recovery mode.
-// How to use: make it with the text of the operator. Thread safety: all methods. Ownership: owns
-// what it is given. Errors: kInternal with the text of spec operations.md §5.7 for whatever needs
-// points; a write that another copy can take is kUnavailable, to be tried again there.
+// Stands in for a local shard that stays closed because the process runs in recovery mode.
+// Thread safety: all methods.
+// Ownership: owns its arguments.
+// Errors: kInternal, in Qdrant's wording, for every request that needs points. A write that another
+// replica can accept fails with kUnavailable, so that it is retried there.
 #pragma once
 
 #include <functional>
@@ -13,7 +14,8 @@
 
 namespace qdrantd::cluster {
 
-/// `has_others`: whether a copy elsewhere may reign instead of this one; asked at each write.
+/// `text` is the operator's recovery message. `has_others` is called for each write and returns
+/// whether a remote replica can become primary instead of this one.
 std::shared_ptr<collection::ShardClient> make_unloaded_shard(std::string text,
                                                              std::function<bool()> has_others);
 
