@@ -14,20 +14,20 @@ namespace {
 
 struct Load {
     PeerId peer;
-    std::uint64_t elsewhere = 0;  // replicas of other collections
-    std::uint64_t firsts = 0;     // of them, first ones
-    std::uint64_t here = 0;       // replicas of this collection
+    std::uint64_t other_replicas = 0;   // replicas of other collections
+    std::uint64_t other_primaries = 0;  // those of them that are primaries
+    std::uint64_t own_replicas = 0;     // replicas of this collection
 };
 
-std::vector<Load> loads_of(const meta::State& state, const PlacementLabels& marks, PeerId self,
+std::vector<Load> loads_of(const meta::State& state, const PlacementLabels& labels, PeerId self,
                            const std::vector<PeerId>& pool) {
-    const auto is_meant = [&](PeerId peer) {
-        return pool.empty() ? marks.may_host_replicas(peer)
+    const auto is_candidate = [&](PeerId peer) {
+        return pool.empty() ? labels.may_host_replicas(peer)
                             : std::find(pool.begin(), pool.end(), peer) != pool.end();
     };
     std::vector<Load> loads;
     for (const auto& [peer, uri] : state.peers())
-        if (is_meant(peer)) loads.push_back({peer});
+        if (is_candidate(peer)) loads.push_back({peer});
     if (loads.empty()) loads.push_back({self});
     const auto find = [&loads](PeerId peer) {
         return std::find_if(loads.begin(), loads.end(),
@@ -38,25 +38,26 @@ std::vector<Load> loads_of(const meta::State& state, const PlacementLabels& mark
             for (const auto peer : placement.peers()) {
                 const auto load = find(peer);
                 if (load == loads.end()) continue;
-                ++load->elsewhere;
-                if (peer == placement.set.primary) ++load->firsts;
+                ++load->other_replicas;
+                if (peer == placement.set.primary) ++load->other_primaries;
             }
         }
     }
     std::sort(loads.begin(), loads.end(), [](const Load& a, const Load& b) {
-        return std::tie(a.firsts, a.elsewhere, a.peer) < std::tie(b.firsts, b.elsewhere, b.peer);
+        return std::tie(a.other_primaries, a.other_replicas, a.peer) <
+               std::tie(b.other_primaries, b.other_replicas, b.peer);
     });
     return loads;
 }
 
-/// Of the peers that are not in `taken`; those in other zones than all of them come first.
+/// Returns the least loaded peer outside `taken`, preferring zones that `taken` does not use.
 Load& least_loaded(std::vector<Load>& loads, const std::vector<PeerId>& taken,
-                   const PlacementLabels& marks) {
+                   const PlacementLabels& labels) {
     const auto rank = [&](const Load& load) {
-        const auto same = std::count_if(taken.begin(), taken.end(), [&](PeerId peer) {
-            return marks.share_zone(peer, load.peer);
+        const auto same_zone = std::count_if(taken.begin(), taken.end(), [&](PeerId peer) {
+            return labels.share_zone(peer, load.peer);
         });
-        return std::tuple(same, load.here, load.elsewhere, load.peer);
+        return std::tuple(same_zone, load.own_replicas, load.other_replicas, load.peer);
     };
     Load* least = nullptr;
     for (auto& load : loads) {
@@ -66,20 +67,20 @@ Load& least_loaded(std::vector<Load>& loads, const std::vector<PeerId>& taken,
     return *least;
 }
 
-/// Pairs of copies of one shard that are in one zone.
-std::size_t pairs_in_zones(const std::vector<PeerId>& peers, const PlacementLabels& marks) {
+/// Counts the pairs of replicas of one shard that share a zone.
+std::size_t pairs_in_zones(const std::vector<PeerId>& peers, const PlacementLabels& labels) {
     std::size_t pairs = 0;
     for (std::size_t i = 0; i < peers.size(); ++i) {
         for (std::size_t j = 0; j < i; ++j)
-            pairs += marks.share_zone(peers[i], peers[j]) ? 1U : 0U;
+            pairs += labels.share_zone(peers[i], peers[j]) ? 1U : 0U;
     }
     return pairs;
 }
 
-/// The peers of each shard; the first one reigns first.
+/// The peers of each shard, the initial primary first.
 using Holders = std::vector<std::vector<PeerId>>;
 
-/// A follower of `shard` could go from `from` to the peer this step belongs to.
+/// A possible move of a follower of `shard` from peer `from` to the peer that keys this step.
 struct Step {
     std::size_t from = 0;
     std::size_t shard = 0;
@@ -89,33 +90,34 @@ bool holds(const std::vector<PeerId>& replicas, PeerId peer) {
     return std::find(replicas.begin(), replicas.end(), peer) != replicas.end();
 }
 
-/// Moves one follower each along the chain that `steps` tell from its end `to` back to `source`.
-/// False, and nothing is moved, where copies of a shard would come into one zone.
-bool follow(const std::map<std::size_t, Step>& steps, std::size_t source, std::size_t to,
-            const std::vector<Load>& loads, const PlacementLabels& marks, Holders& placements) {
+/// Moves one follower along each step of the chain that leads from `source` to `to`. Returns false
+/// and moves nothing if that would put more replicas of a shard into one zone.
+bool apply_chain(const std::map<std::size_t, Step>& steps, std::size_t source, std::size_t to,
+                 const std::vector<Load>& loads, const PlacementLabels& labels,
+                 Holders& placements) {
     std::map<std::size_t, std::vector<PeerId>> changed;
-    // No two steps of a chain are about one peer of one shard.
+    // No two steps of a chain involve the same replica.
     for (auto at = to; at != source; at = steps.at(at).from) {
         const auto step = steps.at(at);
         auto& peers = changed.try_emplace(step.shard, placements[step.shard]).first->second;
         *std::find(peers.begin(), peers.end(), loads[step.from].peer) = loads[at].peer;
     }
     for (const auto& [shard, peers] : changed) {
-        if (pairs_in_zones(peers, marks) > pairs_in_zones(placements[shard], marks)) return false;
+        if (pairs_in_zones(peers, labels) > pairs_in_zones(placements[shard], labels)) return false;
     }
     for (auto& [shard, peers] : changed)
         placements[shard] = std::move(peers);
     return true;
 }
 
-/// Moves one follower each along the shortest chain of peers from `source` to one with at least two
-/// replicas less. False when there is none.
-bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementLabels& marks,
+/// Moves followers along the shortest chain of peers from `source` to a peer with at least two
+/// replicas fewer. Returns false if there is no such chain.
+bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementLabels& labels,
              Holders& placements) {
     std::map<std::size_t, Step> steps{{source, {}}};
-    std::deque<std::size_t> open{source};
-    for (; !open.empty(); open.pop_front()) {
-        const auto from = open.front();
+    std::deque<std::size_t> queue{source};
+    for (; !queue.empty(); queue.pop_front()) {
+        const auto from = queue.front();
         for (std::size_t shard = 0; shard < placements.size(); ++shard) {
             const auto& replicas = placements[shard];
             if (replicas.front() == loads[from].peer || !holds(replicas, loads[from].peer))
@@ -124,12 +126,12 @@ bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementLabels
                 if (holds(replicas, loads[to].peer) ||
                     !steps.try_emplace(to, Step{from, shard}).second)
                     continue;
-                open.push_back(to);
-                if (loads[to].here + 2 > loads[source].here ||
-                    !follow(steps, source, to, loads, marks, placements))
+                queue.push_back(to);
+                if (loads[to].own_replicas + 2 > loads[source].own_replicas ||
+                    !apply_chain(steps, source, to, loads, labels, placements))
                     continue;
-                --loads[source].here;
-                ++loads[to].here;
+                --loads[source].own_replicas;
+                ++loads[to].own_replicas;
                 return true;
             }
         }
@@ -137,12 +139,13 @@ bool relieve(std::size_t source, std::vector<Load>& loads, const PlacementLabels
     return false;
 }
 
-/// The least loaded peer may not have been free to take the last copies.
-void even_out(std::vector<Load>& loads, const PlacementLabels& marks, Holders& placements) {
+/// Greedy placement can end unevenly, because the least loaded peer may already hold the last
+/// shards.
+void even_out(std::vector<Load>& loads, const PlacementLabels& labels, Holders& placements) {
     for (bool moved = true; moved;) {
         moved = false;
         for (std::size_t peer = 0; peer < loads.size() && !moved; ++peer)
-            moved = relieve(peer, loads, marks, placements);
+            moved = relieve(peer, loads, labels, placements);
     }
 }
 
@@ -152,43 +155,45 @@ std::vector<meta::ShardPlacement> place_shards(const meta::State& state, PeerId 
                                                std::uint32_t shard_number,
                                                std::uint32_t replication_factor,
                                                const std::vector<PeerId>& pool) {
-    const auto marks = PlacementLabels::of(state);
-    auto loads = loads_of(state, marks, self, pool);
+    const auto labels = PlacementLabels::of(state);
+    auto loads = loads_of(state, labels, self, pool);
     const auto replicas = std::min<std::size_t>(std::max(replication_factor, 1U), loads.size());
     Holders holders;
     for (std::uint32_t shard = 0; shard < shard_number; ++shard) {
         auto& first = loads[shard % loads.size()];
-        ++first.here;
+        ++first.own_replicas;
         holders.push_back({first.peer});
     }
-    for (std::size_t copy = 1; copy < replicas; ++copy) {
+    for (std::size_t round = 1; round < replicas; ++round) {
         for (auto& peers : holders) {
-            auto& next = least_loaded(loads, peers, marks);
-            ++next.here;
+            auto& next = least_loaded(loads, peers, labels);
+            ++next.own_replicas;
             peers.push_back(next.peer);
         }
     }
-    even_out(loads, marks, holders);
+    even_out(loads, labels, holders);
     std::vector<meta::ShardPlacement> placements;
     for (std::uint32_t shard = 0; shard < shard_number; ++shard)
         placements.emplace_back(ShardId(shard), holders[shard]);
     return placements;
 }
 
-void exclude_unresponsive_peers(std::vector<meta::ShardPlacement>& placements, const std::set<PeerId>& unresponsive) {
+void exclude_unresponsive_peers(std::vector<meta::ShardPlacement>& placements,
+                                const std::set<PeerId>& unresponsive) {
     for (auto& placement : placements) {
         auto& set = placement.set;
         if (unresponsive.contains(set.primary)) {
-            const auto able =
-                std::find_if(set.replicas.begin(), set.replicas.end(),
-                             [&unresponsive](const auto& copy) { return !unresponsive.contains(copy.peer); });
-            if (able == set.replicas.end()) continue;
-            set.primary = able->peer;
+            const auto responsive = std::find_if(set.replicas.begin(), set.replicas.end(),
+                                                 [&unresponsive](const auto& replica) {
+                                                     return !unresponsive.contains(replica.peer);
+                                                 });
+            if (responsive == set.replicas.end()) continue;
+            set.primary = responsive->peer;
         }
-        for (auto& copy : set.replicas) {
-            if (!unresponsive.contains(copy.peer)) continue;
-            copy.in_sync = false;
-            copy.state = replication::ReplicaState::kCatchingUp;
+        for (auto& replica : set.replicas) {
+            if (!unresponsive.contains(replica.peer)) continue;
+            replica.in_sync = false;
+            replica.state = replication::ReplicaState::kCatchingUp;
         }
     }
 }

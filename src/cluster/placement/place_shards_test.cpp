@@ -6,18 +6,18 @@
 #include <cstdlib>
 #include <set>
 
-#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/base/random.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 
 namespace qdrantd::cluster {
 namespace {
 
 std::uint64_t test_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
-TEST(Placement, AloneEverythingIsHere) {
+TEST(Placement, PlacesEverythingLocallyWhenStandalone) {
     const auto placed = place_shards({}, PeerId(5), 3, 2);
     ASSERT_EQ(placed.size(), 3U);
     for (std::uint32_t i = 0; i < 3; ++i) {
@@ -26,33 +26,32 @@ TEST(Placement, AloneEverythingIsHere) {
     }
 }
 
-TEST(Placement, IsEvenInEveryCollectionAndOverAll) {
+TEST(Placement, SpreadsPrimariesAndReplicasEvenly) {
     const auto seed = test_seed();
     SCOPED_TRACE(
         "replay: QDRANTD_SEED=" + std::to_string(seed) +
-        " cluster_placement_test --gtest_filter=Placement.IsEvenInEveryCollectionAndOverAll");
+        " cluster_placement_test --gtest_filter=Placement.SpreadsPrimariesAndReplicasEvenly");
     Random random(seed);
     for (int round = 0; round < 400; ++round) {
         meta::State state;
         const auto peers = 1 + random.below(9);
         for (std::uint64_t i = 0; i < peers; ++i)
             (void)state.apply({{}, meta::PutPeer{PeerId(random.next() >> 11U), "http://x"}});
-        std::map<PeerId, int> firsts_of_singles;
         for (int number = 0; number < 12; ++number) {
             const auto shards = static_cast<std::uint32_t>(1 + random.below(20));
             const auto replicas = static_cast<std::uint32_t>(1 + random.below(5));
             const auto placed = place_shards(state, PeerId(1), shards, replicas);
             ASSERT_EQ(placed.size(), shards);
-            std::map<PeerId, int> firsts;
+            std::map<PeerId, int> primaries;
             std::map<PeerId, int> all;
             for (const auto& [peer, uri] : state.peers())
-                firsts[peer] = all[peer] = 0;
+                primaries[peer] = all[peer] = 0;
             for (const auto& placement : placed) {
                 const auto peers_of = placement.peers();
                 const std::set<PeerId> distinct(peers_of.begin(), peers_of.end());
                 ASSERT_EQ(distinct.size(), peers_of.size());
                 ASSERT_EQ(distinct.size(), std::min<std::size_t>(replicas, state.peers().size()));
-                ++firsts.at(placement.set.primary);
+                ++primaries.at(placement.set.primary);
                 for (const auto peer : peers_of)
                     ++all.at(peer);
             }
@@ -61,27 +60,28 @@ TEST(Placement, IsEvenInEveryCollectionAndOverAll) {
                 return std::max_element(counts.begin(), counts.end(), less)->second -
                        std::min_element(counts.begin(), counts.end(), less)->second;
             };
-            EXPECT_LE(spread(firsts), 1);
-            EXPECT_LE(spread(all), 1) << shards << " shards, " << replicas << " copies, " << peers;
+            EXPECT_LE(spread(primaries), 1);
+            EXPECT_LE(spread(all), 1)
+                << shards << " shards, " << replicas << " replicas, " << peers;
             (void)state.apply({{}, meta::CreateCollection{std::to_string(number), {}, placed}});
         }
     }
 }
 
-TEST(Placement, SingleShardsGoAround) {
+TEST(Placement, RotatesSingleShardCollectionsOverPeers) {
     meta::State state;
     for (std::uint64_t peer = 1; peer <= 3; ++peer)
         (void)state.apply({{}, meta::PutPeer{PeerId(peer), "http://x"}});
-    std::map<PeerId, int> firsts;
+    std::map<PeerId, int> primaries;
     for (int number = 0; number < 9; ++number) {
         const auto placed = place_shards(state, PeerId(1), 1, 1);
-        ++firsts[placed.front().set.primary];
+        ++primaries[placed.front().set.primary];
         (void)state.apply({{}, meta::CreateCollection{std::to_string(number), {}, placed}});
     }
-    EXPECT_EQ(firsts, (std::map<PeerId, int>{{PeerId(1), 3}, {PeerId(2), 3}, {PeerId(3), 3}}));
+    EXPECT_EQ(primaries, (std::map<PeerId, int>{{PeerId(1), 3}, {PeerId(2), 3}, {PeerId(3), 3}}));
 }
 
-TEST(Placement, AKeyStaysOnTheNamedPeers) {
+TEST(Placement, KeepsShardKeyOnRequestedPeers) {
     meta::State state;
     for (std::uint64_t peer = 1; peer <= 4; ++peer)
         (void)state.apply({{}, meta::PutPeer{PeerId(peer), "http://x"}});
@@ -93,7 +93,7 @@ TEST(Placement, AKeyStaysOnTheNamedPeers) {
     }
 }
 
-/// Peers from 1 on, in these zones.
+/// Returns a state with the peers 1, 2, ... in the given zones.
 meta::State state_in_zones(const std::vector<std::string>& zones) {
     meta::State state;
     for (std::size_t i = 0; i < zones.size(); ++i) {
@@ -104,38 +104,38 @@ meta::State state_in_zones(const std::vector<std::string>& zones) {
     return state;
 }
 
-TEST(Placement, CopiesOfAShardAreInDifferentZonesWhileOneIsFree) {
+TEST(Placement, SeparatesReplicasByZoneWhereItCan) {
     const auto state = state_in_zones({"a", "a", "a", "b", "b", ""});
-    const auto marks = PlacementLabels::of(state);
+    const auto labels = PlacementLabels::of(state);
     for (const std::uint32_t replicas : {2U, 3U}) {
         for (const auto& placement : place_shards(state, PeerId(1), 12, replicas)) {
             const auto peers = placement.peers();
             for (const auto one : peers) {
                 for (const auto other : peers)
-                    EXPECT_TRUE(one == other || !marks.share_zone(one, other));
+                    EXPECT_TRUE(one == other || !labels.share_zone(one, other));
             }
         }
     }
-    // There are three zones.
+    // The fourth replica is placed although there are only three zones.
     for (const auto& placement : place_shards(state, PeerId(1), 12, 4))
         EXPECT_EQ(placement.peers().size(), 4U);
 }
 
-TEST(Placement, APeerThatIsDrainedGetsNothing) {
+TEST(Placement, SkipsDrainingPeer) {
     auto state = state_in_zones({"", "", ""});
     (void)state.apply({{}, set_drain(PeerId(2), DrainLabel{1, 0})});
     for (const auto& placement : place_shards(state, PeerId(1), 6, 3))
         EXPECT_EQ(placement.peers().size(), 2U) << placement.has(PeerId(2));
 }
 
-TEST(Placement, AWitnessGetsNothing) {
+TEST(Placement, SkipsWitness) {
     auto state = state_in_zones({"", "", ""});
     (void)state.apply({{}, set_witness(PeerId(2), true)});
     for (const auto& placement : place_shards(state, PeerId(2), 6, 3))
         EXPECT_EQ(placement.peers().size(), 2U) << placement.has(PeerId(2));
 }
 
-TEST(Placement, CopiesOfSilentPeersAreAdmittedLater) {
+TEST(Placement, AdmitsReplicasOfUnresponsivePeersLater) {
     std::vector<meta::ShardPlacement> placed{{ShardId(0), {PeerId(1), PeerId(2), PeerId(3)}},
                                              {ShardId(1), {PeerId(2)}},
                                              {ShardId(2), {PeerId(3), PeerId(2)}}};
@@ -143,7 +143,7 @@ TEST(Placement, CopiesOfSilentPeersAreAdmittedLater) {
     EXPECT_EQ(placed[0].set.primary, PeerId(3));
     EXPECT_EQ(placed[0].set.in_sync_count(), 1U);
     EXPECT_EQ(placed[0].set.find(PeerId(1))->state, replication::ReplicaState::kCatchingUp);
-    // The only copy waits for its peer.
+    // A sole replica stays primary and waits for its peer.
     EXPECT_EQ(placed[1].set.primary, PeerId(2));
     EXPECT_TRUE(placed[1].set.in_sync(PeerId(2)));
     EXPECT_EQ(placed[2].set.primary, PeerId(3));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys and values: docs/formats/meta-store.md.
+// The keys and values are specified in docs/formats/meta-store.md.
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 
 #include <algorithm>
@@ -17,9 +17,9 @@ constexpr std::string_view kWitnesses = "qdrantd:witness/";
 constexpr std::string_view kPaused = "qdrantd:autopilot/paused";
 constexpr std::string_view kRepaired = "qdrantd:autopilot/repaired/";
 
-/// Takes a number off the front of `text`.
+/// Parses a number at the start of `text` and removes it.
 template <typename T>
-std::optional<T> take_number(std::string_view& text) {
+std::optional<T> consume_number(std::string_view& text) {
     T number{};
     const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (failed != std::errc()) return std::nullopt;
@@ -27,35 +27,35 @@ std::optional<T> take_number(std::string_view& text) {
     return number;
 }
 
-/// Of the peer whose mark it is; none for a key of another kind.
+/// Returns the peer that a label belongs to, or nullopt for a key of another kind.
 std::optional<PeerId> peer_of(std::string_view key, std::string_view kind) {
     if (!key.starts_with(kind)) return std::nullopt;
     key.remove_prefix(kind.size());
-    const auto number = take_number<std::uint64_t>(key);
+    const auto number = consume_number<std::uint64_t>(key);
     if (!number || !key.empty()) return std::nullopt;
     return PeerId(*number);
 }
 
-/// The `UID/SHARD` of a `repaired` mark; nothing for a key of another kind.
+/// Parses the `UID/SHARD` of a `repaired` label. Returns nullopt for a key of another kind.
 std::optional<std::pair<std::uint64_t, ShardId>> repaired_shard_of(std::string_view key) {
     if (!key.starts_with(kRepaired)) return std::nullopt;
     key.remove_prefix(kRepaired.size());
-    const auto uid = take_number<std::uint64_t>(key);
+    const auto uid = consume_number<std::uint64_t>(key);
     if (!uid || !key.starts_with('/')) return std::nullopt;
     key.remove_prefix(1);
-    const auto shard = take_number<std::uint32_t>(key);
+    const auto shard = consume_number<std::uint32_t>(key);
     if (!shard || !key.empty()) return std::nullopt;
     return std::pair(*uid, ShardId(*shard));
 }
 
-/// `[since, copies]`.
-std::optional<DrainLabel> read_drain(std::string_view json) {
+/// Parses `[since_unix_ms,replicas]`.
+std::optional<DrainLabel> parse_drain_label(std::string_view json) {
     if (!json.starts_with('[')) return std::nullopt;
     json.remove_prefix(1);
-    const auto since = take_number<std::int64_t>(json);
+    const auto since = consume_number<std::int64_t>(json);
     if (!since || !json.starts_with(',')) return std::nullopt;
     json.remove_prefix(1);
-    const auto replicas = take_number<std::uint64_t>(json);
+    const auto replicas = consume_number<std::uint64_t>(json);
     if (!replicas || json != "]") return std::nullopt;
     return DrainLabel{*since, *replicas};
 }
@@ -72,22 +72,23 @@ bool is_valid_zone(std::string_view text) {
 }
 
 PlacementLabels PlacementLabels::of(const meta::State& state) {
-    PlacementLabels marks;
+    PlacementLabels labels;
     const auto& keys = state.cluster_keys();
-    for (auto at = keys.lower_bound(std::string(kReservedKeyPrefix)); at != keys.end(); ++at) {
-        const auto& [key, value] = *at;
+    for (auto entry = keys.lower_bound(std::string(kReservedKeyPrefix)); entry != keys.end();
+         ++entry) {
+        const auto& [key, value] = *entry;
         if (!is_reserved_key(key)) break;
-        if (key == kPaused) marks.paused = value == "true";
-        if (const auto shard = repaired_shard_of(key)) marks.repaired.insert(*shard);
+        if (key == kPaused) labels.paused = value == "true";
+        if (const auto shard = repaired_shard_of(key)) labels.repaired.insert(*shard);
         if (const auto peer = peer_of(key, kZones); peer && value.size() > 2)
-            marks.zones[*peer] = value.substr(1, value.size() - 2);
+            labels.zones[*peer] = value.substr(1, value.size() - 2);
         const auto peer = peer_of(key, kDrains);
-        if (const auto drain = peer ? read_drain(value) : std::nullopt)
-            marks.drains[*peer] = *drain;
+        if (const auto drain = peer ? parse_drain_label(value) : std::nullopt)
+            labels.drains[*peer] = *drain;
         if (const auto witness = peer_of(key, kWitnesses); witness && value == "true")
-            marks.witnesses.insert(*witness);
+            labels.witnesses.insert(*witness);
     }
-    return marks;
+    return labels;
 }
 
 bool PlacementLabels::share_zone(PeerId one, PeerId other) const {
@@ -97,10 +98,10 @@ bool PlacementLabels::share_zone(PeerId one, PeerId other) const {
 }
 
 Status check_may_host_replicas(const meta::State& state, PeerId peer) {
-    const auto marks = PlacementLabels::of(state);
-    if (marks.may_host_replicas(peer)) return {};
+    const auto labels = PlacementLabels::of(state);
+    if (labels.may_host_replicas(peer)) return {};
     return Error{ErrorCode::kBadRequest,
-                 marks.is_draining(peer)
+                 labels.is_draining(peer)
                      ? fmt::format("Peer {} is being drained and gets no new replicas", peer.value)
                      : fmt::format("Peer {} is a witness, which has no replicas", peer.value)};
 }
@@ -111,9 +112,9 @@ meta::SetClusterKey set_zone(PeerId peer, const std::string& zone) {
     return change;
 }
 
-meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainLabel>& mark) {
+meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainLabel>& label) {
     meta::SetClusterKey change{fmt::format("{}{}", kDrains, peer.value), std::nullopt};
-    if (mark) change.value_json = fmt::format("[{},{}]", mark->since_unix_ms, mark->replicas);
+    if (label) change.value_json = fmt::format("[{},{}]", label->since_unix_ms, label->replicas);
     return change;
 }
 
@@ -136,14 +137,14 @@ meta::SetClusterKey set_paused(bool paused) {
 }
 
 std::optional<meta::SetClusterKey> next_stale_label(const meta::State& state) {
-    const auto marks = PlacementLabels::of(state);
-    for (const auto& [peer, zone] : marks.zones) {
+    const auto labels = PlacementLabels::of(state);
+    for (const auto& [peer, zone] : labels.zones) {
         if (!state.peers().contains(peer)) return set_zone(peer, "");
     }
-    for (const auto& [peer, drain] : marks.drains) {
+    for (const auto& [peer, drain] : labels.drains) {
         if (!state.peers().contains(peer)) return set_drain(peer, std::nullopt);
     }
-    for (const auto peer : marks.witnesses) {
+    for (const auto peer : labels.witnesses) {
         if (!state.peers().contains(peer)) return set_witness(peer, false);
     }
     return std::nullopt;
@@ -155,10 +156,11 @@ std::optional<meta::SetClusterKey> next_finished_repair(const meta::State& state
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards) {
             const auto& replicas = placement.set.replicas;
-            const auto replica_count = std::count_if(replicas.begin(), replicas.end(), [](const auto& copy) {
-                return copy.state != replication::ReplicaState::kDropped &&
-                       copy.state != replication::ReplicaState::kListener;
-            });
+            const auto replica_count =
+                std::count_if(replicas.begin(), replicas.end(), [](const auto& replica) {
+                    return replica.state != replication::ReplicaState::kDropped &&
+                           replica.state != replication::ReplicaState::kListener;
+                });
             if (static_cast<std::size_t>(replica_count) > record->config.params.replication_factor)
                 finished.erase({record->uid, placement.shard});
         }

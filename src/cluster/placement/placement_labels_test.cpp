@@ -9,9 +9,9 @@ namespace {
 constexpr PeerId kOne(1);
 constexpr PeerId kTwo(2);
 
-class PlacementMarksTest : public testing::Test {
+class PlacementLabelsTest : public testing::Test {
   protected:
-    PlacementMarksTest() {
+    PlacementLabelsTest() {
         apply(meta::PutPeer{kOne, "http://one/"});
         apply(meta::PutPeer{kTwo, "http://two/"});
         apply(meta::SetClusterKey{"theirs", "1"});
@@ -22,17 +22,17 @@ class PlacementMarksTest : public testing::Test {
     meta::State state_;
 };
 
-TEST_F(PlacementMarksTest, SayWhatWasSetUntilItIsRemoved) {
+TEST_F(PlacementLabelsTest, ReflectsLabelsUntilTheyAreRemoved) {
     apply(set_zone(kOne, "rack-1"));
     apply(set_drain(kTwo, DrainLabel{1'700'000'000'123, 12}));
     apply(set_witness(kOne, true));
     apply(set_paused(true));
-    auto marks = PlacementLabels::of(state_);
-    EXPECT_EQ(marks.zones, (std::map<PeerId, std::string>{{kOne, "rack-1"}}));
-    EXPECT_EQ(marks.drains.at(kTwo), (DrainLabel{1'700'000'000'123, 12}));
-    EXPECT_TRUE(marks.paused);
-    EXPECT_EQ(marks.witnesses, std::set{kOne});
-    EXPECT_FALSE(marks.may_host_replicas(kOne) || marks.may_host_replicas(kTwo));
+    auto labels = PlacementLabels::of(state_);
+    EXPECT_EQ(labels.zones, (std::map<PeerId, std::string>{{kOne, "rack-1"}}));
+    EXPECT_EQ(labels.drains.at(kTwo), (DrainLabel{1'700'000'000'123, 12}));
+    EXPECT_TRUE(labels.paused);
+    EXPECT_EQ(labels.witnesses, std::set{kOne});
+    EXPECT_FALSE(labels.may_host_replicas(kOne) || labels.may_host_replicas(kTwo));
     for (const auto& [key, value] : state_.cluster_keys())
         EXPECT_EQ(is_reserved_key(key), key != "theirs") << key;
     apply(set_zone(kOne, ""));
@@ -40,12 +40,12 @@ TEST_F(PlacementMarksTest, SayWhatWasSetUntilItIsRemoved) {
     apply(set_witness(kOne, false));
     apply(set_paused(false));
     EXPECT_EQ(state_.cluster_keys().size(), 1U);
-    marks = PlacementLabels::of(state_);
-    EXPECT_TRUE(marks.zones.empty() && marks.drains.empty() && !marks.paused);
-    EXPECT_TRUE(marks.may_host_replicas(kOne) && marks.may_host_replicas(kTwo));
+    labels = PlacementLabels::of(state_);
+    EXPECT_TRUE(labels.zones.empty() && labels.drains.empty() && !labels.paused);
+    EXPECT_TRUE(labels.may_host_replicas(kOne) && labels.may_host_replicas(kTwo));
 }
 
-TEST_F(PlacementMarksTest, PeersShareAZoneThatBothName) {
+TEST_F(PlacementLabelsTest, PeersShareZoneOnlyIfBothNameIt) {
     apply(set_zone(kOne, "a"));
     EXPECT_FALSE(PlacementLabels::of(state_).share_zone(kOne, kTwo));
     apply(set_zone(kTwo, "a"));
@@ -53,7 +53,7 @@ TEST_F(PlacementMarksTest, PeersShareAZoneThatBothName) {
     EXPECT_FALSE(PlacementLabels().share_zone(kOne, kTwo));
 }
 
-TEST_F(PlacementMarksTest, ThoseOfPeersThatLeftAreStale) {
+TEST_F(PlacementLabelsTest, RemovesLabelsOfFormerMembers) {
     apply(set_zone(kTwo, "a"));
     apply(set_drain(kTwo, DrainLabel{1, 0}));
     apply(set_witness(kTwo, true));
@@ -68,13 +68,13 @@ TEST_F(PlacementMarksTest, ThoseOfPeersThatLeftAreStale) {
     EXPECT_EQ(state_.cluster_keys().size(), 1U);
 }
 
-TEST_F(PlacementMarksTest, DamagedValuesCountAsNone) {
+TEST_F(PlacementLabelsTest, IgnoresMalformedValues) {
     for (const auto* value : {"[]", "[1]", "[1,2", "[1,2]x", "{}", "1"})
         apply(meta::SetClusterKey{set_drain(kOne, std::nullopt).key, value});
     EXPECT_TRUE(PlacementLabels::of(state_).drains.empty());
 }
 
-TEST(Zones, AreShortPlainWords) {
+TEST(Zones, AcceptsOnlyShortPlainNames) {
     for (const auto* good : {"a", "eu-west-1b", "rack_7.top"})
         EXPECT_TRUE(is_valid_zone(good)) << good;
     for (const std::string& bad : {std::string(), std::string("a b"), std::string("\""),

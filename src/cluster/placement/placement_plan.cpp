@@ -14,17 +14,17 @@ namespace {
 
 using replication::ReplicaState;
 
-/// What a shard costs besides its data: empty ones are spread by their number.
+/// The fixed weight of a shard, which makes empty shards spread by count.
 constexpr std::uint64_t kShardCost = 32UL << 20;
-/// Stays free on a disk that gets a copy, besides a sixteenth of it.
-constexpr std::uint64_t kSpare = 64UL << 20;
-/// Of the mean load: smaller differences are left alone.
+/// A target disk must keep this much free, plus a sixteenth of the shard's size.
+constexpr std::uint64_t kSpareBytes = 64UL << 20;
+/// Imbalances below this fraction of the mean load are left alone.
 constexpr double kTolerance = 0.1;
 
 struct ReplicaEntry {
     PeerId peer;
-    bool serves = false;   // in sync, active, and its peer answers
-    bool listens = false;  // counts for nothing
+    bool serves = false;       // in sync, active, and on a responsive peer
+    bool is_listener = false;  // a listener does not count towards the factor
 };
 
 struct Shard {
@@ -35,18 +35,20 @@ struct Shard {
     std::size_t wanted = 1;  // the same, but at most the number of peers
     std::uint64_t bytes = 0;
     std::vector<ReplicaEntry> replicas;
-    /// Peers that have a replica but have not been members since `--reinit`. They count for
-    /// nothing.
+    /// Peers that hold a replica but have not been members since `--reinit`. Their replicas do not
+    /// count.
     std::vector<PeerId> former_members;
-    bool settled = true;  // no transfer and no earlier step is about it
+    bool idle = true;  // no transfer or earlier step involves the shard
 
     [[nodiscard]] const ReplicaEntry* find(PeerId peer) const {
-        const auto at = std::find_if(replicas.begin(), replicas.end(),
-                                     [peer](const ReplicaEntry& copy) { return copy.peer == peer; });
-        return at == replicas.end() ? nullptr : &*at;
+        const auto entry =
+            std::find_if(replicas.begin(), replicas.end(),
+                         [peer](const ReplicaEntry& replica) { return replica.peer == peer; });
+        return entry == replicas.end() ? nullptr : &*entry;
     }
     void remove(PeerId peer) {
-        std::erase_if(replicas, [peer](const ReplicaEntry& copy) { return copy.peer == peer; });
+        std::erase_if(replicas,
+                      [peer](const ReplicaEntry& replica) { return replica.peer == peer; });
     }
     [[nodiscard]] std::uint64_t weight() const { return bytes + kShardCost; }
 };
@@ -54,20 +56,20 @@ struct Shard {
 struct Peer {
     Duration unresponsive{};
     bool drains = false;
-    bool takes = false;                 // new copies
+    bool accepts_replicas = false;      // accepts new replicas
     std::optional<std::uint64_t> free;  // bytes
-    double room = 1;                    // for copies, with those there
-    double load = 0;                    // weights of its copies
+    double capacity = 1;                // bytes for replicas, including the existing ones
+    double load = 0;                    // total weight of its replicas
 };
 
 class Planner {
   public:
-    Planner(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions,
+    Planner(const meta::State& state, const std::map<PeerId, PlannerPeerState>& peer_states,
             const PlanOptions& options)
-        : options_(options), marks_(PlacementLabels::of(state)) {
-        read_peers(state, conditions);
-        read_shards(state, conditions);
-        weigh(conditions);
+        : options_(options), labels_(PlacementLabels::of(state)) {
+        read_peers(state, peer_states);
+        read_shards(state, peer_states);
+        weigh(peer_states);
     }
 
     PlacementPlan run() {
@@ -86,37 +88,39 @@ class Planner {
         empty_peers([](const Peer& peer) { return peer.drains; }, StepReason::kDrain);
         empty_peers(is_awaited, StepReason::kPeerLost);
         if (options_.autopilot) drop_surplus();
-        const bool all_there = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
+        const bool all_responsive = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
             return peer.second.drains || peer.second.unresponsive == Duration::zero();
         });
-        if (options_.autopilot && all_there) {
-            part_zones();
-            level();
+        if (options_.autopilot && all_responsive) {
+            separate_zones();
+            balance_load();
         }
         return std::move(plan_);
     }
 
   private:
-    void read_peers(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions) {
-        // Nobody waits for more copies than there can ever be.
-        const auto places = std::count_if(
+    void read_peers(const meta::State& state,
+                    const std::map<PeerId, PlannerPeerState>& peer_states) {
+        // The wanted replica count is capped at the number of peers that can hold a replica.
+        const auto hosts = std::count_if(
             state.peers().begin(), state.peers().end(),
-            [this](const auto& peer) { return !marks_.witnesses.contains(peer.first); });
-        places_ = std::max<std::size_t>(static_cast<std::size_t>(places), 1);
+            [this](const auto& peer) { return !labels_.witnesses.contains(peer.first); });
+        host_count_ = std::max<std::size_t>(static_cast<std::size_t>(hosts), 1);
         for (const auto& [id, uri] : state.peers()) {
             auto& peer = peers_[id];
-            peer.drains = !marks_.may_host_replicas(id);
-            const auto known = conditions.find(id);
-            if (known == conditions.end()) continue;
-            const auto& condition = known->second;
-            peer.unresponsive = condition.unresponsive;
-            peer.free = condition.free_bytes;
-            peer.takes =
-                condition.accepts_replicas && !peer.drains && condition.unresponsive == Duration::zero();
+            peer.drains = !labels_.may_host_replicas(id);
+            const auto known = peer_states.find(id);
+            if (known == peer_states.end()) continue;
+            const auto& peer_state = known->second;
+            peer.unresponsive = peer_state.unresponsive;
+            peer.free = peer_state.free_bytes;
+            peer.accepts_replicas = peer_state.accepts_replicas && !peer.drains &&
+                                    peer_state.unresponsive == Duration::zero();
         }
     }
 
-    void read_shards(const meta::State& state, const std::map<PeerId, PlannerPeerState>& conditions) {
+    void read_shards(const meta::State& state,
+                     const std::map<PeerId, PlannerPeerState>& peer_states) {
         for (const auto& [name, record] : state.collections()) {
             for (const auto& placement : record->shards) {
                 Shard shard;
@@ -124,110 +128,112 @@ class Planner {
                 shard.name = {record->uid, placement.shard};
                 const bool reshards = record->resharding && !record->resharding->over();
                 if (reshards || placement.stage != meta::ShardStage::kActive) {
-                    for (const auto& [peer, one] : peers_) {
-                        if (one.drains && placement.has(peer))
+                    for (const auto& [peer, candidate] : peers_) {
+                        if (candidate.drains && placement.has(peer))
                             block(shard, peer,
-                                  reshards ? "waits until the number of shards is changed"
+                                  reshards ? "waits until resharding has finished"
                                            : "waits until points are copied to this shard");
                     }
                     continue;
                 }
                 shard.primary = placement.set.primary;
                 shard.factor = record->config.params.replication_factor;
-                shard.wanted = std::clamp<std::size_t>(shard.factor, 1, places_);
-                for (const auto& copy : placement.set.replicas) {
-                    if (copy.state == ReplicaState::kDropped) continue;
-                    const auto peer = peers_.find(copy.peer);
+                shard.wanted = std::clamp<std::size_t>(shard.factor, 1, host_count_);
+                for (const auto& replica : placement.set.replicas) {
+                    if (replica.state == ReplicaState::kDropped) continue;
+                    const auto peer = peers_.find(replica.peer);
                     if (peer == peers_.end()) {
-                        shard.former_members.push_back(copy.peer);
+                        shard.former_members.push_back(replica.peer);
                         continue;
                     }
-                    const bool answers = peer->second.unresponsive == Duration::zero();
+                    const bool responsive = peer->second.unresponsive == Duration::zero();
                     shard.replicas.push_back(
-                        {copy.peer, answers && copy.in_sync && copy.state == ReplicaState::kActive,
-                         copy.state == ReplicaState::kListener});
+                        {replica.peer,
+                         responsive && replica.in_sync && replica.state == ReplicaState::kActive,
+                         replica.state == ReplicaState::kListener});
                 }
-                // All copies weigh the same, or a move would change what it was decided by.
-                for (const auto& [peer, condition] : conditions) {
-                    const auto told = condition.replicas.find(shard.name);
-                    if (told != condition.replicas.end())
-                        shard.bytes = std::max(shard.bytes, told->second);
+                // All replicas get the same weight; otherwise a move would change the input of its
+                // own decision.
+                for (const auto& [peer, peer_state] : peer_states) {
+                    const auto reported = peer_state.replicas.find(shard.name);
+                    if (reported != peer_state.replicas.end())
+                        shard.bytes = std::max(shard.bytes, reported->second);
                 }
-                foresee_transfers(*record, shard);
+                account_for_transfers(*record, shard);
                 shards_.push_back(std::move(shard));
             }
         }
     }
 
-    /// What is under way counts as done.
-    void foresee_transfers(const meta::CollectionRecord& record, Shard& shard) {
+    /// Treats running transfers as finished.
+    void account_for_transfers(const meta::CollectionRecord& record, Shard& shard) {
         for (const auto& transfer : record.transfers) {
             const auto& key = transfer.key;
             if (key.shard != shard.name.second && key.to_shard != shard.name.second) continue;
-            shard.settled = false;
+            shard.idle = false;
             if (key.to_shard) continue;
             ++transfers_;
-            for (auto& copy : shard.replicas) {
-                if (copy.peer == key.to) copy.serves = true;
+            for (auto& replica : shard.replicas) {
+                if (replica.peer == key.to) replica.serves = true;
             }
             if (!transfer.keep_source) shard.remove(key.from);
         }
     }
 
-    /// A peer has room for what is free on its disk and what its copies take. Where that is not
-    /// known of all, they count as equal.
-    void weigh(const std::map<PeerId, PlannerPeerState>& conditions) {
+    /// The capacity of a peer is its free disk space plus the size of its replicas. Unless that is
+    /// known for all candidate peers, their capacities count as equal.
+    void weigh(const std::map<PeerId, PlannerPeerState>& peer_states) {
         const bool known = std::all_of(peers_.begin(), peers_.end(), [](const auto& peer) {
-            return peer.second.free.has_value() || !peer.second.takes;
+            return peer.second.free.has_value() || !peer.second.accepts_replicas;
         });
         for (auto& [id, peer] : peers_) {
             if (!known || !peer.free) continue;
-            auto room = *peer.free;
-            for (const auto& [shard, bytes] : conditions.at(id).replicas)
-                room += bytes;
-            peer.room = static_cast<double>(std::max<std::uint64_t>(room, 1));
+            auto capacity = *peer.free;
+            for (const auto& [shard, bytes] : peer_states.at(id).replicas)
+                capacity += bytes;
+            peer.capacity = static_cast<double>(std::max<std::uint64_t>(capacity, 1));
         }
         for (const auto& shard : shards_) {
-            for (const auto& copy : shard.replicas) {
-                const auto peer = peers_.find(copy.peer);
+            for (const auto& replica : shard.replicas) {
+                const auto peer = peers_.find(replica.peer);
                 if (peer != peers_.end()) peer->second.load += static_cast<double>(shard.weight());
-                ++siblings_[{shard.name.first, copy.peer}];
+                ++siblings_[{shard.name.first, replica.peer}];
             }
         }
     }
 
     [[nodiscard]] bool is_full() const { return plan_.steps.size() >= options_.steps_max; }
 
-    /// Copies in the zone of `peer`, without those on it and on `leaving`.
+    /// Counts the replicas in the zone of `peer`, except those on `peer` and on `leaving`.
     [[nodiscard]] std::size_t neighbours(const Shard& shard, PeerId peer, PeerId leaving) const {
-        return static_cast<std::size_t>(
-            std::count_if(shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& copy) {
-                return copy.peer != peer && copy.peer != leaving && !copy.listens &&
-                       marks_.share_zone(copy.peer, peer);
+        return static_cast<std::size_t>(std::count_if(
+            shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& replica) {
+                return replica.peer != peer && replica.peer != leaving && !replica.is_listener &&
+                       labels_.share_zone(replica.peer, peer);
             }));
     }
 
     [[nodiscard]] bool may_take(const Shard& shard, PeerId id, const Peer& peer) const {
-        return peer.takes && shard.find(id) == nullptr &&
+        return peer.accepts_replicas && shard.find(id) == nullptr &&
                !options_.cooling_down.contains({shard.name, id}) &&
-               (!peer.free || *peer.free >= shard.bytes + shard.bytes / 16 + kSpare);
+               (!peer.free || *peer.free >= shard.bytes + shard.bytes / 16 + kSpareBytes);
     }
 
-    /// Copies of the same collection there.
+    /// Counts the replicas of the same collection on `peer`.
     [[nodiscard]] std::size_t siblings(const Shard& shard, PeerId peer) const {
-        const auto at = siblings_.find({shard.name.first, peer});
-        return at == siblings_.end() ? 0 : at->second;
+        const auto entry = siblings_.find({shard.name.first, peer});
+        return entry == siblings_.end() ? 0 : entry->second;
     }
 
-    /// Where one more copy fits best: in another zone than the others, and then where the load is
-    /// least. 0: nowhere.
+    /// Returns the best peer for another replica: first by zone diversity, then by load. Returns
+    /// the null id if no peer qualifies.
     [[nodiscard]] PeerId best_target(const Shard& shard, PeerId leaving) const {
         PeerId best;
         std::tuple<std::size_t, double, std::size_t> least;
         for (const auto& [id, peer] : peers_) {
             if (!may_take(shard, id, peer)) continue;
             const std::tuple rank(neighbours(shard, id, leaving),
-                                  (peer.load + static_cast<double>(shard.weight())) / peer.room,
+                                  (peer.load + static_cast<double>(shard.weight())) / peer.capacity,
                                   siblings(shard, id));
             if (best != PeerId() && rank >= least) continue;
             best = id;
@@ -236,12 +242,13 @@ class Planner {
         return best;
     }
 
-    /// From where a copy is made: the primary, or another one that serves. 0: none does.
+    /// Returns the source for a new replica: the primary or else any serving replica. Returns the
+    /// null id if no replica serves.
     static PeerId source_of(const Shard& shard) {
         const auto* primary = shard.find(shard.primary);
         if (primary != nullptr && primary->serves) return primary->peer;
-        for (const auto& copy : shard.replicas) {
-            if (copy.serves) return copy.peer;
+        for (const auto& replica : shard.replicas) {
+            if (replica.serves) return replica.peer;
         }
         return {};
     }
@@ -259,11 +266,11 @@ class Planner {
             std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
         step.explanation = std::move(explanation);
         const bool moves_data = kind != StepKind::kDrop;
-        step.ready = shard.settled && wait == Duration::zero() &&
+        step.ready = shard.idle && wait == Duration::zero() &&
                      (!moves_data || transfers_ < options_.transfers_max);
         if (moves_data && step.ready) ++transfers_;
         if (kind != StepKind::kReplicate) step.leaving = from;
-        shard.settled = false;
+        shard.idle = false;
         if (moves_data) place(shard, to);
         if (kind != StepKind::kReplicate) take(shard, from);
         plan_.steps.push_back(std::move(step));
@@ -286,11 +293,12 @@ class Planner {
 
     void block(const Shard& shard, PeerId peer, std::string explanation) {
         if (plan_.obstacles.size() >= options_.steps_max) return;
-        plan_.obstacles.push_back({*shard.collection, shard.name.second, peer, std::move(explanation)});
+        plan_.obstacles.push_back(
+            {*shard.collection, shard.name.second, peer, std::move(explanation)});
     }
 
-    /// Takes all copies from the peers that `is_leaving`; shards with the fewest other copies come
-    /// first.
+    /// Removes all replicas from the peers for which `is_leaving` holds, starting with the shards
+    /// that have the fewest other replicas.
     template <typename IsLeaving>
     void empty_peers(IsLeaving is_leaving, StepReason reason) {
         for (const auto& [id, peer] : peers_) {
@@ -308,106 +316,112 @@ class Planner {
         }
     }
 
-    /// On peers that stay.
+    /// Counts the serving replicas on the peers that stay.
     [[nodiscard]] std::size_t others_serving(const Shard& shard, PeerId leaving) const {
-        return count_staying(shard, leaving, [](const ReplicaEntry& copy) { return copy.serves; });
+        return count_staying(shard, leaving,
+                             [](const ReplicaEntry& replica) { return replica.serves; });
     }
 
     template <typename Counts>
     [[nodiscard]] std::size_t count_staying(const Shard& shard, PeerId leaving,
                                             Counts counts) const {
-        return static_cast<std::size_t>(
-            std::count_if(shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& copy) {
-                const auto peer = peers_.find(copy.peer);
-                const bool stays = peer != peers_.end() && !peer->second.drains &&
-                                   (!options_.autopilot || peer->second.unresponsive <= options_.grace);
-                return copy.peer != leaving && !copy.listens && stays && counts(copy);
+        return static_cast<std::size_t>(std::count_if(
+            shard.replicas.begin(), shard.replicas.end(), [&](const ReplicaEntry& replica) {
+                const auto peer = peers_.find(replica.peer);
+                const bool stays =
+                    peer != peers_.end() && !peer->second.drains &&
+                    (!options_.autopilot || peer->second.unresponsive <= options_.grace);
+                return replica.peer != leaving && !replica.is_listener && stays && counts(replica);
             }));
     }
 
     void relieve(Shard& shard, PeerId leaving, const Peer& peer, StepReason reason) {
-        const auto& copy = *shard.find(leaving);
+        const auto& replica = *shard.find(leaving);
         const auto wait = reason == StepReason::kPeerLost && peer.unresponsive <= options_.grace
                               ? options_.grace - peer.unresponsive + std::chrono::milliseconds(1)
                               : Duration::zero();
         const auto cause = reason == StepReason::kDrain
                                ? fmt::format("peer {} is being drained", leaving.value)
-                               : fmt::format("peer {} does not answer", leaving.value);
+                               : fmt::format("peer {} is not responding", leaving.value);
         const auto others = others_serving(shard, leaving);
-        if (copy.listens || others >= shard.wanted) {
+        if (replica.is_listener || others >= shard.wanted) {
             push(shard, StepKind::kDrop, reason, leaving, {}, wait,
-                 copy.listens ? cause + ", and a listener's copy counts for nothing"
-                              : fmt::format("{}, and {} other copies serve", cause, others));
+                 replica.is_listener
+                     ? cause + ", and a listener's replica does not count"
+                     : fmt::format("{}, and {} other replicas serve", cause, others));
             return;
         }
-        const auto staying = count_staying(shard, leaving, [](const ReplicaEntry&) { return true; });
+        const auto staying =
+            count_staying(shard, leaving, [](const ReplicaEntry&) { return true; });
         if (staying >= shard.wanted) {
-            block(shard, leaving, "waits until the other copies of this shard are in sync again");
+            block(shard, leaving, "waits until the other replicas of this shard are in sync again");
             return;
         }
         const auto target = best_target(shard, leaving);
         if (target == PeerId()) {
-            block(shard, leaving, why_nowhere(shard));
+            block(shard, leaving, explain_no_target(shard));
             return;
         }
-        if (copy.serves) {
+        if (replica.serves) {
             push(shard, StepKind::kMove, reason, leaving, target, wait, cause);
             return;
         }
         const auto source = source_of(shard);
         if (source == PeerId()) {
-            block(shard, leaving, "no copy of this shard that has all its data can be reached");
+            block(shard, leaving, "no in-sync replica of this shard can be reached");
             return;
         }
         push(shard, StepKind::kReplicate, reason, source, target, wait, cause);
         plan_.steps.back().leaving = leaving;
         if (others + 1 >= shard.wanted && !is_full()) {
             push(shard, StepKind::kDrop, reason, leaving, {}, wait,
-                 cause + ", and another copy has taken the place of the one there");
+                 cause + ", and its replica has been replaced");
         }
     }
 
-    [[nodiscard]] std::string why_nowhere(const Shard& shard) const {
-        const auto able = std::count_if(peers_.begin(), peers_.end(),
-                                        [](const auto& peer) { return peer.second.takes; });
+    [[nodiscard]] std::string explain_no_target(const Shard& shard) const {
+        const auto eligible = std::count_if(peers_.begin(), peers_.end(), [](const auto& peer) {
+            return peer.second.accepts_replicas;
+        });
         const bool free = std::any_of(peers_.begin(), peers_.end(), [&](const auto& peer) {
-            return peer.second.takes && shard.find(peer.first) == nullptr;
+            return peer.second.accepts_replicas && shard.find(peer.first) == nullptr;
         });
         if (free) {
-            return "no peer without a copy of this shard has room for it on its disk, or the last "
-                   "try there failed a moment ago";
+            return "no peer without a replica of this shard has enough free disk space, or the "
+                   "last "
+                   "transfer to it failed recently";
         }
         return fmt::format(
-            "the collection wants {} {} of each shard, and only {} {} can have one: add a peer, or "
+            "the collection requires {} {} of each shard, and only {} {} can hold one: add a peer, "
+            "or "
             "lower its replication_factor",
-            shard.wanted, shard.wanted == 1 ? "copy" : "copies", able,
-            able == 1 ? "peer" : "peers");
+            shard.wanted, shard.wanted == 1 ? "replica" : "replicas", eligible,
+            eligible == 1 ? "peer" : "peers");
     }
 
     void add_missing() {
-        std::vector<std::pair<std::size_t, Shard*>> short_ones;
+        std::vector<std::pair<std::size_t, Shard*>> under_replicated;
         for (auto& shard : shards_) {
-            const auto replicas = counted(shard);
-            if (replicas < shard.wanted) short_ones.emplace_back(replicas, &shard);
+            const auto replicas = counted_replicas(shard);
+            if (replicas < shard.wanted) under_replicated.emplace_back(replicas, &shard);
         }
-        std::stable_sort(short_ones.begin(), short_ones.end(),
+        std::stable_sort(under_replicated.begin(), under_replicated.end(),
                          [](const auto& a, const auto& b) { return a.first < b.first; });
-        for (const auto& [replicas, shard] : short_ones) {
-            while (counted(*shard) < shard->wanted && !needed_by_drains(*shard)) {
+        for (const auto& [replicas, shard] : under_replicated) {
+            while (counted_replicas(*shard) < shard->wanted && !needed_by_drains(*shard)) {
                 if (is_full()) return;
                 const auto source = source_of(*shard);
                 const auto target = best_target(*shard, {});
                 if (source == PeerId() || target == PeerId()) {
                     block(*shard, {},
-                          source == PeerId()
-                              ? "no copy of this shard that has all its data can be reached"
-                              : why_nowhere(*shard));
+                          source == PeerId() ? "no in-sync replica of this shard can be reached"
+                                             : explain_no_target(*shard));
                     break;
                 }
-                push(
-                    *shard, StepKind::kReplicate, StepReason::kReplicaMissing, source, target, {},
-                    fmt::format("the collection wants {} copies of each shard, and this one has {}",
-                                shard->wanted, counted(*shard)));
+                push(*shard, StepKind::kReplicate, StepReason::kReplicaMissing, source, target, {},
+                     fmt::format(
+                         "the collection requires {} replicas of each shard, and this one has {}",
+                         shard->wanted, counted_replicas(*shard)));
             }
         }
     }
@@ -426,152 +440,162 @@ class Planner {
     }
 
     /// A peer that returns while its replica is being replaced leaves the shard with one too many.
-    /// All replicas must be in sync first, so that the one that goes has no writes of its own.
+    /// All replicas must be in sync first, so that the dropped one has no writes of its own.
     void drop_surplus() {
         for (auto& shard : shards_) {
-            const auto replica_count = counted(shard);
-            if (!shard.settled || !marks_.repaired.contains(shard.name) ||
+            const auto replica_count = counted_replicas(shard);
+            if (!shard.idle || !labels_.repaired.contains(shard.name) ||
                 replica_count <= shard.factor || others_serving(shard, {}) < replica_count)
                 continue;
             if (is_full()) return;
             PeerId leaving;
             std::tuple<std::size_t, double> worst;
-            for (const auto& copy : shard.replicas) {
-                const auto& peer = peers_.at(copy.peer);
-                const std::tuple rank(neighbours(shard, copy.peer, {}), peer.load / peer.room);
-                if (copy.listens || (leaving != PeerId() && rank <= worst)) continue;
-                leaving = copy.peer;
+            for (const auto& replica : shard.replicas) {
+                const auto& peer = peers_.at(replica.peer);
+                const std::tuple rank(neighbours(shard, replica.peer, {}),
+                                      peer.load / peer.capacity);
+                if (replica.is_listener || (leaving != PeerId() && rank <= worst)) continue;
+                leaving = replica.peer;
                 worst = rank;
             }
             push(shard, StepKind::kDrop, StepReason::kBalance, leaving, {}, {},
-                 fmt::format("a repair has left the shard with {} replicas instead of {}", replica_count,
-                             shard.factor));
+                 fmt::format("a repair has left the shard with {} replicas instead of {}",
+                             replica_count, shard.factor));
         }
     }
 
-    /// Copies that are to leave drained peers need all places that are left.
+    /// Whether the replicas that must leave draining peers need all the remaining target peers.
     [[nodiscard]] bool needed_by_drains(const Shard& shard) const {
         const auto leaving = std::count_if(
-            shard.replicas.begin(), shard.replicas.end(),
-            [this](const ReplicaEntry& copy) { return !marks_.may_host_replicas(copy.peer) && !copy.listens; });
+            shard.replicas.begin(), shard.replicas.end(), [this](const ReplicaEntry& replica) {
+                return !labels_.may_host_replicas(replica.peer) && !replica.is_listener;
+            });
         const auto free = std::count_if(peers_.begin(), peers_.end(), [&](const auto& peer) {
             return may_take(shard, peer.first, peer.second);
         });
         return leaving > 0 && free <= leaving;
     }
 
-    static std::size_t counted(const Shard& shard) {
+    static std::size_t counted_replicas(const Shard& shard) {
         return static_cast<std::size_t>(
             std::count_if(shard.replicas.begin(), shard.replicas.end(),
-                          [](const ReplicaEntry& copy) { return !copy.listens; }));
+                          [](const ReplicaEntry& replica) { return !replica.is_listener; }));
     }
 
-    void part_zones() {
-        if (marks_.zones.empty()) return;
+    void separate_zones() {
+        if (labels_.zones.empty()) return;
         for (auto& shard : shards_) {
             if (is_full()) return;
-            const auto leaving = crowded(shard);
+            const auto leaving = crowded_peer(shard);
             const auto target = leaving == PeerId() ? PeerId() : best_target(shard, leaving);
             if (target == PeerId() ||
                 neighbours(shard, target, leaving) >= neighbours(shard, leaving, {}))
                 continue;
             push(shard, StepKind::kMove, StepReason::kZone, leaving, target, {},
-                 fmt::format("another copy is in zone {} as well", marks_.zones.at(leaving)));
+                 fmt::format("another replica is in zone {} as well", labels_.zones.at(leaving)));
         }
     }
 
-    /// Of the peers whose copies share a zone that with the largest load. 0: there are none.
-    [[nodiscard]] PeerId crowded(const Shard& shard) const {
+    /// Returns the most loaded peer whose replica shares a zone with another, or the null id.
+    [[nodiscard]] PeerId crowded_peer(const Shard& shard) const {
         PeerId found;
-        double most = 0;
-        for (const auto& copy : shard.replicas) {
-            if (!copy.serves || copy.listens || neighbours(shard, copy.peer, {}) == 0) continue;
-            const auto& peer = peers_.at(copy.peer);
-            if (found != PeerId() && peer.load / peer.room <= most) continue;
-            found = copy.peer;
-            most = peer.load / peer.room;
+        double load_max = 0;
+        for (const auto& replica : shard.replicas) {
+            if (!replica.serves || replica.is_listener || neighbours(shard, replica.peer, {}) == 0)
+                continue;
+            const auto& peer = peers_.at(replica.peer);
+            if (found != PeerId() && peer.load / peer.capacity <= load_max) continue;
+            found = replica.peer;
+            load_max = peer.load / peer.capacity;
         }
         return found;
     }
 
-    struct Lift {
+    struct BalanceMove {
         Shard* shard = nullptr;
         PeerId from, to;
         double gain = 0;
         std::size_t siblings = 0;  // at `from`
     };
 
-    void level() {
+    void balance_load() {
         while (!is_full()) {
-            const auto lift = best_lift();
-            if (lift.shard == nullptr) return;
+            const auto balance_move = best_balance_move();
+            if (balance_move.shard == nullptr) return;
             const auto share = [this](PeerId id) {
                 const auto& peer = peers_.at(id);
-                return peer.load / peer.room;
+                return peer.load / peer.capacity;
             };
-            const auto times = share(lift.from) / std::max(share(lift.to), 1e-30);
-            push(*lift.shard, StepKind::kMove, StepReason::kBalance, lift.from, lift.to, {},
-                 times < 100 ? fmt::format("peer {} carries {:.1f} times the load of peer {}",
-                                           lift.from.value, times, lift.to.value)
-                             : fmt::format("peer {} carries next to nothing", lift.to.value));
+            const auto times = share(balance_move.from) / std::max(share(balance_move.to), 1e-30);
+            push(*balance_move.shard, StepKind::kMove, StepReason::kBalance, balance_move.from,
+                 balance_move.to, {},
+                 times < 100
+                     ? fmt::format("peer {} carries {:.1f} times the load of peer {}",
+                                   balance_move.from.value, times, balance_move.to.value)
+                     : fmt::format("peer {} carries almost no load", balance_move.to.value));
         }
     }
 
-    /// The move that evens out most; without a shard when all is even enough.
-    [[nodiscard]] Lift best_lift() const {
+    /// Returns the move that improves the balance most. Its shard is null if the load is even
+    /// enough.
+    [[nodiscard]] BalanceMove best_balance_move() const {
         double load = 0;
-        double room = 0;
+        double capacity = 0;
         for (const auto& [id, peer] : peers_) {
-            if (!peer.takes) continue;
+            if (!peer.accepts_replicas) continue;
             load += peer.load;
-            room += peer.room;
+            capacity += peer.capacity;
         }
-        const auto tolerated = room > 0 ? kTolerance * load / room : 0;
-        Lift best;
+        const auto tolerated = capacity > 0 ? kTolerance * load / capacity : 0;
+        BalanceMove best;
         for (const auto& shard : shards_) {
-            for (const auto& copy : shard.replicas) {
-                const auto from = peers_.find(copy.peer);
-                if (from == peers_.end() || !from->second.takes || !copy.serves || !shard.settled)
+            for (const auto& replica : shard.replicas) {
+                const auto from = peers_.find(replica.peer);
+                if (from == peers_.end() || !from->second.accepts_replicas || !replica.serves ||
+                    !shard.idle)
                     continue;
-                consider(shard, copy.peer, from->second, tolerated, best);
+                consider(shard, replica.peer, from->second, tolerated, best);
             }
         }
         return best;
     }
 
     void consider(const Shard& shard, PeerId from, const Peer& source, double tolerated,
-                  Lift& best) const {
+                  BalanceMove& best) const {
         const auto weight = static_cast<double>(shard.weight());
         for (const auto& [to, target] : peers_) {
-            const auto less =
-                (source.load - weight / 2) / source.room - (target.load + weight / 2) / target.room;
-            const auto gain = less * weight;
+            const auto imbalance = (source.load - weight / 2) / source.capacity -
+                                   (target.load + weight / 2) / target.capacity;
+            const auto gain = imbalance * weight;
             const auto overshoot =
-                (target.load + weight) / target.room - (source.load - weight) / source.room;
-            if (less <= tolerated || overshoot > tolerated || gain < best.gain ||
-                options_.left.contains({shard.name, to}) || !may_take(shard, to, target) ||
+                (target.load + weight) / target.capacity - (source.load - weight) / source.capacity;
+            if (imbalance <= tolerated || overshoot > tolerated || gain < best.gain ||
+                options_.recently_vacated.contains({shard.name, to}) ||
+                !may_take(shard, to, target) ||
                 neighbours(shard, to, from) > neighbours(shard, from, {}))
                 continue;
-            // Of equal ones that of the collection with most copies there.
-            const auto there = siblings(shard, from);
-            if (gain == best.gain && there <= best.siblings) continue;
-            best = {const_cast<Shard*>(&shard), from, to, gain, there};
+            // Break ties in favour of the collection with the most replicas on the source.
+            const auto source_siblings = siblings(shard, from);
+            if (gain == best.gain && source_siblings <= best.siblings) continue;
+            best = {const_cast<Shard*>(&shard), from, to, gain, source_siblings};
         }
     }
 
     const PlanOptions& options_;
-    const PlacementLabels marks_;
-    std::map<std::pair<std::uint64_t, PeerId>, std::size_t> siblings_;  // copies, by collection
-    std::size_t places_ = 1;  // peers that may have copies
+    const PlacementLabels labels_;
+    // The number of replicas by collection uid and peer.
+    std::map<std::pair<std::uint64_t, PeerId>, std::size_t> siblings_;
+    std::size_t host_count_ = 1;  // peers that may hold replicas
     std::map<PeerId, Peer> peers_;
-    std::vector<Shard> shards_;  // by collection and number
-    std::size_t transfers_ = 0;  // listed, and begun by this plan
+    std::vector<Shard> shards_;  // ordered by collection and shard id
+    std::size_t transfers_ = 0;  // running, or started by this plan
     PlacementPlan plan_;
 };
 
 }  // namespace
 
-PlacementPlan plan_placement(const meta::State& state, const std::map<PeerId, PlannerPeerState>& peers,
+PlacementPlan plan_placement(const meta::State& state,
+                             const std::map<PeerId, PlannerPeerState>& peers,
                              const PlanOptions& options) {
     return Planner(state, peers, options).run();
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Plans over real metadata, whose own rules carry the steps out.
+// Runs the planner against real metadata, whose state machine executes the steps.
 #include <qdrantd/cluster/placement/placement_plan.hpp>
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::cluster {
 namespace {
@@ -18,7 +18,7 @@ using replication::ReplicaState;
 
 constexpr std::uint64_t kGiB = 1UL << 30;
 
-/// A cluster that does at once what is asked of it.
+/// A cluster that completes every step instantly.
 class Cluster {
   public:
     void add_peer(std::uint64_t id, const std::string& zone = "",
@@ -43,17 +43,18 @@ class Cluster {
     }
     void witness(std::uint64_t id) { apply(set_witness(PeerId(id), true)); }
     void drain(std::uint64_t id) { apply(set_drain(PeerId(id), DrainLabel{1, 1})); }
-    /// Its copies leave their sets, as the controller would have it.
+    /// Makes the peer unresponsive and removes it from the in-sync sets, as the failover controller
+    /// would.
     void lose(std::uint64_t id, Duration since) {
         const PeerId peer(id);
-        silent_[peer] = since;
+        unresponsive_[peer] = since;
         for (const auto& [name, record] : std::map(state.collections())) {
             for (const auto& placement : record->shards) {
                 const auto& set = placement.set;
                 if (!set.in_sync(peer) || set.in_sync_count() == 1) continue;
                 PeerId next;
-                for (const auto& copy : set.replicas)
-                    if (copy.in_sync && copy.peer != peer) next = copy.peer;
+                for (const auto& replica : set.replicas)
+                    if (replica.in_sync && replica.peer != peer) next = replica.peer;
                 if (set.primary == peer) {
                     change(name, placement.shard, ChangeKind::kPromote, next, peer);
                 } else {
@@ -62,9 +63,9 @@ class Cluster {
             }
         }
     }
-    void restore_quarantined(std::uint64_t id) {
+    void bring_back(std::uint64_t id) {
         const PeerId peer(id);
-        silent_.erase(peer);
+        unresponsive_.erase(peer);
         for (const auto& [name, record] : std::map(state.collections())) {
             for (const auto& placement : record->shards) {
                 if (!placement.has(peer)) continue;
@@ -73,75 +74,77 @@ class Cluster {
                 recovery.shard = placement.shard;
                 recovery.from = placement.set.primary;
                 recovery.to = peer;
-                execute_plan(recovery);
+                execute(recovery);
             }
         }
     }
-    void mark(meta::SetClusterKey change) { apply(std::move(change)); }
+    void set_label(meta::SetClusterKey change) { apply(std::move(change)); }
     void remove(std::uint64_t id) {
         apply(meta::RemovePeer{PeerId(id)});
-        silent_.erase(PeerId(id));
+        unresponsive_.erase(PeerId(id));
     }
 
-    [[nodiscard]] std::map<PeerId, PlannerPeerState> conditions() const {
-        std::map<PeerId, PlannerPeerState> found;
+    [[nodiscard]] std::map<PeerId, PlannerPeerState> peer_states() const {
+        std::map<PeerId, PlannerPeerState> states;
         for (const auto& [peer, uri] : state.peers()) {
-            auto& condition = found[peer];
-            condition.free_bytes = disks_.at(peer);
-            if (const auto at = silent_.find(peer); at != silent_.end()) {
-                condition.unresponsive = at->second;
-                condition.accepts_replicas = false;
+            auto& peer_state = states[peer];
+            peer_state.free_bytes = disks_.at(peer);
+            if (const auto entry = unresponsive_.find(peer); entry != unresponsive_.end()) {
+                peer_state.unresponsive = entry->second;
+                peer_state.accepts_replicas = false;
             }
             for (const auto& [name, record] : state.collections()) {
                 for (const auto& placement : record->shards) {
                     if (!placement.has(peer)) continue;
-                    condition.replicas[{record->uid, placement.shard}] = bytes_.at(name);
-                    *condition.free_bytes -= std::min(*condition.free_bytes, bytes_.at(name));
+                    peer_state.replicas[{record->uid, placement.shard}] = bytes_.at(name);
+                    *peer_state.free_bytes -= std::min(*peer_state.free_bytes, bytes_.at(name));
                 }
             }
         }
-        return found;
+        return states;
     }
     [[nodiscard]] PlacementPlan plan(bool autopilot = true) const {
         PlanOptions options;
         options.autopilot = autopilot;
-        options.left = left;
-        return plan_placement(state, conditions(), options);
+        options.recently_vacated = recently_vacated;
+        return plan_placement(state, peer_states(), options);
     }
 
-    void execute_plan(const PlacementStep& step) {
+    void execute(const PlacementStep& step) {
         if (step.kind == StepKind::kDrop) {
             apply(meta::DropReplica{step.collection, 1, step.shard, step.from});
             return;
         }
         if (step.reason == StepReason::kBalance || step.reason == StepReason::kZone)
-            left.insert({{state.collection(step.collection)->uid, step.shard}, step.from});
+            recently_vacated.insert(
+                {{state.collection(step.collection)->uid, step.shard}, step.from});
         const meta::Transfer transfer{{step.shard, std::nullopt, step.from, step.to},
                                       step.kind == StepKind::kReplicate};
         apply(meta::StartTransfer{step.collection, 1, transfer});
         change(step.collection, step.shard, ChangeKind::kAdmit, step.to);
         change(step.collection, step.shard, ChangeKind::kSetState, step.to);
     }
-    /// Until nothing is left to do; the steps in their order.
-    std::vector<PlacementStep> settle(bool autopilot = true, std::size_t most = 2000) {
+    /// Executes ready steps until none is left, and returns them in order.
+    std::vector<PlacementStep> run_to_completion(bool autopilot = true,
+                                                 std::size_t steps_max = 2000) {
         std::vector<PlacementStep> done;
         for (;;) {
             bool any = false;
             for (const auto& step : plan(autopilot).steps) {
                 if (!step.ready) continue;
-                execute_plan(step);
+                execute(step);
                 done.push_back(step);
                 any = true;
             }
             if (!any) return done;
-            if (done.size() > most) {
-                ADD_FAILURE() << "it does not end";
+            if (done.size() > steps_max) {
+                ADD_FAILURE() << "planning does not terminate";
                 return done;
             }
         }
     }
 
-    [[nodiscard]] std::size_t copies_on(std::uint64_t id) const {
+    [[nodiscard]] std::size_t replicas_on(std::uint64_t id) const {
         std::size_t replicas = 0;
         for (const auto& [name, record] : state.collections()) {
             for (const auto& placement : record->shards)
@@ -151,7 +154,7 @@ class Cluster {
     }
 
     meta::State state;
-    std::set<std::pair<ShardRef, PeerId>> left;  // for a better place
+    std::set<std::pair<ShardRef, PeerId>> recently_vacated;
 
   private:
     void apply(meta::Change change) {
@@ -163,22 +166,24 @@ class Cluster {
         const auto record = state.collection(name);
         for (const auto& placement : record->shards) {
             if (placement.shard != shard) continue;
-            replication::SetChange made;
-            made.kind = kind;
-            made.epoch = placement.set.epoch;
-            made.version = placement.set.version;
-            made.peer = peer;
-            made.removed = removed;
-            made.state = kind == ChangeKind::kSetState ? ReplicaState::kActive : ReplicaState::kDead;
-            if (const auto* copy = placement.set.find(peer)) made.incarnation = copy->incarnation;
+            replication::SetChange set_change;
+            set_change.kind = kind;
+            set_change.epoch = placement.set.epoch;
+            set_change.version = placement.set.version;
+            set_change.peer = peer;
+            set_change.removed = removed;
+            set_change.state =
+                kind == ChangeKind::kSetState ? ReplicaState::kActive : ReplicaState::kDead;
+            if (const auto* replica = placement.set.find(peer))
+                set_change.incarnation = replica->incarnation;
             const auto outcome =
-                state.apply({{}, meta::ChangeReplicas{{{name, 1, shard, made}}, 0}});
+                state.apply({{}, meta::ChangeReplicas{{{name, 1, shard, set_change}}, 0}});
             EXPECT_TRUE(outcome.answer.ok() && *outcome.answer) << name << " " << shard.value;
         }
     }
 
     std::map<PeerId, std::uint64_t> disks_;
-    std::map<PeerId, Duration> silent_;
+    std::map<PeerId, Duration> unresponsive_;
     std::map<std::string, std::uint64_t> bytes_;  // of each shard
 };
 
@@ -189,39 +194,39 @@ Cluster cluster_of(std::uint64_t peers) {
     return cluster;
 }
 
-TEST(PlacementPlan, NothingIsDoneForAnEvenCluster) {
+TEST(PlacementPlan, LeavesBalancedClusterAlone) {
     auto cluster = cluster_of(3);
     cluster.create("a", 6, 2);
     EXPECT_TRUE(cluster.plan().steps.empty());
     EXPECT_TRUE(cluster.plan().obstacles.empty());
 }
 
-TEST(PlacementPlan, ADrainedPeerIsEmptiedWithoutTheAutopilot) {
+TEST(PlacementPlan, DrainsPeerWithoutAutopilot) {
     auto cluster = cluster_of(3);
     cluster.create("a", 6, 2);
     cluster.drain(2);
     const auto first = cluster.plan(false).steps;
     EXPECT_EQ(
         std::count_if(first.begin(), first.end(), [](const auto& step) { return step.ready; }), 2);
-    for (const auto& step : cluster.settle(false)) {
+    for (const auto& step : cluster.run_to_completion(false)) {
         EXPECT_EQ(step.kind, StepKind::kMove);
         EXPECT_EQ(step.leaving, PeerId(2));
     }
     EXPECT_FALSE(cluster.state.has_replicas(PeerId(2)));
-    EXPECT_EQ(cluster.copies_on(1), 6U);
-    EXPECT_EQ(cluster.copies_on(3), 6U);
+    EXPECT_EQ(cluster.replicas_on(1), 6U);
+    EXPECT_EQ(cluster.replicas_on(3), 6U);
 }
 
-TEST(PlacementPlan, CopiesLeaveAPeerThatTurnsIntoAWitness) {
+TEST(PlacementPlan, MovesReplicasOffNewWitness) {
     auto cluster = cluster_of(3);
     cluster.create("a", 6, 2);
     cluster.create("everywhere", 2, 3);
     cluster.witness(2);
-    cluster.settle(false);
+    cluster.run_to_completion(false);
     EXPECT_FALSE(cluster.state.has_replicas(PeerId(2)));
 }
 
-TEST(PlacementPlan, ACopyThatCannotGoAnywhereStaysUntilTheCollectionWantsFewer) {
+TEST(PlacementPlan, KeepsUnplaceableReplicaUntilFactorIsLowered) {
     auto cluster = cluster_of(3);
     cluster.create("a", 1, 3);
     cluster.drain(2);
@@ -229,20 +234,21 @@ TEST(PlacementPlan, ACopyThatCannotGoAnywhereStaysUntilTheCollectionWantsFewer) 
     EXPECT_TRUE(plan.steps.empty());
     ASSERT_EQ(plan.obstacles.size(), 1U);
     EXPECT_EQ(plan.obstacles[0].peer, PeerId(2));
-    EXPECT_NE(plan.obstacles[0].explanation.find("wants 3 copies of each shard, and only 2 peers"),
-              std::string::npos)
+    EXPECT_NE(
+        plan.obstacles[0].explanation.find("requires 3 replicas of each shard, and only 2 peers"),
+        std::string::npos)
         << plan.obstacles[0].explanation;
     cluster.set_factor("a", 2);
-    const auto steps = cluster.settle(false);
+    const auto steps = cluster.run_to_completion(false);
     ASSERT_EQ(steps.size(), 1U);
     EXPECT_EQ(steps[0].kind, StepKind::kDrop);
     EXPECT_FALSE(cluster.state.has_replicas(PeerId(2)));
 }
 
-TEST(PlacementPlan, CopiesOfALostPeerAreMadeElsewhereAfterTheGraceTime) {
+TEST(PlacementPlan, ReplacesReplicasOfLostPeerAfterGracePeriod) {
     auto cluster = cluster_of(3);
     cluster.create("a", 3, 2);
-    const auto lost = cluster.copies_on(2);
+    const auto lost = cluster.replicas_on(2);
     cluster.lose(2, std::chrono::minutes(4));
     const auto early = cluster.plan().steps;
     ASSERT_FALSE(early.empty());
@@ -252,78 +258,80 @@ TEST(PlacementPlan, CopiesOfALostPeerAreMadeElsewhereAfterTheGraceTime) {
     }
     cluster.lose(2, std::chrono::minutes(11));
     EXPECT_TRUE(cluster.plan(false).steps.empty());
-    const auto steps = cluster.settle();
+    const auto steps = cluster.run_to_completion();
     EXPECT_EQ(steps.size(), 2 * lost);
-    EXPECT_EQ(cluster.copies_on(2), 0U);
-    EXPECT_EQ(cluster.copies_on(1), 3U);
-    EXPECT_EQ(cluster.copies_on(3), 3U);
+    EXPECT_EQ(cluster.replicas_on(2), 0U);
+    EXPECT_EQ(cluster.replicas_on(1), 3U);
+    EXPECT_EQ(cluster.replicas_on(3), 3U);
 }
 
-TEST(PlacementPlan, MissingCopiesAreMadeAfterARemovalAndAHigherFactor) {
+TEST(PlacementPlan, AddsMissingReplicasAfterPeerRemovalOrHigherFactor) {
     auto cluster = cluster_of(4);
     cluster.create("a", 4, 2);
     cluster.remove(3);
     EXPECT_TRUE(cluster.plan(false).steps.empty());
-    for (const auto& step : cluster.settle())
+    for (const auto& step : cluster.run_to_completion())
         EXPECT_NE(step.kind, StepKind::kDrop);
-    EXPECT_EQ(cluster.copies_on(1) + cluster.copies_on(2) + cluster.copies_on(4), 8U);
+    EXPECT_EQ(cluster.replicas_on(1) + cluster.replicas_on(2) + cluster.replicas_on(4), 8U);
     cluster.set_factor("a", 3);
-    cluster.settle();
+    cluster.run_to_completion();
     for (const std::uint64_t peer : {1U, 2U, 4U})
-        EXPECT_EQ(cluster.copies_on(peer), 4U);
+        EXPECT_EQ(cluster.replicas_on(peer), 4U);
 }
 
-TEST(PlacementPlan, TheFactorIsRestoredAfterAReinit) {
+TEST(PlacementPlan, RestoresFactorAfterReinit) {
     auto cluster = cluster_of(2);
     cluster.create("a", 2, 2);
     cluster.state.become_only_peer(PeerId(1), "http://x");
     EXPECT_TRUE(cluster.plan().steps.empty()) << "peer 2 may still rejoin with its replicas";
     cluster.add_peer(3);
-    cluster.settle();
-    EXPECT_EQ(cluster.copies_on(1), 2U);
-    EXPECT_EQ(cluster.copies_on(2), 0U);
-    EXPECT_EQ(cluster.copies_on(3), 2U);
+    cluster.run_to_completion();
+    EXPECT_EQ(cluster.replicas_on(1), 2U);
+    EXPECT_EQ(cluster.replicas_on(2), 0U);
+    EXPECT_EQ(cluster.replicas_on(3), 2U);
 }
 
-TEST(PlacementPlan, OnlyTheSurplusOfARepairIsDropped) {
+TEST(PlacementPlan, DropsOnlySurplusOfRepair) {
     auto cluster = cluster_of(2);
     cluster.create("a", 1, 2);
     cluster.add_peer(3);
     cluster.lose(2, std::chrono::hours(1));
-    cluster.execute_plan(cluster.plan().steps.at(0));
-    cluster.restore_quarantined(2);
-    const auto replica_count = [&] { return cluster.state.collection("a")->shards[0].peers().size(); };
-    cluster.settle();
-    EXPECT_EQ(replica_count(), 3U) << "without the mark, an operator asked for the third replica";
+    cluster.execute(cluster.plan().steps.at(0));
+    cluster.bring_back(2);
+    const auto replica_count = [&] {
+        return cluster.state.collection("a")->shards[0].peers().size();
+    };
+    cluster.run_to_completion();
+    EXPECT_EQ(replica_count(), 3U) << "without the label, an operator asked for the third replica";
 
-    cluster.mark(set_repaired(cluster.state.collection("a")->uid, ShardId(0), true));
+    cluster.set_label(set_repaired(cluster.state.collection("a")->uid, ShardId(0), true));
     EXPECT_FALSE(next_finished_repair(cluster.state).has_value());
-    cluster.settle();
+    cluster.run_to_completion();
     EXPECT_EQ(replica_count(), 2U);
-    cluster.mark(next_finished_repair(cluster.state).value());
+    cluster.set_label(next_finished_repair(cluster.state).value());
     EXPECT_TRUE(PlacementLabels::of(cluster.state).repaired.empty());
 }
 
-TEST(PlacementPlan, ANewPeerGetsItsShare) {
+TEST(PlacementPlan, GivesNewPeerItsShare) {
     auto cluster = cluster_of(2);
     cluster.create("a", 6, 2);
     cluster.add_peer(3);
-    cluster.settle();
+    cluster.run_to_completion();
     for (const std::uint64_t peer : {1U, 2U, 3U})
-        EXPECT_EQ(cluster.copies_on(peer), 4U);
+        EXPECT_EQ(cluster.replicas_on(peer), 4U);
 }
 
-TEST(PlacementPlan, DisksAreLevelledByWhatTheyHold) {
+TEST(PlacementPlan, BalancesByDiskCapacity) {
     auto cluster = cluster_of(1);
     cluster.add_peer(2, "", 3000 * kGiB);
     cluster.create("a", 16, 1, 10 * kGiB);
-    cluster.settle();
+    cluster.run_to_completion();
     // One disk is three times as large.
-    EXPECT_EQ(cluster.copies_on(1), 4U);
-    EXPECT_EQ(cluster.copies_on(2), 12U);
+    EXPECT_EQ(cluster.replicas_on(1), 4U);
+    EXPECT_EQ(cluster.replicas_on(2), 12U);
 }
 
-TEST(PlacementPlan, ADiskWithoutRoomGetsNothing) {
+TEST(PlacementPlan, SkipsPeerWithoutFreeSpace) {
     auto cluster = cluster_of(1);
     cluster.create("a", 4, 1, 10 * kGiB);
     cluster.add_peer(2, "", 5 * kGiB);
@@ -332,42 +340,42 @@ TEST(PlacementPlan, ADiskWithoutRoomGetsNothing) {
     const auto plan = cluster.plan();
     EXPECT_TRUE(plan.steps.empty());
     ASSERT_EQ(plan.obstacles.size(), 4U);
-    EXPECT_NE(plan.obstacles[0].explanation.find("has room for it"), std::string::npos);
+    EXPECT_NE(plan.obstacles[0].explanation.find("has enough free disk space"), std::string::npos);
 }
 
-TEST(PlacementPlan, CopiesInOneZoneAreParted) {
+TEST(PlacementPlan, SeparatesReplicasThatShareZone) {
     Cluster cluster;
     cluster.add_peer(1, "a");
     cluster.add_peer(2, "a");
     cluster.create("c", 2, 2);
     cluster.add_peer(3, "b");
-    for (const auto& step : cluster.settle())
+    for (const auto& step : cluster.run_to_completion())
         EXPECT_EQ(step.to, PeerId(3));
-    EXPECT_EQ(cluster.copies_on(3), 2U);
+    EXPECT_EQ(cluster.replicas_on(3), 2U);
 }
 
 std::uint64_t seed_of_test() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
-std::size_t pairs_of_zones(const meta::State& state) {
-    const auto marks = PlacementLabels::of(state);
+std::size_t same_zone_pairs(const meta::State& state) {
+    const auto labels = PlacementLabels::of(state);
     std::size_t pairs = 0;
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards) {
             const auto peers = placement.peers();
             for (const auto one : peers) {
                 for (const auto other : peers)
-                    pairs += one < other && marks.share_zone(one, other) ? 1U : 0U;
+                    pairs += one < other && labels.share_zone(one, other) ? 1U : 0U;
             }
         }
     }
     return pairs;
 }
 
-/// Copies in sync of each shard.
-std::map<ShardRef, std::size_t> copies_in_sync(const meta::State& state) {
+/// Returns the number of in-sync replicas of each shard.
+std::map<ShardRef, std::size_t> in_sync_counts(const meta::State& state) {
     std::map<ShardRef, std::size_t> replicas;
     for (const auto& [name, record] : state.collections()) {
         for (const auto& placement : record->shards)
@@ -376,10 +384,10 @@ std::map<ShardRef, std::size_t> copies_in_sync(const meta::State& state) {
     return replicas;
 }
 
-TEST(PlacementPlan, EndsAndKeepsItsPromisesWhateverHappens) {
+TEST(PlacementPlan, TerminatesAndKeepsInvariantsUnderRandomEvents) {
     const auto seed = seed_of_test();
     SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(seed) +
-                 " cluster_placement_test --gtest_filter=PlacementPlan.Ends*");
+                 " cluster_placement_test --gtest_filter=PlacementPlan.Terminates*");
     Random random(seed);
     for (int round = 0; round < 60; ++round) {
         Cluster cluster;
@@ -396,7 +404,7 @@ TEST(PlacementPlan, EndsAndKeepsItsPromisesWhateverHappens) {
                            static_cast<std::uint32_t>(1 + random.below(3)),
                            random.below(20) * kGiB);
         }
-        cluster.settle();
+        cluster.run_to_completion();
         for (int event = 0; event < 3; ++event) {
             switch (random.below(3)) {
                 case 0:
@@ -408,27 +416,28 @@ TEST(PlacementPlan, EndsAndKeepsItsPromisesWhateverHappens) {
                 default:
                     cluster.drain(1 + random.below(peers));
             }
-            auto before = copies_in_sync(cluster.state);
-            cluster.left.clear();
-            std::set<std::tuple<std::string, ShardId, PeerId>> left;
+            auto before = in_sync_counts(cluster.state);
+            cluster.recently_vacated.clear();
+            std::set<std::tuple<std::string, ShardId, PeerId>> vacated;
             for (bool any = true; any;) {
                 any = false;
                 for (const auto& step : cluster.plan().steps) {
                     if (!step.ready) continue;
                     any = true;
-                    const auto pairs = pairs_of_zones(cluster.state);
-                    cluster.execute_plan(step);
+                    const auto pairs = same_zone_pairs(cluster.state);
+                    cluster.execute(step);
                     if (step.reason == StepReason::kBalance || step.reason == StepReason::kZone) {
-                        EXPECT_LE(pairs_of_zones(cluster.state), pairs) << step.explanation;
+                        EXPECT_LE(same_zone_pairs(cluster.state), pairs) << step.explanation;
                     }
-                    // Nothing goes back to where it came from.
-                    EXPECT_FALSE(left.contains({step.collection, step.shard, step.to})) << step.explanation;
+                    // No replica returns to a peer that it has left.
+                    EXPECT_FALSE(vacated.contains({step.collection, step.shard, step.to}))
+                        << step.explanation;
                     if (step.kind != StepKind::kReplicate)
-                        left.emplace(step.collection, step.shard, step.from);
-                    ASSERT_LT(left.size(), 1000U) << "it does not end";
+                        vacated.emplace(step.collection, step.shard, step.from);
+                    ASSERT_LT(vacated.size(), 1000U) << "planning does not terminate";
                 }
             }
-            for (const auto& [shard, count] : copies_in_sync(cluster.state)) {
+            for (const auto& [shard, count] : in_sync_counts(cluster.state)) {
                 const auto wanted = [&, uid = shard.first] {
                     for (const auto& [name, record] : cluster.state.collections())
                         if (record->uid == uid) return record->config.params.replication_factor;

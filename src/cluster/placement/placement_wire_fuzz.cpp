@@ -6,9 +6,9 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(placement_wire_fuzz) {
-    if (const auto stock = decode_disk_inventory(input); stock.ok()) {
-        const auto again = decode_disk_inventory(encode(*stock));
-        QD_HOLDS(again.ok() && *again == *stock);
+    if (const auto inventory = decode_disk_inventory(input); inventory.ok()) {
+        const auto again = decode_disk_inventory(encode(*inventory));
+        QD_HOLDS(again.ok() && *again == *inventory);
     }
     if (const auto report = decode_report(input); report.ok()) {
         const auto bytes = encode(*report);

@@ -25,27 +25,27 @@ PlacementReport full_report() {
     step.wait_ms = 77;
     step.explanation = "because";
     report.steps.push_back(step);
-    report.obstacles.push_back({"things", ShardId(3), PeerId(1), "no room"});
+    report.obstacles.push_back({"things", ShardId(3), PeerId(1), "no free space"});
     return report;
 }
 
-TEST(PlacementWire, BringsBackWhatWasSaid) {
+TEST(PlacementWire, RoundTripsReportAndInventory) {
     const auto report = full_report();
     const auto read = decode_report(encode(report));
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(*read, report);
-    DiskInventory stock;
-    stock.accepts_replicas = false;
-    stock.zone = "b";
-    stock.free_bytes = 123;
-    stock.replicas = {{5, ShardId(1), 1UL << 33}, {6, ShardId(0), 0}};
-    const auto told = decode_disk_inventory(encode(stock));
-    ASSERT_TRUE(told.ok());
-    EXPECT_EQ(*told, stock);
+    DiskInventory inventory;
+    inventory.accepts_replicas = false;
+    inventory.zone = "b";
+    inventory.free_bytes = 123;
+    inventory.replicas = {{5, ShardId(1), 1UL << 33}, {6, ShardId(0), 0}};
+    const auto decoded = decode_disk_inventory(encode(inventory));
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_EQ(*decoded, inventory);
     EXPECT_EQ(*decode_disk_inventory(encode(DiskInventory())), DiskInventory());
 }
 
-TEST(PlacementWire, RefusesWhatIsCutOrOfAnotherVersion) {
+TEST(PlacementWire, RejectsTruncatedInputAndUnknownVersion) {
     const auto bytes = encode(full_report());
     for (std::size_t size = 0; size < bytes.size(); ++size)
         EXPECT_FALSE(decode_report(std::string_view(bytes).substr(0, size)).ok()) << size;

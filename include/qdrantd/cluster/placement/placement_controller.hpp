@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Carries out what placement_plan.hpp plans. Every peer has one, which tells the metadata this
-// peer's zone, and whether it is a witness; that of the consensus leader asks all peers for their
-// disks and copies, and begins the steps of drains and of the autopilot as ordinary transfers, so
-// that they are listed and can be aborted. How to use: make(), register_handlers() a table of calls,
-// start(), stop() before the consensus and the collections end. Thread safety: all methods; none
-// blocks but stop(). Ownership: borrows what Parts names until stop(). Errors: those of
-// PlacementService; a step that fails is logged, and planned again, not on the same peer for a
-// minute. Limits: transfers under way, waiting requests.
+// Executes the plans of placement_plan.hpp. On every peer, the controller publishes the peer's zone
+// and witness role to the metadata. On the Raft leader, it also polls all peers for their disk
+// inventory and starts the steps of drains and of the autopilot as ordinary shard transfers, so
+// that they are listed and can be aborted.
+// How to use: make(), register_handlers(), start(); stop() before consensus and the collections.
+// Thread safety: all methods; only stop() blocks.
+// Ownership: borrows the Dependencies until stop().
+// Errors: those of PlacementService. A failed step is logged and planned again, avoiding the same
+// peer for a minute.
+// Limits: concurrent transfers and waiting requests are bounded.
 #pragma once
 
 #include <atomic>
@@ -17,20 +19,20 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/placement/placement_plan.hpp>
 #include <qdrantd/cluster/placement/placement_settings.hpp>
 #include <qdrantd/cluster/placement/placement_wire.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
 
 class PlacementController final : public PlacementService,
-                              public std::enable_shared_from_this<PlacementController> {
+                                  public std::enable_shared_from_this<PlacementController> {
   public:
     struct Dependencies {
         PeerId self;
@@ -38,17 +40,18 @@ class PlacementController final : public PlacementService,
         PeerCalls* calls = nullptr;
         CollectionService* collections = nullptr;
         PlacementSettings settings;
-        bool accepts_replicas = true;  // no listener or witness, and not in recovery mode
+        bool accepts_replicas = true;  // false for listeners, witnesses and in recovery mode
         std::string storage_path;
-        std::function<std::string(const meta::CollectionRecord&)> directory_of;  // on this disk
+        // On the local disk.
+        std::function<std::string(const meta::CollectionRecord&)> directory_of;
         /// Calls back once the reachable peers have applied the given metadata.
         std::function<void(const consensus::MetaSnapshot&, Deadline, UniqueFunction<void()>)>
             when_applied_on_peers;
     };
-    static std::shared_ptr<PlacementController> make(Dependencies parts) {
-        return std::make_shared<PlacementController>(std::move(parts));
+    static std::shared_ptr<PlacementController> make(Dependencies dependencies) {
+        return std::make_shared<PlacementController>(std::move(dependencies));
     }
-    explicit PlacementController(Dependencies parts);
+    explicit PlacementController(Dependencies dependencies);
     ~PlacementController() override { stop(); }
     PlacementController(const PlacementController&) = delete;
     PlacementController& operator=(const PlacementController&) = delete;
@@ -64,24 +67,24 @@ class PlacementController final : public PlacementService,
 
   private:
     using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
-    /// Of a step that was begun from here.
+    /// A step that this controller started.
     struct StartedStep {
         PlacementStep step;
         TimePoint at{};
     };
     using ReplicaKey = std::pair<ShardRef, PeerId>;
-    /// By member; none: it did not answer.
+    /// Keyed by peer; nullopt if the peer did not respond.
     using Inventories = std::map<PeerId, std::optional<DiskInventory>>;
 
     template <typename T, typename Work>
     void post_with_reply(Reply<T> reply, Work work);
-    /// Once this peer's metadata cover all that was acknowledged before. A change of marks needs
-    /// that every member reads them.
+    /// Calls `callback` once the local metadata includes every change acknowledged so far. Fails
+    /// unless every peer's version understands placement labels.
     void after_read_barrier(Deadline deadline, Reply<bool> reply,
-                      UniqueFunction<void(const meta::State&, Reply<bool>)> then);
-    /// Replies once the other peers have applied `change`, too. The leader plans and reports by its
-    /// own state, and may apply an entry later than the peer that proposed it.
-    void propose_mark(meta::SetClusterKey change, Deadline deadline, Reply<bool> reply);
+                            UniqueFunction<void(const meta::State&, Reply<bool>)> callback);
+    /// Replies once the other peers have applied `change` too. The leader plans and reports from
+    /// its own state, and may apply an entry later than the peer that proposed it.
+    void propose_label_and_wait(meta::SetClusterKey change, Deadline deadline, Reply<bool> reply);
     void schedule();
     void tick();
     void publish_own_labels(const meta::State& state);
@@ -90,9 +93,9 @@ class PlacementController final : public PlacementService,
 
     DiskInventory collect_local_inventory();
     void poll_inventories();
-    void apply_inventories(const Inventories& stocks);
-    void execute_plan(const consensus::MetaSnapshot& now);
-    void begin(const PlacementStep& step, std::uint64_t uid);
+    void apply_inventories(const Inventories& inventories);
+    void execute_plan(const consensus::MetaSnapshot& published);
+    void start_step(const PlacementStep& step, std::uint64_t uid);
     void reap_finished_steps(const meta::State& state);
     [[nodiscard]] PlanOptions options(bool autopilot) const;
     [[nodiscard]] PlacementReport make_report(const meta::State& state) const;
@@ -102,24 +105,25 @@ class PlacementController final : public PlacementService,
     const Dependencies deps_;
     ThreadPool pool_;
     std::atomic<bool> stopped_ = false;
-    std::atomic<bool> polling_ = false;        // ended by whoever hears the last answer
-    std::atomic<bool> proposing_label_ = false;       // the same
-    std::atomic<std::size_t> pending_starts_ = 0;  // steps whose first answer is to come
-    std::atomic<bool> busy_ = true;           // the last plan had steps, or none was made yet
+    std::atomic<bool> polling_ = false;            // cleared after the last response
+    std::atomic<bool> proposing_label_ = false;    // cleared when the proposal completes
+    std::atomic<std::size_t> pending_starts_ = 0;  // steps whose start is not confirmed yet
+    std::atomic<bool> busy_ = true;  // the last plan had steps, or there is no plan yet
 
-    std::atomic<TimePoint> last_rejection_{TimePoint()};  // when a step was last
+    std::atomic<TimePoint> last_rejection_{TimePoint()};  // of a step
 
-    std::mutex mutex_;  // guards the next one
+    std::mutex mutex_;  // guards timer_
     Timer::Ticket timer_{};
 
-    // On the lane alone.
+    // The rest is used only on the thread of pool_.
     std::map<PeerId, PlannerPeerState> peer_states_;
     std::map<PeerId, TimePoint> unresponsive_since_;
-    TimePoint inventory_time_{};  // when all had answered, or not
+    TimePoint inventory_time_{};  // when the last poll completed
     std::vector<Reply<PlacementReport>> waiting_;
     std::map<ReplicaKey, StartedStep> started_steps_;
-    std::map<ReplicaKey, TimePoint> cooling_down_;  // until then
-    std::map<ReplicaKey, TimePoint> recently_vacated_;     // for a better place; until then it does not go back
+    std::map<ReplicaKey, TimePoint> cooling_down_;  // until the given time
+    /// Peers that a replica left for a better place; it does not return before the given time.
+    std::map<ReplicaKey, TimePoint> recently_vacated_;
     std::map<ShardRef, std::uint64_t> local_shard_bytes_;
     TimePoint sizes_measured_at_{};
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the metadata say about where copies may be: zones of peers, peers that are being emptied or
-// only vote, and whether the autopilot pauses. Kept as cluster keys, whose names begin with
-// kReservedKeyPrefix; users neither see nor set those. How to use: read marks with PlacementLabels::of();
-// propose the change that set_zone() and the others make, at level kPlacementLabelsFeatureVersion or above. Thread
-// safety: values and pure functions. Errors: a value that does not read counts as none.
+// Metadata that constrains replica placement: the zones of peers, draining peers, witnesses, and
+// whether the autopilot is paused. Labels are stored as cluster keys with kReservedKeyPrefix, which
+// users can neither see nor set.
+// How to use: read the labels with PlacementLabels::of(). Propose the changes that set_zone() and
+// the other setters return only at kPlacementLabelsFeatureVersion or above.
+// Thread safety: values and pure functions.
+// Errors: a malformed value is treated as absent.
 #pragma once
 
 #include <cstdint>
@@ -24,32 +26,34 @@
 namespace qdrantd::cluster {
 
 inline constexpr std::string_view kReservedKeyPrefix = "qdrantd:";
-[[nodiscard]] inline bool is_reserved_key(std::string_view key) { return key.starts_with(kReservedKeyPrefix); }
+[[nodiscard]] inline bool is_reserved_key(std::string_view key) {
+    return key.starts_with(kReservedKeyPrefix);
+}
 
-/// Peers of older versions would show the marks to users, and place copies without them.
+/// Older peers would show the labels to users and ignore them when placing replicas.
 inline constexpr std::uint32_t kPlacementLabelsFeatureVersion = meta::kFeatureVersionDegradedWrites;
 
-/// Letters, digits and `-_.`, so that it stands in JSON as it is.
+/// A zone name consists of letters, digits and `-_.`, so that it needs no escaping in JSON.
 inline constexpr std::size_t kZoneLengthMax = 64;
 [[nodiscard]] bool is_valid_zone(std::string_view text);
 
 struct DrainLabel {
     std::int64_t since_unix_ms = 0;
-    std::uint64_t replicas = 0;  // that the peer had then
+    std::uint64_t replicas = 0;  // on the peer when the drain started
     bool operator==(const DrainLabel&) const = default;
 };
 
 struct PlacementLabels {
     std::map<PeerId, std::string> zones;
     std::map<PeerId, DrainLabel> drains;
-    std::set<PeerId> witnesses;  // they vote, and have no copies
+    std::set<PeerId> witnesses;  // they vote but hold no replicas
     /// The shards, by collection uid, to which the autopilot has added a replica. Only these are
     /// trimmed, because other surplus replicas were requested by an operator.
     std::set<std::pair<std::uint64_t, ShardId>> repaired;
     bool paused = false;
 
     static PlacementLabels of(const meta::State& state);
-    /// Two peers without a zone are in different ones.
+    /// A peer without a zone shares a zone with no other peer.
     [[nodiscard]] bool share_zone(PeerId one, PeerId other) const;
     [[nodiscard]] bool is_draining(PeerId peer) const { return drains.contains(peer); }
     [[nodiscard]] bool may_host_replicas(PeerId peer) const {
@@ -57,18 +61,19 @@ struct PlacementLabels {
     }
 };
 
-/// Whether copies may be put there on request. kBadRequest, with the reason.
+/// Fails with kBadRequest and the reason if an operator may not put replicas on `peer`.
 Status check_may_host_replicas(const meta::State& state, PeerId peer);
 
-/// An empty zone removes the mark, and so does no value below.
+/// In these setters, an empty zone, nullopt or false removes the label.
 meta::SetClusterKey set_zone(PeerId peer, const std::string& zone);
-meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainLabel>& mark);
+meta::SetClusterKey set_drain(PeerId peer, const std::optional<DrainLabel>& label);
 meta::SetClusterKey set_witness(PeerId peer, bool witness);
 meta::SetClusterKey set_repaired(std::uint64_t uid, ShardId shard, bool repaired);
 meta::SetClusterKey set_paused(bool paused);
-/// Removes a mark of a peer that is no member any more, if there is one.
+/// Returns a change that removes a label of a former member, if there is such a label.
 std::optional<meta::SetClusterKey> next_stale_label(const meta::State& state);
-/// Removes the `repaired` mark of a shard that has no surplus replica, if there is such a mark.
+/// Returns a change that removes the `repaired` label of a shard without a surplus replica, if
+/// there is such a label.
 std::optional<meta::SetClusterKey> next_finished_repair(const meta::State& state);
 
 }  // namespace qdrantd::cluster

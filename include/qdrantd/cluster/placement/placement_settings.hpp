@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an operator sets of where copies are kept (config/config.yaml, `cluster`). Values.
+// The operator's settings for replica placement, from the `cluster` section of config/config.yaml.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +11,14 @@
 namespace qdrantd::cluster {
 
 struct PlacementSettings {
-    std::string zone;                           // of this peer; empty: none
-    bool witness = false;                       // this peer votes, and has no copies
-    bool autopilot = false;                     // the consensus leader's counts, here and below
-    Duration grace = std::chrono::minutes(10);  // before a silent peer's copies are made elsewhere
-    std::size_t transfers_max = 2;              // under way at one time
-    /// Of files that this peer sends to others, all copies together; 0: no limit.
+    std::string zone;      // of this peer; empty if it has none
+    bool witness = false;  // this peer votes but holds no replicas
+    /// For the next three settings, the values of the Raft leader apply.
+    bool autopilot = false;
+    /// How long a peer may be unresponsive before its replicas are replaced.
+    Duration grace = std::chrono::minutes(10);
+    std::size_t transfers_max = 2;  // concurrent transfers
+    /// Limits the total rate at which this peer sends replica files to others; 0 means unlimited.
     std::uint64_t copy_bytes_per_sec = 0;
 };
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What peers tell the consensus leader of their disks and copies, and what the leader tells others
-// of its plan. How to use: encode() on one side, decode_…() on the other. Thread safety: pure
-// functions. Errors: kFormat for another version, or bytes that end early or late. Nothing is sized
-// by a number that was read. Format: docs/formats/peer-wire.md.
+// Wire format of the disk inventories that peers send to the Raft leader, and of the leader's
+// placement report; see docs/formats/peer-wire.md.
+// Thread safety: pure functions.
+// Errors: kFormat for an unknown version, truncated input or trailing bytes. No allocation is sized
+// by a decoded count.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +12,12 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/cluster/services/placement_service.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/services/placement_service.hpp>
 
 namespace qdrantd::cluster {
 
-/// Of a peer itself.
+/// What a peer reports about its own disk.
 struct DiskInventory {
     struct ReplicaEntry {
         std::uint64_t uid = 0;  // of the collection
@@ -24,14 +25,14 @@ struct DiskInventory {
         std::uint64_t bytes = 0;
         bool operator==(const ReplicaEntry&) const = default;
     };
-    bool accepts_replicas = true;  // it is no listener, and loads its shards
-    std::string zone;          // that it is set to; the metadata may not say so yet
+    bool accepts_replicas = true;  // it is not a listener and loads its shards
+    std::string zone;              // as configured; the metadata may not have it yet
     std::optional<std::uint64_t> free_bytes;
     std::vector<ReplicaEntry> replicas;
     bool operator==(const DiskInventory&) const = default;
 };
 
-std::string encode(const DiskInventory& stock);
+std::string encode(const DiskInventory& inventory);
 Result<DiskInventory> decode_disk_inventory(std::string_view bytes);
 std::string encode(const PlacementReport& report);
 Result<PlacementReport> decode_report(std::string_view bytes);
