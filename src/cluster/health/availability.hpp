@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What several findings rest on, made once from the facts: who is there, whether they are a
-// majority, and which copies serve. Thread safety: immutable. Ownership: borrows the facts.
+// Facts that several findings need, derived once from the inputs: which peers are reachable,
+// whether they form a quorum, and which replicas serve.
+// Thread safety: immutable.
+// Ownership: borrows the inputs.
 #pragma once
 
 #include <string>
@@ -21,9 +23,9 @@ class Availability {
     [[nodiscard]] std::size_t majority() const { return voters_ / 2 + 1; }
     [[nodiscard]] bool has_majority() const { return reachable_voters_ >= majority(); }
     [[nodiscard]] bool is_reachable(PeerId peer) const;
-    /// Whether the copy of the shard on `peer` would answer.
+    /// Whether the replica of the shard on `peer` would serve a request.
     [[nodiscard]] bool serves(PeerId peer, std::uint64_t uid, ShardId shard) const;
-    /// Of the collection's copies, by shard and peer.
+    /// The problems of the collection's replicas, ordered by shard and peer.
     [[nodiscard]] std::vector<std::pair<PeerId, const ReplicaProblem*>> problems_of(
         const meta::CollectionRecord& record) const;
 
@@ -32,12 +34,13 @@ class Availability {
     [[nodiscard]] std::optional<PeerId> best_stale_replica(
         const meta::CollectionRecord& record, const meta::ShardPlacement& placement) const;
 
-    /// The copy that takes the shard's writes alone.
+    /// The replica that is the degraded primary of the shard, if there is one.
     [[nodiscard]] std::optional<std::pair<PeerId, const ReplicaProblem*>> degraded_primary_of(
         std::uint64_t uid, ShardId shard) const;
-    /// Why none may; empty: one does, or will when a write comes.
+    /// Explains why the shard cannot have a degraded primary. Returns an empty string if it has
+    /// one, or will have one when a write arrives.
     [[nodiscard]] std::string why_no_degraded_primary(const meta::CollectionRecord& record,
-                                              const meta::ShardPlacement& placement) const;
+                                                      const meta::ShardPlacement& placement) const;
 
   private:
     using ReplicaId = std::tuple<std::uint64_t, ShardId, PeerId>;
@@ -49,11 +52,11 @@ class Availability {
     std::map<ReplicaId, replication::LogPosition> log_ends_;  // of replicas outside the in-sync set
 };
 
-/// `peer 5`, `peers 5 and 7`, `peers 5, 7 and 3 others`. REQUIRES: there is one.
+/// Formats `peer 5`, `peers 5 and 7` or `peers 5, 7 and 3 others`. `peers` must not be empty.
 std::string format_peer_list(const std::vector<PeerId>& peers);
 
-/// What is the matter with the shards of a collection, and with their copies.
+/// Appends the findings about the shards of a collection and their replicas.
 void evaluate_shard_health(const Availability& availability, const std::string& name,
-                    const meta::CollectionRecord& record, std::vector<Finding>& found);
+                           const meta::CollectionRecord& record, std::vector<Finding>& findings);
 
 }  // namespace qdrantd::cluster

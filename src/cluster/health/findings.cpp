@@ -11,21 +11,21 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// An election takes some seconds.
-constexpr Duration kElection = std::chrono::seconds(15);
+/// An election that takes longer than this is treated as stuck.
+constexpr Duration kElectionTimeMax = std::chrono::seconds(15);
 constexpr std::uint64_t kMebibyte = 1ULL << 20;
 constexpr std::uint64_t kGibibyte = 1ULL << 30;
-/// A disk is nearly full below a tenth, but more than this is enough for a while.
-constexpr std::uint64_t kEnoughDisk = 20 * kGibibyte;
-constexpr std::uint64_t kLittleMemory = 20;  // a twentieth
+/// A disk is nearly full below 10 % of free space, unless it still has this much.
+constexpr std::uint64_t kAmpleDiskBytes = 20 * kGibibyte;
+constexpr std::uint64_t kLowMemoryDivisor = 20;  // memory is low if less than 1/20 is free
 
-std::string size_text(std::uint64_t bytes) {
+std::string format_size(std::uint64_t bytes) {
     if (bytes < kGibibyte) return fmt::format("{} MiB", bytes / kMebibyte);
     return fmt::format("{:.1f} GiB", static_cast<double>(bytes) / static_cast<double>(kGibibyte));
 }
 
-Finding finding_of(FindingKind kind, Severity severity, std::string message, std::string next,
-                   std::string action) {
+Finding make_finding(FindingKind kind, Severity severity, std::string message, std::string next,
+                     std::string action) {
     Finding finding;
     finding.kind = kind;
     finding.severity = severity;
@@ -35,82 +35,84 @@ Finding finding_of(FindingKind kind, Severity severity, std::string message, std
     return finding;
 }
 
-Finding finding_at(PeerId peer, Finding finding) {
+Finding with_peer(PeerId peer, Finding finding) {
     finding.peer = peer;
     return finding;
 }
 
-void find_in_quorum(const Availability& availability, std::vector<Finding>& found) {
-    const auto all = availability.voters();
-    const auto there = availability.reachable_voters();
+void evaluate_quorum(const Availability& availability, std::vector<Finding>& findings) {
+    const auto voters = availability.voters();
+    const auto reachable = availability.reachable_voters();
     if (!availability.has_majority()) {
-        found.push_back(finding_of(
+        findings.push_back(make_finding(
             FindingKind::kNoMajority, Severity::kAtRisk,
             fmt::format("{} of {} peers can be reached, and {} are needed for a majority: "
-                        "collections, aliases and copies cannot be made, changed or moved.",
-                        there, all, availability.majority()),
-            "It ends by itself when enough peers are back.",
-            "Start the lost peers again. Where a majority is lost for good, start one that is left "
+                        "collections, aliases and replicas cannot be created, changed or moved.",
+                        reachable, voters, availability.majority()),
+            "This resolves itself when enough peers are back.",
+            "Start the lost peers again. If a majority is permanently lost, start a surviving peer "
             "with `--reinit`."));
         return;
     }
     const auto& inputs = availability.inputs();
     if (!inputs.has_leader) {
-        const bool lasts = inputs.leaderless_for >= kElection;
-        found.push_back(finding_of(
-            FindingKind::kNoLeader, lasts ? Severity::kAtRisk : Severity::kDegraded,
-            "The peers have no leader now: changes of collections wait for one.",
-            "One is elected within seconds.",
-            lasts ? "It takes too long: look whether all peers reach each other on their p2p port."
-                  : ""));
+        const bool stuck = inputs.leaderless_for >= kElectionTimeMax;
+        findings.push_back(
+            make_finding(FindingKind::kNoLeader, stuck ? Severity::kAtRisk : Severity::kDegraded,
+                         "The cluster has no leader: changes to collections wait for one.",
+                         "A leader is normally elected within seconds.",
+                         stuck ? "The election is taking too long: check that all peers can reach "
+                                 "each other on their p2p port."
+                               : ""));
     }
-    if (there < all && there == availability.majority()) {
-        found.push_back(finding_of(
+    if (reachable < voters && reachable == availability.majority()) {
+        findings.push_back(make_finding(
             FindingKind::kQuorumMargin, Severity::kDegraded,
-            fmt::format("{} of {} peers can be reached, just a majority: if one more is lost, "
+            fmt::format("{} of {} peers can be reached, a bare majority: if one more is lost, "
                         "collections cannot be changed.",
-                        there, all),
-            "It ends by itself when a lost peer is back.",
+                        reachable, voters),
+            "This resolves itself when a lost peer is back.",
             "Start the lost peers again, or remove those that will not come back."));
     }
 }
 
-void find_in_peer(PeerId peer, const PeerView& view, std::uint32_t newest, bool has_majority,
-                  std::vector<Finding>& found) {
+void evaluate_peer(PeerId peer, const PeerView& view, std::uint32_t newest_version,
+                   bool has_majority, std::vector<Finding>& findings) {
     const auto add = [&](Finding finding) {
-        found.push_back(finding_at(peer, std::move(finding)));
+        findings.push_back(with_peer(peer, std::move(finding)));
     };
     if (!view.responsive) {
-        return add(finding_of(
+        return add(make_finding(
             FindingKind::kPeerUnreachable, Severity::kDegraded,
-            fmt::format(
-                "Peer {} at {} {}.", peer.value, view.uri,
-                view.connection_refused ? "is not running: its port refuses connections" : "does not answer"),
-            "Its copies catch up when it is back.",
-            // Without a majority it cannot be removed.
+            fmt::format("Peer {} at {} {}.", peer.value, view.uri,
+                        view.connection_refused ? "is not running: its port refuses connections"
+                                                : "is not responding"),
+            "Its replicas catch up when it is back.",
+            // A peer cannot be removed without quorum.
             has_majority
-                ? fmt::format("Start it again. If it is lost for good, remove it with `DELETE "
-                              "/cluster/peer/{}?force=true`, and make its copies anew on others.",
-                              peer.value)
+                ? fmt::format(
+                      "Start it again. If it is permanently lost, remove it with `DELETE "
+                      "/cluster/peer/{}?force=true`, and recreate its replicas on other peers.",
+                      peer.value)
                 : "Start it again."));
     }
     if (view.report.lane != "working") {
-        add(finding_of(
+        add(make_finding(
             FindingKind::kConsensusStopped, Severity::kDegraded,
-            fmt::format("Peer {} does not follow changes of collections: {}.", peer.value,
+            fmt::format("Peer {} is not applying changes to collections: {}.", peer.value,
                         view.report.lane_error.empty() ? "its consensus has stopped"
                                                        : view.report.lane_error),
-            "", fmt::format("Look at the log of peer {}.", peer.value)));
+            "", fmt::format("Check the log of peer {}.", peer.value)));
     }
-    if (view.report.metadata_level < newest) {
-        add(finding_of(FindingKind::kOlderVersion, Severity::kInfo,
-                       fmt::format("Peer {} runs an older version than others.", peer.value),
-                       "What is new can be used once all peers have been upgraded.",
-                       "Go on with the upgrade, one peer at a time."));
+    if (view.report.metadata_level < newest_version) {
+        add(make_finding(FindingKind::kOlderVersion, Severity::kInfo,
+                         fmt::format("Peer {} runs an older version than other peers.", peer.value),
+                         "New features can be used once all peers have been upgraded.",
+                         "Continue the upgrade, one peer at a time."));
     }
 }
 
-/// More than any collection's writes leave free.
+/// The largest disk reserve that writes to any collection leave free, in bytes.
 std::uint64_t write_reserve_of(const HealthInputs& inputs) {
     std::uint64_t mebibytes = model::WalConfig().wal_capacity_mb;
     for (const auto& [name, record] : inputs.metadata->state.collections())
@@ -118,111 +120,119 @@ std::uint64_t write_reserve_of(const HealthInputs& inputs) {
     return 2 * std::min(mebibytes, kMebibyte) * kMebibyte;
 }
 
-void find_in_disk(PeerId peer, const PeerDiagnostics& is, std::uint64_t reserve, bool all_full,
-                  std::vector<Finding>& found) {
-    const auto low = std::max(4 * reserve, std::min(is.disk_bytes / 10, kEnoughDisk));
-    if (is.disk_bytes == 0 || is.disk_free >= low) return;
-    const bool full = is.disk_free < reserve;
-    auto finding = finding_of(
+void evaluate_disk(PeerId peer, const PeerDiagnostics& diagnostics, std::uint64_t reserve,
+                   bool all_full, std::vector<Finding>& findings) {
+    const auto low = std::max(4 * reserve, std::min(diagnostics.disk_bytes / 10, kAmpleDiskBytes));
+    if (diagnostics.disk_bytes == 0 || diagnostics.disk_free >= low) return;
+    const bool full = diagnostics.disk_free < reserve;
+    auto finding = make_finding(
         full ? FindingKind::kDiskFull : FindingKind::kDiskLow,
         full && all_full ? Severity::kUnavailable : Severity::kDegraded,
         fmt::format("The disk of peer {} {}: {} of {} are free.", peer.value,
-                    full ? "is full" : "is nearly full", size_text(is.disk_free),
-                    size_text(is.disk_bytes)),
-        full && all_full ? "Writes that add data are refused until there is room; deletes go on."
-        : full           ? "Copies on other peers take the writes."
-                         : "When it is full, writes that add data are refused.",
-        "Make room: delete what is not needed, enlarge the disk, or move shards to other peers.");
-    found.push_back(finding_at(peer, std::move(finding)));
+                    full ? "is full" : "is nearly full", format_size(diagnostics.disk_free),
+                    format_size(diagnostics.disk_bytes)),
+        full && all_full
+            ? "Writes that add data are rejected until space is freed; deletes still work."
+        : full ? "Replicas on other peers accept the writes."
+               : "When it is full, writes that add data are rejected.",
+        "Free disk space: delete unneeded data, enlarge the disk, or move shards to other peers.");
+    findings.push_back(with_peer(peer, std::move(finding)));
 }
 
-void find_in_condition(PeerId peer, const PeerDiagnostics& is, bool clustered,
-                       std::vector<Finding>& found) {
+void evaluate_peer_state(PeerId peer, const PeerDiagnostics& diagnostics, bool clustered,
+                         std::vector<Finding>& findings) {
     const auto add = [&](Finding finding) {
-        found.push_back(finding_at(peer, std::move(finding)));
+        findings.push_back(with_peer(peer, std::move(finding)));
     };
-    if (is.recovery_mode) {
-        add(finding_of(FindingKind::kRecoveryMode,
-                       clustered ? Severity::kDegraded : Severity::kUnavailable,
-                       fmt::format("Peer {} runs in recovery mode, with the shards that it had "
-                                   "closed: {}",
-                                   peer.value, *is.recovery_mode),
-                       "",
-                       "Delete what is too much for it, then start it without "
-                       "`storage.recovery_mode`."));
-    } else if (!is.opened) {
-        add(finding_of(FindingKind::kPeerStarting, Severity::kDegraded,
-                       fmt::format("Peer {} is starting and opens its collections.", peer.value),
-                       "It is ready when they are open.", ""));
+    if (diagnostics.recovery_mode) {
+        add(make_finding(FindingKind::kRecoveryMode,
+                         clustered ? Severity::kDegraded : Severity::kUnavailable,
+                         fmt::format("Peer {} runs in recovery mode, and its shards are closed: {}",
+                                     peer.value, *diagnostics.recovery_mode),
+                         "",
+                         "Delete the data that overloads the peer, then start it without "
+                         "`storage.recovery_mode`."));
+    } else if (!diagnostics.opened) {
+        add(make_finding(
+            FindingKind::kPeerStarting, Severity::kDegraded,
+            fmt::format("Peer {} is starting and is opening its collections.", peer.value),
+            "It is ready when they are open.", ""));
     }
-    if (is.memory_bytes > 0 && is.memory_free < is.memory_bytes / kLittleMemory) {
-        add(finding_of(FindingKind::kMemoryLow, Severity::kDegraded,
-                       fmt::format("The memory of peer {} runs out: {} of {} are left.", peer.value,
-                                   size_text(is.memory_free), size_text(is.memory_bytes)),
-                       "The system may end the process.",
-                       "Give it more memory, keep vectors on disk or quantized, or move shards to "
-                       "other peers."));
+    if (diagnostics.memory_bytes > 0 &&
+        diagnostics.memory_free < diagnostics.memory_bytes / kLowMemoryDivisor) {
+        add(make_finding(
+            FindingKind::kMemoryLow, Severity::kDegraded,
+            fmt::format("Peer {} is running out of memory: {} of {} are left.", peer.value,
+                        format_size(diagnostics.memory_free),
+                        format_size(diagnostics.memory_bytes)),
+            "The operating system may kill the process.",
+            "Give it more memory, keep vectors on disk or quantized, or move shards to "
+            "other peers."));
     }
 }
 
-void find_in_conditions(const HealthInputs& inputs, std::vector<Finding>& found) {
+void evaluate_diagnostics(const HealthInputs& inputs, std::vector<Finding>& findings) {
     const auto reserve = write_reserve_of(inputs);
-    const bool all_full = std::all_of(inputs.peers.begin(), inputs.peers.end(), [&](const auto& one) {
-        const auto& is = one.second.diagnostics;
-        return !one.second.responsive || (is && is->disk_bytes > 0 && is->disk_free < reserve);
-    });
+    const bool all_full =
+        std::all_of(inputs.peers.begin(), inputs.peers.end(), [&](const auto& entry) {
+            const auto& diagnostics = entry.second.diagnostics;
+            return !entry.second.responsive ||
+                   (diagnostics && diagnostics->disk_bytes > 0 && diagnostics->disk_free < reserve);
+        });
     for (const auto& [peer, view] : inputs.peers) {
         if (!view.responsive || !view.diagnostics) continue;
-        find_in_disk(peer, *view.diagnostics, reserve, all_full, found);
-        find_in_condition(peer, *view.diagnostics, inputs.clustered, found);
+        evaluate_disk(peer, *view.diagnostics, reserve, all_full, findings);
+        evaluate_peer_state(peer, *view.diagnostics, inputs.clustered, findings);
     }
 }
 
 }  // namespace
 
 std::vector<Finding> evaluate_cluster_health(const HealthInputs& inputs) {
-    std::vector<Finding> found;
+    std::vector<Finding> findings;
     if (inputs.removed) {
-        found.push_back(finding_at(
+        findings.push_back(with_peer(
             inputs.self,
-            finding_of(FindingKind::kPeerRemoved, Severity::kUnavailable,
-                       fmt::format("Peer {} was removed from the cluster.", inputs.self.value), "",
-                       "Stop it. To let it join again, start it with `--reinit` and `--bootstrap`, "
-                       "or with an empty storage folder.")));
-        return found;
+            make_finding(
+                FindingKind::kPeerRemoved, Severity::kUnavailable,
+                fmt::format("Peer {} was removed from the cluster.", inputs.self.value), "",
+                "Stop it. To let it join again, start it with `--reinit` and `--bootstrap`, "
+                "or with an empty storage directory.")));
+        return findings;
     }
     const Availability availability(inputs);
     if (inputs.clustered) {
-        find_in_quorum(availability, found);
-        std::uint32_t newest = 0;
+        evaluate_quorum(availability, findings);
+        std::uint32_t newest_version = 0;
         for (const auto& [peer, view] : inputs.peers)
-            newest = std::max(newest, view.responsive ? view.report.metadata_level : 0);
+            newest_version =
+                std::max(newest_version, view.responsive ? view.report.metadata_level : 0);
         for (const auto& [peer, view] : inputs.peers)
-            find_in_peer(peer, view, newest, availability.has_majority(), found);
+            evaluate_peer(peer, view, newest_version, availability.has_majority(), findings);
     }
-    find_in_conditions(inputs, found);
-    found.insert(found.end(), inputs.backup_findings.begin(), inputs.backup_findings.end());
+    evaluate_diagnostics(inputs, findings);
+    findings.insert(findings.end(), inputs.backup_findings.begin(), inputs.backup_findings.end());
     for (const auto& [name, record] : inputs.metadata->state.collections()) {
-        // A staged collection serves nobody, and its replicas are incomplete by design.
-        if (!meta::is_staged(name)) evaluate_shard_health(availability, name, *record, found);
+        // A staged collection serves no requests, and its replicas are incomplete by design.
+        if (!meta::is_staged(name)) evaluate_shard_health(availability, name, *record, findings);
     }
-    std::stable_sort(found.begin(), found.end(),
+    std::stable_sort(findings.begin(), findings.end(),
                      [](const auto& a, const auto& b) { return a.severity > b.severity; });
-    return found;
+    return findings;
 }
 
 std::vector<Finding> evaluate_collection_health(const HealthInputs& inputs, const std::string& name,
-                                        const meta::CollectionRecord& record) {
-    std::vector<Finding> found;
-    evaluate_shard_health(Availability(inputs), name, record, found);
-    std::stable_sort(found.begin(), found.end(),
+                                                const meta::CollectionRecord& record) {
+    std::vector<Finding> findings;
+    evaluate_shard_health(Availability(inputs), name, record, findings);
+    std::stable_sort(findings.begin(), findings.end(),
                      [](const auto& a, const auto& b) { return a.severity > b.severity; });
-    return found;
+    return findings;
 }
 
-void FindingTracker::stamp(std::vector<Finding>& found, std::int64_t now) {
+void FindingTracker::stamp(std::vector<Finding>& findings, std::int64_t now) {
     std::map<Name, std::int64_t> since;
-    for (auto& finding : found) {
+    for (auto& finding : findings) {
         const Name name(finding.kind, finding.uid, finding.shard, finding.peer);
         const auto known = since_.find(name);
         finding.since = known == since_.end() ? now : known->second;

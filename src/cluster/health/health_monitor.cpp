@@ -5,22 +5,22 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-/// Of an answer, with what the other peers may take of it.
-constexpr Duration kAskTime = std::chrono::milliseconds(1900);
-constexpr std::size_t kAskersMax = 1000;
-constexpr std::size_t kListedMax = 1000;
+/// How long a request waits for a check, which includes the timeout of the other peers.
+constexpr Duration kHealthRequestTimeout = std::chrono::milliseconds(1900);
+constexpr std::size_t kHealthRequestsMax = 1000;
+constexpr std::size_t kFindingsListedMax = 1000;
 
 std::string summary_of(const ClusterHealth& health, bool clustered) {
     if (health.verdict == Severity::kInfo) {
-        return clustered ? "All peers answer, and every shard has all its copies."
+        return clustered ? "All peers are responding, and every shard has all its replicas."
                          : "All collections can be used.";
     }
     const auto more = health.found() - 1;
@@ -32,8 +32,8 @@ std::string summary_of(const ClusterHealth& health, bool clustered) {
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(Dependencies parts)
-    : deps_(std::move(parts)),
+HealthMonitor::HealthMonitor(Dependencies dependencies)
+    : deps_(std::move(dependencies)),
       local_probe_(deps_.own),
       leader_seen_at_(SystemClock::instance().now()),
       pool_({.name = "health", .threads = 1, .queue_capacity = 16}) {}
@@ -41,12 +41,12 @@ HealthMonitor::HealthMonitor(Dependencies parts)
 void HealthMonitor::register_handlers(CallTable& table) {
     table.serve(CallKind::kHealth,
                 [this](PeerId, const std::string&, Deadline, Reply<std::string> reply) {
-                    std::string told;
+                    std::string encoded;
                     {
                         const std::lock_guard lock(mutex_);
-                        told = encoded_diagnostics_;
+                        encoded = encoded_diagnostics_;
                     }
-                    if (!told.empty()) return reply(std::move(told));
+                    if (!encoded.empty()) return reply(std::move(encoded));
                     reply(Error{ErrorCode::kUnavailable, "this peer has only just started"});
                 });
 }
@@ -66,15 +66,16 @@ void HealthMonitor::stop() {
 
 void HealthMonitor::ask(Reply<ClusterHealthPtr> reply) {
     std::unique_lock lock(mutex_);
-    if (stopped_ || waiting_.size() >= kAskersMax) {
+    if (stopped_ || waiting_.size() >= kHealthRequestsMax) {
         lock.unlock();
-        return reply(Error{ErrorCode::kUnavailable, "too many ask, or the server is stopping", 1});
+        return reply(Error{ErrorCode::kUnavailable,
+                           "too many health requests are waiting, or the server is stopping", 1});
     }
-    // A disk that does not answer holds up a look.
-    auto late = last_ ? Result<ClusterHealthPtr>(last_)
-                      : Error{ErrorCode::kTimeout, "this peer could not be looked at"};
+    // A hung disk can block the check, so fall back to the last result.
+    auto fallback = last_ ? Result<ClusterHealthPtr>(last_)
+                          : Error{ErrorCode::kTimeout, "the health check of this peer timed out"};
     waiting_.push_back(TimedReply<ClusterHealthPtr>::make(
-        std::move(reply), Deadline::after(kAskTime), std::move(late)));
+        std::move(reply), Deadline::after(kHealthRequestTimeout), std::move(fallback)));
     lock.unlock();
     schedule_check();
 }
@@ -89,8 +90,8 @@ void HealthMonitor::schedule_check() {
         const std::lock_guard lock(mutex_);
         if (stopped_ || std::exchange(check_running_, true)) return;
     }
-    // One task at a time: it is refused only when the pool has ended.
-    ignore_result(pool_.post([this] { run_check(); }), "nobody waits any more");
+    // There is only one task at a time, so the pool rejects it only after it has stopped.
+    ignore_result(pool_.post([this] { run_check(); }), "the monitor has stopped");
 }
 
 void HealthMonitor::run_check() {
@@ -108,59 +109,62 @@ void HealthMonitor::run_check() {
         const auto status = deps_.consensus->status();
         own.uri = status.identity.uri;
         own.report = consensus::make_report(status, deps_.version);
-        const auto now = deps_.log->published();
-        for (const auto& [peer, uri] : now->state.peers()) {
+        const auto published = deps_.log->published();
+        for (const auto& [peer, uri] : published->state.peers()) {
             if (peer != deps_.self) others.emplace_back(peer, uri);
         }
     }
     if (others.empty()) return finish_check(views);
     auto gather = Gather<PeerView>::make(
         others.size(), [weak = weak_from_this(), views = std::move(views),
-                        others](Result<std::vector<PeerView>> responsive) mutable {
+                        others](Result<std::vector<PeerView>> probed) mutable {
             for (std::size_t i = 0; i < others.size(); ++i)
-                views.emplace(others[i].first, std::move((*responsive)[i]));
+                views.emplace(others[i].first, std::move((*probed)[i]));
             const auto self = weak.lock();
             if (!self) return;
-            auto* watch = self.get();
-            // Its pool ends before it does.
-            ignore_result(
-                watch->pool_.post([watch, views = std::move(views)] { watch->finish_check(views); }),
-                "nobody waits any more");
+            auto* monitor = self.get();
+            // The raw pointer is safe, because the monitor stops its pool before it is destroyed.
+            ignore_result(monitor->pool_.post([monitor, views = std::move(views)] {
+                monitor->finish_check(views);
+            }),
+                          "the monitor has stopped");
         });
     const auto until = Deadline::after(deps_.peer_timeout);
     for (std::size_t i = 0; i < others.size(); ++i)
         probe_peer(others[i].first, others[i].second, until, gather->part(i));
 }
 
-/// Older versions tell only what GET /cluster/telemetry shows.
+/// Older versions send only the report that `GET /cluster/telemetry` shows, and no diagnostics.
 void HealthMonitor::probe_peer(PeerId peer, const std::string& uri, Deadline until,
-                           Reply<PeerView> reply) {
-    PeerView unresponsive;
-    unresponsive.uri = uri;
-    unresponsive.connection_refused = deps_.calls != nullptr && deps_.calls->connection_refused(peer);
+                               Reply<PeerView> reply) {
+    PeerView peer_view;
+    peer_view.uri = uri;
+    peer_view.connection_refused = deps_.calls != nullptr && deps_.calls->connection_refused(peer);
     auto gather = Gather<PeerView>::make(
-        2, [reply = std::move(reply)](Result<std::vector<PeerView>> both) mutable {
-            auto view = std::move((*both)[0]);
-            view.diagnostics = std::move((*both)[1].diagnostics);
+        2, [reply = std::move(reply)](Result<std::vector<PeerView>> results) mutable {
+            auto view = std::move((*results)[0]);
+            view.diagnostics = std::move((*results)[1].diagnostics);
             reply(std::move(view));
         });
     deps_.transport->request_report(
         peer, until,
-        [unresponsive, part = TimedReply<PeerView>::make(gather->part(0), until, unresponsive)](
+        [peer_view, part = TimedReply<PeerView>::make(gather->part(0), until, peer_view)](
             Result<consensus::PeerReport> report) mutable {
-            unresponsive.responsive = report.ok();
-            if (report.ok()) unresponsive.report = *std::move(report);
-            part(std::move(unresponsive));
+            peer_view.responsive = report.ok();
+            if (report.ok()) peer_view.report = *std::move(report);
+            part(std::move(peer_view));
         });
-    auto told = TimedReply<PeerView>::make(gather->part(1), until, unresponsive);
-    if (deps_.calls == nullptr) return told(std::move(unresponsive));
+    auto on_diagnostics = TimedReply<PeerView>::make(gather->part(1), until, peer_view);
+    if (deps_.calls == nullptr) return on_diagnostics(std::move(peer_view));
     deps_.calls->call(peer, CallKind::kHealth, std::string(), until,
-                       [unresponsive, told = std::move(told)](const Result<std::string>& answer) mutable {
-                           auto diagnostics = answer.ok() ? decode_peer_diagnostics(*answer)
-                                                        : Result<PeerDiagnostics>(answer.error());
-                           if (diagnostics.ok()) unresponsive.diagnostics = *std::move(diagnostics);
-                           told(std::move(unresponsive));
-                       });
+                      [peer_view, on_diagnostics = std::move(on_diagnostics)](
+                          const Result<std::string>& response) mutable {
+                          auto diagnostics = response.ok()
+                                                 ? decode_peer_diagnostics(*response)
+                                                 : Result<PeerDiagnostics>(response.error());
+                          if (diagnostics.ok()) peer_view.diagnostics = *std::move(diagnostics);
+                          on_diagnostics(std::move(peer_view));
+                      });
 }
 
 HealthInputs HealthMonitor::make_inputs(Views views) const {
@@ -170,15 +174,16 @@ HealthInputs HealthMonitor::make_inputs(Views views) const {
     inputs.peers = std::move(views);
     if (deps_.consensus == nullptr) return inputs;
     inputs.clustered = true;
-    inputs.degraded_primaries = deps_.degraded_primaries ? deps_.degraded_primaries() : DegradedWritePolicy{false};
-    // Who left since the last look.
+    inputs.degraded_primaries =
+        deps_.degraded_primaries ? deps_.degraded_primaries() : DegradedWritePolicy{false};
+    // Drop the peers that have left since the last check.
     const auto& members = inputs.metadata->state.peers();
-    std::erase_if(inputs.peers, [&](const auto& one) {
-        return one.first != deps_.self && !members.contains(one.first);
+    std::erase_if(inputs.peers, [&](const auto& entry) {
+        return entry.first != deps_.self && !members.contains(entry.first);
     });
     if (deps_.repair_delay) inputs.repair_delay = deps_.repair_delay(inputs.metadata->state);
     inputs.removed = inputs.metadata->state.removed_peers().contains(deps_.self) ||
-                    deps_.transport->rejected_as_removed();
+                     deps_.transport->rejected_as_removed();
     inputs.has_leader = deps_.consensus->status().leader != PeerId();
     return inputs;
 }
@@ -221,43 +226,44 @@ ClusterHealthPtr HealthMonitor::summarize(const HealthInputs& inputs) {
     for (const auto& finding : health->findings) {
         ++health->counts[static_cast<std::size_t>(finding.kind)];
         if (const auto& replicas = finding.replicas)
-            health->replicas_missing += replicas->wanted - std::min(replicas->there, replicas->wanted);
+            health->replicas_missing +=
+                replicas->wanted - std::min(replicas->there, replicas->wanted);
     }
     if (const auto& own = inputs.peers.at(inputs.self).diagnostics) {
         health->room = {own->disk_bytes, own->disk_free, own->memory_bytes, own->memory_free};
     }
     if (!health->findings.empty()) health->verdict = health->findings.front().severity;
-    if (health->findings.size() > kListedMax) health->findings.resize(kListedMax);
+    if (health->findings.size() > kFindingsListedMax) health->findings.resize(kFindingsListedMax);
     health->summary = summary_of(*health, inputs.clustered);
     return health;
 }
 
 std::optional<ReplicaProblem> HealthMonitor::corruption_of(PeerId peer, std::uint64_t uid,
-                                                      ShardId shard) const {
+                                                           ShardId shard) const {
     const std::lock_guard lock(mutex_);
     if (!views_) return std::nullopt;
     const auto view = views_->find(peer);
     if (view == views_->end() || !view->second.diagnostics) return std::nullopt;
-    for (const auto& trouble : view->second.diagnostics->problems) {
-        if (trouble.kind == ReplicaProblem::Kind::kCorrupt && trouble.shard.uid == uid &&
-            trouble.shard.shard == shard)
-            return trouble;
+    for (const auto& problem : view->second.diagnostics->problems) {
+        if (problem.kind == ReplicaProblem::Kind::kCorrupt && problem.shard.uid == uid &&
+            problem.shard.shard == shard)
+            return problem;
     }
     return std::nullopt;
 }
 
 std::vector<Finding> HealthMonitor::collection_findings(const std::string& name) const {
-    std::shared_ptr<const Views> known;
+    std::shared_ptr<const Views> last_views;
     {
         const std::lock_guard lock(mutex_);
-        known = views_;
+        last_views = views_;
     }
-    if (!known) return {};
-    auto views = *known;
+    if (!last_views) return {};
+    auto views = *last_views;
     for (auto& [peer, view] : views) {
-        const bool gone =
+        const bool down =
             peer != deps_.self && deps_.calls != nullptr && deps_.calls->connection_refused(peer);
-        view.responsive = view.responsive && !gone;
+        view.responsive = view.responsive && !down;
     }
     const auto inputs = make_inputs(std::move(views));
     const auto record = inputs.metadata->state.collection(name);

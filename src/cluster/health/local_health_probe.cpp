@@ -9,12 +9,12 @@
 
 namespace qdrantd::cluster {
 
-Duration StallDetector::of(const ShardAddress& shard, std::uint64_t has, TimePoint now) {
+Duration StallDetector::of(const ShardAddress& shard, std::uint64_t progress, TimePoint now) {
     const Name name(shard.uid, shard.incarnation, shard.shard);
     const auto known = previous_.find(name);
-    const bool grew = known == previous_.end() || known->second.has != has;
-    const auto since = grew ? now : known->second.since;
-    current_[name] = {has, since};
+    const bool advanced = known == previous_.end() || known->second.progress != progress;
+    const auto since = advanced ? now : known->second.since;
+    current_[name] = {progress, since};
     return now - since;
 }
 
@@ -32,8 +32,8 @@ PeerDiagnostics LocalHealthProbe::run_check() {
     diagnostics.memory_free = available_memory();
     check_unmerged_writes(diagnostics);
     stall_detector_.begin();
-    const auto now = deps_.published();
-    for (const auto& [name, record] : now->state.collections()) {
+    const auto published = deps_.published();
+    for (const auto& [name, record] : published->state.collections()) {
         const auto target = deps_.registry->find(record->uid, record->incarnation);
         for (const auto& placement : record->shards) {
             if (diagnostics.problems.size() >= PeerDiagnostics::kProblemsMax) return diagnostics;
@@ -46,64 +46,65 @@ PeerDiagnostics LocalHealthProbe::run_check() {
 
 void LocalHealthProbe::check_unmerged_writes(PeerDiagnostics& diagnostics) const {
     if (deps_.unmerged == nullptr) return;
-    const auto found = deps_.unmerged->scan();
-    // The tracker logs a failed scan; its last result is the best that is known then.
-    for (const auto& one : found.ok() ? *found : deps_.unmerged->quarantined()) {
-        if (one.superseded && !one.quarantined) continue;
-        auto& trouble = diagnostics.problems.emplace_back();
-        trouble.shard = {one.shard.uid, one.shard.incarnation, one.shard.shard};
-        trouble.kind =
-            one.superseded ? ReplicaProblem::Kind::kSuperseded : ReplicaProblem::Kind::kUnmerged;
-        trouble.serves = true;  // It says nothing against a replica that this peer has now.
-        trouble.reason = one.failure;
+    const auto scanned = deps_.unmerged->scan();
+    // If the scan fails, the tracker logs the error and its last result is used.
+    for (const auto& entry : scanned.ok() ? *scanned : deps_.unmerged->quarantined()) {
+        if (entry.superseded && !entry.quarantined) continue;
+        auto& problem = diagnostics.problems.emplace_back();
+        problem.shard = {entry.shard.uid, entry.shard.incarnation, entry.shard.shard};
+        problem.kind =
+            entry.superseded ? ReplicaProblem::Kind::kSuperseded : ReplicaProblem::Kind::kUnmerged;
+        problem.serves = true;  // this does not affect the peer's current replica
+        problem.reason = entry.failure;
     }
 }
 
 void LocalHealthProbe::check_shard(const meta::CollectionRecord& record,
-                                 const meta::ShardPlacement& placement,
-                                 collection::ShardReplica* copy, PeerDiagnostics& diagnostics) {
-    ReplicaProblem trouble;
-    trouble.shard = {record.uid, record.incarnation, placement.shard};
-    if (copy == nullptr) {
-        // A moment after it was given one it is not here yet.
+                                   const meta::ShardPlacement& placement,
+                                   collection::ShardReplica* replica,
+                                   PeerDiagnostics& diagnostics) {
+    ReplicaProblem problem;
+    problem.shard = {record.uid, record.incarnation, placement.shard};
+    if (replica == nullptr) {
+        // A replica that was just assigned may not have been created yet.
         if (!deps_.recovery_mode) return;
-        trouble.kind = ReplicaProblem::Kind::kClosed;
-        diagnostics.problems.push_back(std::move(trouble));
+        problem.kind = ReplicaProblem::Kind::kClosed;
+        diagnostics.problems.push_back(std::move(problem));
         return;
     }
-    if (auto fault = copy->fault()) {
-        trouble.kind = static_cast<ReplicaProblem::Kind>(fault->kind);
-        trouble.serves = fault->open;
-        trouble.reason = std::move(fault->reason);
-        diagnostics.problems.push_back(std::move(trouble));
+    if (auto fault = replica->fault()) {
+        problem.kind = static_cast<ReplicaProblem::Kind>(fault->kind);
+        problem.serves = fault->open;
+        problem.reason = std::move(fault->reason);
+        diagnostics.problems.push_back(std::move(problem));
         return;
     }
-    if (const auto alone = copy->degraded_mode()) {
+    if (const auto degraded = replica->degraded_mode()) {
         const auto now = static_cast<std::uint64_t>(deps_.clock->wall_micros());
-        trouble.kind = ReplicaProblem::Kind::kDegradedPrimary;
-        trouble.serves = true;
-        trouble.seconds = (now - std::min(now, alone->since.value)) / 1'000'000;
-        trouble.operations = alone->operations;
-        diagnostics.problems.push_back(std::move(trouble));
+        problem.kind = ReplicaProblem::Kind::kDegradedPrimary;
+        problem.serves = true;
+        problem.seconds = (now - std::min(now, degraded->since.value)) / 1'000'000;
+        problem.operations = degraded->operations;
+        diagnostics.problems.push_back(std::move(problem));
         return;
     }
     const auto* member = placement.set.find(deps_.self);
     if (member == nullptr || member->in_sync) return;
-    const auto report = copy->report();
+    const auto report = replica->report();
     if (report && diagnostics.stale_replicas.size() < PeerDiagnostics::kProblemsMax)
-        diagnostics.stale_replicas.push_back({trouble.shard, report->appended});
-    // A listener that gets nothing may lack nothing.
+        diagnostics.stale_replicas.push_back({problem.shard, report->appended});
+    // Only a resync can stall: a listener that receives nothing may be up to date.
     if (member->state != replication::ReplicaState::kCatchingUp) return;
-    const auto filling = deps_.filling ? deps_.filling(trouble.shard) : ResyncProgress();
-    const auto still =
-        stall_detector_.of(trouble.shard, filling.bytes + (report ? report->appended.seq.value : 0),
-                        deps_.clock->now());
-    if (still < deps_.stall_timeout && filling.failure.empty()) return;
-    trouble.kind = ReplicaProblem::Kind::kTransferStalled;
-    trouble.reason = filling.failure;
-    trouble.seconds =
-        static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(still).count());
-    diagnostics.problems.push_back(std::move(trouble));
+    const auto resync = deps_.filling ? deps_.filling(problem.shard) : ResyncProgress();
+    const auto stalled_for =
+        stall_detector_.of(problem.shard, resync.bytes + (report ? report->appended.seq.value : 0),
+                           deps_.clock->now());
+    if (stalled_for < deps_.stall_timeout && resync.failure.empty()) return;
+    problem.kind = ReplicaProblem::Kind::kTransferStalled;
+    problem.reason = resync.failure;
+    problem.seconds = static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::seconds>(stalled_for).count());
+    diagnostics.problems.push_back(std::move(problem));
 }
 
 }  // namespace qdrantd::cluster

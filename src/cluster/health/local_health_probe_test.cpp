@@ -8,23 +8,23 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST(StallDetector, CountFromTheLastThatCame) {
-    const ShardAddress copy{1, 10, ShardId(0)};
+TEST(StallDetector, MeasuresTimeSinceLastProgress) {
+    const ShardAddress replica{1, 10, ShardId(0)};
     const ShardAddress other{1, 10, ShardId(1)};
-    const TimePoint begin(seconds(1000));
-    StallDetector still;
-    still.begin();
-    EXPECT_EQ(still.of(copy, 5, begin), seconds(0));
-    still.begin();
-    EXPECT_EQ(still.of(copy, 5, begin + seconds(10)), seconds(10));
-    EXPECT_EQ(still.of(other, 5, begin + seconds(10)), seconds(0));
-    still.begin();
-    EXPECT_EQ(still.of(copy, 6, begin + seconds(20)), seconds(0));
-    EXPECT_EQ(still.of(other, 5, begin + seconds(20)), seconds(10));
-    // It was filled, and begins anew later.
-    still.begin();
-    still.begin();
-    EXPECT_EQ(still.of(copy, 6, begin + seconds(40)), seconds(0));
+    const TimePoint start(seconds(1000));
+    StallDetector detector;
+    detector.begin();
+    EXPECT_EQ(detector.of(replica, 5, start), seconds(0));
+    detector.begin();
+    EXPECT_EQ(detector.of(replica, 5, start + seconds(10)), seconds(10));
+    EXPECT_EQ(detector.of(other, 5, start + seconds(10)), seconds(0));
+    detector.begin();
+    EXPECT_EQ(detector.of(replica, 6, start + seconds(20)), seconds(0));
+    EXPECT_EQ(detector.of(other, 5, start + seconds(20)), seconds(10));
+    // The resync finished, and another one starts later.
+    detector.begin();
+    detector.begin();
+    EXPECT_EQ(detector.of(replica, 6, start + seconds(40)), seconds(0));
 }
 
 }  // namespace

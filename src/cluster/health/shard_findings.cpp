@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Findings about shards: how many of their copies are there, and what is the matter with one.
+// Findings about shards: how many replicas are available, and the problems of single replicas.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/base/redaction.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 
 #include "cluster/health/availability.hpp"
 
@@ -15,98 +15,102 @@ namespace {
 
 using replication::ReplicaState;
 
-/// The copies of one shard, by what can be said of them now.
-struct ReplicaCounts {
-    std::vector<PeerId> there;   // up to date, and they answer
-    std::vector<PeerId> away;    // up to date, and they do not
-    std::vector<PeerId> behind;  // to be filled, on peers that are there
-    std::vector<PeerId> gone;    // to be filled, on peers that are not
+/// The replicas of one shard, grouped by their current state.
+struct ReplicaGroups {
+    std::vector<PeerId> serving;      // in sync and serving
+    std::vector<PeerId> unavailable;  // in sync, but not serving
+    std::vector<PeerId> resyncing;    // out of sync, on reachable peers
+    std::vector<PeerId> offline;      // out of sync, on unreachable peers
     std::size_t wanted = 1;
 
-    /// On whatever peer, in whatever state.
+    /// Counts the replicas in all four groups.
     [[nodiscard]] std::size_t known() const {
-        return there.size() + away.size() + behind.size() + gone.size();
+        return serving.size() + unavailable.size() + resyncing.size() + offline.size();
     }
 };
 
-ReplicaCounts copies_of(const Availability& availability, const meta::CollectionRecord& record,
-                 const meta::ShardPlacement& placement) {
-    ReplicaCounts replicas;
+ReplicaGroups group_replicas(const Availability& availability, const meta::CollectionRecord& record,
+                             const meta::ShardPlacement& placement) {
+    ReplicaGroups replicas;
     std::size_t listeners = 0;
-    for (const auto& copy : placement.set.replicas) {
-        if (copy.state == ReplicaState::kDropped) continue;
+    for (const auto& replica : placement.set.replicas) {
+        if (replica.state == ReplicaState::kDropped) continue;
         // After `--reinit` the metadata still lists the replicas of the peers that were lost.
-        if (!copy.in_sync && !availability.inputs().peers.contains(copy.peer)) continue;
-        if (copy.state == ReplicaState::kListener) {
+        if (!replica.in_sync && !availability.inputs().peers.contains(replica.peer)) continue;
+        if (replica.state == ReplicaState::kListener) {
             ++listeners;
-        } else if (copy.in_sync) {
-            const bool serves = availability.serves(copy.peer, record.uid, placement.shard);
-            (serves ? replicas.there : replicas.away).push_back(copy.peer);
+        } else if (replica.in_sync) {
+            const bool serves = availability.serves(replica.peer, record.uid, placement.shard);
+            (serves ? replicas.serving : replicas.unavailable).push_back(replica.peer);
         } else {
-            (availability.is_reachable(copy.peer) ? replicas.behind : replicas.gone).push_back(copy.peer);
+            (availability.is_reachable(replica.peer) ? replicas.resyncing : replicas.offline)
+                .push_back(replica.peer);
         }
     }
     const std::size_t factor = record.config.params.replication_factor;
-    // A listener's copy does not serve where the last other one is lost, so it cannot be the
-    // second.
-    const auto least = std::clamp<std::size_t>(factor, 1, 2);
-    replicas.wanted = std::max(factor - std::min(factor, listeners), least);
+    // A listener's replica cannot take over from the last regular one, so it never counts as the
+    // second replica.
+    const auto wanted_min = std::clamp<std::size_t>(factor, 1, 2);
+    replicas.wanted = std::max(factor - std::min(factor, listeners), wanted_min);
     return replicas;
 }
 
-std::optional<PeerId> peer_without_copy(const Availability& availability,
-                                        const meta::ShardPlacement& placement) {
-    const auto marks = PlacementLabels::of(availability.inputs().metadata->state);
+std::optional<PeerId> peer_without_replica(const Availability& availability,
+                                           const meta::ShardPlacement& placement) {
+    const auto labels = PlacementLabels::of(availability.inputs().metadata->state);
     for (const auto& [peer, view] : availability.inputs().peers) {
-        if (view.responsive && !placement.has(peer) && marks.may_host_replicas(peer)) return peer;
+        if (view.responsive && !placement.has(peer) && labels.may_host_replicas(peer)) return peer;
     }
     return std::nullopt;
 }
 
-/// What brings back the copies that are missing, without an operator.
-std::string next_of(const Availability& availability, const meta::ShardPlacement& placement,
-                    const ReplicaCounts& replicas) {
+/// Describes how the missing replicas come back without an operator.
+std::string describe_self_repair(const Availability& availability,
+                                 const meta::ShardPlacement& placement,
+                                 const ReplicaGroups& replicas) {
     std::vector<std::string> steps;
-    if (!replicas.behind.empty()) {
-        steps.push_back(
-            fmt::format("The copy on {} is filled from the others.", format_peer_list(replicas.behind)));
+    if (!replicas.resyncing.empty()) {
+        steps.push_back(fmt::format("The replica on {} is being resynced.",
+                                    format_peer_list(replicas.resyncing)));
     }
-    auto away = replicas.away;
-    away.insert(away.end(), replicas.gone.begin(), replicas.gone.end());
-    if (!away.empty()) {
-        steps.push_back(
-            fmt::format("The copy on {} catches up when it is back.", format_peer_list(away)));
+    auto unavailable = replicas.unavailable;
+    unavailable.insert(unavailable.end(), replicas.offline.begin(), replicas.offline.end());
+    if (!unavailable.empty()) {
+        steps.push_back(fmt::format("The replica on {} catches up when its peer is back.",
+                                    format_peer_list(unavailable)));
     }
-    const auto mended = availability.inputs().repair_delay;
-    const bool can_mend =
-        mended && availability.has_majority() && peer_without_copy(availability, placement);
-    if (can_mend && replicas.known() < replicas.wanted) {
-        steps.emplace_back("The autopilot makes another copy.");
-    } else if (can_mend && !away.empty()) {
-        const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(*mended).count();
+    const auto repair_delay = availability.inputs().repair_delay;
+    const bool can_repair = repair_delay && availability.has_majority() &&
+                            peer_without_replica(availability, placement);
+    if (can_repair && replicas.known() < replicas.wanted) {
+        steps.emplace_back("The autopilot creates another replica.");
+    } else if (can_repair && !unavailable.empty()) {
+        const auto seconds =
+            std::chrono::duration_cast<std::chrono::seconds>(*repair_delay).count();
         steps.push_back(fmt::format(
-            "The autopilot makes another one elsewhere when that takes longer than {} s.",
+            "The autopilot creates a replacement elsewhere if that takes longer than {} s.",
             seconds));
     }
     return fmt::format("{}", fmt::join(steps, " "));
 }
 
-/// How one more copy is made.
-std::string action_of(const Availability& availability, const meta::ShardPlacement& placement,
-                      const ReplicaCounts& replicas) {
+/// Tells the operator how to add a replica.
+std::string replication_advice(const Availability& availability,
+                               const meta::ShardPlacement& placement,
+                               const ReplicaGroups& replicas) {
     const bool too_few = replicas.known() < replicas.wanted;
-    if (!too_few && replicas.away.empty() && replicas.gone.empty()) return {};
-    const auto target = peer_without_copy(availability, placement);
+    if (!too_few && replicas.unavailable.empty() && replicas.offline.empty()) return {};
+    const auto target = peer_without_replica(availability, placement);
     if (!target) {
-        return too_few ? "Every peer that is there has a copy: add a peer, or lower "
+        return too_few ? "Every reachable peer has a replica: add a peer, or lower "
                          "`replication_factor`."
                        : "Start the lost peer again.";
     }
     return fmt::format(
-        "{} another copy with `replicate_shard`: shard_id {}, from_peer_id {}, "
+        "{} another replica with `replicate_shard`: shard_id {}, from_peer_id {}, "
         "to_peer_id {}.",
-        too_few ? "Make" : "Start the lost peer again, or make", placement.shard.value,
-        replicas.there.front().value, target->value);
+        too_few ? "Create" : "Start the lost peer again, or create", placement.shard.value,
+        replicas.serving.front().value, target->value);
 }
 
 /// How to recover a shard whose in-sync replicas are lost, with the smallest loss first.
@@ -116,9 +120,8 @@ std::string recovery_advice(const Availability& availability, const meta::Collec
     if (!best) return "Recover the shard from a snapshot or a backup.";
     return fmt::format(
         "Promote the most recent healthy replica with `force_promote_replica`: shard_id {}, "
-        "peer_id "
-        "{}, accept_data_loss true. That loses only the writes that this replica has missed, if "
-        "any; a snapshot or a backup is better only if it is newer.",
+        "peer_id {}, accept_data_loss true. That loses only the writes that this replica has "
+        "missed, if any; a snapshot or a backup is better only if it is newer.",
         placement.shard.value, best->value);
 }
 
@@ -143,117 +146,120 @@ Finding shard_finding(FindingKind kind, Severity severity, const std::string& na
     return finding;
 }
 
-/// Of a shard whose copies that are away cannot be taken out, for there is no majority. False: the
-/// copies that are left will take writes as soon as some come.
-bool find_without_majority(const Availability& availability, const meta::CollectionRecord& record,
-                           const meta::ShardPlacement& placement, const ReplicaCounts& replicas,
-                           Finding& finding) {
+/// Completes `finding` for a shard whose unavailable replicas cannot leave the in-sync set because
+/// there is no quorum. Returns false if the remaining replicas will accept writes once they arrive.
+bool evaluate_without_quorum(const Availability& availability, const meta::CollectionRecord& record,
+                             const meta::ShardPlacement& placement, const ReplicaGroups& replicas,
+                             Finding& finding) {
     const auto shard = placement.shard.value;
     const auto& name = finding.collection;
     finding.action = "Start the lost peers again.";
-    if (const auto alone = availability.degraded_primary_of(record.uid, placement.shard)) {
-        const auto peer = alone->first;
+    if (const auto degraded = availability.degraded_primary_of(record.uid, placement.shard)) {
+        const auto peer = degraded->first;
         finding.kind = FindingKind::kDegradedPrimary;
         finding.severity = Severity::kAtRisk;
         finding.peer = peer;
         finding.message = fmt::format(
-            "The copy of shard {} of `{}` on peer {} takes writes alone, for no "
-            "majority of peers is there: {} operations have one copy.",
-            shard, name, peer.value, alone->second->operations);
-        finding.next = "The other copies get them when their peers are back.";
+            "The replica of shard {} of `{}` on peer {} accepts writes without quorum, because no "
+            "majority of peers is reachable: {} operations exist on this replica only.",
+            shard, name, peer.value, degraded->second->operations);
+        finding.next = "The other replicas receive them when their peers are back.";
         return true;
     }
-    const auto why = availability.why_no_degraded_primary(record, placement);
-    if (why.empty()) return false;
+    const auto reason = availability.why_no_degraded_primary(record, placement);
+    if (reason.empty()) return false;
     finding.message = fmt::format(
-        "Shard {} of `{}` takes no writes: its copy on {} cannot be reached, no majority of peers "
-        "is there, and {}. Reads are answered.",
-        shard, name, format_peer_list(replicas.away), why);
-    finding.next = "Writes go on when enough peers are back.";
+        "Shard {} of `{}` accepts no writes: its replica on {} cannot be reached, no majority of "
+        "peers is reachable, and {}. Reads are still served.",
+        shard, name, format_peer_list(replicas.unavailable), reason);
+    finding.next = "Writes resume when enough peers are back.";
     return true;
 }
 
-/// At most one finding: the worst that is true of the shard.
-std::optional<Finding> find_in_copies(const Availability& availability, const std::string& name,
-                                      const meta::CollectionRecord& record,
-                                      const meta::ShardPlacement& placement) {
-    const auto replicas = copies_of(availability, record, placement);
+/// Returns the most severe finding about the shard's replica count, if there is one.
+std::optional<Finding> evaluate_replica_count(const Availability& availability,
+                                              const std::string& name,
+                                              const meta::CollectionRecord& record,
+                                              const meta::ShardPlacement& placement) {
+    const auto replicas = group_replicas(availability, record, placement);
     const auto shard = placement.shard.value;
     const auto make = [&](FindingKind kind, Severity severity) {
         auto finding = shard_finding(kind, severity, name, record, placement.shard);
-        finding.replicas = {replicas.there.size(), replicas.wanted};
+        finding.replicas = {replicas.serving.size(), replicas.wanted};
         return finding;
     };
     if (placement.is_lost()) {
         auto finding = make(FindingKind::kShardLost, Severity::kUnavailable);
         finding.message = fmt::format(
-            "Shard {} of `{}` has no copy left that is up to date: "
+            "Shard {} of `{}` has no in-sync replica left: "
             "requests that need it fail.",
             shard, name);
         finding.action = recovery_advice(availability, record, placement);
-        if (!replicas.gone.empty()) {
+        if (!replicas.offline.empty()) {
             finding.action +=
                 fmt::format(" An older replica on {} can be promoted once it is back.",
-                            format_peer_list(replicas.gone));
+                            format_peer_list(replicas.offline));
         }
         return finding;
     }
-    if (replicas.there.empty()) {
+    if (replicas.serving.empty()) {
         auto finding = make(FindingKind::kShardUnavailable, Severity::kUnavailable);
-        if (std::all_of(replicas.away.begin(), replicas.away.end(),
+        if (std::all_of(replicas.unavailable.begin(), replicas.unavailable.end(),
                         [&](PeerId peer) { return availability.is_reachable(peer); })) {
             finding.message = fmt::format(
                 "Shard {} of `{}` cannot be used: its in-sync replica on {} is corrupt or closed.",
-                shard, name, format_peer_list(replicas.away));
+                shard, name, format_peer_list(replicas.unavailable));
             finding.action =
                 "If that replica cannot be opened again, the shard must be recovered. " +
                 recovery_advice(availability, record, placement);
             return finding;
         }
-        const auto away = format_peer_list(replicas.away);
+        const auto unavailable = format_peer_list(replicas.unavailable);
         finding.message = fmt::format(
-            "Shard {} of `{}` cannot be used: its copy on {} does not "
-            "answer. Requests that need it fail.",
-            shard, name, away);
-        finding.next = "It serves again as soon as a peer with a copy is back.";
+            "Shard {} of `{}` cannot be used: its replica on {} is not responding. Requests that "
+            "need it fail.",
+            shard, name, unavailable);
+        finding.next = "It serves again as soon as a peer with a replica is back.";
         finding.action = fmt::format(
             "Bring back {}, which loses nothing. If that is impossible, the shard must be "
             "recovered. {}",
-            away, recovery_advice(availability, record, placement));
+            unavailable, recovery_advice(availability, record, placement));
         return finding;
     }
-    if (!availability.has_majority() && !replicas.away.empty()) {
+    if (!availability.has_majority() && !replicas.unavailable.empty()) {
         auto finding = make(FindingKind::kWritesStopped, Severity::kUnavailable);
-        if (find_without_majority(availability, record, placement, replicas, finding)) return finding;
+        if (evaluate_without_quorum(availability, record, placement, replicas, finding))
+            return finding;
     }
-    if (replicas.there.size() >= replicas.wanted) return std::nullopt;
-    const bool last = replicas.there.size() == 1;
+    if (replicas.serving.size() >= replicas.wanted) return std::nullopt;
+    const bool last = replicas.serving.size() == 1;
     auto finding = make(last ? FindingKind::kLastReplica : FindingKind::kReplicasMissing,
                         last ? Severity::kAtRisk : Severity::kDegraded);
-    finding.message = fmt::format("Shard {} of `{}` has {} of {} copies.", shard, name,
-                                  replicas.there.size(), replicas.wanted);
+    finding.message = fmt::format("Shard {} of `{}` has {} of {} replicas.", shard, name,
+                                  replicas.serving.size(), replicas.wanted);
     if (last) {
-        finding.peer = replicas.there.front();
-        const auto peer = replicas.there.front().value;
+        finding.peer = replicas.serving.front();
+        const auto peer = replicas.serving.front().value;
         finding.message +=
             replicas.known() == 1
                 ? fmt::format(" If peer {} is lost, so are the shard's points.", peer)
                 : fmt::format(" Without peer {} the shard cannot be used.", peer);
     }
-    finding.next = next_of(availability, placement, replicas);
-    finding.action = action_of(availability, placement, replicas);
+    finding.next = describe_self_repair(availability, placement, replicas);
+    finding.action = replication_advice(availability, placement, replicas);
     return finding;
 }
 
-/// Of writes without quorum that only `peer` has. Their shard may no longer exist.
-std::optional<Finding> find_in_unmerged(const Availability& availability, const std::string& name,
-                                        const meta::CollectionRecord& record, PeerId peer,
-                                        const ReplicaProblem& trouble) {
-    const auto shard = trouble.shard.shard;
-    // The finding `stand_in` covers a replica that is still accepting them.
-    const auto stand_in = availability.degraded_primary_of(record.uid, shard);
-    if (!availability.has_majority() && stand_in && stand_in->first == peer) return std::nullopt;
-    const bool superseded = trouble.kind == ReplicaProblem::Kind::kSuperseded;
+/// Reports writes accepted without quorum that only `peer` has. Their shard may no longer exist.
+std::optional<Finding> evaluate_unmerged_writes(const Availability& availability,
+                                                const std::string& name,
+                                                const meta::CollectionRecord& record, PeerId peer,
+                                                const ReplicaProblem& problem) {
+    const auto shard = problem.shard.shard;
+    // While the replica still accepts such writes, the `stand_in` finding covers them.
+    const auto degraded = availability.degraded_primary_of(record.uid, shard);
+    if (!availability.has_majority() && degraded && degraded->first == peer) return std::nullopt;
+    const bool superseded = problem.kind == ReplicaProblem::Kind::kSuperseded;
     auto finding =
         shard_finding(FindingKind::kUnmergedWrites,
                       superseded ? Severity::kInfo : Severity::kAtRisk, name, record, shard);
@@ -266,78 +272,83 @@ std::optional<Finding> find_in_unmerged(const Availability& availability, const 
     if (superseded) {
         finding.message += ". A forced promotion or a snapshot recovery replaced them.";
         finding.action = fmt::format("Delete {} when you no longer need the files.", files);
-    } else if (trouble.reason.empty()) {
+    } else if (problem.reason.empty()) {
         finding.message += " and that are not merged yet.";
         finding.next = "They are merged as soon as the peer reaches the primary.";
     } else {
         finding.message +=
-            fmt::format(" and that cannot be merged: {}.", redact_paths(trouble.reason));
+            fmt::format(" and that cannot be merged: {}.", redact_paths(problem.reason));
         finding.action = fmt::format("Repeat the writes, and then delete {}.", files);
     }
     return finding;
 }
 
-/// Of one copy, by what its own peer tells. Nothing of one that is closed on purpose.
-std::optional<Finding> find_in_trouble(const Availability& availability, const std::string& name,
-                                       const meta::CollectionRecord& record, PeerId peer,
-                                       const ReplicaProblem& trouble) {
+/// Turns a problem that a replica's peer reported into a finding. A replica that is closed on
+/// purpose yields none.
+std::optional<Finding> evaluate_replica_problem(const Availability& availability,
+                                                const std::string& name,
+                                                const meta::CollectionRecord& record, PeerId peer,
+                                                const ReplicaProblem& problem) {
     using Kind = ReplicaProblem::Kind;
-    if (trouble.kind == Kind::kUnmerged || trouble.kind == Kind::kSuperseded)
-        return find_in_unmerged(availability, name, record, peer, trouble);
-    const auto shard = trouble.shard.shard;
-    const auto placed =
-        std::find_if(record.shards.begin(), record.shards.end(),
-                     [&](const meta::ShardPlacement& one) { return one.shard == shard; });
+    if (problem.kind == Kind::kUnmerged || problem.kind == Kind::kSuperseded)
+        return evaluate_unmerged_writes(availability, name, record, peer, problem);
+    const auto shard = problem.shard.shard;
+    const auto placed = std::find_if(
+        record.shards.begin(), record.shards.end(),
+        [&](const meta::ShardPlacement& placement) { return placement.shard == shard; });
     if (placed == record.shards.end()) return std::nullopt;
     const auto& replicas = placed->set.replicas;
-    const bool others = std::any_of(replicas.begin(), replicas.end(), [&](const auto& copy) {
-        return copy.in_sync && copy.peer != peer && availability.serves(copy.peer, record.uid, shard);
-    });
-    const auto reason = redact_paths(trouble.reason);
-    const auto copy =
-        availability.inputs().clustered
-            ? fmt::format("The copy of shard {} of `{}` on peer {}", shard.value, name, peer.value)
-            : fmt::format("Shard {} of `{}`", shard.value, name);
-    const auto alone = trouble.serves ? Severity::kAtRisk : Severity::kUnavailable;
+    const bool others_serve =
+        std::any_of(replicas.begin(), replicas.end(), [&](const auto& replica) {
+            return replica.in_sync && replica.peer != peer &&
+                   availability.serves(replica.peer, record.uid, shard);
+        });
+    const auto reason = redact_paths(problem.reason);
+    const auto subject = availability.inputs().clustered
+                             ? fmt::format("The replica of shard {} of `{}` on peer {}",
+                                           shard.value, name, peer.value)
+                             : fmt::format("Shard {} of `{}`", shard.value, name);
+    const auto severity_if_last = problem.serves ? Severity::kAtRisk : Severity::kUnavailable;
     const auto make = [&](FindingKind kind, Severity severity, std::string message) {
         auto finding = shard_finding(kind, severity, name, record, shard);
         finding.peer = peer;
         finding.message = std::move(message);
         return finding;
     };
-    switch (trouble.kind) {
+    switch (problem.kind) {
         case Kind::kCorrupt:
         case Kind::kNotOpened: {
-            const bool corrupt = trouble.kind == Kind::kCorrupt;
-            auto finding = make(corrupt ? FindingKind::kReplicaCorrupt : FindingKind::kShardNotOpened,
-                                others ? Severity::kDegraded : alone,
-                                fmt::format("{} {}: {}.", copy,
-                                            corrupt ? "is damaged" : "cannot be opened", reason));
-            if (others) {
-                finding.next = "It is filled anew from another copy.";
+            const bool corrupt = problem.kind == Kind::kCorrupt;
+            auto finding =
+                make(corrupt ? FindingKind::kReplicaCorrupt : FindingKind::kShardNotOpened,
+                     others_serve ? Severity::kDegraded : severity_if_last,
+                     fmt::format("{} {}: {}.", subject, corrupt ? "is corrupt" : "cannot be opened",
+                                 reason));
+            if (others_serve) {
+                finding.next = "It is being resynced from another replica.";
             } else {
                 finding.action = recovery_advice(availability, record, *placed);
             }
             return finding;
         }
         case Kind::kIndex: {
-            auto finding = make(
-                FindingKind::kIndexNotBuilt, Severity::kDegraded,
-                fmt::format("{} lacks a payload index that could not be built: {}.", copy, reason));
+            auto finding = make(FindingKind::kIndexNotBuilt, Severity::kDegraded,
+                                fmt::format("{} lacks a payload index that could not be built: {}.",
+                                            subject, reason));
             finding.action = "Delete the index and create it again.";
             return finding;
         }
         case Kind::kTransferStalled: {
-            const auto what = reason.empty()
-                                  ? fmt::format("has got nothing for {} s", trouble.seconds)
-                                  : fmt::format("could not be filled at the last try: {}", reason);
+            const auto detail = reason.empty()
+                                    ? fmt::format("has received nothing for {} s", problem.seconds)
+                                    : fmt::format("the last attempt failed: {}", reason);
             auto finding = make(FindingKind::kTransferStuck, Severity::kDegraded,
-                                fmt::format("{} is to be filled, and {}.", copy, what));
-            finding.next = "It is tried again and again, with growing pauses.";
-            finding.action = fmt::format("Look at the log and the disk of peer {}.", peer.value);
+                                fmt::format("{} needs a resync, but {}.", subject, detail));
+            finding.next = "The resync is retried with increasing backoff.";
+            finding.action = fmt::format("Check the log and the disk of peer {}.", peer.value);
             return finding;
         }
-        case Kind::kDegradedPrimary:  // told of the shard
+        case Kind::kDegradedPrimary:  // reported for the shard as a whole
         case Kind::kUnmerged:
         case Kind::kSuperseded:
         case Kind::kClosed:
@@ -349,7 +360,7 @@ std::optional<Finding> find_in_trouble(const Availability& availability, const s
 }  // namespace
 
 void evaluate_shard_health(const Availability& availability, const std::string& name,
-                    const meta::CollectionRecord& record, std::vector<Finding>& found) {
+                           const meta::CollectionRecord& record, std::vector<Finding>& findings) {
     const auto add = [&](std::optional<Finding> finding) {
         if (!finding) return;
         // Unmerged writes are at risk whether or not their shard still serves requests.
@@ -367,17 +378,18 @@ void evaluate_shard_health(const Availability& availability, const std::string& 
             finding->severity = Severity::kDegraded;
             finding->message += " Other shards serve all requests meanwhile.";
         }
-        found.push_back(*std::move(finding));
+        findings.push_back(*std::move(finding));
     };
     if (availability.inputs().clustered) {
         for (const auto& placement : record.shards) {
-            // One that is still being made for a tenant has one copy, and serves nothing yet.
+            // A shard that is still being filled for a tenant has one replica and serves nothing
+            // yet.
             if (placement.stage != meta::ShardStage::kActive) continue;
-            add(find_in_copies(availability, name, record, placement));
+            add(evaluate_replica_count(availability, name, record, placement));
         }
     }
-    for (const auto& [peer, trouble] : availability.problems_of(record))
-        add(find_in_trouble(availability, name, record, peer, *trouble));
+    for (const auto& [peer, problem] : availability.problems_of(record))
+        add(evaluate_replica_problem(availability, name, record, peer, *problem));
 }
 
 }  // namespace qdrantd::cluster

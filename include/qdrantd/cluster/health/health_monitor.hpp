@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// HealthService of a peer, or of a process alone: looks every two seconds, so that it can tell
-// since when something is wrong, and when it is asked. Each look asks all other members what they
-// say of themselves. How to use: make(), register_handlers() the table of calls, start(), stop() before what
-// Parts borrows goes. Thread safety: all methods. Ownership: answers on their way hold it weakly,
-// and touch nothing of Parts. Errors: see HealthService. What it remembers lives as long as the
-// process.
+// Implements HealthService for a peer or a standalone node. It runs a check on request and every
+// two seconds, so that it knows when a problem began. Each check collects the diagnostics of all
+// other members. Its history is not persisted.
+// How to use: make(), register_handlers(), start(); stop() before the Dependencies are destroyed.
+// Thread safety: all methods.
+// Ownership: pending responses hold it weakly and do not touch the Dependencies.
+// Errors: see HealthService.
 #pragma once
 
 #include <memory>
@@ -12,38 +13,39 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/health/findings.hpp>
 #include <qdrantd/cluster/health/local_health_probe.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
 
-class HealthMonitor final : public HealthService, public std::enable_shared_from_this<HealthMonitor> {
+class HealthMonitor final : public HealthService,
+                            public std::enable_shared_from_this<HealthMonitor> {
   public:
     struct Dependencies {
         PeerId self;
         consensus::MetaLog* log = nullptr;
-        consensus::Consensus* consensus = nullptr;  // null in a process that stands alone
-        consensus::Transport* transport = nullptr;  // the same
-        PeerCalls* calls = nullptr;                 // null: others are not asked for conditions
+        consensus::Consensus* consensus = nullptr;  // null on a standalone node
+        consensus::Transport* transport = nullptr;  // null on a standalone node
+        PeerCalls* calls = nullptr;                 // if null, no diagnostics are collected
         std::string version = {};
-        /// Whether a copy may take writes alone; null: none may.
+        /// The policy for writes without quorum; if null, they are not allowed.
         std::function<DegradedWritePolicy()> degraded_primaries = nullptr;
-        /// See HealthInputs; null: never.
+        /// See HealthInputs::repair_delay; null if there is no autopilot.
         std::function<std::optional<Duration>(const meta::State&)> repair_delay = nullptr;
         std::function<std::vector<Finding>()> backup_findings = nullptr;
         LocalHealthProbe::Dependencies own;
         Duration interval = std::chrono::seconds(2);
-        Duration peer_timeout = std::chrono::milliseconds(1500);  // of other peers
+        Duration peer_timeout = std::chrono::milliseconds(1500);
     };
-    static std::shared_ptr<HealthMonitor> make(Dependencies parts) {
-        return std::make_shared<HealthMonitor>(std::move(parts));
+    static std::shared_ptr<HealthMonitor> make(Dependencies dependencies) {
+        return std::make_shared<HealthMonitor>(std::move(dependencies));
     }
-    explicit HealthMonitor(Dependencies parts);
+    explicit HealthMonitor(Dependencies dependencies);
     ~HealthMonitor() override { stop(); }
     HealthMonitor(const HealthMonitor&) = delete;
     HealthMonitor& operator=(const HealthMonitor&) = delete;
@@ -54,16 +56,16 @@ class HealthMonitor final : public HealthService, public std::enable_shared_from
 
     void ask(Reply<ClusterHealthPtr> reply) override;
     [[nodiscard]] ClusterHealthPtr last() const override;
-    /// What is the matter with a collection, by the newest metadata and the last look at the peers.
+    /// The findings about a collection, from the latest metadata and the last check of the peers.
     [[nodiscard]] std::vector<Finding> collection_findings(const std::string& name) const;
     /// The corruption that `peer` reported for its replica of the shard at the last check, if any.
     [[nodiscard]] std::optional<ReplicaProblem> corruption_of(PeerId peer, std::uint64_t uid,
-                                                           ShardId shard) const;
+                                                              ShardId shard) const;
 
   private:
     using Views = std::map<PeerId, PeerView>;
 
-    /// Begins a look unless one is under way.
+    /// Starts a check unless one is running.
     void schedule_check();
     void run_check();
     void probe_peer(PeerId peer, const std::string& uri, Deadline until, Reply<PeerView> reply);
@@ -72,18 +74,18 @@ class HealthMonitor final : public HealthService, public std::enable_shared_from
     [[nodiscard]] ClusterHealthPtr summarize(const HealthInputs& inputs);
 
     const Dependencies deps_;
-    // On the pool alone.
+    // Used only on the thread of pool_.
     LocalHealthProbe local_probe_;
     FindingTracker finding_tracker_;
 
-    mutable std::mutex mutex_;  // guards what follows
+    mutable std::mutex mutex_;  // guards the rest
     bool stopped_ = false;
     bool check_running_ = false;
     std::vector<Reply<ClusterHealthPtr>> waiting_;
     ClusterHealthPtr last_;
     std::shared_ptr<const Views> views_;
-    std::string encoded_diagnostics_;  // to other peers: this one's condition
-    TimePoint leader_seen_at_{};   // when a leader was known last
+    std::string encoded_diagnostics_;  // of this peer, served to the others
+    TimePoint leader_seen_at_{};       // when a leader was last known
     Timer::Ticket timer_{};
 
     ThreadPool pool_;

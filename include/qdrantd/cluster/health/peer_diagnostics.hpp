@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer tells others of itself that the metadata does not say: room on its disk and in its
-// memory, and which of its copies are not well. Thread safety: values, pure functions. Errors:
-// kFormat for damaged bytes. Units: bytes. Format: docs/formats/peer-wire.md.
+// What a peer reports about itself beyond the metadata: its free disk space and memory, and the
+// problems of its replicas. The format is in docs/formats/peer-wire.md.
+// Thread safety: values and pure functions.
+// Errors: kFormat for malformed input.
+// Units: bytes.
 #pragma once
 
 #include <cstdint>
@@ -10,29 +12,30 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/replication/entry.hpp>
 
 namespace qdrantd::cluster {
 
 struct ReplicaProblem {
-    /// Written to the wire: do not renumber. The first ones are those of shard::ReplicaFault.
+    /// Sent on the wire, so do not renumber. The first values match shard::ReplicaFault.
     enum class Kind : std::uint8_t {
         kCorrupt = 0,
         kNotOpened = 1,
-        kIndex = 2,        // a payload index could not be built
-        kClosed = 3,       // in recovery mode
-        kTransferStalled = 4,        // nothing has come for it for a while, though it is to be filled
-        kDegradedPrimary = 5,      // it takes writes alone, for no majority of peers is there
-        kUnmerged = 16,    // it holds writes without quorum; `reason`: why they cannot be merged
+        kIndex = 2,            // a payload index could not be built
+        kClosed = 3,           // in recovery mode
+        kTransferStalled = 4,  // its resync has made no progress for a while
+        kDegradedPrimary = 5,  // it accepts writes without quorum
+        /// It holds writes accepted without quorum. `reason` says why they cannot be merged.
+        kUnmerged = 16,
         kSuperseded = 17,  // it is quarantined with writes that a forced operation replaced
     };
     ShardAddress shard;
     Kind kind = Kind::kNotOpened;
-    bool serves = false;           // it answers with what it has
-    std::uint64_t seconds = 0;     // for so long, where that is known
-    std::uint64_t operations = 0;  // that may have one copy
+    bool serves = false;           // the replica still serves the data that it has
+    std::uint64_t seconds = 0;     // the duration of the problem, if known
+    std::uint64_t operations = 0;  // that may exist on this replica only
     std::string reason;
     bool operator==(const ReplicaProblem&) const = default;
 };
@@ -45,20 +48,20 @@ struct StaleReplica {
 };
 
 struct PeerDiagnostics {
-    /// Of what is told; a peer with more has other worries.
+    /// Bounds the size of a report; further problems are omitted.
     static constexpr std::size_t kProblemsMax = 10'000;
 
-    bool opened = true;  // the collections that it had when it started
+    bool opened = true;  // the collections present at start-up are open
     std::optional<std::string> recovery_mode;
-    std::uint64_t disk_bytes = 0, disk_free = 0;      // 0 bytes: nothing is known
-    std::uint64_t memory_bytes = 0, memory_free = 0;  // the same
+    std::uint64_t disk_bytes = 0, disk_free = 0;      // a total of 0 means unknown
+    std::uint64_t memory_bytes = 0, memory_free = 0;  // likewise
     std::vector<ReplicaProblem> problems;
     std::vector<StaleReplica> stale_replicas;  // at most kProblemsMax; older versions send none
     bool operator==(const PeerDiagnostics&) const = default;
 };
 
 std::string encode(const PeerDiagnostics& diagnostics);
-/// What later versions add at the end is left out.
+/// Ignores trailing fields that later versions add.
 Result<PeerDiagnostics> decode_peer_diagnostics(std::string_view bytes);
 
 }  // namespace qdrantd::cluster
