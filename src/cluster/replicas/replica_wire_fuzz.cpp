@@ -6,19 +6,19 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(replica_wire_fuzz) {
-    // The newer form says all that either does.
+    // The newer encoding can represent every message of either format.
     if (const auto message = decode_shard_message(input); message.ok()) {
         const auto bytes = encode(*message, true);
         const auto again = decode_shard_message(bytes);
         QD_HOLDS(again.ok() && encode(*again, true) == bytes);
     }
-    if (const auto standing = decode_peer_heartbeat(input); standing.ok()) {
-        const auto bytes = encode(*standing, true);
+    if (const auto heartbeat = decode_peer_heartbeat(input); heartbeat.ok()) {
+        const auto bytes = encode(*heartbeat, true);
         const auto again = decode_peer_heartbeat(bytes);
-        QD_HOLDS(again.ok() && again->shards == standing->shards && encode(*again, true) == bytes);
+        QD_HOLDS(again.ok() && again->shards == heartbeat->shards && encode(*again, true) == bytes);
     }
-    if (const auto answer = decode_lease_response(input); answer.ok()) {
-        const auto bytes = encode(*answer, true);
+    if (const auto response = decode_lease_response(input); response.ok()) {
+        const auto bytes = encode(*response, true);
         const auto again = decode_lease_response(bytes);
         QD_HOLDS(again.ok() && encode(*again, true) == bytes);
     }

@@ -15,7 +15,7 @@ replication::WriteTime to_write_time(std::int64_t micros) {
     return replication::WriteTime(static_cast<std::uint64_t>(std::max<std::int64_t>(micros, 1)));
 }
 
-/// Larger values are no times, and sums with them would overflow.
+/// Larger values are implausible, and adding to them could overflow.
 bool is_valid_time(replication::WriteTime time) {
     return time.value != 0 && time.value <= std::uint64_t{1} << 62U;
 }
@@ -27,24 +27,24 @@ void ClusterClock::restore(replication::WriteTime time, TimePoint monotonic) {
     restored_offset_ = static_cast<std::int64_t>(time.value) - to_micros(monotonic);
 }
 
-void ClusterClock::observe(replication::WriteTime theirs, TimePoint monotonic) {
-    if (!is_valid_time(theirs)) return;
-    const auto ahead = static_cast<std::int64_t>(theirs.value) - to_micros(monotonic);
-    auto known = offset_.load();
-    while (known < ahead && !offset_.compare_exchange_weak(known, ahead)) {
+void ClusterClock::observe(replication::WriteTime remote, TimePoint monotonic) {
+    if (!is_valid_time(remote)) return;
+    const auto offset = static_cast<std::int64_t>(remote.value) - to_micros(monotonic);
+    auto current = offset_.load();
+    while (current < offset && !offset_.compare_exchange_weak(current, offset)) {
     }
 }
 
 replication::WriteTime ClusterClock::now(TimePoint monotonic, std::int64_t wall) const {
-    auto ahead = offset_.load();
-    if (ahead == kUnset) ahead = restored_offset_.load();
-    return to_write_time(ahead == kUnset ? wall : to_micros(monotonic) + ahead);
+    auto offset = offset_.load();
+    if (offset == kUnset) offset = restored_offset_.load();
+    return to_write_time(offset == kUnset ? wall : to_micros(monotonic) + offset);
 }
 
 replication::WriteTime ClusterClock::advertised(TimePoint monotonic) const {
-    const auto ahead = offset_.load();
-    return ahead == kUnset ? replication::WriteTime()
-                            : to_write_time(to_micros(monotonic) + ahead);
+    const auto offset = offset_.load();
+    return offset == kUnset ? replication::WriteTime()
+                            : to_write_time(to_micros(monotonic) + offset);
 }
 
 replication::WriteTime ClusterClock::now() const {

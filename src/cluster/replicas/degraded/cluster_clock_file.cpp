@@ -31,7 +31,7 @@ ClusterClockFile::Clocks ClusterClockFile::Clocks::read() {
 }
 
 ClusterClockFile::ClusterClockFile(const std::string& storage_path, std::string boot_id,
-                               ClusterClock& time, Executor& writer)
+                                   ClusterClock& time, Executor& writer)
     : path_(storage_path + "/common-time"),
       boot_id_(std::move(boot_id)),
       time_(time),
@@ -40,16 +40,16 @@ ClusterClockFile::ClusterClockFile(const std::string& storage_path, std::string 
 void ClusterClockFile::load(Clocks now) {
     const auto bytes = storage::read_file(path_);
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) return;
-    const std::string_view all = bytes.ok() ? std::string_view(*bytes) : std::string_view();
-    ByteReader in(all);
+    const std::string_view content = bytes.ok() ? std::string_view(*bytes) : std::string_view();
+    ByteReader in(content);
     const auto version = in.u8();
     const std::string boot_id(in.str());
     const auto monotonic = in.u64();
     const auto wall = in.u64();
     const auto checksum = in.u64();
     if (!in.ok() || !in.at_end() || version != kTimeFileVersion ||
-        checksum != checksum64(all.substr(0, all.size() - kTimeFileChecksumBytes))) {
-        log_warn("cluster", "common_time_not_read",
+        checksum != checksum64(content.substr(0, content.size() - kTimeFileChecksumBytes))) {
+        log_warn("cluster", "common_time_unreadable",
                  "file={} error={:?} effect=\"the wall clock is used until a leader responds\"",
                  path_, bytes.ok() ? "the file is corrupt" : describe(bytes.error()));
         return;
@@ -62,15 +62,15 @@ void ClusterClockFile::load(Clocks now) {
 }
 
 void ClusterClockFile::tick(Clocks now) {
-    const auto common = static_cast<std::int64_t>(time_.now(now.monotonic, now.wall).value);
-    const Offsets offsets{common - monotonic_micros(now.monotonic), common - now.wall};
+    const auto cluster_time = static_cast<std::int64_t>(time_.now(now.monotonic, now.wall).value);
+    const Offsets offsets{cluster_time - monotonic_micros(now.monotonic), cluster_time - now.wall};
     gauge("qdrantd_cluster_clock_offset_seconds",
-          "The common time of the peers minus the wall clock of this peer.")
+          "The cluster clock minus the wall clock of this peer.")
         .set(offsets.wall / 1'000'000);
     const bool large = std::abs(offsets.wall) >= kLargeOffsetMicros;
     if (large && !large_offset_) {
         log_warn("cluster", "clock_offset",
-                 "offset_ms={} reason=\"the common time of the peers differs from this wall clock; "
+                 "offset_ms={} reason=\"the cluster clock differs from this wall clock; "
                  "check the time synchronization of all peers\"",
                  offsets.wall / 1000);
     }

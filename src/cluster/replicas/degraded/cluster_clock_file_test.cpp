@@ -11,12 +11,12 @@
 namespace qdrantd::cluster {
 namespace {
 
-/// The common time is 1,000 s behind the wall clock when the process ends.
-class CommonTimeFileTest : public ::testing::Test {
+/// The cluster clock is 1,000 s behind the wall clock when the process ends.
+class ClusterClockFileTest : public ::testing::Test {
   protected:
     static constexpr std::int64_t kMicros = 1'000'000;
 
-    CommonTimeFileTest() {
+    ClusterClockFileTest() {
         EXPECT_TRUE(storage::create_directories_durably(directory_).ok());
         ClusterClock time;
         ClusterClockFile file(directory_, "first boot", time, writer_);
@@ -28,7 +28,7 @@ class CommonTimeFileTest : public ::testing::Test {
         file.tick(clocks(52, 10'002));
         EXPECT_EQ(writer_.run_all(), 1U) << "the wall clock was corrected";
     }
-    ~CommonTimeFileTest() override { EXPECT_TRUE(storage::remove_tree(directory_).ok()); }
+    ~ClusterClockFileTest() override { EXPECT_TRUE(storage::remove_tree(directory_).ok()); }
 
     static ClusterClockFile::Clocks clocks(int monotonic_sec, std::int64_t wall_sec) {
         return {TimePoint(std::chrono::seconds(monotonic_sec)), wall_sec * kMicros};
@@ -43,15 +43,15 @@ class CommonTimeFileTest : public ::testing::Test {
     ClusterClock restarted_;
 };
 
-TEST_F(CommonTimeFileTest, ARestartedProcessIgnoresTheWallClock) {
+TEST_F(ClusterClockFileTest, IgnoresWallClockAfterProcessRestart) {
     EXPECT_EQ(seconds_after_restart("first boot", clocks(60, 77)), 9010);
 }
 
-TEST_F(CommonTimeFileTest, ARebootedMachineAppliesTheOffsetToItsWallClock) {
+TEST_F(ClusterClockFileTest, AppliesOffsetToWallClockAfterReboot) {
     EXPECT_EQ(seconds_after_restart("second boot", clocks(3, 10'100)), 9100);
 }
 
-TEST_F(CommonTimeFileTest, ARestoredTimeYieldsToTheFirstPeerThatIsHeard) {
+TEST_F(ClusterClockFileTest, FirstObservedTimeOverridesRestoredTime) {
     const auto now = clocks(60, 0);
     seconds_after_restart("first boot", now);
     EXPECT_EQ(restarted_.advertised(now.monotonic), replication::WriteTime());
@@ -59,7 +59,7 @@ TEST_F(CommonTimeFileTest, ARestoredTimeYieldsToTheFirstPeerThatIsHeard) {
     EXPECT_EQ(restarted_.now(now.monotonic, now.wall), replication::WriteTime(5));
 }
 
-TEST_F(CommonTimeFileTest, ACorruptFileLeavesTheWallClock) {
+TEST_F(ClusterClockFileTest, FallsBackToWallClockIfFileIsCorrupt) {
     const auto path = directory_ + "/common-time";
     auto bytes = storage::read_file(path).value();
     bytes[bytes.size() - 10] ^= 1;

@@ -20,62 +20,69 @@ replication::ReplicaSet set_on(const std::vector<PeerId>& members, PeerId primar
     return set;
 }
 
-DegradedWritePolicy replicas(std::uint32_t factor) { return {true, true, factor}; }
+DegradedWritePolicy policy_at_factor(std::uint32_t factor) { return {true, true, factor}; }
 
-TEST(StandInRule, TheLastOfTwoOrThreeTakesWrites) {
+TEST(DegradedWritePolicy, ChoosesLastSurvivorOfTwoOrThree) {
     const auto two = set_on({kLow, kMiddle}, kLow);
-    EXPECT_EQ(choose_degraded_primary(two, replicas(2), {2, {kMiddle}, false}).peer, kMiddle);
+    EXPECT_EQ(choose_degraded_primary(two, policy_at_factor(2), {2, {kMiddle}, false}).peer,
+              kMiddle);
     const auto three = set_on({kLow, kMiddle, kHigh}, kLow);
-    EXPECT_EQ(choose_degraded_primary(three, replicas(3), {3, {kHigh}, false}).peer, kHigh);
+    EXPECT_EQ(choose_degraded_primary(three, policy_at_factor(3), {3, {kHigh}, false}).peer, kHigh);
 }
 
-TEST(StandInRule, AsManyPeersAwayAsCopiesMayHaveGoneOn) {
+TEST(DegradedWritePolicy, RejectsWhenOtherSideMayHoldAllReplicas) {
     const auto set = set_on({kLow, kMiddle}, kLow);
-    const auto choice = choose_degraded_primary(set, replicas(2), {3, {kMiddle}, false});
+    const auto choice = choose_degraded_primary(set, policy_at_factor(2), {3, {kMiddle}, false});
     EXPECT_EQ(choice.peer, replication::kNoPeer);
     EXPECT_EQ(choice.unavailable_reason,
-              "2 of 3 peers cannot be reached, as many as there are copies or more");
+              "2 of 3 peers cannot be reached, at least as many as there are replicas");
 }
 
-TEST(StandInRule, SettingsAndOlderPeersForbidIt) {
+TEST(DegradedWritePolicy, RejectsWhenSettingsOrOlderPeersForbidIt) {
     auto set = set_on({kLow, kMiddle}, kLow);
     const Reachability alone{2, {kMiddle}, false};
-    EXPECT_NE(choose_degraded_primary(set, {false, true, 2}, alone).unavailable_reason.find("`refuse`"),
-              std::string::npos);
+    EXPECT_NE(
+        choose_degraded_primary(set, {false, true, 2}, alone).unavailable_reason.find("`refuse`"),
+        std::string::npos);
     EXPECT_FALSE(choose_degraded_primary(set, {true, false, 2}, alone).unavailable_reason.empty());
     set.write_consistency_factor = 2;
-    const auto choice = choose_degraded_primary(set, replicas(2), alone);
+    const auto choice = choose_degraded_primary(set, policy_at_factor(2), alone);
     EXPECT_EQ(choice.peer, replication::kNoPeer);
     EXPECT_NE(choice.unavailable_reason.find("write_consistency_factor is 2"), std::string::npos);
 }
 
-TEST(StandInRule, WhereALeaderIsNearNobodyDoesAndItIsNoRefusal) {
+TEST(DegradedWritePolicy, DefersWhileLeaderIsReachable) {
     const auto set = set_on({kLow, kMiddle, kHigh}, kLow);
-    const auto choice = choose_degraded_primary(set, replicas(3), {5, {kMiddle, kHigh, PeerId(4)}, true});
+    const auto choice =
+        choose_degraded_primary(set, policy_at_factor(3), {5, {kMiddle, kHigh, PeerId(4)}, true});
     EXPECT_EQ(choice.peer, replication::kNoPeer);
     EXPECT_TRUE(choice.unavailable_reason.empty());
 }
 
-TEST(StandInRule, APeerThatIsBackIsNotChosenWhereItMakesAMajority) {
+TEST(DegradedWritePolicy, DefersWhenReachablePeersFormMajority) {
     const auto set = set_on({kLow, kMiddle}, kLow);
-    const auto choice = choose_degraded_primary(set, replicas(2), {2, {kLow, kMiddle}, false});
+    const auto choice =
+        choose_degraded_primary(set, policy_at_factor(2), {2, {kLow, kMiddle}, false});
     EXPECT_EQ(choice.peer, replication::kNoPeer);
     EXPECT_TRUE(choice.unavailable_reason.empty());
 }
 
-TEST(StandInRule, AllOfOneSideChooseTheSame) {
+TEST(DegradedWritePolicy, PeersOnOneSideChooseSameReplica) {
     auto set = set_on({kLow, kMiddle, kHigh, PeerId(4)}, kHigh);
     const Reachability side{6, {kMiddle, kHigh, PeerId(6)}, false};
-    EXPECT_EQ(choose_degraded_primary(set, replicas(4), side).peer, kHigh) << "the primary";
+    EXPECT_EQ(choose_degraded_primary(set, policy_at_factor(4), side).peer, kHigh) << "the primary";
     set.primary = kLow;
-    EXPECT_EQ(choose_degraded_primary(set, replicas(4), side).peer, kMiddle) << "the lowest id";
+    EXPECT_EQ(choose_degraded_primary(set, policy_at_factor(4), side).peer, kMiddle)
+        << "the lowest id";
     set.replicas[1].in_sync = false;
-    EXPECT_EQ(choose_degraded_primary(set, replicas(4), side).peer, kHigh) << "only members";
+    EXPECT_EQ(choose_degraded_primary(set, policy_at_factor(4), side).peer, kHigh)
+        << "only in-sync replicas";
     set.replicas[2].in_sync = false;
-    EXPECT_FALSE(choose_degraded_primary(set, replicas(4), side).unavailable_reason.empty());
+    EXPECT_FALSE(
+        choose_degraded_primary(set, policy_at_factor(4), side).unavailable_reason.empty());
 }
 
-TEST(StandInRule, TheCopyMustBeOpenAndWithoutDoubt) {
+TEST(DegradedWritePolicy, RequiresOpenUnfencedReplica) {
     EXPECT_TRUE(ineligibility_reason(std::nullopt));
     replication::ReplicaReport report;
     EXPECT_FALSE(ineligibility_reason(report));
@@ -86,7 +93,7 @@ TEST(StandInRule, TheCopyMustBeOpenAndWithoutDoubt) {
     EXPECT_TRUE(ineligibility_reason(report));
 }
 
-TEST(StandInRule, NoTwoReignsHaveOneEpoch) {
+TEST(DegradedWritePolicy, GivesEachPrimaryTermItsOwnEpoch) {
     const auto first = degraded_epoch(Epoch(7), kLow, ProcessStart(1));
     EXPECT_GT(first.value, std::uint64_t{1} << 32U);
     EXPECT_NE(first, degraded_epoch(Epoch(7), kMiddle, ProcessStart(1)));

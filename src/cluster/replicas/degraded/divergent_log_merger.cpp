@@ -3,29 +3,31 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::size_t kCallBytes = 4UL << 20;
-/// A large call waits for the primary's disk.
-constexpr Duration kMergeWithin = std::chrono::seconds(60);
-constexpr Duration kMergeAgain = std::chrono::milliseconds(500);
-/// Opening corrupt files is expensive, and they rarely get better.
-constexpr Duration kMergeAfterFailure = std::chrono::seconds(30);
-/// Where nothing is to be merged.
-constexpr Duration kLookForMerges = std::chrono::seconds(1);
+constexpr std::size_t kMergeRequestBytesMax = 4UL << 20;
+/// Generous, because a large request waits for the primary's disk.
+constexpr Duration kMergeTimeout = std::chrono::seconds(60);
+constexpr Duration kMergeRetryDelay = std::chrono::milliseconds(500);
+/// Opening corrupt files is expensive, and they rarely recover.
+constexpr Duration kMergeFailureBackoff = std::chrono::seconds(30);
+/// How often tick() looks for work while no merge is running.
+constexpr Duration kMergePollInterval = std::chrono::seconds(1);
 constexpr std::uint8_t kMergeVersion = 1;
-/// For so long a merge is told to those who look at the collection.
-constexpr Duration kMergeTold = std::chrono::hours(24);
+/// How long a finished merge appears in the collection's status.
+constexpr Duration kMergeReportPeriod = std::chrono::hours(24);
 
-Error damaged_call() { return {ErrorCode::kChecksum, "a merge is cut short or too long"}; }
+Error malformed_merge_message() {
+    return {ErrorCode::kChecksum, "a merge message is truncated or has trailing bytes"};
+}
 
 }  // namespace
 
@@ -44,10 +46,11 @@ Result<MergeRequest> decode_merge_request(std::string_view bytes) {
     ByteReader in(bytes);
     MergeRequest call;
     if (const auto version = in.u8(); version != kMergeVersion)
-        return Error{ErrorCode::kFormat, fmt::format("a merge of version {}", version)};
+        return Error{ErrorCode::kFormat,
+                     fmt::format("unsupported merge message version {}", version)};
     call.id.origin = in.u64();
     call.id.counter = in.varint();
-    if (!in.ok()) return damaged_call();
+    if (!in.ok()) return malformed_merge_message();
     QD_ASSIGN(auto carried, decode_shard_message(bytes.substr(bytes.size() - in.left())));
     call.shard = carried.shard;
     call.entries = std::move(carried.message.entries);
@@ -67,12 +70,13 @@ std::string encode(const shard::MergeOutcome& outcome) {
 Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes) {
     ByteReader in(bytes);
     if (const auto version = in.u8(); version != kMergeVersion)
-        return Error{ErrorCode::kFormat, fmt::format("a merge of version {}", version)};
+        return Error{ErrorCode::kFormat,
+                     fmt::format("unsupported merge message version {}", version)};
     shard::MergeOutcome outcome;
     outcome.operations = in.varint();
     outcome.merged = in.varint();
     outcome.overruled = in.varint();
-    if (!in.ok() || !in.at_end()) return damaged_call();
+    if (!in.ok() || !in.at_end()) return malformed_merge_message();
     return outcome;
 }
 
@@ -86,16 +90,21 @@ void DivergentLogMerger::register_handlers(CallTable& table) {
 }
 
 void DivergentLogMerger::receive(PeerId from, MergeRequest call, Deadline deadline,
-                           Reply<std::string> reply) {
-    const auto copy = deps_.directory->local_replica(call.shard);
-    if (!copy) return reply(Error{ErrorCode::kUnavailable, "the shard is not open on this peer"});
-    copy->merge(std::move(call.entries), call.id, deadline,
-                [held = weak_from_this(), from, name = call.shard,
-                 reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
-                    if (!outcome.ok()) return reply(outcome.error());
-                    if (const auto self = held.lock()) self->record_outcome(name, from, *outcome);
-                    reply(encode(*outcome));
-                });
+                                 Reply<std::string> reply) {
+    const auto replica = deps_.directory->local_replica(call.shard);
+    if (!replica) {
+        return reply(
+            Error{ErrorCode::kUnavailable, fmt::format("shard {} is not open on peer {}",
+                                                       call.shard.shard.value, deps_.self.value)});
+    }
+    replica->merge(std::move(call.entries), call.id, deadline,
+                   [weak = weak_from_this(), from, name = call.shard,
+                    reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
+                       if (!outcome.ok()) return reply(outcome.error());
+                       if (const auto self = weak.lock())
+                           self->record_outcome(name, from, *outcome);
+                       reply(encode(*outcome));
+                   });
 }
 
 void DivergentLogMerger::stop() {
@@ -105,13 +114,14 @@ void DivergentLogMerger::stop() {
     runs_.clear();
 }
 
-/// At the primary, which decided.
-void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from, const shard::MergeOutcome& outcome) {
+/// Runs on the primary, which resolved the conflicts.
+void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from,
+                                        const shard::MergeOutcome& outcome) {
     counter("qdrantd_cluster_merged_operations_total",
-            "Operations taken without a majority that were merged into another line of a shard.")
+            "Operations accepted without quorum that were merged into a shard's current primary.")
         .add(outcome.operations);
     counter("qdrantd_cluster_overruled_points_total",
-            "Points of merged operations that kept a later write.")
+            "Points whose merged write was lost to a later write (last write wins).")
         .add(outcome.overruled);
     for (const auto& id : outcome.named) {
         log_warn("cluster", "write_overruled", "collection={:?} shard={} peer={} point={}",
@@ -126,23 +136,25 @@ void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from,
     sum.at = SystemClock::instance().now();
 }
 
-/// A mark that goes without a merge was given up: another copy was promoted by force, or a snapshot
-/// restored.
-void DivergentLogMerger::track_divergence(const GlobalShardId& shard, collection::ShardReplica* copy) {
-    const auto report = copy != nullptr ? copy->report() : std::nullopt;
-    if (copy != nullptr && !report) return;  // its files are being opened
+/// If a divergence marker disappears without a merge, the writes were discarded by a forced
+/// promotion or a snapshot recovery.
+void DivergentLogMerger::track_divergence(const GlobalShardId& shard,
+                                          collection::ShardReplica* replica) {
+    const auto report = replica != nullptr ? replica->report() : std::nullopt;
+    if (replica != nullptr && !report) return;  // its files are being opened
     const std::lock_guard lock(mutex_);
     if (report && report->divergence) {
         diverged_.insert(shard);
         return;
     }
-    const bool marked = diverged_.erase(shard) > 0;
+    const bool had_diverged = diverged_.erase(shard) > 0;
     const bool merged = finished_.erase(shard) > 0;
-    if (copy == nullptr || !marked || merged) return;
+    if (replica == nullptr || !had_diverged || merged) return;
     counter("qdrantd_cluster_branches_given_up_total",
-            "Copies whose writes without a majority were given up for another state of the shard.")
+            "Replicas whose writes without quorum were discarded by a forced promotion or a "
+            "snapshot recovery.")
         .add();
-    log_warn("cluster", "writes_given_up", "collection={:?} shard={}",
+    log_warn("cluster", "unmerged_writes_discarded", "collection={:?} shard={}",
              deps_.directory->collection_of(shard), shard.shard.value);
 }
 
@@ -150,24 +162,25 @@ void DivergentLogMerger::tick() {
     const auto now = SystemClock::instance().now();
     {
         const std::lock_guard lock(mutex_);
-        if (runs_.empty() && now - last_poll_ < kLookForMerges) return;
+        if (runs_.empty() && now - last_poll_ < kMergePollInterval) return;
     }
     last_poll_ = now;
     std::set<Source> sources;
     for (const auto& [shard, set] : deps_.directory->local_shards()) {
-        const auto copy = set->in_sync(deps_.self) ? nullptr : deps_.directory->local_replica(shard);
-        track_divergence(shard, copy.get());
-        if (copy && copy->divergence())
+        const auto replica =
+            set->in_sync(deps_.self) ? nullptr : deps_.directory->local_replica(shard);
+        track_divergence(shard, replica.get());
+        if (replica && replica->divergence())
             sources.insert({shard, deps_.tracker->directory_of(shard), false});
     }
-    for (const auto& one : deps_.tracker->quarantined()) {
-        if (!one.superseded) sources.insert({one.shard, one.directory, true});
+    for (const auto& entry : deps_.tracker->quarantined()) {
+        if (!entry.superseded) sources.insert({entry.shard, entry.directory, true});
     }
     std::vector<Source> due;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(runs_, [&](const auto& one) {
-            return !one.second.in_progress && !sources.contains(one.first);
+        std::erase_if(runs_, [&](const auto& entry) {
+            return !entry.second.in_progress && !sources.contains(entry.first);
         });
         for (const auto& source : sources) {
             auto& run = runs_[source];
@@ -181,10 +194,10 @@ void DivergentLogMerger::tick() {
 }
 
 void DivergentLogMerger::post(const Source& source) {
-    const auto posted = deps_.readers->post([held = weak_from_this(), source] {
-        if (const auto self = held.lock()) self->step(source);
+    const auto posted = deps_.readers->post([weak = weak_from_this(), source] {
+        if (const auto self = weak.lock()) self->step(source);
     });
-    if (!posted.ok()) pause(source, kMergeAgain);
+    if (!posted.ok()) pause(source, kMergeRetryDelay);
 }
 
 void DivergentLogMerger::pause(const Source& source, Duration time) {
@@ -194,7 +207,7 @@ void DivergentLogMerger::pause(const Source& source, Duration time) {
     run.retry_at = SystemClock::instance().now() + time;
 }
 
-/// The reference stays valid while the run is under way and the gate is entered.
+/// The reference stays valid while the run is in progress and the gate is entered.
 DivergentLogMerger::Run& DivergentLogMerger::run_of(const Source& source) {
     const std::lock_guard lock(mutex_);
     return runs_[source];
@@ -204,7 +217,7 @@ void DivergentLogMerger::step(const Source& source) {
     const auto pass = gate_.enter();
     if (!pass) return;
     auto& run = run_of(source);
-    if (!deps_.metadata_is_current()) return pause(source, kMergeAgain);
+    if (!deps_.metadata_is_current()) return pause(source, kMergeRetryDelay);
     const auto record = find_collection(deps_.log->published()->state, source.shard);
     if (!record) return end(source, run, Progress::kObsolete);
     if (run.keys_version != record->keys_version) run.calls.clear();
@@ -218,16 +231,16 @@ void DivergentLogMerger::step(const Source& source) {
     const auto& call = run.calls.back();
     const auto* target = find_placement(*record, call.shard.shard);
     if (target == nullptr || target->set.primary == replication::kNoPeer)
-        return pause(source, kMergeAgain);
+        return pause(source, kMergeRetryDelay);
     send(source, call, target->set.primary);
 }
 
 Result<std::optional<replication::DivergentRange>> DivergentLogMerger::open_source(
     const Source& source, Run& run, const meta::CollectionRecord& record) {
-    using Found = std::optional<replication::DivergentRange>;
+    using MaybeRange = std::optional<replication::DivergentRange>;
     if (!source.quarantined) {
-        const auto copy = deps_.directory->local_replica(source.shard);
-        const auto divergence = copy ? copy->divergence() : std::nullopt;
+        const auto replica = deps_.directory->local_replica(source.shard);
+        const auto divergence = replica ? replica->divergence() : std::nullopt;
         if (!divergence) return Error{ErrorCode::kUnavailable, "the replica is not ready to merge"};
         return divergence;
     }
@@ -247,16 +260,17 @@ Result<std::optional<replication::DivergentRange>> DivergentLogMerger::open_sour
         return Error{ErrorCode::kPreconditionFailed,
                      "a forced promotion or a snapshot recovery superseded the writes"};
     }
-    if (!unmerged) return Found();
-    return Found(replication::DivergentRange{mark->applied, run.detached->last(), replication::kNoPeer});
+    if (!unmerged) return MaybeRange();
+    return MaybeRange(
+        replication::DivergentRange{mark->applied, run.detached->last(), replication::kNoPeer});
 }
 
 /// Reads the next page and turns it into one call for each shard that owns some of its points.
-Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(const Source& source, Run& run,
-                                                     const meta::CollectionRecord& record) {
-    // The tracker's list is a little older than the disk.
+Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(
+    const Source& source, Run& run, const meta::CollectionRecord& record) {
+    // The tracker's list may be slightly out of date.
     if (source.quarantined && !storage::file_exists(source.directory)) return Progress::kObsolete;
-    // A corrupt marker costs only the ring, which matters only if resharding did not wait.
+    // A corrupt marker loses only the ring, which matters only if resharding did not wait.
     const auto marker = shard::read_unmerged_marker(source.directory);
     const auto router = route_unmerged(record, source.shard.shard,
                                        marker.ok() ? marker->ring : std::vector<ShardId>());
@@ -266,11 +280,13 @@ Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(const Source& s
     if (!divergence) return Progress::kMerged;
     if (run.merged.after < divergence->after) run.merged = {divergence->after, 0};
     if (run.merged.after >= divergence->last) return Progress::kMerged;
-    const auto copy = run.detached ? nullptr : deps_.directory->local_replica(source.shard);
-    if (!run.detached && !copy) return Error{ErrorCode::kUnavailable, "the replica was closed"};
-    QD_ASSIGN(const auto page, copy ? copy->read_divergent_log(run.merged, kCallBytes)
-                                    : run.detached->read(run.merged, kCallBytes));
-    if (page.next == run.merged) return Error{ErrorCode::kChecksum, "the log ends too early"};
+    const auto replica = run.detached ? nullptr : deps_.directory->local_replica(source.shard);
+    if (!run.detached && !replica) return Error{ErrorCode::kUnavailable, "the replica was closed"};
+    QD_ASSIGN(const auto page, replica
+                                   ? replica->read_divergent_log(run.merged, kMergeRequestBytesMax)
+                                   : run.detached->read(run.merged, kMergeRequestBytesMax));
+    if (page.next == run.merged)
+        return Error{ErrorCode::kChecksum, "the log ends before the last unmerged write"};
     QD_ASSIGN(auto routed, shard::route_entries(page.entries, source.shard.shard, *router));
     for (auto& [target, entries] : routed) {
         run.calls.push_back(
@@ -283,26 +299,27 @@ Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(const Source& s
 }
 
 void DivergentLogMerger::send(const Source& source, const MergeRequest& call, PeerId primary) {
-    Reply<std::string> reply = [held = weak_from_this(),
-                                source](const Result<std::string>& answer) {
-        const auto self = held.lock();
+    Reply<std::string> reply = [weak = weak_from_this(),
+                                source](const Result<std::string>& response) {
+        const auto self = weak.lock();
         if (!self) return;
-        self->on_response(source, answer.ok() ? decode_merge_outcome(*answer)
-                                           : Result<shard::MergeOutcome>(answer.error()));
+        self->on_response(source, response.ok() ? decode_merge_outcome(*response)
+                                                : Result<shard::MergeOutcome>(response.error()));
     };
-    const auto deadline = Deadline::after(kMergeWithin);
+    const auto deadline = Deadline::after(kMergeTimeout);
     if (primary == deps_.self) return receive(deps_.self, call, deadline, std::move(reply));
     deps_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
 }
 
-void DivergentLogMerger::on_response(const Source& source, const Result<shard::MergeOutcome>& outcome) {
+void DivergentLogMerger::on_response(const Source& source,
+                                     const Result<shard::MergeOutcome>& outcome) {
     const auto pass = gate_.enter();
     if (!pass) return;
     if (!outcome.ok()) {
-        log_info("cluster", "merge_is_repeated", "collection={:?} shard={} error={:?}",
+        log_info("cluster", "merge_retried", "collection={:?} shard={} error={:?}",
                  deps_.directory->collection_of(source.shard), source.shard.shard.value,
                  outcome.error().message);
-        return pause(source, kMergeAgain);
+        return pause(source, kMergeRetryDelay);
     }
     auto& run = run_of(source);
     run.calls.pop_back();
@@ -313,15 +330,16 @@ void DivergentLogMerger::on_response(const Source& source, const Result<shard::M
 }
 
 void DivergentLogMerger::fail(const Source& source, const Error& error) {
-    if (error.code == ErrorCode::kUnavailable) return pause(source, kMergeAgain);
+    if (error.code == ErrorCode::kUnavailable) return pause(source, kMergeRetryDelay);
     if (deps_.tracker->set_failure(source.directory, error.message)) {
-        log_warn("cluster", "branch_not_read", "collection={:?} shard={} directory={} error={:?}",
+        log_warn("cluster", "unmerged_writes_unreadable",
+                 "collection={:?} shard={} directory={} error={:?}",
                  deps_.directory->collection_of(source.shard), source.shard.shard.value,
                  source.directory, error.message);
     }
     // The operator may repair or delete the files meanwhile.
     run_of(source).detached.reset();
-    pause(source, source.quarantined ? kMergeAfterFailure : kMergeAgain);
+    pause(source, source.quarantined ? kMergeFailureBackoff : kMergeRetryDelay);
 }
 
 void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) {
@@ -340,28 +358,29 @@ void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) 
             merged_[shard] = sum;
             if (!source.quarantined) finished_.insert(shard);
         }
-        const auto copy = source.quarantined ? nullptr : deps_.directory->local_replica(shard);
-        if (copy) copy->divergence_merged();
-        log_info("cluster", "branch_merged", "collection={:?} shard={} operations={} overruled={}",
+        const auto replica = source.quarantined ? nullptr : deps_.directory->local_replica(shard);
+        if (replica) replica->divergence_merged();
+        log_info("cluster", "unmerged_writes_merged",
+                 "collection={:?} shard={} operations={} overruled={}",
                  deps_.directory->collection_of(shard), shard.shard.value, sum.operations,
                  sum.overruled);
     }
     // The run is forgotten once its source is no longer listed.
-    pause(source, kMergeAgain);
+    pause(source, kMergeRetryDelay);
 }
 
 std::vector<std::string> DivergentLogMerger::status_messages(std::uint64_t uid) const {
-    auto texts = deps_.tracker->warnings_of(uid);
+    auto messages = deps_.tracker->warnings_of(uid);
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
-    for (const auto& [shard, divergence] : merged_) {
-        if (shard.uid != uid || now - divergence.at >= kMergeTold) continue;
-        texts.push_back(
-            fmt::format("Shard {}: {} operations that peer {} took while no majority of "
-                        "peers was there were merged, {} points kept a later write.",
-                        shard.shard.value, divergence.operations, divergence.peer.value, divergence.overruled));
+    for (const auto& [shard, summary] : merged_) {
+        if (shard.uid != uid || now - summary.at >= kMergeReportPeriod) continue;
+        messages.push_back(fmt::format(
+            "Shard {}: {} operations that peer {} accepted without quorum were merged, "
+            "{} points kept a later write.",
+            shard.shard.value, summary.operations, summary.peer.value, summary.overruled));
     }
-    return texts;
+    return messages;
 }
 
 }  // namespace qdrantd::cluster

@@ -17,8 +17,9 @@ meta::CollectionPtr find_collection(const meta::State& state, const GlobalShardI
 }
 
 const meta::ShardPlacement* find_placement(const meta::CollectionRecord& record, ShardId shard) {
-    const auto found = std::find_if(record.shards.begin(), record.shards.end(),
-                                    [shard](const auto& one) { return one.shard == shard; });
+    const auto found =
+        std::find_if(record.shards.begin(), record.shards.end(),
+                     [shard](const auto& placement) { return placement.shard == shard; });
     return found == record.shards.end() ? nullptr : &*found;
 }
 
@@ -28,8 +29,8 @@ std::vector<ShardId> serving_ring(const meta::CollectionRecord& record, ShardId 
     if (placement == nullptr) return ring;
     const auto& change = record.resharding;
     for (const auto& other : record.shards) {
-        const bool left_out = change && change->excludes_shard() && change->shard == other.shard;
-        if (other.key == placement->key && !left_out) ring.push_back(other.shard);
+        const bool excluded = change && change->excludes_shard() && change->shard == other.shard;
+        if (other.key == placement->key && !excluded) ring.push_back(other.shard);
     }
     return ring;
 }

@@ -16,7 +16,7 @@ meta::CollectionRecord record_with_shards(const std::vector<ShardId>& shards) {
     return record;
 }
 
-TEST(UnmergedRules, AgreesWithTheRuleThatLetsAMinorityAcceptWrites) {
+TEST(UnmergedRules, AgreesWithDegradedWritePolicy) {
     auto record = record_with_shards({ShardId(0)});
     for (std::size_t members = 2; members <= 7; ++members) {
         for (std::uint32_t factor = 1; factor <= 7; ++factor) {
@@ -35,7 +35,7 @@ TEST(UnmergedRules, AgreesWithTheRuleThatLetsAMinorityAcceptWrites) {
     }
 }
 
-TEST(UnmergedRules, WritesGoToTheCurrentOwnerAndDuplicatesOfReshardingGoNowhere) {
+TEST(UnmergedRules, RoutesToCurrentOwnerAndDropsReshardingDuplicates) {
     const std::vector written{ShardId(0), ShardId(1)};
     const std::vector current{ShardId(0), ShardId(2), ShardId(3)};
     const collection::HashRing before(written);
@@ -48,7 +48,7 @@ TEST(UnmergedRules, WritesGoToTheCurrentOwnerAndDuplicatesOfReshardingGoNowhere)
     }
 }
 
-TEST(UnmergedRules, AShardThatIsBeingFilledReceivesNothingAndTheSwitchIsAwaited) {
+TEST(UnmergedRules, SkipsShardBeingFilledAndWaitsForRingSwitch) {
     auto record = record_with_shards({ShardId(0), ShardId(1)});
     record.resharding.emplace().shard = ShardId(1);
     EXPECT_EQ(serving_ring(record, ShardId(0)), std::vector{ShardId(0)});
@@ -59,7 +59,7 @@ TEST(UnmergedRules, AShardThatIsBeingFilledReceivesNothingAndTheSwitchIsAwaited)
     EXPECT_EQ(serving_ring(record, ShardId(0)).size(), 2U);
 }
 
-TEST(UnmergedRules, WritesStayWithinTheirShardKeyAndEndWithIt) {
+TEST(UnmergedRules, KeepsWritesWithinShardKeyAndFailsIfKeyIsDeleted) {
     auto record = record_with_shards({ShardId(1), ShardId(3)});
     record.shards[0].key = model::ShardKey(std::string("kept"));
     record.shards[1].key = model::ShardKey(std::string("other"));

@@ -8,10 +8,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
@@ -56,7 +56,8 @@ bool has_any_replica(const meta::State& state, PeerId peer) {
     return false;
 }
 
-/// All that the metadata shows of a peer that cannot report: its replica returns after its merge.
+/// For a peer that cannot report, the metadata is the only evidence: its replica returns to the
+/// in-sync set only after its merge.
 bool has_dead_replica(const meta::CollectionRecord& record, PeerId peer) {
     return std::any_of(record.shards.begin(), record.shards.end(), [peer](const auto& placement) {
         const auto* replica = placement.set.find(peer);
@@ -100,15 +101,15 @@ std::string UnmergedTracker::directory_of(const GlobalShardId& shard) const {
 Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
     const auto published = deps_.log->published();
     const auto& state = published->state;
-    std::vector<UnmergedShard> found;
+    std::vector<UnmergedShard> unmerged_shards;
     const auto add = [&](const GlobalShardId& name, std::string directory, bool quarantined) {
         const auto record = find_collection(state, name);
-        // An unreadable marker counts as unmerged; whoever merges reports the error.
+        // An unreadable marker counts as unmerged; the merger reports the error.
         const auto marker = shard::read_unmerged_marker(directory);
         const bool superseded =
             record && (storage::file_exists(superseded_file(directory)) ||
                        (marker.ok() && is_superseded(*record, name.shard, marker->mark)));
-        found.push_back({name, std::move(directory), quarantined, superseded, {}});
+        unmerged_shards.push_back({name, std::move(directory), quarantined, superseded, {}});
     };
     // Placed shards come first, so that one that moves to the quarantine meanwhile is not missed.
     for (const auto& [collection, record] : state.collections()) {
@@ -125,17 +126,17 @@ Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
     std::filesystem::directory_iterator entries(quarantine, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto name = parse_quarantined_name(entries->path().filename().string());
-        // A collection that this metadata never had belongs to another cluster, or is yet to come.
+        // An unknown uid belongs to another cluster, or to metadata that is not applied yet.
         if (name && name->uid < state.next_uid()) add(*name, entries->path().string(), true);
     }
     if (error && error != std::errc::no_such_file_or_directory)
         return storage::file_error(error.value(), "cannot list", quarantine);
     const std::lock_guard lock(mutex_);
-    for (auto& one : found) {
-        if (const auto failure = failures_.find(one.directory); failure != failures_.end())
-            one.failure = failure->second;
+    for (auto& unmerged : unmerged_shards) {
+        if (const auto failure = failures_.find(unmerged.directory); failure != failures_.end())
+            unmerged.failure = failure->second;
     }
-    return found;
+    return unmerged_shards;
 }
 
 std::vector<UnmergedShard> UnmergedTracker::quarantined() const {
@@ -145,8 +146,8 @@ std::vector<UnmergedShard> UnmergedTracker::quarantined() const {
 
 Status UnmergedTracker::remove(const std::string& directory) {
     if (!storage::file_exists(directory)) return {};
-    // Half of a directory would look like a corrupt replica. No collection has uid 0, so under this
-    // name it is obsolete, and a removal that a crash interrupted is resumed.
+    // A half-deleted directory would look like a corrupt replica. No collection has uid 0, so the
+    // renamed directory counts as obsolete, and a removal that a crash interrupted is resumed.
     const std::filesystem::path path(directory);
     const auto name = path.filename().string();
     const auto doomed =
@@ -162,41 +163,43 @@ bool UnmergedTracker::set_failure(const std::string& directory, const std::strin
 }
 
 void UnmergedTracker::refresh_quarantined() {
-    auto found = scan();
-    if (!found.ok()) {
-        log_warn("cluster", "quarantine_not_read", "error={:?}", describe(found.error()));
+    auto unmerged_shards = scan();
+    if (!unmerged_shards.ok()) {
+        log_warn("cluster", "quarantine_unreadable", "error={:?}",
+                 describe(unmerged_shards.error()));
         return;
     }
-    for (const auto& one : *found) {
-        const auto file = superseded_file(one.directory);
-        if (!one.quarantined || !one.superseded || storage::file_exists(file)) continue;
+    for (const auto& unmerged : *unmerged_shards) {
+        const auto file = superseded_file(unmerged.directory);
+        if (!unmerged.quarantined || !unmerged.superseded || storage::file_exists(file)) continue;
         const auto recorded = storage::write_file_durably(file, "");
         log_warn("cluster", "unmerged_writes_superseded",
                  "directory={} recorded={} reason=\"a forced promotion or a snapshot recovery "
                  "replaced the shard; the files are kept until you delete them\"",
-                 one.directory, recorded.ok());
+                 unmerged.directory, recorded.ok());
     }
     const std::lock_guard lock(mutex_);
     std::erase_if(failures_, [&](const auto& failure) {
-        return std::none_of(found->begin(), found->end(),
-                            [&](const auto& one) { return one.directory == failure.first; });
+        return std::none_of(
+            unmerged_shards->begin(), unmerged_shards->end(),
+            [&](const auto& unmerged) { return unmerged.directory == failure.first; });
     });
-    std::erase_if(*found, [](const auto& one) { return !one.quarantined; });
-    quarantined_ = std::move(*found);
+    std::erase_if(*unmerged_shards, [](const auto& unmerged) { return !unmerged.quarantined; });
+    quarantined_ = std::move(*unmerged_shards);
 }
 
 void UnmergedTracker::register_handlers(CallTable& table) {
     table.serve(CallKind::kUnmergedWrites,
                 [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    answer(body, std::move(reply));
+                    respond(body, std::move(reply));
                 });
 }
 
-void UnmergedTracker::answer(const std::string& body, Reply<std::string> reply) {
+void UnmergedTracker::respond(const std::string& body, Reply<std::string> reply) {
     // Shared, because the pool destroys a task that it rejects.
-    auto held = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto posted = pool_.post([this, body, held] { (*held)(report(body)); });
-    if (!posted.ok()) (*held)(posted.error());
+    auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
+    const auto posted = pool_.post([this, body, shared_reply] { (*shared_reply)(report(body)); });
+    if (!posted.ok()) (*shared_reply)(posted.error());
 }
 
 Result<std::string> UnmergedTracker::report(std::string_view body) const {
@@ -213,18 +216,18 @@ Result<std::string> UnmergedTracker::report(std::string_view body) const {
             return Error{ErrorCode::kUnavailable, "this peer has not applied the change yet"};
     }
     const bool has_replicas = has_any_replica(deps_.log->published()->state, deps_.self);
-    QD_ASSIGN(const auto found, scan());
+    QD_ASSIGN(const auto unmerged_shards, scan());
     std::set<std::uint64_t> uids;
-    for (const auto& one : found) {
-        if (!one.superseded) uids.insert(one.shard.uid);
+    for (const auto& unmerged : unmerged_shards) {
+        if (!unmerged.superseded) uids.insert(unmerged.shard.uid);
     }
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kUnmergedWireVersion);
     out.u8(has_replicas ? 1 : 0);
     out.varint(uids.size());
-    for (const auto one : uids)
-        out.varint(one);
+    for (const auto unmerged_uid : uids)
+        out.varint(unmerged_uid);
     return bytes;
 }
 
@@ -253,7 +256,7 @@ void UnmergedTracker::request(PeerId peer, const meta::CollectionRecord* record,
         if (!in.ok() || version != kUnmergedWireVersion) return reply(malformed_unmerged_message());
         reply(std::move(decoded));
     };
-    if (peer == deps_.self) return answer(body, std::move(decode));
+    if (peer == deps_.self) return respond(body, std::move(decode));
     deps_.calls->call(peer, CallKind::kUnmergedWrites, std::move(body), deadline,
                       std::move(decode));
 }
@@ -266,7 +269,7 @@ void UnmergedTracker::tick() {
         refresh_quarantined();
         poll(deps_.log->published()->state);
     }),
-                  "the next turn tries again");
+                  "the next tick tries again");
 }
 
 void UnmergedTracker::poll(const meta::State& state) {
@@ -274,7 +277,7 @@ void UnmergedTracker::poll(const meta::State& state) {
     {
         const std::lock_guard lock(mutex_);
         std::erase_if(reports_,
-                      [&](const auto& one) { return !state.peers().contains(one.first); });
+                      [&](const auto& entry) { return !state.peers().contains(entry.first); });
         times_needed_.clear();
         for (const auto& [peer, uri] : state.peers()) {
             const auto* last = recent_report(peer);
@@ -289,9 +292,9 @@ void UnmergedTracker::poll(const meta::State& state) {
     }
     for (const auto peer : relevant) {
         request(peer, nullptr, Deadline::after(kUnmergedPollInterval),
-                [held = weak_from_this(), peer](Result<PeerReport> response) {
+                [weak = weak_from_this(), peer](Result<PeerReport> response) {
                     // A peer that does not respond is recognized by the age of its last report.
-                    const auto self = held.lock();
+                    const auto self = weak.lock();
                     if (!self) return;
                     const std::lock_guard lock(self->mutex_);
                     if (response.ok()) {
@@ -304,13 +307,13 @@ void UnmergedTracker::poll(const meta::State& state) {
 }
 
 const UnmergedTracker::PeerReport* UnmergedTracker::recent_report(PeerId peer) const {
-    const auto found = reports_.find(peer);
-    const bool recent = found != reports_.end() &&
-                        tracker_now() - found->second.requested < kUnmergedReportLifetime;
-    return recent ? &found->second : nullptr;
+    const auto entry = reports_.find(peer);
+    const bool recent = entry != reports_.end() &&
+                        tracker_now() - entry->second.requested < kUnmergedReportLifetime;
+    return recent ? &entry->second : nullptr;
 }
 
-/// Whether the peer has to be heard before anyone may assume that it holds no unmerged writes.
+/// Whether the peer must report before it can be assumed to hold no unmerged writes.
 bool UnmergedTracker::is_suspect(const meta::State& state, const meta::CollectionRecord& record,
                                  PeerId peer) const {
     if (const auto last = reports_.find(peer); last != reports_.end()) {
@@ -324,7 +327,8 @@ bool UnmergedTracker::is_suspect(const meta::State& state, const meta::Collectio
 
 bool UnmergedTracker::may_forget_times(std::uint64_t uid) const {
     const std::lock_guard lock(mutex_);
-    return tracker_now() - times_checked_at_ < kUnmergedReportLifetime && !times_needed_.contains(uid);
+    return tracker_now() - times_checked_at_ < kUnmergedReportLifetime &&
+           !times_needed_.contains(uid);
 }
 
 void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline deadline,
@@ -337,14 +341,14 @@ void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline d
             peers.emplace_back(peer, is_suspect(published->state, *record, peer));
     }
     auto gather = Gather<bool>::make(
-        peers.size(), [reply = std::move(reply)](const Result<std::vector<bool>>& all) mutable {
-            reply(all.ok() ? Result<bool>(true) : Result<bool>(all.error()));
+        peers.size(), [reply = std::move(reply)](const Result<std::vector<bool>>& results) mutable {
+            reply(results.ok() ? Result<bool>(true) : Result<bool>(results.error()));
         });
     for (std::size_t i = 0; i < peers.size(); ++i) {
         const auto peer = peers[i].first;
         const bool suspect = peers[i].second;
-        auto judge = [record, peer, suspect,
-                      part = gather->part(i)](const Result<PeerReport>& response) mutable {
+        auto on_report = [record, peer, suspect,
+                          part = gather->part(i)](const Result<PeerReport>& response) mutable {
             if (!response.ok()) {
                 if (suspect) return part(peer_may_hold_writes(peer));
             } else if (response->unmerged.contains(record->uid) ||
@@ -353,10 +357,11 @@ void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline d
             }
             part(true);
         };
-        if (peer != deps_.self && (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer))) {
-            judge(peer_may_hold_writes(peer));
+        if (peer != deps_.self &&
+            (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer))) {
+            on_report(peer_may_hold_writes(peer));
         } else {
-            request(peer, suspect ? record.get() : nullptr, deadline, std::move(judge));
+            request(peer, suspect ? record.get() : nullptr, deadline, std::move(on_report));
         }
     }
 }
@@ -371,12 +376,12 @@ Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
     const auto last = reports_.find(peer);
     // Just after a partition has healed, the peer is reachable but its last report predates it.
     const bool outdated = last != reports_.end() && recent_report(peer) == nullptr;
-    const bool unheard = down || unresponsive || (outdated && peer != deps_.self);
+    const bool no_recent_report = down || unresponsive || (outdated && peer != deps_.self);
     for (const auto& [name, record] : state.collections()) {
         const bool holds = last != reports_.end() && last->second.unmerged.contains(record->uid);
-        if (!holds && !(unheard && is_suspect(state, *record, peer))) continue;
+        if (!holds && !(no_recent_report && is_suspect(state, *record, peer))) continue;
         const auto reason = (holds ? peer_holds_writes(peer) : peer_may_hold_writes(peer)).message;
-        // Replacing a peer whose process is known to be gone must stay possible without `force`.
+        // Replacing a peer that is known to be down must stay possible without `force`.
         if (force || (down && !holds)) {
             log_warn("cluster", "unmerged_writes_abandoned", "collection={:?} peer={} reason={:?}",
                      name, peer.value, reason);
@@ -398,7 +403,8 @@ std::vector<std::string> UnmergedTracker::warnings_of(std::uint64_t uid) const {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid != uid || !moves_points(*record)) continue;
         for (const auto& [peer, uri] : state.peers()) {
-            if (peer == deps_.self || !(deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer)))
+            if (peer == deps_.self ||
+                !(deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer)))
                 continue;
             const std::lock_guard lock(mutex_);
             if (!is_suspect(state, *record, peer)) continue;

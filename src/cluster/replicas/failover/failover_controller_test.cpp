@@ -11,10 +11,10 @@ namespace qdrantd::cluster {
 namespace {
 
 using replication::ChangeKind;
-using replication::ReplicaState;
 using replication::kLeaseDurationWithDrift;
 using replication::ProcessStart;
 using replication::ReplicaSet;
+using replication::ReplicaState;
 using replication::SetChange;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -24,52 +24,52 @@ constexpr PeerId kTwo{2};
 constexpr PeerId kThree{3};
 
 ProcessStart start_of(PeerId peer) { return ProcessStart(peer.value * 100); }
-GlobalShardId shard(std::uint32_t number) { return {1, 9, ShardId(number)}; }
+GlobalShardId shard_at(std::uint32_t number) { return {1, 9, ShardId(number)}; }
 
 ReplicaSet set_of(PeerId primary, const std::vector<PeerId>& members) {
     ReplicaSet set;
     set.primary = primary;
     set.primary_start = start_of(primary);
     for (const auto peer : members) {
-        replication::ReplicaRecord copy;
-        copy.peer = peer;
-        copy.in_sync = true;
-        copy.state = ReplicaState::kActive;
-        set.replicas.push_back(copy);
+        replication::ReplicaRecord replica;
+        replica.peer = peer;
+        replica.in_sync = true;
+        replica.state = ReplicaState::kActive;
+        set.replicas.push_back(replica);
     }
     return set;
 }
 
-class ControllerTest : public ::testing::Test {
+class FailoverControllerTest : public ::testing::Test {
   protected:
-    ControllerTest() : now_(seconds(500)), controller_(now_, {}) {
+    FailoverControllerTest() : now_(seconds(500)), controller_(now_, {}) {
         table_.index = 10;
-        table_.sets[shard(0)] = set_of(kOne, {kOne, kTwo, kThree});
+        table_.sets[shard_at(0)] = set_of(kOne, {kOne, kTwo, kThree});
     }
 
     bool report(PeerId peer, OpSeq appended = OpSeq(10), bool opened = true) {
-        PeerHeartbeat standing;
-        standing.shutting_down = leaving.contains(peer);
-        standing.lease.peer = peer;
-        standing.start = started.contains(peer) ? started.at(peer) : start_of(peer);
-        standing.is_full_report = true;
+        PeerHeartbeat heartbeat;
+        heartbeat.shutting_down = shutting_down.contains(peer);
+        heartbeat.lease.peer = peer;
+        heartbeat.start = started.contains(peer) ? started.at(peer) : start_of(peer);
+        heartbeat.is_full_report = true;
         for (const auto& [name, set] : table_.sets) {
             if (!opened || set.find(peer) == nullptr) continue;
-            ShardReport one{name, {}};
-            one.report.start = standing.start;
-            one.report.epoch = Epoch(1);
-            one.report.appended = {Epoch(1), appended};
-            one.report.full = full.contains(peer);
-            standing.shards.push_back(one);
+            ShardReport shard_report{name, {}};
+            shard_report.report.start = heartbeat.start;
+            shard_report.report.epoch = Epoch(1);
+            shard_report.report.appended = {Epoch(1), appended};
+            shard_report.report.full = full.contains(peer);
+            heartbeat.shards.push_back(shard_report);
         }
-        return controller_.on_report(peer, standing, table_, now_);
+        return controller_.on_report(peer, heartbeat, table_, now_);
     }
     void report_all(const std::set<PeerId>& peers = {kOne, kTwo, kThree}) {
         for (const auto peer : peers)
             report(peer);
     }
-    /// Lets time pass in the steps of a living leader.
-    std::vector<ShardChange> pass(Duration time, const std::set<PeerId>& reporting) {
+    /// Advances the clock tick by tick, and returns the first changes that the controller makes.
+    std::vector<ShardChange> advance(Duration time, const std::set<PeerId>& reporting) {
         const auto end = now_ + time;
         while (now_ < end) {
             now_ += milliseconds(250);
@@ -83,47 +83,47 @@ class ControllerTest : public ::testing::Test {
         return controller_.next(
             table_, [this](PeerId peer) { return refusing.contains(peer); }, now_);
     }
-    bool carry_out(const std::vector<ShardChange>& changes) {
+    bool commit(const std::vector<ShardChange>& changes) {
         ++table_.index;
-        bool all = true;
+        bool all_applied = true;
         for (const auto& [name, change] : changes)
-            all = replication::apply(table_.sets.at(name), change) && all;
+            all_applied = replication::apply(table_.sets.at(name), change) && all_applied;
         controller_.on_applied(changes, table_);
-        return all;
+        return all_applied;
     }
     bool grants(PeerId peer, std::uint64_t applied) {
         return controller_.grant({peer, ++number_, applied}, table_.index, now_).has_value();
     }
     SetChange change(ChangeKind kind, PeerId peer) {
-        const auto& set = table_.sets.at(shard(0));
-        SetChange made;
-        made.kind = kind;
-        made.epoch = set.epoch;
-        made.version = set.version;
-        made.peer = peer;
-        if (const auto* copy = set.find(peer)) made.incarnation = copy->incarnation;
-        return made;
+        const auto& set = table_.sets.at(shard_at(0));
+        SetChange set_change;
+        set_change.kind = kind;
+        set_change.epoch = set.epoch;
+        set_change.version = set.version;
+        set_change.peer = peer;
+        if (const auto* replica = set.find(peer)) set_change.incarnation = replica->incarnation;
+        return set_change;
     }
 
     TimePoint now_;
     FailoverController controller_;
     ReplicaSetTable table_;
     std::set<PeerId> refusing;
-    std::set<PeerId> leaving;
+    std::set<PeerId> shutting_down;
     std::set<PeerId> full;
     std::map<PeerId, ProcessStart> started;
     std::uint64_t number_ = 0;
 };
 
-TEST_F(ControllerTest, AHealthySetIsLeftAlone) {
-    EXPECT_TRUE(pass(seconds(60), {kOne, kTwo, kThree}).empty());
+TEST_F(FailoverControllerTest, LeavesHealthySetAlone) {
+    EXPECT_TRUE(advance(seconds(60), {kOne, kTwo, kThree}).empty());
 }
 
-TEST_F(ControllerTest, AFullReplicaRecoversOnlyAfterARestartAndOnlyIfItLacksLittle) {
+TEST_F(FailoverControllerTest, RecoversFullReplicaOnlyAfterRestartAndWithSmallLag) {
     full = {kThree};
-    EXPECT_TRUE(pass(seconds(1), {kOne, kTwo, kThree}).empty());
-    ASSERT_TRUE(carry_out({{shard(0), change(ChangeKind::kRemove, kThree)}}));
-    EXPECT_TRUE(pass(seconds(10), {kOne, kTwo, kThree}).empty());
+    EXPECT_TRUE(advance(seconds(1), {kOne, kTwo, kThree}).empty());
+    ASSERT_TRUE(commit({{shard_at(0), change(ChangeKind::kRemove, kThree)}}));
+    EXPECT_TRUE(advance(seconds(10), {kOne, kTwo, kThree}).empty());
     started[kThree] = ProcessStart(301);
     report(kOne, OpSeq(1000));
     report(kThree);
@@ -135,22 +135,22 @@ TEST_F(ControllerTest, AFullReplicaRecoversOnlyAfterARestartAndOnlyIfItLacksLitt
     EXPECT_EQ(changes[0].change.state, ReplicaState::kCatchingUp);
 }
 
-TEST_F(ControllerTest, ASilentPrimaryIsReplacedAfterThreeSeconds) {
+TEST_F(FailoverControllerTest, ReplacesUnresponsivePrimaryAfterThreeSeconds) {
     report_all();
     const auto begin = now_;
-    const auto changes = pass(seconds(5), {kTwo, kThree});
+    const auto changes = advance(seconds(5), {kTwo, kThree});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_GE(now_ - begin, seconds(3));
     EXPECT_LE(now_ - begin, milliseconds(3250));
-    const auto& made = changes[0].change;
-    EXPECT_EQ(made.kind, ChangeKind::kPromote);
-    EXPECT_EQ(made.removed, kOne);
-    EXPECT_EQ(made.start, start_of(made.peer));
-    EXPECT_EQ(made.lease_ms, 0U) << "a lease has run out by then";
-    EXPECT_TRUE(carry_out(changes));
+    const auto& set_change = changes[0].change;
+    EXPECT_EQ(set_change.kind, ChangeKind::kPromote);
+    EXPECT_EQ(set_change.removed, kOne);
+    EXPECT_EQ(set_change.start, start_of(set_change.peer));
+    EXPECT_EQ(set_change.lease_ms, 0U) << "any lease has expired by then";
+    EXPECT_TRUE(commit(changes));
 }
 
-TEST_F(ControllerTest, ARefusingPrimaryIsReplacedAtOnceByTheLongestLog) {
+TEST_F(FailoverControllerTest, ReplacesCrashedPrimaryAtOnceWithLongestLog) {
     report_all();
     now_ += milliseconds(1900);
     report_all();
@@ -163,12 +163,12 @@ TEST_F(ControllerTest, ARefusingPrimaryIsReplacedAtOnceByTheLongestLog) {
     EXPECT_EQ(changes[0].change.removed, kOne);
     EXPECT_EQ(changes[0].change.lease_ms, 1200U);
     EXPECT_FALSE(grants(kOne, 10)) << "a removed peer gets no lease while it is proposed";
-    EXPECT_TRUE(carry_out(changes));
+    EXPECT_TRUE(commit(changes));
     EXPECT_FALSE(grants(kOne, table_.index - 1)) << "nor before it has applied that";
     EXPECT_TRUE(grants(kOne, table_.index));
 }
 
-TEST_F(ControllerTest, ANewLeaderKnowsOfNoGrantAndCountsFromItsElection) {
+TEST_F(FailoverControllerTest, NewLeaderAssumesLeaseGrantedAtElection) {
     report_all();
     now_ += milliseconds(500);
     refusing = {kOne};
@@ -178,7 +178,7 @@ TEST_F(ControllerTest, ANewLeaderKnowsOfNoGrantAndCountsFromItsElection) {
     EXPECT_EQ(changes[0].change.lease_ms, 700U);
 }
 
-TEST_F(ControllerTest, NothingIsProposedTwiceWhileItsOutcomeIsOpen) {
+TEST_F(FailoverControllerTest, DoesNotRepeatPendingChange) {
     report_all();
     refusing = {kOne};
     const auto first = next();
@@ -186,35 +186,35 @@ TEST_F(ControllerTest, NothingIsProposedTwiceWhileItsOutcomeIsOpen) {
     EXPECT_TRUE(next().empty());
     controller_.outcome_unknown(first);
     EXPECT_TRUE(next().empty());
-    // Unknown for long: the same again, and the hold on the lease stays through both.
-    const auto again = pass(seconds(6), {kTwo, kThree});
+    // After a while the change is proposed again, and the lease stays held through both.
+    const auto again = advance(seconds(6), {kTwo, kThree});
     ASSERT_EQ(again.size(), 1U);
     EXPECT_EQ(again[0].change.kind, ChangeKind::kPromote);
     EXPECT_EQ(again[0].change.version, first[0].change.version);
     EXPECT_FALSE(grants(kOne, 1000));
-    // The first one comes after all: everything about it is over.
+    // The first entry commits after all, which resolves both.
     ++table_.index;
-    ASSERT_TRUE(replication::apply(table_.sets.at(shard(0)), first[0].change));
+    ASSERT_TRUE(replication::apply(table_.sets.at(shard_at(0)), first[0].change));
     refusing.clear();
     report_all();
     EXPECT_TRUE(next().empty());
     EXPECT_TRUE(grants(kOne, table_.index));
 }
 
-TEST_F(ControllerTest, AnEntryThatNeverCameFreesTheLease) {
-    EXPECT_TRUE(pass(seconds(20), {kOne, kTwo, kThree}).empty());
-    controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
+TEST_F(FailoverControllerTest, ReleasesLeaseHoldOfEntryThatNeverCommitted) {
+    EXPECT_TRUE(advance(seconds(20), {kOne, kTwo, kThree}).empty());
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     const auto lost = next();
     ASSERT_EQ(lost.size(), 1U);
     EXPECT_TRUE(controller_.unresolved_holds().empty());
     controller_.outcome_unknown(lost);
-    // It is back, and nobody wants it out any more.
-    EXPECT_TRUE(pass(seconds(20), {kOne, kTwo, kThree}).empty());
-    EXPECT_FALSE(grants(kTwo, 10)) << "the entry may still come";
+    // The peer is back, and its removal is not proposed again.
+    EXPECT_TRUE(advance(seconds(20), {kOne, kTwo, kThree}).empty());
+    EXPECT_FALSE(grants(kTwo, 10)) << "the entry may still commit";
     const auto unresolved_holds = controller_.unresolved_holds();
     ASSERT_EQ(unresolved_holds.size(), 1U);
-    // An equal change of later is another matter.
-    controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
+    // A later, equal change has a hold of its own.
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     ASSERT_EQ(next(), lost);
     controller_.resolve_holds(unresolved_holds, table_);
     EXPECT_FALSE(grants(kTwo, 10));
@@ -223,17 +223,17 @@ TEST_F(ControllerTest, AnEntryThatNeverCameFreesTheLease) {
     EXPECT_TRUE(grants(kTwo, 10));
 }
 
-TEST_F(ControllerTest, AVoidChangeFreesTheLease) {
+TEST_F(FailoverControllerTest, ReleasesLeaseHoldOfChangeWithoutEffect) {
     report_all();
-    controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     const auto changes = next();
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_FALSE(grants(kTwo, 10));
-    controller_.on_applied(changes, table_);  // applied, and moved nothing
+    controller_.on_applied(changes, table_);  // applied without effect
     EXPECT_TRUE(grants(kTwo, table_.index));
 }
 
-TEST_F(ControllerTest, ARestartedPrimaryIsReplacedBeforeItOpensItsCopyAndStays) {
+TEST_F(FailoverControllerTest, DemotesRestartedPrimaryButKeepsItInSync) {
     report_all();
     started[kOne] = ProcessStart(101);
     report(kOne, OpSeq(0), false);
@@ -245,7 +245,7 @@ TEST_F(ControllerTest, ARestartedPrimaryIsReplacedBeforeItOpensItsCopyAndStays) 
     EXPECT_EQ(changes[0].change.removed, replication::kNoPeer);
 }
 
-TEST_F(ControllerTest, APrimaryWhoseShardIsGoneInALivingProcessIsReplaced) {
+TEST_F(FailoverControllerTest, ReplacesPrimaryWhoseRunningPeerLacksTheShard) {
     report_all();
     ASSERT_TRUE(next().empty());
     const auto begin = now_;
@@ -257,19 +257,19 @@ TEST_F(ControllerTest, APrimaryWhoseShardIsGoneInALivingProcessIsReplaced) {
         changes = next();
     }
     ASSERT_EQ(changes.size(), 1U);
-    EXPECT_GE(now_ - begin, seconds(3)) << "it may be opened anew";
+    EXPECT_GE(now_ - begin, seconds(3)) << "the shard may be reopening";
     EXPECT_LE(now_ - begin, milliseconds(3500));
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kPromote);
     EXPECT_NE(changes[0].change.peer, kOne);
-    EXPECT_EQ(changes[0].change.removed, replication::kNoPeer) << "its lease may run";
-    EXPECT_TRUE(carry_out(changes));
-    // Nor is it a candidate for what others lose.
+    EXPECT_EQ(changes[0].change.removed, replication::kNoPeer) << "its lease may still be valid";
+    EXPECT_TRUE(commit(changes));
+    // It is not a candidate when the other replicas fail, either.
     refusing = {kTwo, kThree};
     report(kOne, OpSeq(0), false);
     EXPECT_TRUE(next().empty());
 }
 
-TEST_F(ControllerTest, APrimaryThatIsOpenedAnewInTimeStays) {
+TEST_F(FailoverControllerTest, KeepsPrimaryThatReopensInTime) {
     report_all();
     for (int i = 0; i < 4; ++i) {
         for (int tick = 0; tick < 10; ++tick) {
@@ -284,8 +284,8 @@ TEST_F(ControllerTest, APrimaryThatIsOpenedAnewInTimeStays) {
     }
 }
 
-TEST_F(ControllerTest, TheOnlyCopyReignsAgainOnceItIsOpened) {
-    table_.sets = {{shard(0), set_of(kOne, {kOne})}};
+TEST_F(FailoverControllerTest, SoleReplicaBecomesPrimaryAgainOnceOpen) {
+    table_.sets = {{shard_at(0), set_of(kOne, {kOne})}};
     started[kOne] = ProcessStart(101);
     report(kOne, OpSeq(0), false);
     EXPECT_TRUE(next().empty());
@@ -294,241 +294,244 @@ TEST_F(ControllerTest, TheOnlyCopyReignsAgainOnceItIsOpened) {
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.peer, kOne);
     EXPECT_EQ(changes[0].change.start, ProcessStart(101));
-    EXPECT_TRUE(carry_out(changes));
+    EXPECT_TRUE(commit(changes));
     EXPECT_TRUE(next().empty());
 }
 
-TEST_F(ControllerTest, SilentFollowersLeaveAfterTenSecondsButNotTheLastOnes) {
+TEST_F(FailoverControllerTest, RemovesUnresponsiveFollowersButNotLastReplica) {
     report_all();
     const auto begin = now_;
-    const auto changes = pass(seconds(15), {kOne});
+    const auto changes = advance(seconds(15), {kOne});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kRemove);
     EXPECT_GE(now_ - begin, seconds(10));
-    EXPECT_TRUE(carry_out(changes));
-    EXPECT_TRUE(carry_out(pass(seconds(1), {kOne})));
-    EXPECT_EQ(table_.sets.at(shard(0)).in_sync_count(), 1U);
-    EXPECT_TRUE(pass(seconds(20), {}).empty()) << "nobody is there who could reign";
-    EXPECT_EQ(table_.sets.at(shard(0)).in_sync_count(), 1U);
+    EXPECT_TRUE(commit(changes));
+    EXPECT_TRUE(commit(advance(seconds(1), {kOne})));
+    EXPECT_EQ(table_.sets.at(shard_at(0)).in_sync_count(), 1U);
+    EXPECT_TRUE(advance(seconds(20), {}).empty()) << "no replica could become primary";
+    EXPECT_EQ(table_.sets.at(shard_at(0)).in_sync_count(), 1U);
 }
 
-TEST_F(ControllerTest, AFollowerWhoseProcessIsGoneLeavesSoon) {
+TEST_F(FailoverControllerTest, RemovesCrashedFollowerQuickly) {
     report_all();
     refusing = {kThree};
     EXPECT_TRUE(next().empty());
     const auto begin = now_;
-    const auto changes = pass(seconds(2), {kOne, kTwo});
+    const auto changes = advance(seconds(2), {kOne, kTwo});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kRemove);
     EXPECT_EQ(changes[0].change.peer, kThree);
     EXPECT_LE(now_ - begin, milliseconds(750));
 }
 
-TEST_F(ControllerTest, ProposalsAreScreened) {
+TEST_F(FailoverControllerTest, ScreensProposals) {
     report_all({kOne});
-    controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kOne)}}, table_);
-    EXPECT_TRUE(next().empty()) << "no other member is known to be there";
-    controller_.on_proposals({{shard(0), change(ChangeKind::kForcePromote, kTwo)}}, table_);
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kRemove, kOne)}}, table_);
+    EXPECT_TRUE(next().empty()) << "no other in-sync replica has reported";
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kForcePromote, kTwo)}}, table_);
     EXPECT_TRUE(next().empty()) << "only an operator does that";
     report_all();
-    controller_.on_proposals({{shard(0), change(ChangeKind::kRemove, kTwo)}}, table_);
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kRemove, kTwo)}}, table_);
     EXPECT_EQ(next().size(), 1U);
 }
 
-TEST_F(ControllerTest, AProposalForAStateNotAppliedHereWaitsForIt) {
+TEST_F(FailoverControllerTest, DefersProposalForVersionNotYetApplied) {
     report_all();
     auto early = change(ChangeKind::kRemove, kTwo);
     early.version.value += 1;
-    controller_.on_proposals({{shard(0), early}}, table_);
+    controller_.on_proposals({{shard_at(0), early}}, table_);
     EXPECT_TRUE(next().empty());
-    table_.sets.at(shard(0)).version.value += 1;
+    table_.sets.at(shard_at(0)).version.value += 1;
     EXPECT_EQ(next().size(), 1U);
     EXPECT_TRUE(next().empty());
 }
 
-TEST_F(ControllerTest, ADeadCopyCatchesUpAfterItsRest) {
-    auto& set = table_.sets.at(shard(0));
+TEST_F(FailoverControllerTest, RecoversDeadReplicaAfterDelay) {
+    auto& set = table_.sets.at(shard_at(0));
     ASSERT_TRUE(replication::apply(set, change(ChangeKind::kRemove, kThree)));
     report_all();
     EXPECT_TRUE(next().empty());
-    EXPECT_TRUE(pass(milliseconds(750), {kOne, kTwo, kThree}).empty());
-    const auto changes = pass(seconds(1), {kOne, kTwo, kThree});
+    EXPECT_TRUE(advance(milliseconds(750), {kOne, kTwo, kThree}).empty());
+    const auto changes = advance(seconds(1), {kOne, kTwo, kThree});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.kind, ChangeKind::kSetState);
     EXPECT_EQ(changes[0].change.state, ReplicaState::kCatchingUp);
-    EXPECT_TRUE(carry_out(changes));
+    EXPECT_TRUE(commit(changes));
     // The primary admits it.
-    controller_.on_proposals({{shard(0), change(ChangeKind::kAdmit, kThree)}}, table_);
-    EXPECT_TRUE(carry_out(next()));
+    controller_.on_proposals({{shard_at(0), change(ChangeKind::kAdmit, kThree)}}, table_);
+    EXPECT_TRUE(commit(next()));
     EXPECT_EQ(set.in_sync_count(), 3U);
 }
 
-TEST_F(ControllerTest, ACatchingUpThatGoesSilentIsGivenUp) {
-    auto& set = table_.sets.at(shard(0));
+TEST_F(FailoverControllerTest, AbortsCatchUpOfUnresponsiveReplica) {
+    auto& set = table_.sets.at(shard_at(0));
     ASSERT_TRUE(replication::apply(set, change(ChangeKind::kRemove, kThree)));
     report_all();
     auto catching = change(ChangeKind::kSetState, kThree);
     catching.state = ReplicaState::kCatchingUp;
     ASSERT_TRUE(replication::apply(set, catching));
-    const auto changes = pass(seconds(6), {kOne, kTwo});
+    const auto changes = advance(seconds(6), {kOne, kTwo});
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].change.state, ReplicaState::kDead);
-    EXPECT_TRUE(carry_out(changes));
-    EXPECT_TRUE(pass(seconds(30), {kOne, kTwo}).empty());
+    EXPECT_TRUE(commit(changes));
+    EXPECT_TRUE(advance(seconds(30), {kOne, kTwo}).empty());
 }
 
-TEST_F(ControllerTest, TransfersKeepTheirLimits) {
+TEST_F(FailoverControllerTest, RespectsTransferLimits) {
     table_.sets.clear();
     for (std::uint32_t i = 0; i < 4; ++i) {
-        auto& set = table_.sets[shard(i)] = set_of(kOne, {kOne, kThree});
+        auto& set = table_.sets[shard_at(i)] = set_of(kOne, {kOne, kThree});
         set.find(kThree)->in_sync = false;
         set.find(kThree)->state = ReplicaState::kDead;
     }
     report_all();
-    const auto changes = pass(seconds(2), {kOne, kThree});
+    const auto changes = advance(seconds(2), {kOne, kThree});
     ASSERT_EQ(changes.size(), 1U);
-    EXPECT_TRUE(carry_out(changes));
-    EXPECT_TRUE(pass(seconds(3), {kOne, kThree}).empty());
+    EXPECT_TRUE(commit(changes));
+    EXPECT_TRUE(advance(seconds(3), {kOne, kThree}).empty());
     for (auto& [name, set] : table_.sets) {
-        auto* copy = set.find(kThree);
-        if (copy->state == ReplicaState::kCatchingUp) {
-            copy->in_sync = true;
-            copy->state = ReplicaState::kActive;
+        auto* replica = set.find(kThree);
+        if (replica->state == ReplicaState::kCatchingUp) {
+            replica->in_sync = true;
+            replica->state = ReplicaState::kActive;
         }
     }
     EXPECT_EQ(next().size(), 1U);
 }
 
-TEST_F(ControllerTest, ACopyThatDoesNotMoveLeavesRoomForOthersAndIsGivenUp) {
+TEST_F(FailoverControllerTest, StalledCatchUpFreesItsSlotAndIsAbortedWithBackoff) {
     table_.sets.clear();
     for (std::uint32_t i = 0; i < 2; ++i) {
-        auto& set = table_.sets[shard(i)] = set_of(kOne, {kOne, kThree});
+        auto& set = table_.sets[shard_at(i)] = set_of(kOne, {kOne, kThree});
         set.find(kThree)->in_sync = false;
         set.find(kThree)->state = ReplicaState::kDead;
     }
     const auto state_of = [&](std::uint32_t i) {
-        return table_.sets.at(shard(i)).find(kThree)->state;
+        return table_.sets.at(shard_at(i)).find(kThree)->state;
     };
-    EXPECT_TRUE(carry_out(pass(seconds(2), {kOne, kThree})));
+    EXPECT_TRUE(commit(advance(seconds(2), {kOne, kThree})));
     ASSERT_EQ(state_of(0), ReplicaState::kCatchingUp);
-    EXPECT_TRUE(pass(milliseconds(4500), {kOne, kThree}).empty());
-    // Its log stands still, so the other one may begin.
-    EXPECT_TRUE(carry_out(pass(seconds(1), {kOne, kThree})));
+    EXPECT_TRUE(advance(milliseconds(4500), {kOne, kThree}).empty());
+    // The log of the first replica does not grow, so the second one may start.
+    EXPECT_TRUE(commit(advance(seconds(1), {kOne, kThree})));
     ASSERT_EQ(state_of(1), ReplicaState::kCatchingUp);
-    table_.sets.at(shard(1)).find(kThree)->in_sync = true;
-    table_.sets.at(shard(1)).find(kThree)->state = ReplicaState::kActive;
-    auto rest = Duration::zero();
+    table_.sets.at(shard_at(1)).find(kThree)->in_sync = true;
+    table_.sets.at(shard_at(1)).find(kThree)->state = ReplicaState::kActive;
+    auto delay = Duration::zero();
     for (int round = 0; round < 4; ++round) {
         auto begin = now_;
-        EXPECT_TRUE(carry_out(pass(seconds(31), {kOne, kThree})));
+        EXPECT_TRUE(commit(advance(seconds(31), {kOne, kThree})));
         ASSERT_EQ(state_of(0), ReplicaState::kDead);
         begin = now_;
-        EXPECT_TRUE(carry_out(pass(seconds(20), {kOne, kThree})));
+        EXPECT_TRUE(commit(advance(seconds(20), {kOne, kThree})));
         ASSERT_EQ(state_of(0), ReplicaState::kCatchingUp);
-        EXPECT_GT(now_ - begin, rest + rest / 2) << "it rests longer each time";
-        rest = now_ - begin;
+        EXPECT_GT(now_ - begin, delay + delay / 2) << "the delay grows each time";
+        delay = now_ - begin;
     }
 }
 
-TEST_F(ControllerTest, ACopyThatGrowsOrIsFilledIsNotGivenUp) {
-    auto& set = table_.sets.at(shard(0)) = set_of(kOne, {kOne, kThree});
+TEST_F(FailoverControllerTest, KeepsCatchUpThatMakesProgress) {
+    auto& set = table_.sets.at(shard_at(0)) = set_of(kOne, {kOne, kThree});
     set.find(kThree)->in_sync = false;
     set.find(kThree)->state = ReplicaState::kCatchingUp;
-    const auto standing = [&](std::uint64_t appended, bool filling) {
-        PeerHeartbeat one;
-        one.start = start_of(kThree);
-        ShardReport told{shard(0), {}};
-        told.report.start = one.start;
-        told.report.appended = {Epoch(1), OpSeq(appended)};
-        told.report.filling = filling;
-        one.shards.push_back(told);
-        controller_.on_report(kThree, one, table_, now_);
+    const auto send_heartbeat = [&](std::uint64_t appended, bool filling) {
+        PeerHeartbeat heartbeat;
+        heartbeat.start = start_of(kThree);
+        ShardReport shard_report{shard_at(0), {}};
+        shard_report.report.start = heartbeat.start;
+        shard_report.report.appended = {Epoch(1), OpSeq(appended)};
+        shard_report.report.filling = filling;
+        heartbeat.shards.push_back(shard_report);
+        controller_.on_report(kThree, heartbeat, table_, now_);
     };
     for (std::uint64_t i = 1; i <= 20; ++i) {
         for (int tick = 0; tick < 20; ++tick) {
             now_ += milliseconds(250);
             report(kOne);
-            standing(std::min<std::uint64_t>(i, 10), i > 10);
+            send_heartbeat(std::min<std::uint64_t>(i, 10), i > 10);
             ASSERT_TRUE(next().empty()) << i;
         }
     }
 }
 
-class LinkingTest : public ControllerTest {
+class FailoverActivationTest : public FailoverControllerTest {
   protected:
-    LinkingTest() {
-        auto& set = table_.sets.at(shard(0)) = set_of(kOne, {kOne, kTwo, kThree});
+    FailoverActivationTest() {
+        auto& set = table_.sets.at(shard_at(0)) = set_of(kOne, {kOne, kTwo, kThree});
         set.find(kThree)->state = ReplicaState::kCatchingUp;
     }
-    /// Turns until the copy on kThree is to be active; `tail(i)`: what it lacks in turn i.
-    Duration turns(const std::function<std::optional<std::uint64_t>(std::uint64_t)>& tail,
-                   std::uint64_t elsewhere) {
+    /// Ticks until the replica on kThree is activated. `backlog(i)` is the number of its unindexed
+    /// vectors at tick i.
+    Duration time_to_activation(
+        const std::function<std::optional<std::uint64_t>(std::uint64_t)>& backlog,
+        std::uint64_t other_backlog) {
         const auto began = now_;
         for (std::uint64_t i = 0; i < 10'000; ++i) {
             now_ += milliseconds(250);
             for (const auto peer : {kOne, kTwo, kThree}) {
-                PeerHeartbeat one;
-                one.start = start_of(peer);
-                ShardReport told{shard(0), {}};
-                told.report.start = one.start;
-                told.report.appended = {Epoch(1), OpSeq(10)};
-                told.report.unindexed_vectors = peer == kThree ? tail(i) : std::optional(elsewhere);
-                one.shards.push_back(told);
-                controller_.on_report(peer, one, table_, now_);
+                PeerHeartbeat heartbeat;
+                heartbeat.start = start_of(peer);
+                ShardReport shard_report{shard_at(0), {}};
+                shard_report.report.start = heartbeat.start;
+                shard_report.report.appended = {Epoch(1), OpSeq(10)};
+                shard_report.report.unindexed_vectors =
+                    peer == kThree ? backlog(i) : std::optional(other_backlog);
+                heartbeat.shards.push_back(shard_report);
+                controller_.on_report(peer, heartbeat, table_, now_);
             }
             const auto changes = next();
             if (changes.empty()) continue;
             EXPECT_EQ(changes.front().change.kind, ChangeKind::kSetState);
             EXPECT_EQ(changes.front().change.state, ReplicaState::kActive);
-            EXPECT_TRUE(carry_out(changes));
+            EXPECT_TRUE(commit(changes));
             break;
         }
-        EXPECT_EQ(table_.sets.at(shard(0)).find(kThree)->state, ReplicaState::kActive);
+        EXPECT_EQ(table_.sets.at(shard_at(0)).find(kThree)->state, ReplicaState::kActive);
         return now_ - began;
     }
 };
 
-TEST_F(LinkingTest, ACopyIsActiveOnceItsIndexIsAsCompleteAsTheOthers) {
-    const auto took = turns(
+TEST_F(FailoverActivationTest, ActivatesReplicaOnceIndexHasCaughtUp) {
+    const auto took = time_to_activation(
         [](std::uint64_t i) {
-            // Nothing is told before it knows that it is in the set.
+            // The replica reports no backlog until it knows that it is in sync.
             return i < 4 ? std::nullopt : std::optional(i < 100 ? 10'000 - i * 90 : 50);
         },
         50);
     EXPECT_EQ(took, milliseconds(250) * 101);
 }
 
-TEST_F(LinkingTest, ATailThatDoesNotShrinkIsNotWaitedForForEver) {
-    EXPECT_LT(turns([](std::uint64_t) { return 5000; }, 0), seconds(32));
+TEST_F(FailoverActivationTest, StopsWaitingForBacklogThatDoesNotShrink) {
+    EXPECT_LT(time_to_activation([](std::uint64_t) { return 5000; }, 0), seconds(32));
 }
 
-TEST_F(LinkingTest, NorIsOneThatShrinksTooSlowly) {
-    const auto took = turns([](std::uint64_t i) { return 1'000'000 - i; }, 0);
+TEST_F(FailoverActivationTest, StopsWaitingForBacklogThatShrinksTooSlowly) {
+    const auto took = time_to_activation([](std::uint64_t i) { return 1'000'000 - i; }, 0);
     EXPECT_GT(took, seconds(60));
     EXPECT_LT(took, seconds(902));
 }
 
-TEST_F(ControllerTest, AChangeWhoseOutcomeNobodyToldIsMadeAgain) {
+TEST_F(FailoverControllerTest, RepeatsChangeWhoseOutcomeWasNeverReported) {
     report_all();
     refusing = {kOne};
     const auto first = next();
     ASSERT_EQ(first.size(), 1U);
-    EXPECT_TRUE(pass(seconds(14), {kTwo, kThree}).empty());
-    const auto again = pass(seconds(2), {kTwo, kThree});
+    EXPECT_TRUE(advance(seconds(14), {kTwo, kThree}).empty());
+    const auto again = advance(seconds(2), {kTwo, kThree});
     ASSERT_EQ(again.size(), 1U);
     EXPECT_EQ(again[0].change.version, first[0].change.version);
-    EXPECT_TRUE(carry_out(again));
+    EXPECT_TRUE(commit(again));
 }
 
-TEST_F(ControllerTest, AStoppedLeaderDoesNotTakeItsOwnPauseForSilence) {
+TEST_F(FailoverControllerTest, DoesNotBlamePeersForOwnPause) {
     report_all();
     EXPECT_TRUE(next().empty());
     now_ += seconds(30);
     EXPECT_TRUE(next().empty());
-    EXPECT_FALSE(pass(seconds(4), {kTwo, kThree}).empty());
+    EXPECT_FALSE(advance(seconds(4), {kTwo, kThree}).empty());
 }
 
-TEST_F(ControllerTest, TellsWhoIsBack) {
+TEST_F(FailoverControllerTest, DetectsReturningPeers) {
     EXPECT_TRUE(report(kTwo));
     now_ += milliseconds(250);
     EXPECT_FALSE(report(kTwo));
@@ -539,34 +542,34 @@ TEST_F(ControllerTest, TellsWhoIsBack) {
     EXPECT_TRUE(report(kTwo));
 }
 
-TEST_F(ControllerTest, WhoLeavesIsOutOfAllSetsWithOneEntryAndGetsNothingBack) {
-    table_.sets[shard(1)] = set_of(kTwo, {kOne, kTwo, kThree});
-    table_.sets[shard(2)] = set_of(kOne, {kOne});
+TEST_F(FailoverControllerTest, RemovesStoppingPeerInOneEntryAndDoesNotRecoverIt) {
+    table_.sets[shard_at(1)] = set_of(kTwo, {kOne, kTwo, kThree});
+    table_.sets[shard_at(2)] = set_of(kOne, {kOne});
     report_all();
     EXPECT_TRUE(next().empty());
-    leaving = {kOne};
-    EXPECT_TRUE(report(kOne)) << "it is not to wait for a turn";
+    shutting_down = {kOne};
+    EXPECT_TRUE(report(kOne)) << "the shutdown must not wait for the next tick";
     EXPECT_FALSE(report(kOne));
     const auto changes = next();
     EXPECT_EQ(changes.size(), 2U);
-    EXPECT_TRUE(carry_out(changes));
+    EXPECT_TRUE(commit(changes));
     for (const std::uint32_t number : {0U, 1U}) {
-        EXPECT_NE(table_.sets.at(shard(number)).primary, kOne);
-        EXPECT_FALSE(table_.sets.at(shard(number)).in_sync(kOne));
+        EXPECT_NE(table_.sets.at(shard_at(number)).primary, kOne);
+        EXPECT_FALSE(table_.sets.at(shard_at(number)).in_sync(kOne));
     }
-    EXPECT_TRUE(table_.sets.at(shard(2)).in_sync(kOne));
-    EXPECT_TRUE(pass(seconds(5), {kOne, kTwo, kThree}).empty());
-    // Started again it catches up at once.
-    leaving.clear();
+    EXPECT_TRUE(table_.sets.at(shard_at(2)).in_sync(kOne));
+    EXPECT_TRUE(advance(seconds(5), {kOne, kTwo, kThree}).empty());
+    // After a restart the peer catches up at once.
+    shutting_down.clear();
     started[kOne] = replication::ProcessStart(777);
-    const auto back = pass(milliseconds(250), {kOne, kTwo, kThree});
+    const auto back = advance(milliseconds(250), {kOne, kTwo, kThree});
     ASSERT_FALSE(back.empty());
     EXPECT_EQ(back.front().change.state, ReplicaState::kCatchingUp);
 }
 
-TEST_F(ControllerTest, ManyShardsShareAnEntry) {
+TEST_F(FailoverControllerTest, BatchesChangesOfManyShardsIntoEntries) {
     for (std::uint32_t i = 0; i < 300; ++i)
-        table_.sets[shard(i)] = set_of(kOne, {kOne, kTwo});
+        table_.sets[shard_at(i)] = set_of(kOne, {kOne, kTwo});
     report_all();
     refusing = {kOne};
     const auto first = next();
@@ -574,12 +577,12 @@ TEST_F(ControllerTest, ManyShardsShareAnEntry) {
     const auto second = next();
     EXPECT_EQ(second.size(), 44U);
     std::set<GlobalShardId> named;
-    for (const auto& one : first)
-        named.insert(one.shard);
-    for (const auto& one : second)
-        EXPECT_TRUE(named.insert(one.shard).second);
-    EXPECT_TRUE(carry_out(first));
-    EXPECT_TRUE(carry_out(second));
+    for (const auto& item : first)
+        named.insert(item.shard);
+    for (const auto& item : second)
+        EXPECT_TRUE(named.insert(item.shard).second);
+    EXPECT_TRUE(commit(first));
+    EXPECT_TRUE(commit(second));
 }
 
 }  // namespace

@@ -10,56 +10,60 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr auto kLookAtLeave = std::chrono::milliseconds(5);
-/// A leader of an older version does not read that this peer leaves: then its copies hand over.
-constexpr auto kOlderLeader = std::chrono::seconds(1);
-constexpr auto kHandOverEvery = std::chrono::milliseconds(50);
+constexpr auto kShutdownPollInterval = std::chrono::milliseconds(5);
+/// An older leader ignores the shutdown flag. After this delay, the local primaries therefore
+/// transfer leadership themselves.
+constexpr auto kOlderLeaderFallbackDelay = std::chrono::seconds(1);
+constexpr auto kLeadershipTransferInterval = std::chrono::milliseconds(50);
 
 }  // namespace
 
-InSyncShardCounts count_in_sync_shards(PeerId self, const std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>>& shards,
-             const std::function<bool(PeerId)>& is_away) {
-    InSyncShardCounts ties;
+InSyncShardCounts count_in_sync_shards(
+    PeerId self, const std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>>& shards,
+    const std::function<bool(PeerId)>& is_unreachable_peer) {
+    InSyncShardCounts counts;
     for (const auto& [shard, set] : shards) {
         if (!set->in_sync(self)) continue;
         const bool shared =
-            std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& copy) {
-                return copy.in_sync && copy.peer != self && !is_away(copy.peer);
+            std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
+                return replica.in_sync && replica.peer != self &&
+                       !is_unreachable_peer(replica.peer);
             });
-        ++(shared ? ties.shared : ties.alone);
+        ++(shared ? counts.shared : counts.alone);
     }
-    return ties;
+    return counts;
 }
 
-void leave_replica_sets(const ShutdownDependencies& parts, Duration time) {
+void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout) {
     const auto now = [] { return SystemClock::instance().now(); };
-    const auto look = [&] {
-        return count_in_sync_shards(parts.self, parts.directory->local_shards(), [&](PeerId peer) {
-            return parts.calls->connection_refused(peer) || parts.calls->unresponsive(peer);
+    const auto count_shards = [&] {
+        return count_in_sync_shards(deps.self, deps.directory->local_shards(), [&](PeerId peer) {
+            return deps.calls->connection_refused(peer) || deps.calls->unresponsive(peer);
         });
     };
-    const auto deadline = Deadline::after(time);
-    auto hand_over_at = now() + kOlderLeader;
-    auto ties = look();
-    log_info("cluster", "leaving", "shards={} only_copies={}", ties.shared, ties.alone);
-    while (ties.shared > 0 && !deadline.passed()) {
-        parts.lane->begin_shutdown();
-        if (now() >= hand_over_at) {
-            parts.directory->transfer_leadership();
-            hand_over_at = now() + kHandOverEvery;
+    const auto deadline = Deadline::after(timeout);
+    auto transfer_at = now() + kOlderLeaderFallbackDelay;
+    auto counts = count_shards();
+    log_info("cluster", "graceful_shutdown_started", "shards={} only_copies={}", counts.shared,
+             counts.alone);
+    while (counts.shared > 0 && !deadline.passed()) {
+        deps.lane->begin_shutdown();
+        if (now() >= transfer_at) {
+            deps.directory->transfer_leadership();
+            transfer_at = now() + kLeadershipTransferInterval;
         }
-        std::this_thread::sleep_for(kLookAtLeave);
-        ties = look();
+        std::this_thread::sleep_for(kShutdownPollInterval);
+        counts = count_shards();
     }
-    if (ties.shared > 0) {
+    if (counts.shared > 0) {
         log_warn("cluster", "not_handed_over",
-                 "shards={} reason=\"no other peer took over in time\"", ties.shared);
+                 "shards={} reason=\"no other peer took over in time\"", counts.shared);
     }
-    if (ties.alone > 0) {
+    if (counts.alone > 0) {
         log_info("cluster", "only_copies_leave",
-                 "shards={} reason=\"no other copy in sync answers: they are out of reach until "
-                 "this peer is back\"",
-                 ties.alone);
+                 "shards={} reason=\"no other in-sync replica is reachable, so these shards are "
+                 "unavailable until this peer is back\"",
+                 counts.alone);
     }
 }
 

@@ -8,10 +8,10 @@
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kSelf{1};
+constexpr PeerId kStoppingPeer{1};
 
-std::pair<GlobalShardId, ReplicaDirectory::SetPtr> shard_on(const std::vector<PeerId>& in_sync,
-                                                        const std::vector<PeerId>& others = {}) {
+std::pair<GlobalShardId, ReplicaDirectory::SetPtr> shard_on(
+    const std::vector<PeerId>& in_sync, const std::vector<PeerId>& others = {}) {
     replication::ReplicaSet set;
     for (const auto peer : in_sync) {
         set.replicas.push_back({.peer = peer});
@@ -22,19 +22,20 @@ std::pair<GlobalShardId, ReplicaDirectory::SetPtr> shard_on(const std::vector<Pe
     return {GlobalShardId{}, std::make_shared<const replication::ReplicaSet>(std::move(set))};
 }
 
-TEST(Departure, CountsTheShardsThatAnotherPeerCouldServe) {
-    std::set<PeerId> away;
-    const auto ties = [&](const auto&... shards) {
-        return count_in_sync_shards(kSelf, {shards...}, [&](PeerId peer) { return away.contains(peer); });
+TEST(GracefulShutdown, CountsShardsThatAnotherPeerCouldServe) {
+    std::set<PeerId> unreachable;
+    const auto count = [&](const auto&... shards) {
+        return count_in_sync_shards(kStoppingPeer, {shards...},
+                                    [&](PeerId peer) { return unreachable.contains(peer); });
     };
-    const auto copied = shard_on({kSelf, PeerId(2)});
-    const auto left = shard_on({PeerId(2), PeerId(3)}, {kSelf});
-    const auto single = shard_on({kSelf});
-    const auto behind = shard_on({kSelf}, {PeerId(2)});
-    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{1, 2}));
-    away = {PeerId(2)};
-    EXPECT_EQ(ties(copied, left, single, behind), (InSyncShardCounts{0, 3}));
-    EXPECT_EQ(ties(left), InSyncShardCounts());
+    const auto replicated = shard_on({kStoppingPeer, PeerId(2)});
+    const auto left = shard_on({PeerId(2), PeerId(3)}, {kStoppingPeer});
+    const auto single = shard_on({kStoppingPeer});
+    const auto behind = shard_on({kStoppingPeer}, {PeerId(2)});
+    EXPECT_EQ(count(replicated, left, single, behind), (InSyncShardCounts{1, 2}));
+    unreachable = {PeerId(2)};
+    EXPECT_EQ(count(replicated, left, single, behind), (InSyncShardCounts{0, 3}));
+    EXPECT_EQ(count(left), InSyncShardCounts());
 }
 
 }  // namespace

@@ -11,29 +11,31 @@ namespace {
 using replication::ReplicaState;
 using std::chrono::seconds;
 
-constexpr PeerId kOne(1);
-constexpr PeerId kTwo(2);
-constexpr PeerId kThree(3);
+constexpr PeerId kPeerA(1);
+constexpr PeerId kPeerB(2);
+constexpr PeerId kPeerC(3);
 
-class ReignBalanceTest : public ::testing::Test {
+class PrimaryBalancerTest : public ::testing::Test {
   protected:
     void add(std::uint64_t collection, const std::vector<PeerId>& members) {
         auto& set = table_.sets[{collection, 9, ShardId(next_++)}];
         set.primary = members.front();
         for (const auto peer : members) {
-            replication::ReplicaRecord copy;
-            copy.peer = peer;
-            copy.in_sync = true;
-            copy.state = ReplicaState::kActive;
-            set.replicas.push_back(copy);
+            replication::ReplicaRecord replica;
+            replica.peer = peer;
+            replica.in_sync = true;
+            replica.state = ReplicaState::kActive;
+            set.replicas.push_back(replica);
         }
     }
     std::vector<PrimaryMove> next() {
-        return balance_.next(
-            table_, [this](const GlobalShardId&, PeerId peer) { return !away_.contains(peer); }, now_);
+        return balancer_.next(
+            table_,
+            [this](const GlobalShardId&, PeerId peer) { return !unreachable_.contains(peer); },
+            now_);
     }
-    /// Until nothing moves any more; how many shards moved.
-    std::size_t settle() {
+    /// Executes moves until the balancer is idle, and returns their number.
+    std::size_t run_to_completion() {
         std::size_t moved = 0;
         for (int tick = 0; tick < 1000; ++tick) {
             now_ += seconds(1);
@@ -47,7 +49,7 @@ class ReignBalanceTest : public ::testing::Test {
         }
         return moved;
     }
-    std::map<PeerId, int> reigns(std::uint64_t collection = 0) {
+    std::map<PeerId, int> primaries(std::uint64_t collection = 0) {
         std::map<PeerId, int> count;
         for (const auto& [shard, set] : table_.sets) {
             if (collection == 0 || shard.uid == collection) ++count[set.primary];
@@ -57,54 +59,54 @@ class ReignBalanceTest : public ::testing::Test {
 
     ReplicaSetTable table_;
     std::uint32_t next_ = 0;
-    std::set<PeerId> away_;
+    std::set<PeerId> unreachable_;
     TimePoint now_{seconds(100)};
-    PrimaryBalancer balance_{{}};
+    PrimaryBalancer balancer_{{}};
 };
 
-TEST_F(ReignBalanceTest, AfterARollingRestartEveryPeerGetsItsShareBack) {
+TEST_F(PrimaryBalancerTest, RestoresEvenShareAfterRollingRestart) {
     for (int i = 0; i < 20; ++i) {
-        add(1, {kOne, kTwo});
-        add(1, {kTwo, kThree});
-        add(1, {kOne, kThree});
+        add(1, {kPeerA, kPeerB});
+        add(1, {kPeerB, kPeerC});
+        add(1, {kPeerA, kPeerC});
     }
-    EXPECT_EQ(settle(), 20U) << "no more than needed, and none twice";
-    EXPECT_EQ(reigns(), (std::map<PeerId, int>{{kOne, 20}, {kTwo, 20}, {kThree, 20}}));
+    EXPECT_EQ(run_to_completion(), 20U) << "no more than needed, and none twice";
+    EXPECT_EQ(primaries(), (std::map<PeerId, int>{{kPeerA, 20}, {kPeerB, 20}, {kPeerC, 20}}));
 }
 
-TEST_F(ReignBalanceTest, EveryCollectionIsSpreadToo) {
+TEST_F(PrimaryBalancerTest, BalancesEachCollection) {
     for (int i = 0; i < 3; ++i) {
-        add(1, {kOne, kTwo, kThree});
-        add(2, {kTwo, kOne, kThree});
-        add(3, {kThree, kOne, kTwo});
+        add(1, {kPeerA, kPeerB, kPeerC});
+        add(2, {kPeerB, kPeerA, kPeerC});
+        add(3, {kPeerC, kPeerA, kPeerB});
     }
-    EXPECT_GT(settle(), 0U);
+    EXPECT_GT(run_to_completion(), 0U);
     for (std::uint64_t collection = 1; collection <= 3; ++collection) {
-        for (const auto& [peer, count] : reigns(collection))
+        for (const auto& [peer, count] : primaries(collection))
             EXPECT_EQ(count, 1) << collection << " " << peer.value;
     }
 }
 
-TEST_F(ReignBalanceTest, NothingMovesBeforeAllIsQuiet) {
+TEST_F(PrimaryBalancerTest, MovesNothingUntilReplicasAreStable) {
     for (int i = 0; i < 6; ++i)
-        add(1, {kOne, kTwo, kThree});
+        add(1, {kPeerA, kPeerB, kPeerC});
     EXPECT_TRUE(next().empty());
     now_ += seconds(9);
     EXPECT_TRUE(next().empty());
-    // One is filled: it begins anew.
-    auto* copy = table_.sets.begin()->second.find(kThree);
-    copy->in_sync = false;
-    copy->state = ReplicaState::kCatchingUp;
+    // A replica that resyncs restarts the stable period.
+    auto* replica = table_.sets.begin()->second.find(kPeerC);
+    replica->in_sync = false;
+    replica->state = ReplicaState::kCatchingUp;
     now_ += seconds(2);
     EXPECT_TRUE(next().empty());
-    copy->in_sync = true;
-    copy->state = ReplicaState::kActive;
+    replica->in_sync = true;
+    replica->state = ReplicaState::kActive;
     EXPECT_TRUE(next().empty());
     now_ += seconds(9);
     EXPECT_TRUE(next().empty());
     now_ += seconds(1);
     EXPECT_EQ(next().size(), 4U);
-    // They are under way; should they not go they are not asked for again and again.
+    // Pending moves are not requested again, even if they never happen.
     now_ += seconds(1);
     EXPECT_TRUE(next().empty());
     now_ += seconds(5);
@@ -113,16 +115,16 @@ TEST_F(ReignBalanceTest, NothingMovesBeforeAllIsQuiet) {
     EXPECT_TRUE(next().empty());
 }
 
-TEST_F(ReignBalanceTest, APeerThatIsAwayIsNotWaitedFor) {
+TEST_F(PrimaryBalancerTest, DoesNotWaitForUnreachablePeer) {
     for (int i = 0; i < 6; ++i)
-        add(1, {kOne, kTwo, kThree});
-    away_ = {kThree};
+        add(1, {kPeerA, kPeerB, kPeerC});
+    unreachable_ = {kPeerC};
     for (auto& [shard, set] : table_.sets) {
-        set.find(kThree)->in_sync = false;
-        set.find(kThree)->state = ReplicaState::kDead;
+        set.find(kPeerC)->in_sync = false;
+        set.find(kPeerC)->state = ReplicaState::kDead;
     }
-    EXPECT_EQ(settle(), 3U);
-    EXPECT_EQ(reigns(), (std::map<PeerId, int>{{kOne, 3}, {kTwo, 3}}));
+    EXPECT_EQ(run_to_completion(), 3U);
+    EXPECT_EQ(primaries(), (std::map<PeerId, int>{{kPeerA, 3}, {kPeerB, 3}}));
 }
 
 }  // namespace

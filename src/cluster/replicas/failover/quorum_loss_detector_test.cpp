@@ -6,33 +6,39 @@
 namespace qdrantd::cluster {
 namespace {
 
-bool after(QuorumLossDetector& alone, std::uint32_t turns, bool leader_known, bool most_gone) {
+bool tick_repeatedly(QuorumLossDetector& detector, std::uint32_t ticks, bool leader_known,
+                     bool majority_down) {
     bool last = false;
-    for (std::uint32_t i = 0; i < turns; ++i)
-        last = alone.tick(leader_known, most_gone);
+    for (std::uint32_t i = 0; i < ticks; ++i)
+        last = detector.tick(leader_known, majority_down);
     return last;
 }
 
-TEST(QuorumLossDetector, AnElectionIsNotEnough) {
-    QuorumLossDetector alone;
-    EXPECT_FALSE(alone.tick(true, false));
-    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader - 1, false, false));
-    EXPECT_TRUE(alone.tick(false, false));
-    EXPECT_FALSE(alone.tick(true, false));
-    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader - 1, false, false)) << "counted anew";
+TEST(QuorumLossDetector, OutlastsAnElection) {
+    QuorumLossDetector detector;
+    EXPECT_FALSE(detector.tick(true, false));
+    EXPECT_FALSE(
+        tick_repeatedly(detector, QuorumLossDetector::kTicksWithoutLeader - 1, false, false));
+    EXPECT_TRUE(detector.tick(false, false));
+    EXPECT_FALSE(detector.tick(true, false));
+    EXPECT_FALSE(
+        tick_repeatedly(detector, QuorumLossDetector::kTicksWithoutLeader - 1, false, false))
+        << "the count restarts";
 }
 
-TEST(QuorumLossDetector, WhereMostProcessesAreGoneItIsKnownSooner) {
-    QuorumLossDetector alone;
-    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
-    EXPECT_FALSE(alone.tick(false, false)) << "one came back";
-    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
-    EXPECT_TRUE(alone.tick(false, true));
+TEST(QuorumLossDetector, DetectsLossSoonerWhenMajorityIsDown) {
+    QuorumLossDetector detector;
+    EXPECT_FALSE(
+        tick_repeatedly(detector, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
+    EXPECT_FALSE(detector.tick(false, false)) << "a peer came back";
+    EXPECT_FALSE(
+        tick_repeatedly(detector, QuorumLossDetector::kTicksWithPeersDown - 1, false, true));
+    EXPECT_TRUE(detector.tick(false, true));
 }
 
-TEST(QuorumLossDetector, WhoIsAnsweredByALeaderIsNot) {
-    QuorumLossDetector alone;
-    EXPECT_FALSE(after(alone, QuorumLossDetector::kTicksWithoutLeader, true, true));
+TEST(QuorumLossDetector, ReportsNoLossWhileLeaderResponds) {
+    QuorumLossDetector detector;
+    EXPECT_FALSE(tick_repeatedly(detector, QuorumLossDetector::kTicksWithoutLeader, true, true));
 }
 
 }  // namespace

@@ -3,25 +3,25 @@
 
 #include <algorithm>
 
-#include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/timed_reply.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-/// Asked at once.
+/// The number of concurrent probes.
 constexpr std::size_t kPendingProbesMax = 256;
 
 }  // namespace
 
-/// Not one that was dropped meanwhile, listens only, or is filled only when somebody asks for it.
+/// False for a replica that was dropped, is a listener, or recovers only on request.
 bool StartupRecoveryMonitor::is_awaited(const GlobalShardId& shard) const {
     const auto set = deps_.set_of(shard);
-    const auto* copy = set ? set->find(deps_.self) : nullptr;
-    if (copy == nullptr) return false;
-    switch (copy->state) {
+    const auto* replica = set ? set->find(deps_.self) : nullptr;
+    if (replica == nullptr) return false;
+    switch (replica->state) {
         case replication::ReplicaState::kDropped:
         case replication::ReplicaState::kListener:
             return false;
@@ -32,11 +32,11 @@ bool StartupRecoveryMonitor::is_awaited(const GlobalShardId& shard) const {
     }
 }
 
-/// As it is shown to clients. That alone is not believed.
+/// The state that clients see, which alone does not prove that the replica is healthy.
 bool StartupRecoveryMonitor::is_active(const GlobalShardId& shard) const {
     const auto set = deps_.set_of(shard);
-    const auto* copy = set ? set->find(deps_.self) : nullptr;
-    return copy != nullptr && copy->state == replication::ReplicaState::kActive;
+    const auto* replica = set ? set->find(deps_.self) : nullptr;
+    return replica != nullptr && replica->state == replication::ReplicaState::kActive;
 }
 
 bool StartupRecoveryMonitor::can_recover(const GlobalShardId& shard) const {
@@ -44,9 +44,9 @@ bool StartupRecoveryMonitor::can_recover(const GlobalShardId& shard) const {
     if (!set) return false;
     // A full replica recovers within moments if it lacks little, and otherwise not at all.
     if (!set->in_sync(deps_.self) && deps_.is_full(shard)) return false;
-    return std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& copy) {
-        return copy.in_sync && copy.peer != deps_.self && !deps_.away(copy.peer) &&
-               !deps_.is_corrupt(copy.peer, shard);
+    return std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
+        return replica.in_sync && replica.peer != deps_.self && !deps_.away(replica.peer) &&
+               !deps_.is_corrupt(replica.peer, shard);
     });
 }
 
@@ -57,42 +57,42 @@ void StartupRecoveryMonitor::look(Deadline deadline, UniqueFunction<void()> done
         Gather<bool>::make(count, [self = shared_from_this(), count, done = std::move(done)](
                                       const Result<std::vector<bool>>& healthy) mutable {
             auto& pending = self->pending_;
-            // Others come first at the next look.
-            std::vector<GlobalShardId> asked(pending.begin(),
-                                         pending.begin() + static_cast<std::ptrdiff_t>(count));
+            // Rotate, so that the next call probes other replicas first.
+            std::vector<GlobalShardId> probed(pending.begin(),
+                                              pending.begin() + static_cast<std::ptrdiff_t>(count));
             pending.erase(pending.begin(), pending.begin() + static_cast<std::ptrdiff_t>(count));
             for (std::size_t i = 0; i < count; ++i) {
                 if ((*healthy)[i]) {
                     self->unrecoverable_since_.reset();
                 } else {
-                    pending.push_back(asked[i]);
+                    pending.push_back(probed[i]);
                 }
             }
             done();
         });
     for (std::size_t i = 0; i < count; ++i) {
-        const auto copy = is_active(pending_[i]) ? deps_.local_replica(pending_[i]) : nullptr;
+        const auto replica = is_active(pending_[i]) ? deps_.local_replica(pending_[i]) : nullptr;
         auto part = TimedReply<bool>::make(gather->part(i), deadline, false);
-        if (!copy) {
+        if (!replica) {
             part(false);
             continue;
         }
-        // Cheap to answer, and only once the copy can show that it has every acknowledged write.
-        copy->sizes({.deadline = deadline, .stale_allowed = false},
-                    [part = std::move(part)](const Result<model::StoredSizes>& sizes) mutable {
-                        part(sizes.ok());
-                    });
+        // This read is cheap, and succeeds only if the replica has every acknowledged write.
+        replica->sizes({.deadline = deadline, .stale_allowed = false},
+                       [part = std::move(part)](const Result<model::StoredSizes>& sizes) mutable {
+                           part(sizes.ok());
+                       });
     }
 }
 
-/// Whether nobody was there for long enough who could fill one of them.
+/// Whether the pending replicas have been without a source to recover from for long enough.
 bool StartupRecoveryMonitor::is_unrecoverable() {
-    // Then reads are answered from what is there, too.
+    // A partitioned peer serves stale reads, so there is nothing to wait for.
     if (deps_.cut_off()) return true;
-    const bool source = std::any_of(pending_.begin(), pending_.end(),
-                                    [&](const auto& shard) { return can_recover(shard); });
+    const bool has_source = std::any_of(pending_.begin(), pending_.end(),
+                                        [&](const auto& shard) { return can_recover(shard); });
     const auto now = SystemClock::instance().now();
-    if (source) {
+    if (has_source) {
         unrecoverable_since_.reset();
     } else if (!unrecoverable_since_) {
         unrecoverable_since_ = now;
@@ -104,7 +104,7 @@ bool StartupRecoveryMonitor::is_complete() {
     if (pending_.empty()) return true;
     if (!is_unrecoverable()) return false;
     log_warn("cluster", "ready_without_copies",
-             "shards={} reason=\"nobody is there who could fill them\"", pending_.size());
+             "shards={} reason=\"no reachable replica can resync them\"", pending_.size());
     return true;
 }
 

@@ -14,8 +14,8 @@ using replication::ReplicaState;
 constexpr PeerId kSelf{1};
 constexpr PeerId kOther{2};
 
-/// Answers as told; only sizes() is asked for.
-class FakeCopy final : public collection::ShardClient {
+/// A replica whose health the test controls. Only sizes() is called.
+class FakeReplica final : public collection::ShardClient {
   public:
     void update(model::UpdateOperation, collection::WriteOptions,
                 Reply<model::UpdateResult>) override {}
@@ -31,7 +31,7 @@ class FakeCopy final : public collection::ShardClient {
     void sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) override {
         EXPECT_FALSE(options.stale_allowed);
         if (healthy) return reply(model::StoredSizes{});
-        reply(Error{ErrorCode::kPreconditionFailed, "not settled"});
+        reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
     }
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq>) override {}
@@ -39,120 +39,121 @@ class FakeCopy final : public collection::ShardClient {
     bool healthy = false;
 };
 
-class ReturningCopiesTest : public ::testing::Test {
+class StartupRecoveryMonitorTest : public ::testing::Test {
   protected:
-    ReturningCopiesTest() {
+    StartupRecoveryMonitorTest() {
         for (const auto shard : {kFirst, kSecond}) {
-            copies_[shard] = std::make_shared<FakeCopy>();
+            replicas_[shard] = std::make_shared<FakeReplica>();
             place(shard, ReplicaState::kActive);
         }
     }
-    void place(const GlobalShardId& shard, ReplicaState here) {
+    void place(const GlobalShardId& shard, ReplicaState local_state) {
         auto set = std::make_shared<replication::ReplicaSet>();
-        set->replicas = {{.peer = kSelf, .in_sync = here == ReplicaState::kActive, .state = here},
-                       {.peer = kOther, .in_sync = true, .state = ReplicaState::kActive}};
+        set->replicas = {
+            {.peer = kSelf, .in_sync = local_state == ReplicaState::kActive, .state = local_state},
+            {.peer = kOther, .in_sync = true, .state = ReplicaState::kActive}};
         sets_[shard] = std::move(set);
     }
     std::shared_ptr<StartupRecoveryMonitor> make(bool auto_recovery = true) {
-        StartupRecoveryMonitor::Dependencies parts;
-        parts.self = kSelf;
-        parts.own = [] { return std::vector{kFirst, kSecond}; };
-        parts.set_of = [this](const GlobalShardId& shard) { return sets_[shard]; };
-        parts.local_replica = [this](const GlobalShardId& shard) { return copies_[shard]; };
-        parts.away = [this](PeerId peer) { return away_.contains(peer); };
-        parts.cut_off = [this] { return cut_off_; };
-        parts.is_corrupt = [this](PeerId, const GlobalShardId& shard) {
+        StartupRecoveryMonitor::Dependencies deps;
+        deps.self = kSelf;
+        deps.own = [] { return std::vector{kFirst, kSecond}; };
+        deps.set_of = [this](const GlobalShardId& shard) { return sets_[shard]; };
+        deps.local_replica = [this](const GlobalShardId& shard) { return replicas_[shard]; };
+        deps.away = [this](PeerId peer) { return unreachable_.contains(peer); };
+        deps.cut_off = [this] { return partitioned_; };
+        deps.is_corrupt = [this](PeerId, const GlobalShardId& shard) {
             return corrupt_.contains(shard);
         };
-        parts.is_full = [this](const GlobalShardId&) { return full_; };
-        parts.auto_recovery = auto_recovery;
-        parts.give_up_after = patience_;
-        auto made = std::make_shared<StartupRecoveryMonitor>(std::move(parts));
-        made->collect();
-        return made;
+        deps.is_full = [this](const GlobalShardId&) { return full_; };
+        deps.auto_recovery = auto_recovery;
+        deps.give_up_after = give_up_after_;
+        auto monitor = std::make_shared<StartupRecoveryMonitor>(std::move(deps));
+        monitor->collect();
+        return monitor;
     }
-    static bool look(StartupRecoveryMonitor& replicas) {
+    static bool probe(StartupRecoveryMonitor& monitor) {
         bool looked = false;
-        replicas.look(Deadline::never(), [&] { looked = true; });
+        monitor.look(Deadline::never(), [&] { looked = true; });
         EXPECT_TRUE(looked);
-        return replicas.is_complete();
+        return monitor.is_complete();
     }
 
     static constexpr GlobalShardId kFirst{1, 7, ShardId(0)};
     static constexpr GlobalShardId kSecond{1, 7, ShardId(1)};
-    std::map<GlobalShardId, std::shared_ptr<FakeCopy>> copies_;
+    std::map<GlobalShardId, std::shared_ptr<FakeReplica>> replicas_;
     std::map<GlobalShardId, std::shared_ptr<const replication::ReplicaSet>> sets_;
-    std::set<PeerId> away_;
+    std::set<PeerId> unreachable_;
     std::set<GlobalShardId> corrupt_;
     bool full_ = false;
-    bool cut_off_ = false;
-    Duration patience_ = std::chrono::hours(1);
+    bool partitioned_ = false;
+    Duration give_up_after_ = std::chrono::hours(1);
 };
 
-TEST_F(ReturningCopiesTest, EachIsWaitedForUntilItWasHealthyOnce) {
-    const auto replicas = make();
-    EXPECT_FALSE(look(*replicas)) << "what the metadata shows is not believed";
-    copies_[kFirst]->healthy = true;
-    EXPECT_FALSE(look(*replicas));
-    copies_[kFirst]->healthy = false;
-    copies_[kSecond]->healthy = true;
-    EXPECT_TRUE(look(*replicas));
+TEST_F(StartupRecoveryMonitorTest, WaitsUntilEachReplicaWasHealthyOnce) {
+    const auto monitor = make();
+    EXPECT_FALSE(probe(*monitor)) << "the metadata alone is not trusted";
+    replicas_[kFirst]->healthy = true;
+    EXPECT_FALSE(probe(*monitor));
+    replicas_[kFirst]->healthy = false;
+    replicas_[kSecond]->healthy = true;
+    EXPECT_TRUE(probe(*monitor));
 }
 
-TEST_F(ReturningCopiesTest, ThoseThatLeaveAreNotWaitedFor) {
-    const auto replicas = make();
+TEST_F(StartupRecoveryMonitorTest, IgnoresRemovedReplicas) {
+    const auto monitor = make();
     place(kFirst, ReplicaState::kDropped);
     sets_[kSecond] = nullptr;
-    EXPECT_TRUE(look(*replicas));
+    EXPECT_TRUE(probe(*monitor));
 }
 
-TEST_F(ReturningCopiesTest, AnIndexThatCatchesUpIsWaitedForAndAListenerIsNot) {
-    copies_[kFirst]->healthy = true;
+TEST_F(StartupRecoveryMonitorTest, WaitsForIndexingReplicaButNotForListener) {
+    replicas_[kFirst]->healthy = true;
     place(kFirst, ReplicaState::kCatchingUp);
     place(kSecond, ReplicaState::kListener);
-    const auto replicas = make();
-    EXPECT_FALSE(look(*replicas));
+    const auto monitor = make();
+    EXPECT_FALSE(probe(*monitor));
     place(kFirst, ReplicaState::kActive);
-    EXPECT_TRUE(look(*replicas));
+    EXPECT_TRUE(probe(*monitor));
 }
 
-TEST_F(ReturningCopiesTest, WhereDeadCopiesStayDeadTheyAreNotWaitedFor) {
+TEST_F(StartupRecoveryMonitorTest, IgnoresDeadReplicasWithoutAutoRecovery) {
     place(kFirst, ReplicaState::kDead);
-    copies_[kSecond]->healthy = true;
-    EXPECT_FALSE(look(*make()));
-    EXPECT_TRUE(look(*make(false)));
+    replicas_[kSecond]->healthy = true;
+    EXPECT_FALSE(probe(*make()));
+    EXPECT_TRUE(probe(*make(false)));
 }
 
-TEST_F(ReturningCopiesTest, WhereNobodyCanFillThemTheyHoldNothingUpForEver) {
-    away_ = {kOther};
-    EXPECT_FALSE(look(*make())) << "it may come soon";
-    patience_ = {};
-    EXPECT_TRUE(look(*make()));
-    away_.clear();
-    patience_ = std::chrono::hours(1);
-    EXPECT_FALSE(look(*make()));
-    cut_off_ = true;
-    EXPECT_TRUE(look(*make()));
+TEST_F(StartupRecoveryMonitorTest, GivesUpWithoutRecoverySource) {
+    unreachable_ = {kOther};
+    EXPECT_FALSE(probe(*make())) << "the source may return soon";
+    give_up_after_ = {};
+    EXPECT_TRUE(probe(*make()));
+    unreachable_.clear();
+    give_up_after_ = std::chrono::hours(1);
+    EXPECT_FALSE(probe(*make()));
+    partitioned_ = true;
+    EXPECT_TRUE(probe(*make()));
 }
 
-TEST_F(ReturningCopiesTest, AReplicaWhoseSourceIsCorruptDoesNotBlockReadiness) {
-    patience_ = {};
+TEST_F(StartupRecoveryMonitorTest, ReplicaWithCorruptSourceDoesNotBlockReadiness) {
+    give_up_after_ = {};
     place(kFirst, ReplicaState::kDead);
     corrupt_ = {kFirst};
-    const auto replicas = make();
-    EXPECT_FALSE(look(*replicas)) << "the other shard can still recover";
-    copies_[kSecond]->healthy = true;
-    EXPECT_TRUE(look(*replicas));
+    const auto monitor = make();
+    EXPECT_FALSE(probe(*monitor)) << "the other shard can still recover";
+    replicas_[kSecond]->healthy = true;
+    EXPECT_TRUE(probe(*monitor));
 }
 
-TEST_F(ReturningCopiesTest, AReplicaWithoutSpaceToRecoverDoesNotBlockReadiness) {
-    patience_ = {};
+TEST_F(StartupRecoveryMonitorTest, ReplicaWithoutSpaceToRecoverDoesNotBlockReadiness) {
+    give_up_after_ = {};
     place(kFirst, ReplicaState::kDead);
-    copies_[kSecond]->healthy = true;
-    const auto replicas = make();
-    EXPECT_FALSE(look(*replicas));
+    replicas_[kSecond]->healthy = true;
+    const auto monitor = make();
+    EXPECT_FALSE(probe(*monitor));
     full_ = true;
-    EXPECT_TRUE(look(*replicas));
+    EXPECT_TRUE(probe(*monitor));
 }
 
 }  // namespace

@@ -23,7 +23,8 @@ bool MigrationBase::is_transient(const Error& error) {
            error.code == ErrorCode::kRateLimited || error.code == ErrorCode::kInternal;
 }
 
-Status MigrationBase::wait_until_merged(const meta::CollectionPtr& record, Deadline deadline) const {
+Status MigrationBase::wait_until_merged(const meta::CollectionPtr& record,
+                                        Deadline deadline) const {
     constexpr Duration kResponseTime = std::chrono::seconds(2);
     for (Duration backoff = std::chrono::milliseconds(2);; backoff *= 2) {
         const auto merged = await_reply<bool>([&](auto reply) {
@@ -36,8 +37,8 @@ Status MigrationBase::wait_until_merged(const meta::CollectionPtr& record, Deadl
 }
 
 Result<model::ScrollPage> MigrationBase::read_page(collection::ShardClient& source,
-                                                 model::ScrollRequest request,
-                                                 const collection::ReadOptions& options) {
+                                                   model::ScrollRequest request,
+                                                   const collection::ReadOptions& options) {
     for (;;) {
         request.limit = std::min<std::uint64_t>(request.limit, page_size_.points());
         auto page = await_reply<model::ScrollPage>(
@@ -54,7 +55,8 @@ Result<model::ScrollPage> MigrationBase::read_page(collection::ShardClient& sour
 }
 
 Result<bool> MigrationBase::stale_writes_drained(const ShardAddress& shard, PeerId primary,
-                                   const WritesDrainedRequest& fence, Deadline deadline) const {
+                                                 const WritesDrainedRequest& fence,
+                                                 Deadline deadline) const {
     if (primary == base_.self) {
         QD_TRY(await_reply<bool>([&](auto reply) {
             base_.when_reconciled(shard.uid, fence.applied, deadline, std::move(reply));
@@ -65,12 +67,12 @@ Result<bool> MigrationBase::stale_writes_drained(const ShardAddress& shard, Peer
     std::string body;
     append_address(shard, body);
     append_writes_drained_request(fence, body);
-    QD_ASSIGN(const auto answer, await_reply<std::string>([&](auto reply) {
+    QD_ASSIGN(const auto response, await_reply<std::string>([&](auto reply) {
                   base_.calls->call(primary, CallKind::kWritesDrained, std::move(body), deadline,
                                     std::move(reply));
               }));
-    QD_ASSIGN(const auto clear, decode_number_response(answer));
-    return clear != 0;
+    QD_ASSIGN(const auto drained, decode_number_response(response));
+    return drained != 0;
 }
 
 }  // namespace qdrantd::cluster

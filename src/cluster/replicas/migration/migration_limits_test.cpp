@@ -27,7 +27,7 @@ std::size_t rounds_until_done(const MigrationCatchUp& catch_up, std::size_t back
     return rounds;
 }
 
-TEST(MigrationLimits, UpsertsAreBoundedByTheSizeOfTheirVectors) {
+TEST(MigrationLimits, BoundsUpsertsByVectorSize) {
     const auto upserts = split_into_upserts(records_of_size(7, kMigrationBatchBytes * 3 / 10));
     ASSERT_EQ(upserts.size(), 3U);
     EXPECT_EQ(upserts.front().points.size(), 3U);
@@ -35,7 +35,7 @@ TEST(MigrationLimits, UpsertsAreBoundedByTheSizeOfTheirVectors) {
     EXPECT_EQ(split_into_upserts(records_of_size(2, 2 * kMigrationBatchBytes)).size(), 2U);
 }
 
-TEST(MigrationLimits, PagesGrowForSmallPointsAndShrinkForLargeOnesOrAfterAFailure) {
+TEST(MigrationLimits, AdaptsPageSizeToPointSizeAndFailures) {
     MigrationPageSize size;
     for (int page = 0; page < 8; ++page)
         size.observe(records_of_size(size.points(), 16));
@@ -47,7 +47,7 @@ TEST(MigrationLimits, PagesGrowForSmallPointsAndShrinkForLargeOnesOrAfterAFailur
     EXPECT_FALSE(size.shrink());
 }
 
-TEST(MigrationLimits, CatchingUpEndsHoweverFastWritesArrive) {
+TEST(MigrationLimits, CatchUpEndsAtAnyWriteRate) {
     const MigrationCatchUp catch_up;
     EXPECT_EQ(rounds_until_done(catch_up, 10'000, 0.1), 3U);
     EXPECT_EQ(rounds_until_done(catch_up, 10'000, 0.999), MigrationCatchUp::kRoundsMax);
@@ -55,7 +55,7 @@ TEST(MigrationLimits, CatchingUpEndsHoweverFastWritesArrive) {
     EXPECT_EQ(rounds_until_done(catch_up, 10'000, 3.0), 2U);
 }
 
-TEST(MigrationLimits, AMigrationThatFellBehindHoldsWritesSoonerAndLonger) {
+TEST(MigrationLimits, HoldsWritesSoonerAndLongerAfterFallingBehind) {
     MigrationCatchUp catch_up;
     catch_up.fell_behind();
     EXPECT_EQ(rounds_until_done(catch_up, 10'000, 3.0), 0U);

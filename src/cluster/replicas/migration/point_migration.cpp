@@ -15,27 +15,27 @@ namespace {
 
 using meta::ShardStage;
 
-constexpr std::size_t kBatch = MigrationPageSize::kPointsMax;
+constexpr std::size_t kRecopyBatchPoints = MigrationPageSize::kPointsMax;
 /// The log is followed during the scan, so that it is not truncated before the scan ends.
 constexpr std::size_t kPagesPerFollow = 32;
-constexpr Duration kPart = std::chrono::seconds(30);
+constexpr Duration kMigrationRequestTimeout = std::chrono::seconds(30);
 constexpr Duration kMigrationProposalTimeout = std::chrono::seconds(10);
 /// How long peers may take to confirm that they hold no unmerged writes.
-constexpr Duration kMergedWithin = std::chrono::seconds(1);
-constexpr Duration kPause = std::chrono::milliseconds(5);
+constexpr Duration kMergeCheckTimeout = std::chrono::seconds(1);
+constexpr Duration kMigrationPollInterval = std::chrono::milliseconds(5);
 
-Error over() { return {ErrorCode::kCancelled, "the transfer is not listed any more"}; }
+Error transfer_ended_error() { return {ErrorCode::kCancelled, "the transfer is no longer listed"}; }
 
-/// Which points of the source are copied.
+/// Returns the filter that selects the points to copy.
 Result<std::optional<model::Filter>> filter_of(const meta::Transfer& transfer) {
     if (transfer.filter.empty()) return std::optional<model::Filter>();
-    QD_ASSIGN(auto chosen, model::read_wire<model::CountRequest>(transfer.filter));
-    return std::move(chosen.filter);
+    QD_ASSIGN(auto request, model::read_wire<model::CountRequest>(transfer.filter));
+    return std::move(request.filter);
 }
 
 }  // namespace
 
-/// The transfer as the newest metadata has it.
+/// The transfer according to the latest metadata.
 struct PointMigration::CurrentState {
     std::shared_ptr<const consensus::MetaSnapshot> published;
     std::string name;
@@ -43,52 +43,55 @@ struct PointMigration::CurrentState {
     CollectionRegistry::CollectionPtr collection;
     meta::ShardPlacement source, target;
     std::optional<model::Filter> filter;
-    Client here;  // the copy of the source on this peer
-    Client into;  // all copies of the target
-    /// It is to be as the source is; else it has points of its own, which stay.
+    Client local_source;   // the replica of the source on this peer
+    Client target_client;  // routes to the replicas of the target
+    /// Whether the target must mirror the source. Otherwise it has its own points, which stay.
     [[nodiscard]] bool mirrors() const { return target.stage != ShardStage::kActive; }
-    /// Of a part of the work: no point may be missed, seen by others or not.
-    [[nodiscard]] collection::ReadOptions reading() const {
+    /// Reads include deferred points, because the migration must not miss any.
+    [[nodiscard]] collection::ReadOptions read_options() const {
         collection::ReadOptions options;
-        options.deadline = Deadline::after(kPart);
-        options.include_deferred = collection->config()->optimizers.prevent_unoptimized.value_or(false);
+        options.deadline = Deadline::after(kMigrationRequestTimeout);
+        options.include_deferred =
+            collection->config()->optimizers.prevent_unoptimized.value_or(false);
         return options;
     }
 };
 
 Result<PointMigration::CurrentState> PointMigration::current_state() const {
     QD_TRY(check_cancelled());
-    CurrentState now;
-    now.published = deps_.log->published();
-    now.collection = deps_.registry->find(shard_.uid, shard_.incarnation);
-    for (const auto& [name, record] : now.published->state.collections()) {
+    CurrentState current;
+    current.published = deps_.log->published();
+    current.collection = deps_.registry->find(shard_.uid, shard_.incarnation);
+    for (const auto& [name, record] : current.published->state.collections()) {
         if (record->uid != shard_.uid || record->incarnation != shard_.incarnation) continue;
-        const auto listed = std::find_if(record->transfers.begin(), record->transfers.end(),
-                                         [this](const auto& one) { return one.key == key_; });
-        if (listed == record->transfers.end() || !now.collection) return over();
-        now.name = name;
-        now.record = record;
-        QD_ASSIGN(now.filter, filter_of(*listed));
+        const auto listed =
+            std::find_if(record->transfers.begin(), record->transfers.end(),
+                         [this](const auto& transfer) { return transfer.key == key_; });
+        if (listed == record->transfers.end() || !current.collection) return transfer_ended_error();
+        current.name = name;
+        current.record = record;
+        QD_ASSIGN(current.filter, filter_of(*listed));
         for (const auto& placement : record->shards) {
-            if (placement.shard == key_.shard) now.source = placement;
-            if (placement.shard == *key_.to_shard) now.target = placement;
+            if (placement.shard == key_.shard) current.source = placement;
+            if (placement.shard == *key_.to_shard) current.target = placement;
         }
-        now.here = now.collection->here(key_.shard);
-        now.into = now.collection->shard(*key_.to_shard);
-        if (now.here && now.into) return now;
-        return Error{ErrorCode::kUnavailable, "the shards are not known here yet"};
+        current.local_source = current.collection->here(key_.shard);
+        current.target_client = current.collection->shard(*key_.to_shard);
+        if (current.local_source && current.target_client) return current;
+        return Error{ErrorCode::kUnavailable,
+                     "this peer does not know the source and target shards yet"};
     }
-    return over();
+    return transfer_ended_error();
 }
 
 Status PointMigration::run() {
     for (;;) {
-        QD_ASSIGN(const auto now, current_state());
-        switch (now.target.stage) {
+        QD_ASSIGN(const auto current, current_state());
+        switch (current.target.stage) {
             case ShardStage::kAbandoned:
-                return over();
+                return transfer_ended_error();
             case ShardStage::kClosing:
-                // Of an earlier try: others must be able to write.
+                // An earlier attempt left writes held, so release them first.
                 QD_TRY(step(ShardStage::kClosing, ShardStage::kPartial));
                 break;
             case ShardStage::kPartial:
@@ -96,12 +99,14 @@ Status PointMigration::run() {
                 QD_TRY(cut_over());
                 break;
             case ShardStage::kActiveRead: {
-                // Who reads by older keys finds everything in the source until then.
-                const auto shown = await_reply<bool>([&](Reply<bool> reply) {
-                    deps_.when_applied_on_peers(*now.published, Deadline::after(kMigrationProposalTimeout),
-                                      [reply = std::move(reply)]() mutable { reply(true); });
+                // Until a peer has applied this stage, it reads from the source, which has
+                // everything.
+                const auto applied = await_reply<bool>([&](Reply<bool> reply) {
+                    deps_.when_applied_on_peers(
+                        *current.published, Deadline::after(kMigrationProposalTimeout),
+                        [reply = std::move(reply)]() mutable { reply(true); });
                 });
-                if (!shown.ok()) return shown.error();
+                if (!applied.ok()) return applied.error();
                 QD_TRY(step(ShardStage::kActiveRead, ShardStage::kActive));
                 return {};
             }
@@ -113,21 +118,21 @@ Status PointMigration::run() {
     }
 }
 
-/// Until the target lacks little, or following the log no longer helps.
+/// Copies until the target lacks little, or until following the log no longer helps.
 Status PointMigration::fill() {
-    QD_ASSIGN(const auto now, current_state());
-    QD_TRY(check_source(now));
-    if (!copied_) QD_TRY(copy_all(now));
-    // Checked before writes are held, too, so that a peer that stays away does not disturb them.
-    auto merged = wait_until_merged(now.record, Deadline::after(kMergedWithin));
-    if (merged.ok() && now.mirrors()) return catch_up_.run([this] { return catch_up(); });
-    // An active target needs only the points that exist by now.
+    QD_ASSIGN(const auto current, current_state());
+    QD_TRY(check_source(current));
+    if (!copied_) QD_TRY(copy_all(current));
+    // Also checked before writes are held, so that an unreachable peer does not delay them.
+    auto merged = wait_until_merged(current.record, Deadline::after(kMergeCheckTimeout));
+    if (merged.ok() && current.mirrors()) return catch_up_.run([this] { return catch_up(); });
+    // An active target needs only the points that exist now.
     QD_TRY(catch_up());
     return merged;
 }
 
-Status PointMigration::check_source(const CurrentState& now) {
-    const auto* replica = now.source.set.find(deps_.self);
+Status PointMigration::check_source(const CurrentState& current) {
+    const auto* replica = current.source.set.find(deps_.self);
     if (replica == nullptr || !replica->in_sync)
         return Error{ErrorCode::kUnavailable, "the source replica on this peer is not in sync"};
     // A resync may have replaced the log that `covered_` refers to.
@@ -136,190 +141,208 @@ Status PointMigration::check_source(const CurrentState& now) {
 }
 
 Result<std::size_t> PointMigration::catch_up() {
-    QD_ASSIGN(const auto now, current_state());
+    QD_ASSIGN(const auto current, current_state());
     QD_ASSIGN(const auto end, await_reply<shard::ShardInfo>([&](auto reply) {
-                  now.here->info({Deadline::after(kPart)}, std::move(reply));
+                  current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
+                                             std::move(reply));
               }));
     std::size_t touched = 0;
     while (covered_ < end.applied) {
         QD_TRY(current_state());
         const auto before = covered_;
-        QD_ASSIGN(const auto more, follow(now));
+        QD_ASSIGN(const auto more, follow(current));
         touched += more;
         if (covered_ == before) break;
     }
     return touched;
 }
 
-Status PointMigration::copy_all(const CurrentState& now) {
+Status PointMigration::copy_all(const CurrentState& current) {
     const auto count = [&](const Client& client, std::optional<model::Filter> filter) {
         return await_reply<std::uint64_t>([&](auto reply) {
-            client->count({std::move(filter), true}, now.reading(), std::move(reply));
+            client->count({std::move(filter), true}, current.read_options(), std::move(reply));
         });
     };
-    QD_ASSIGN(const auto all, count(now.here, now.filter));
-    *stage_.lock() = {TransferStage::Kind::kSending, SystemClock::instance().now(), 0, all};
-    log_info("cluster", "points_copied", "collection={:?} from={} to={} points={}", now.name,
-             key_.shard.value, key_.to_shard->value, all);
-    if (now.mirrors()) {
-        // What an earlier try left may be gone from the source by now.
-        QD_ASSIGN(const auto left, count(now.into, std::nullopt));
+    QD_ASSIGN(const auto total, count(current.local_source, current.filter));
+    *stage_.lock() = {TransferStage::Kind::kSending, SystemClock::instance().now(), 0, total};
+    log_info("cluster", "point_migration_started", "collection={:?} from={} to={} points={}",
+             current.name, key_.shard.value, key_.to_shard->value, total);
+    if (current.mirrors()) {
+        // Points from an earlier attempt may have been deleted from the source since.
+        QD_ASSIGN(const auto present, count(current.target_client, std::nullopt));
         const auto emptied =
-            left == 0 ? Result<model::UpdateResult>(model::UpdateResult{})
-                      : await_reply<model::UpdateResult>([&](auto reply) {
-                            now.into->update(model::DeletePoints{model::Filter{}},
-                                             {true, Deadline::after(kPart), {}}, std::move(reply));
-                        });
+            present == 0
+                ? Result<model::UpdateResult>(model::UpdateResult{})
+                : await_reply<model::UpdateResult>([&](auto reply) {
+                      current.target_client->update(
+                          model::DeletePoints{model::Filter{}},
+                          {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
+                  });
         if (!emptied.ok()) return emptied.error();
     }
     QD_ASSIGN(const auto before, await_reply<shard::ShardInfo>([&](auto reply) {
-                  now.here->info({Deadline::after(kPart)}, std::move(reply));
+                  current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
+                                             std::move(reply));
               }));
     model::ScrollRequest request;
-    request.limit = kBatch;
-    request.filter = now.filter;
+    request.limit = kRecopyBatchPoints;
+    request.filter = current.filter;
     request.with_vector = model::VectorSelector::all();
     covered_ = before.applied;
     for (std::size_t pages = 1;; ++pages) {
         QD_TRY(current_state());
-        QD_ASSIGN(auto page, read_page(*now.here, request, now.reading()));
+        QD_ASSIGN(auto page, read_page(*current.local_source, request, current.read_options()));
         const auto points = page.points.size();
-        QD_TRY(put(now, std::move(page.points)));
+        QD_TRY(put(current, std::move(page.points)));
         stage_.lock()->done += points;
         request.offset = page.next_offset;
         if (!request.offset) break;
-        if (pages % kPagesPerFollow == 0) QD_TRY(follow(now));
+        if (pages % kPagesPerFollow == 0) QD_TRY(follow(current));
     }
     copied_ = true;
     return {};
 }
 
-Result<std::size_t> PointMigration::follow(const CurrentState& now) {
-    const auto copy = now.collection->replica(key_.shard);
-    if (!copy) return Error{ErrorCode::kUnavailable, "the shard is not here"};
-    auto appended = copy->changed_since(covered_);
+Result<std::size_t> PointMigration::follow(const CurrentState& current) {
+    const auto replica = current.collection->replica(key_.shard);
+    if (!replica)
+        return Error{ErrorCode::kUnavailable,
+                     fmt::format("shard {} of `{}` is not open on this peer", key_.shard.value,
+                                 current.name)};
+    auto appended = replica->changed_since(covered_);
     // The log was truncated, so the next attempt scans again.
     if (!appended.ok() && appended.error().code == ErrorCode::kNotFound) copied_ = false;
     QD_ASSIGN(const auto changed, std::move(appended));
-    for (std::size_t at = 0; at < changed.ids.size(); at += kBatch) {
-        const auto end = std::min(at + kBatch, changed.ids.size());
-        QD_TRY(recopy_points(now, {changed.ids.begin() + static_cast<std::ptrdiff_t>(at),
-                           changed.ids.begin() + static_cast<std::ptrdiff_t>(end)}));
+    for (std::size_t offset = 0; offset < changed.ids.size(); offset += kRecopyBatchPoints) {
+        const auto end = std::min(offset + kRecopyBatchPoints, changed.ids.size());
+        QD_TRY(recopy_points(current, {changed.ids.begin() + static_cast<std::ptrdiff_t>(offset),
+                                       changed.ids.begin() + static_cast<std::ptrdiff_t>(end)}));
     }
     covered_ = changed.until;
     return changed.ids.size();
 }
 
-/// Gives the target the state of now of these points.
-Status PointMigration::recopy_points(const CurrentState& now, const std::vector<model::PointId>& ids) {
-    model::ScrollRequest chosen;
-    chosen.limit = ids.size();
-    chosen.filter.emplace().must.emplace_back(model::HasIdCondition{ids});
-    if (now.filter) {
-        chosen.filter->must.emplace_back(
-            model::SubFilter{std::make_shared<model::Filter>(*now.filter)});
+/// Copies the current state of these points to the target.
+Status PointMigration::recopy_points(const CurrentState& current,
+                                     const std::vector<model::PointId>& ids) {
+    model::ScrollRequest request;
+    request.limit = ids.size();
+    request.filter.emplace().must.emplace_back(model::HasIdCondition{ids});
+    if (current.filter) {
+        request.filter->must.emplace_back(
+            model::SubFilter{std::make_shared<model::Filter>(*current.filter)});
     }
-    chosen.with_vector = model::VectorSelector::all();
+    request.with_vector = model::VectorSelector::all();
     std::set<model::PointId> missing(ids.begin(), ids.end());
     do {
-        QD_ASSIGN(auto found, read_page(*now.here, chosen, now.reading()));
-        for (const auto& point : found.points)
+        QD_ASSIGN(auto page, read_page(*current.local_source, request, current.read_options()));
+        for (const auto& point : page.points)
             missing.erase(point.id);
-        QD_TRY(put(now, std::move(found.points)));
-        chosen.offset = found.next_offset;
-    } while (chosen.offset);
-    if (now.mirrors()) {
-        std::vector<model::PointId> gone(missing.begin(), missing.end());
-        // Most may be of no concern to the target, whose log they would only fill.
-        QD_ASSIGN(const auto left, await_reply<std::vector<model::Record>>([&](auto reply) {
-                      now.into->retrieve({gone, {}, {}}, now.reading(), std::move(reply));
+        QD_TRY(put(current, std::move(page.points)));
+        request.offset = page.next_offset;
+    } while (request.offset);
+    if (current.mirrors()) {
+        std::vector<model::PointId> deleted(missing.begin(), missing.end());
+        // Most of these points may never have reached the target, and would only fill its log.
+        QD_ASSIGN(const auto present, await_reply<std::vector<model::Record>>([&](auto reply) {
+                      current.target_client->retrieve({deleted, {}, {}}, current.read_options(),
+                                                      std::move(reply));
                   }));
-        gone.clear();
-        for (const auto& point : left)
-            gone.push_back(point.id);
-        const auto removed = gone.empty() ? Result<model::UpdateResult>(model::UpdateResult{})
-                                          : await_reply<model::UpdateResult>([&](auto reply) {
-                                                now.into->update(model::DeletePoints{gone},
-                                                                 {true, Deadline::after(kPart), {}},
-                                                                 std::move(reply));
-                                            });
+        deleted.clear();
+        for (const auto& point : present)
+            deleted.push_back(point.id);
+        const auto removed =
+            deleted.empty()
+                ? Result<model::UpdateResult>(model::UpdateResult{})
+                : await_reply<model::UpdateResult>([&](auto reply) {
+                      current.target_client->update(
+                          model::DeletePoints{deleted},
+                          {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
+                  });
         if (!removed.ok()) return removed.error();
     }
     return {};
 }
 
-Status PointMigration::put(const CurrentState& now, std::vector<model::Record> records) {
+Status PointMigration::put(const CurrentState& current, std::vector<model::Record> records) {
     for (auto& upsert : split_into_upserts(std::move(records))) {
-        if (!now.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
+        if (!current.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
         QD_ASSIGN(const auto done, await_reply<model::UpdateResult>([&](auto reply) {
-                      now.into->update(std::move(upsert), {true, Deadline::after(kPart), {}},
-                                       std::move(reply));
+                      current.target_client->update(
+                          std::move(upsert), {true, Deadline::after(kMigrationRequestTimeout), {}},
+                          std::move(reply));
                   }));
         if (done.status != model::UpdateStatus::kCompleted)
-            return Error{ErrorCode::kTimeout, "the target does not apply in time"};
+            return Error{ErrorCode::kTimeout,
+                         "the target shard did not apply migrated points in time"};
     }
     return {};
 }
 
-/// Writes in the target's place wait from the first step to the last.
+/// Writes for the target are held from the first step to the last.
 Status PointMigration::cut_over() {
     QD_TRY(step(ShardStage::kPartial, ShardStage::kClosing));
-    std::uint64_t closed_by = 0;
-    auto rest = copy_final_changes(closed_by);
-    if (rest.ok()) return step(ShardStage::kClosing, ShardStage::kActiveRead, closed_by);
-    const auto opened = step(ShardStage::kClosing, ShardStage::kPartial);
-    if (!opened.ok()) log_info("cluster", "still_closed", "error={:?}", describe(opened.error()));
-    return rest;
+    std::uint64_t fence_version = 0;
+    auto copied = copy_final_changes(fence_version);
+    if (copied.ok()) return step(ShardStage::kClosing, ShardStage::kActiveRead, fence_version);
+    const auto reopened = step(ShardStage::kClosing, ShardStage::kPartial);
+    if (!reopened.ok())
+        log_info("cluster", "write_fence_not_lifted", "uid={} shard={} error={:?}", shard_.uid,
+                 shard_.shard.value, describe(reopened.error()));
+    return copied;
 }
 
-Status PointMigration::copy_final_changes(std::uint64_t& closed_by) {
+Status PointMigration::copy_final_changes(std::uint64_t& fence_version) {
     const auto deadline = Deadline::after(catch_up_.hold());
-    QD_ASSIGN(const auto now, current_state());
-    QD_TRY(check_source(now));
+    QD_ASSIGN(const auto current, current_state());
+    QD_TRY(check_source(current));
     if (!copied_) return Error{ErrorCode::kUnavailable, "the source replica was resynced"};
-    closed_by = now.source.min_keys_version;
-    QD_TRY(wait_for_stale_writes(closed_by, now.published->index, deadline));
-    QD_TRY(wait_until_merged(now.record, Deadline::after(kMergedWithin)));
-    // Behind everything that was let in before. It names nothing, so it changes nothing; other
-    // peers refuse an empty list of points.
-    const auto source = now.collection->shard(key_.shard);
+    fence_version = current.source.min_keys_version;
+    QD_TRY(wait_for_stale_writes(fence_version, current.published->index, deadline));
+    QD_TRY(wait_until_merged(current.record, Deadline::after(kMergeCheckTimeout)));
+    // This no-op write is ordered after every write that was admitted earlier. It deletes no
+    // vectors, because other peers would reject an empty list of points.
+    const auto source = current.collection->shard(key_.shard);
     QD_ASSIGN(const auto last, await_reply<model::UpdateResult>([&](auto reply) {
                   source->update(model::DeleteVectors{}, {true, deadline, {}}, std::move(reply));
               }));
-    if (!last.operation_id) return Error{ErrorCode::kTimeout, "the source does not log in time"};
+    if (!last.operation_id)
+        return Error{ErrorCode::kTimeout, "the source shard did not log the barrier write in time"};
     while (covered_.value < *last.operation_id) {
         if (deadline.passed()) {
             catch_up_.fell_behind();
-            return Error{ErrorCode::kTimeout, "the last points took too long"};
+            return Error{ErrorCode::kTimeout, "timed out copying the final changes"};
         }
         const auto before = covered_;
-        QD_TRY(follow(now));
-        if (covered_ == before) pause(kPause);
+        QD_TRY(follow(current));
+        if (covered_ == before) pause(kMigrationPollInterval);
     }
     return {};
 }
 
 Status PointMigration::wait_for_stale_writes(std::uint64_t keys_version, std::uint64_t index,
-                                    Deadline deadline) {
+                                             Deadline deadline) {
     while (!deadline.passed()) {
-        QD_ASSIGN(const auto now, current_state());
-        const auto clear = stale_writes_drained({shard_.uid, shard_.incarnation, key_.shard},
-                                    now.source.set.primary, {index, keys_version}, deadline);
-        if (clear.ok() && *clear) return {};
-        pause(kPause);
+        QD_ASSIGN(const auto current, current_state());
+        const auto drained =
+            stale_writes_drained({shard_.uid, shard_.incarnation, key_.shard},
+                                 current.source.set.primary, {index, keys_version}, deadline);
+        if (drained.ok() && *drained) return {};
+        pause(kMigrationPollInterval);
     }
-    return Error{ErrorCode::kTimeout, "earlier writes to the source did not end in time"};
+    return Error{ErrorCode::kTimeout, "earlier writes to the source did not finish in time"};
 }
 
 Status PointMigration::step(ShardStage before, ShardStage stage, std::uint64_t min_keys_version) {
-    QD_ASSIGN(const auto now, current_state());
-    meta::SetShardStage change{now.name, shard_.incarnation, key_, before, stage, min_keys_version};
+    QD_ASSIGN(const auto current, current_state());
+    meta::SetShardStage change{current.name, shard_.incarnation, key_, before,
+                               stage,        min_keys_version};
     QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
                   deps_.log->propose(std::move(change), Deadline::after(kMigrationProposalTimeout),
-                                      std::move(reply));
+                                     std::move(reply));
               }));
-    log_info("cluster", "shard_stage", "collection={:?} shard={} stage={} done={}", now.name,
-             key_.to_shard->value, static_cast<int>(stage), done);
+    log_info("cluster", "point_migration_stage", "collection={:?} shard={} stage={} done={}",
+             current.name, key_.to_shard->value, static_cast<int>(stage), done);
     if (done) return {};
     return Error{ErrorCode::kUnavailable, "the target's stage has changed meanwhile"};
 }

@@ -15,12 +15,13 @@ constexpr Duration kMigrationBackoffMin = std::chrono::milliseconds(500);
 constexpr Duration kMigrationBackoffMax = std::chrono::seconds(30);
 constexpr Duration kSchedulerProposalTimeout = std::chrono::seconds(5);
 
-TimePoint scheduler_now() { return SystemClock::instance().scheduler_now(); }
+TimePoint scheduler_now() { return SystemClock::instance().now(); }
 
 }  // namespace
 
-PointMigrationScheduler::PointMigrationScheduler(const Dependencies& parts)
-    : deps_(parts), pool_({.name = "points", .threads = parts.concurrency_max + 1, .queue_capacity = 64}) {
+PointMigrationScheduler::PointMigrationScheduler(const Dependencies& dependencies)
+    : deps_(dependencies),
+      pool_({.name = "points", .threads = dependencies.concurrency_max + 1, .queue_capacity = 64}) {
     deps_.copy.stopping = [this] { return stopping_.load(); };
 }
 
@@ -51,12 +52,12 @@ void PointMigrationScheduler::schedule() {
 
 bool PointMigrationScheduler::has_work() const {
     const auto published = deps_.copy.log->published();
-    const auto& all = published->state.collections();
-    if (std::any_of(all.begin(), all.end(),
-                    [](const auto& one) { return !one.second->transfers.empty(); }))
+    const auto& collections = published->state.collections();
+    if (std::any_of(collections.begin(), collections.end(),
+                    [](const auto& entry) { return !entry.second->transfers.empty(); }))
         return true;
-    // Looks forget transfers that are over. A copy that is still known would go on where it was
-    // when its transfer is begun anew, and leave out all points before.
+    // A poll must still run to forget finished transfers. Otherwise a transfer that is started
+    // again would resume the old migration and skip all points before its position.
     const std::lock_guard lock(mutex_);
     return !migrations_.empty() || !log_end_at_start_.empty();
 }
@@ -75,56 +76,61 @@ void PointMigrationScheduler::start_migrations(const consensus::MetaSnapshot& pu
             const auto& key = transfer.key;
             if (!key.to_shard || key.from != deps_.copy.self) continue;
             const GlobalShardId shard{record->uid, record->incarnation, key.shard};
-            const Name copying(shard, *key.to_shard);
-            listed.insert(copying);
-            auto& one = migrations_[copying];
-            if (!one.copy) one.copy = std::make_shared<PointMigration>(deps_.copy, shard, key);
+            const Name migration_name(shard, *key.to_shard);
+            listed.insert(migration_name);
+            auto& entry = migrations_[migration_name];
+            if (!entry.migration)
+                entry.migration = std::make_shared<PointMigration>(deps_.copy, shard, key);
         }
     }
-    // One that runs finds by itself that it is over.
-    std::erase_if(migrations_, [&](const auto& one) {
-        return !one.second.running && !listed.contains(one.first);
+    // A running migration notices by itself that its transfer has ended.
+    std::erase_if(migrations_, [&](const auto& entry) {
+        return !entry.second.running && !listed.contains(entry.first);
     });
     auto running = std::count_if(migrations_.begin(), migrations_.end(),
-                                 [](const auto& one) { return one.second.running; });
-    for (auto& [name, one] : migrations_) {
-        if (one.running || one.retry_at > scheduler_now() ||
+                                 [](const auto& entry) { return entry.second.running; });
+    for (auto& [name, entry] : migrations_) {
+        if (entry.running || entry.retry_at > scheduler_now() ||
             running >= static_cast<std::ptrdiff_t>(deps_.concurrency_max))
             continue;
-        one.running = pool_.post([this, name = name, copy = one.copy] { run(name, copy); }).ok();
-        if (one.running) ++running;
+        entry.running =
+            pool_.post([this, name = name, migration = entry.migration] { run(name, migration); })
+                .ok();
+        if (entry.running) ++running;
     }
 }
 
-void PointMigrationScheduler::run(const Name& name, const std::shared_ptr<PointMigration>& copy) {
-    const auto done = copy->run();
-    const bool over = done.ok() || done.error().code == ErrorCode::kCancelled;
-    if (!over && !stopping_) {
-        log_info("cluster", "points_not_copied", "from={} to={} error={:?}", name.first.shard.value,
-                 name.second.value, describe(done.error()));
+void PointMigrationScheduler::run(const Name& name,
+                                  const std::shared_ptr<PointMigration>& migration) {
+    const auto done = migration->run();
+    const bool finished = done.ok() || done.error().code == ErrorCode::kCancelled;
+    if (!finished && !stopping_) {
+        log_info("cluster", "point_migration_failed", "uid={} from={} to={} error={:?}",
+                 name.first.uid, name.first.shard.value, name.second.value, describe(done.error()));
     }
     const std::lock_guard lock(mutex_);
-    // It may be listed again by now, as another transfer.
-    if (over) {
+    // The same shards may be listed again by now, as a new transfer.
+    if (finished) {
         migrations_.erase(name);
         return;
     }
-    auto& one = migrations_[name];
-    one.running = false;
-    one.pause = std::min(std::max(one.pause * 2, kMigrationBackoffMin), kMigrationBackoffMax);
-    one.retry_at = scheduler_now() + one.pause;
+    auto& entry = migrations_[name];
+    entry.running = false;
+    entry.pause = std::min(std::max(entry.pause * 2, kMigrationBackoffMin), kMigrationBackoffMax);
+    entry.retry_at = scheduler_now() + entry.pause;
 }
 
-std::optional<TransferStage> PointMigrationScheduler::stage_of(const GlobalShardId& shard, ShardId to) const {
+std::optional<TransferStage> PointMigrationScheduler::stage_of(const GlobalShardId& shard,
+                                                               ShardId to) const {
     const std::lock_guard lock(mutex_);
     const auto found = migrations_.find({shard, to});
     if (found == migrations_.end() || !found->second.running) return std::nullopt;
-    auto stage = found->second.copy->stage();
+    auto stage = found->second.migration->stage();
     if (stage.since == TimePoint()) return std::nullopt;
     return stage;
 }
 
-/// A copy has its data once its log grows: from the files that came, or from the other's log.
+/// A replica has received its data once its log grows, from a snapshot or from the primary's log.
 void PointMigrationScheduler::propose_filled_transfers(const consensus::MetaSnapshot& published) {
     std::set<GlobalShardId> listed;
     for (const auto& [name, record] : published.state.collections()) {
@@ -133,19 +139,22 @@ void PointMigrationScheduler::propose_filled_transfers(const consensus::MetaSnap
             if (key.to_shard || key.to != deps_.copy.self || transfer.filled) continue;
             const GlobalShardId shard{record->uid, record->incarnation, key.shard};
             listed.insert(shard);
-            const auto here = deps_.copy.registry->find(shard.uid, shard.incarnation);
-            const auto copy = here ? here->replica(key.shard) : nullptr;
-            const auto report = copy ? copy->report() : std::nullopt;
+            const auto local_collection = deps_.copy.registry->find(shard.uid, shard.incarnation);
+            const auto replica = local_collection ? local_collection->replica(key.shard) : nullptr;
+            const auto report = replica ? replica->report() : std::nullopt;
             if (!report || deps_.filling(shard)) continue;
-            const auto before = log_end_at_start_.try_emplace(shard, report->appended.seq).first->second;
+            const auto before =
+                log_end_at_start_.try_emplace(shard, report->appended.seq).first->second;
             if (report->appended.seq <= before) continue;
             deps_.copy.log->propose(meta::MarkTransferFilled{name, record->incarnation, key},
-                                     Deadline::after(kSchedulerProposalTimeout), [](const Result<bool>& done) {
-                                         ignore_result(done, "told again at the next look");
-                                     });
+                                    Deadline::after(kSchedulerProposalTimeout),
+                                    [](const Result<bool>& done) {
+                                        ignore_result(done, "the next poll proposes it again");
+                                    });
         }
     }
-    std::erase_if(log_end_at_start_, [&](const auto& one) { return !listed.contains(one.first); });
+    std::erase_if(log_end_at_start_,
+                  [&](const auto& entry) { return !listed.contains(entry.first); });
 }
 
 }  // namespace qdrantd::cluster

@@ -6,36 +6,38 @@
 namespace qdrantd::cluster {
 
 PeerHeartbeat LeaseClient::make_request(const std::vector<ShardReport>& shards, std::uint64_t term,
-                              std::uint64_t applied, TimePoint now) {
+                                        std::uint64_t applied, TimePoint now) {
     const std::lock_guard lock(mutex_);
-    PeerHeartbeat standing;
-    standing.lease = holder_.make_request(self_, now, applied);
-    standing.start = start_;
-    standing.shutting_down = shutting_down_;
-    // Whole where it leaves: an older leader takes it for that in any case.
-    if (term != term_ || full_report_due_ || shutting_down_ || now - last_full_report_ >= kFullReportInterval) {
+    PeerHeartbeat heartbeat;
+    heartbeat.lease = holder_.make_request(self_, now, applied);
+    heartbeat.start = start_;
+    heartbeat.shutting_down = shutting_down_;
+    // A shutdown sends a full report, because an older leader reads its flag as one anyway.
+    if (term != term_ || full_report_due_ || shutting_down_ ||
+        now - last_full_report_ >= kFullReportInterval) {
         term_ = term;
         full_report_due_ = false;
         last_full_report_ = now;
         last_sent_.clear();
-        standing.is_full_report = shards.size() <= kReportsMax;
+        heartbeat.is_full_report = shards.size() <= kReportsMax;
     }
     for (const auto& shard : shards) {
-        const auto told = last_sent_.find(shard.shard);
-        if (told == last_sent_.end() || told->second != shard.report) standing.shards.push_back(shard);
+        const auto sent = last_sent_.find(shard.shard);
+        if (sent == last_sent_.end() || sent->second != shard.report)
+            heartbeat.shards.push_back(shard);
     }
-    if (standing.shards.size() > kReportsMax) {
-        // The others follow: what is left out stays untold.
-        auto first = std::find_if(standing.shards.begin(), standing.shards.end(),
-                                  [&](const auto& one) { return one.shard >= next_; });
-        if (first == standing.shards.end()) first = standing.shards.begin();
-        std::rotate(standing.shards.begin(), first, standing.shards.end());
-        next_ = standing.shards[kReportsMax].shard;
-        standing.shards.resize(kReportsMax);
+    if (heartbeat.shards.size() > kReportsMax) {
+        // The omitted reports are not recorded as sent, so later heartbeats carry them.
+        auto first = std::find_if(heartbeat.shards.begin(), heartbeat.shards.end(),
+                                  [&](const auto& report) { return report.shard >= next_; });
+        if (first == heartbeat.shards.end()) first = heartbeat.shards.begin();
+        std::rotate(heartbeat.shards.begin(), first, heartbeat.shards.end());
+        next_ = heartbeat.shards[kReportsMax].shard;
+        heartbeat.shards.resize(kReportsMax);
     }
-    for (const auto& shard : standing.shards)
+    for (const auto& shard : heartbeat.shards)
         last_sent_[shard.shard] = shard.report;
-    return standing;
+    return heartbeat;
 }
 
 void LeaseClient::on_grant(const replication::LeaseGrant& grant, TimePoint now) {

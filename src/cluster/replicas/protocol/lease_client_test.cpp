@@ -8,83 +8,87 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::kLeaseRenewalInterval;
 using replication::kLeaseDuration;
+using replication::kLeaseRenewalInterval;
 
-constexpr PeerId kSelf{7};
+constexpr PeerId kLeaseHolder{7};
 
-std::vector<ShardReport> reports(std::uint32_t count) {
-    std::vector<ShardReport> made;
+std::vector<ShardReport> make_reports(std::uint32_t count) {
+    std::vector<ShardReport> result;
     for (std::uint32_t i = 0; i < count; ++i) {
         ShardReport report{{1, 2, ShardId(i)}, {}};
         report.report.appended = {Epoch(1), OpSeq(5)};
-        made.push_back(report);
+        result.push_back(report);
     }
-    return made;
+    return result;
 }
 
-TimePoint at(Duration time) { return TimePoint(std::chrono::seconds(1000) + time); }
+TimePoint time_at(Duration time) { return TimePoint(std::chrono::seconds(1000) + time); }
 
-TEST(LeaseClient, TellsAllThenWhatChangedThenAllAgain) {
-    LeaseClient keeper(kSelf, replication::ProcessStart(3));
-    auto shards = reports(10);
-    const auto first = keeper.make_request(shards, 4, 100, at(Duration(0)));
+TEST(LeaseClient, SendsFullReportThenChangesThenFullReportAgain) {
+    LeaseClient client(kLeaseHolder, replication::ProcessStart(3));
+    auto shards = make_reports(10);
+    const auto first = client.make_request(shards, 4, 100, time_at(Duration(0)));
     EXPECT_TRUE(first.is_full_report);
     EXPECT_EQ(first.shards, shards);
     EXPECT_EQ(first.start, replication::ProcessStart(3));
-    EXPECT_EQ(first.lease.peer, kSelf);
+    EXPECT_EQ(first.lease.peer, kLeaseHolder);
     EXPECT_EQ(first.lease.applied, 100U);
 
     shards[6].report.appended.seq = OpSeq(6);
-    const auto second = keeper.make_request(shards, 4, 100, at(kLeaseRenewalInterval));
+    const auto second = client.make_request(shards, 4, 100, time_at(kLeaseRenewalInterval));
     EXPECT_FALSE(second.is_full_report);
     EXPECT_EQ(second.shards, std::vector{shards[6]});
-    EXPECT_TRUE(keeper.make_request(shards, 4, 100, at(kLeaseRenewalInterval * 2)).shards.empty());
-    EXPECT_TRUE(keeper.make_request(shards, 4, 100, at(LeaseClient::kFullReportInterval)).is_full_report);
+    EXPECT_TRUE(
+        client.make_request(shards, 4, 100, time_at(kLeaseRenewalInterval * 2)).shards.empty());
+    EXPECT_TRUE(client.make_request(shards, 4, 100, time_at(LeaseClient::kFullReportInterval))
+                    .is_full_report);
 }
 
-TEST(LeaseClient, ANewLeaderAndALostAnswerNeedAll) {
-    LeaseClient keeper(kSelf, replication::ProcessStart(3));
-    const auto shards = reports(2);
-    EXPECT_TRUE(keeper.make_request(shards, 4, 1, at(Duration(0))).is_full_report);
-    EXPECT_TRUE(keeper.make_request(shards, 5, 1, at(kLeaseRenewalInterval)).is_full_report);
-    keeper.on_report_lost();
-    EXPECT_EQ(keeper.make_request(shards, 5, 1, at(kLeaseRenewalInterval * 2)).shards.size(), 2U);
+TEST(LeaseClient, SendsFullReportToNewLeaderAndAfterLostResponse) {
+    LeaseClient client(kLeaseHolder, replication::ProcessStart(3));
+    const auto shards = make_reports(2);
+    EXPECT_TRUE(client.make_request(shards, 4, 1, time_at(Duration(0))).is_full_report);
+    EXPECT_TRUE(client.make_request(shards, 5, 1, time_at(kLeaseRenewalInterval)).is_full_report);
+    client.on_report_lost();
+    EXPECT_EQ(client.make_request(shards, 5, 1, time_at(kLeaseRenewalInterval * 2)).shards.size(),
+              2U);
 }
 
-TEST(LeaseClient, TooManyReportsComeInParts) {
-    LeaseClient keeper(kSelf, replication::ProcessStart(3));
-    const auto shards = reports(LeaseClient::kReportsMax * 2 + 10);
-    std::set<GlobalShardId> told;
+TEST(LeaseClient, SplitsTooManyReportsIntoBatches) {
+    LeaseClient client(kLeaseHolder, replication::ProcessStart(3));
+    const auto shards = make_reports(LeaseClient::kReportsMax * 2 + 10);
+    std::set<GlobalShardId> reported;
     for (int tick = 0; tick < 3; ++tick) {
-        const auto part = keeper.make_request(shards, 4, 1, at(kLeaseRenewalInterval * tick));
+        const auto part = client.make_request(shards, 4, 1, time_at(kLeaseRenewalInterval * tick));
         EXPECT_FALSE(part.is_full_report);
         EXPECT_LE(part.shards.size(), LeaseClient::kReportsMax);
         for (const auto& shard : part.shards)
-            EXPECT_TRUE(told.insert(shard.shard).second);
+            EXPECT_TRUE(reported.insert(shard.shard).second);
     }
-    EXPECT_EQ(told.size(), shards.size());
+    EXPECT_EQ(reported.size(), shards.size());
 }
 
-TEST(LeaseClient, ServesFromTheTimeOfAsking) {
-    LeaseClient keeper(kSelf, replication::ProcessStart(3));
-    EXPECT_FALSE(keeper.may_serve(1000, at(Duration(0))));
-    const auto asked = keeper.make_request({}, 4, 100, at(Duration(0)));
-    keeper.on_grant({asked.lease.number, 120}, at(std::chrono::milliseconds(900)));
-    EXPECT_FALSE(keeper.may_serve(119, at(std::chrono::milliseconds(950))));
-    EXPECT_TRUE(keeper.may_serve(120, at(std::chrono::milliseconds(950))));
-    EXPECT_FALSE(keeper.may_serve(120, at(kLeaseDuration)));
+TEST(LeaseClient, CountsLeaseFromTimeOfRequest) {
+    LeaseClient client(kLeaseHolder, replication::ProcessStart(3));
+    EXPECT_FALSE(client.may_serve(1000, time_at(Duration(0))));
+    const auto request = client.make_request({}, 4, 100, time_at(Duration(0)));
+    client.on_grant({request.lease.number, 120}, time_at(std::chrono::milliseconds(900)));
+    EXPECT_FALSE(client.may_serve(119, time_at(std::chrono::milliseconds(950))));
+    EXPECT_TRUE(client.may_serve(120, time_at(std::chrono::milliseconds(950))));
+    EXPECT_FALSE(client.may_serve(120, time_at(kLeaseDuration)));
 }
 
-TEST(LeaseClient, CountsALapseOnlyWhenAGrantComesAfterTheLeaseExpired) {
-    LeaseClient keeper(kSelf, replication::ProcessStart(3));
-    const auto recopy_points = [&](Duration time) {
-        keeper.on_grant({keeper.make_request({}, 4, 100, at(time)).lease.number, 100}, at(time));
-        return keeper.lapses();
+TEST(LeaseClient, CountsLapseOnlyWhenGrantArrivesAfterExpiry) {
+    LeaseClient client(kLeaseHolder, replication::ProcessStart(3));
+    const auto renew = [&](Duration time) {
+        client.on_grant({client.make_request({}, 4, 100, time_at(time)).lease.number, 100},
+                        time_at(time));
+        return client.lapses();
     };
-    const auto first = recopy_points(Duration(0));
-    EXPECT_EQ(recopy_points(kLeaseRenewalInterval), first);
-    EXPECT_EQ(recopy_points(kLeaseRenewalInterval + kLeaseDuration), first + 1);
+    const auto first = renew(Duration(0));
+    EXPECT_EQ(renew(kLeaseRenewalInterval), first);
+    EXPECT_EQ(renew(kLeaseRenewalInterval + kLeaseDuration), first + 1);
 }
 
 }  // namespace

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <set>
 
-#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/replication/lease_release.hpp>
 
@@ -14,20 +14,20 @@ namespace qdrantd::cluster {
 
 namespace {
 
-Counter& unread_messages() {
+Counter& malformed_messages_counter() {
     return counter("qdrantd_cluster_unread_replication_messages_total",
-                   "Messages between copies that did not read.");
+                   "Malformed replication messages from other peers.");
 }
 
-bool catches_up(const replication::ReplicaSet& set) {
-    return std::any_of(set.replicas.begin(), set.replicas.end(), [](const auto& copy) {
-        return copy.state == replication::ReplicaState::kCatchingUp;
+bool has_catching_up_replica(const replication::ReplicaSet& set) {
+    return std::any_of(set.replicas.begin(), set.replicas.end(), [](const auto& replica) {
+        return replica.state == replication::ReplicaState::kCatchingUp;
     });
 }
 
 }  // namespace
 
-/// What one copy here says to others.
+/// The channel through which one local replica reaches the rest of the cluster.
 class ReplicaDirectory::Port final : public shard::ReplicationPort {
   public:
     Port(ReplicaDirectory& directory, GlobalShardId name) : directory_(directory), name_(name) {}
@@ -40,8 +40,8 @@ class ReplicaDirectory::Port final : public shard::ReplicationPort {
     void propose(const replication::SetChange& change) override {
         directory_.propose_({name_, change});
     }
-    void transfer_needed(const replication::ResyncRequest& need) override {
-        directory_.resync_needed_(name_, need);
+    void transfer_needed(const replication::ResyncRequest& request) override {
+        directory_.resync_needed_(name_, request);
     }
     [[nodiscard]] bool lease_valid() override {
         return directory_.lease_.may_serve(directory_.applied(), SystemClock::boot_now());
@@ -62,46 +62,48 @@ class ReplicaDirectory::Port final : public shard::ReplicationPort {
     const GlobalShardId name_;
 };
 
-/// The sets and ports of one collection's shards. A port outlives its shard, so none goes before
-/// the whole.
+/// The replica sets and ports of one collection's shards. A port must outlive its shard, so no slot
+/// is removed before the whole collection.
 struct ReplicaDirectory::CollectionReplicas {
     struct Slot {
         SetPtr set = std::make_shared<const replication::ReplicaSet>();
-        /// `set` with the one copy that serves without a majority; null: there is none.
-        SetPtr alone;
+        /// `set` reduced to the degraded primary; null if there is none.
+        SetPtr degraded;
         std::unique_ptr<Port> port;
     };
     mutable std::mutex mutex;
     std::map<ShardId, Slot> slots;
 
-    /// By whom it is served.
+    /// The replica set by which requests are routed.
     SetPtr set_of(ShardId shard) {
         const std::lock_guard lock(mutex);
         const auto& slot = slots[shard];
-        return slot.alone ? slot.alone : slot.set;
+        return slot.degraded ? slot.degraded : slot.set;
     }
-    void route_to_degraded_primary(ShardId shard, replication::SetVersion version, PeerId peer, Epoch epoch) {
+    void route_to_degraded_primary(ShardId shard, replication::SetVersion version, PeerId peer,
+                                   Epoch epoch) {
         const std::lock_guard lock(mutex);
         auto& slot = slots[shard];
-        const auto* copy = slot.set->find(peer);
-        if (copy == nullptr || slot.set->version != version) return;
-        if (slot.alone && slot.alone->primary == peer && slot.alone->epoch == epoch) return;
-        auto alone = *slot.set;
-        alone.replicas = {*copy};
-        alone.replicas.front().state = replication::ReplicaState::kActive;
-        alone.primary = peer;
-        alone.epoch = epoch;
-        slot.alone = std::make_shared<const replication::ReplicaSet>(std::move(alone));
+        const auto* replica = slot.set->find(peer);
+        if (replica == nullptr || slot.set->version != version) return;
+        if (slot.degraded && slot.degraded->primary == peer && slot.degraded->epoch == epoch)
+            return;
+        auto degraded = *slot.set;
+        degraded.replicas = {*replica};
+        degraded.replicas.front().state = replication::ReplicaState::kActive;
+        degraded.primary = peer;
+        degraded.epoch = epoch;
+        slot.degraded = std::make_shared<const replication::ReplicaSet>(std::move(degraded));
     }
-    void end_serving_but(PeerId self) {
+    void clear_degraded_routes_except(PeerId self) {
         const std::lock_guard lock(mutex);
         for (auto& [shard, slot] : slots) {
-            if (slot.alone && slot.alone->primary != self) slot.alone.reset();
+            if (slot.degraded && slot.degraded->primary != self) slot.degraded.reset();
         }
     }
-    /// Shards whose key was removed have no copies any more. Their ports stay: a copy that is being
-    /// closed may use them.
-    void remove_other_peers(const meta::CollectionRecord& record) {
+    /// Empties the replica sets of shards whose key was deleted. Their ports stay, because a
+    /// replica that is being closed may still use them.
+    void clear_removed_shards(const meta::CollectionRecord& record) {
         std::set<ShardId> listed;
         for (const auto& placement : record.shards)
             listed.insert(placement.shard);
@@ -109,13 +111,13 @@ struct ReplicaDirectory::CollectionReplicas {
         for (auto& [shard, slot] : slots) {
             if (listed.contains(shard)) continue;
             slot.set = Slot().set;
-            slot.alone.reset();
+            slot.degraded.reset();
         }
     }
 };
 
-ReplicaDirectory::ReplicaDirectory(Dependencies parts)
-    : deps_(std::move(parts)), lease_(deps_.self, deps_.start) {}
+ReplicaDirectory::ReplicaDirectory(Dependencies dependencies)
+    : deps_(std::move(dependencies)), lease_(deps_.self, deps_.start) {}
 
 ReplicaDirectory::~ReplicaDirectory() = default;
 
@@ -125,27 +127,27 @@ void ReplicaDirectory::connect(std::function<void(ShardChange)> propose,
     published_ = std::move(published);
 }
 
-void ReplicaDirectory::on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> deltas) {
-    adopt(now);
-    deps_.next->on_applied(std::move(now), std::move(deltas));
+void ReplicaDirectory::on_applied(MetaSnapshotPtr snapshot, std::vector<meta::Delta> deltas) {
+    adopt(snapshot);
+    deps_.next->on_applied(std::move(snapshot), std::move(deltas));
 }
 
-void ReplicaDirectory::on_replaced(MetaSnapshotPtr now) {
-    adopt(now);
-    deps_.next->on_replaced(std::move(now));
+void ReplicaDirectory::on_replaced(MetaSnapshotPtr snapshot) {
+    adopt(snapshot);
+    deps_.next->on_replaced(std::move(snapshot));
 }
 
-std::shared_ptr<ReplicaDirectory::CollectionReplicas> ReplicaDirectory::replicas_of(std::uint64_t uid,
-                                                                      std::uint64_t /*life*/) {
+std::shared_ptr<ReplicaDirectory::CollectionReplicas> ReplicaDirectory::replicas_of(
+    std::uint64_t uid, std::uint64_t /*incarnation*/) {
     const std::lock_guard lock(mutex_);
     auto& known = collections_[uid];
     if (!known.replicas) known.replicas = std::make_shared<CollectionReplicas>();
     return known.replicas;
 }
 
-void ReplicaDirectory::adopt(const MetaSnapshotPtr& now) {
+void ReplicaDirectory::adopt(const MetaSnapshotPtr& snapshot) {
     std::set<std::uint64_t> alive;
-    for (const auto& [name, record] : now->state.collections()) {
+    for (const auto& [name, record] : snapshot->state.collections()) {
         alive.insert(record->uid);
         const auto replicas = replicas_of(record->uid, record->incarnation);
         {
@@ -162,35 +164,36 @@ void ReplicaDirectory::adopt(const MetaSnapshotPtr& now) {
                 auto& slot = replicas->slots[placement.shard];
                 auto& set = slot.set;
                 if (*set == placement.set) continue;
-                slot.alone.reset();
+                slot.degraded.reset();
                 before = std::exchange(
                     set, std::make_shared<const replication::ReplicaSet>(placement.set));
             }
-            if (catches_up(placement.set)) catch_up_changed_();
+            if (has_catching_up_replica(placement.set)) catch_up_changed_();
             const GlobalShardId shard{record->uid, record->incarnation, placement.shard};
-            if (const auto copy = local_replica(shard)) copy->set_replicas(placement.set);
-            for (auto& message : replication::release_messages(*before, placement.set, deps_.self)) {
+            if (const auto replica = local_replica(shard)) replica->set_replicas(placement.set);
+            for (auto& message :
+                 replication::release_messages(*before, placement.set, deps_.self)) {
                 const auto to = message.to;
                 deps_.calls->send_message(to, encode(ShardMessage{shard, std::move(message)}));
             }
         }
-        replicas->remove_other_peers(*record);
+        replicas->clear_removed_shards(*record);
     }
     const std::lock_guard lock(mutex_);
     std::erase_if(collections_, [&](const auto& known) {
         const auto& record = known.second.record;
-        // One that was asked for before its entry was applied here.
-        if (record == nullptr) return now->state.next_uid() > known.first;
+        // This collection was requested before its metadata entry was applied here.
+        if (record == nullptr) return snapshot->state.next_uid() > known.first;
         return !alive.contains(known.first);
     });
-    adopted_ = now;
+    adopted_ = snapshot;
 }
 
 std::uint64_t ReplicaDirectory::applied() const {
     const auto newest = published_();
     const std::lock_guard lock(mutex_);
     if (!adopted_) return 0;
-    // Entries that changed no collection are not told of.
+    // Observers are not notified of entries that change no collection.
     const bool same = &newest->state.collections() == &adopted_->state.collections();
     return same ? std::max(newest->index, adopted_->index) : adopted_->index;
 }
@@ -198,35 +201,39 @@ std::uint64_t ReplicaDirectory::applied() const {
 std::function<std::optional<shard::ReplicationOptions>(ShardId)> ReplicaDirectory::options_of(
     const meta::CollectionRecord& record) {
     return [this, replicas = replicas_of(record.uid, record.incarnation), uid = record.uid,
-            life = record.incarnation](ShardId shard) -> std::optional<shard::ReplicationOptions> {
+            incarnation =
+                record.incarnation](ShardId shard) -> std::optional<shard::ReplicationOptions> {
         shard::ReplicationOptions options;
         options.self = deps_.self;
         options.start = deps_.start;
         options.boot_id = deps_.boot_id;
         const std::lock_guard lock(replicas->mutex);
         auto& slot = replicas->slots[shard];
-        if (!slot.port) slot.port = std::make_unique<Port>(*this, GlobalShardId{uid, life, shard});
+        if (!slot.port)
+            slot.port = std::make_unique<Port>(*this, GlobalShardId{uid, incarnation, shard});
         options.set = *slot.set;
         options.port = slot.port.get();
         return options;
     };
 }
 
-void ReplicaDirectory::route_to_degraded_primary(const GlobalShardId& shard, replication::SetVersion version,
-                                PeerId peer, Epoch epoch) {
-    replicas_of(shard.uid, shard.incarnation)->route_to_degraded_primary(shard.shard, version, peer, epoch);
+void ReplicaDirectory::route_to_degraded_primary(const GlobalShardId& shard,
+                                                 replication::SetVersion version, PeerId peer,
+                                                 Epoch epoch) {
+    replicas_of(shard.uid, shard.incarnation)
+        ->route_to_degraded_primary(shard.shard, version, peer, epoch);
 }
 
 void ReplicaDirectory::clear_remote_degraded_routes() {
     std::vector<std::shared_ptr<CollectionReplicas>> all;
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [uid, one] : collections_) {
-            if (one.replicas) all.push_back(one.replicas);
+        for (const auto& [uid, entry] : collections_) {
+            if (entry.replicas) all.push_back(entry.replicas);
         }
     }
     for (const auto& replicas : all)
-        replicas->end_serving_but(deps_.self);
+        replicas->clear_degraded_routes_except(deps_.self);
 }
 
 std::string ReplicaDirectory::collection_of(const GlobalShardId& shard) const {
@@ -277,124 +284,130 @@ std::shared_ptr<collection::ShardReplica> ReplicaDirectory::local_replica(
 void ReplicaDirectory::take(PeerId from, std::string_view bytes) {
     auto message = decode_shard_message(bytes);
     if (!message.ok() || message->message.from != from || message->message.to != deps_.self) {
-        unread_messages().add();
+        malformed_messages_counter().add();
         return;
     }
     if (message->message.kind == replication::MessageKind::kReleaseRequest) {
         handle_release_request(*message);
-    } else if (const auto copy = local_replica(message->shard)) {
-        copy->receive(std::move(message->message));
+    } else if (const auto replica = local_replica(message->shard)) {
+        replica->receive(std::move(message->message));
     } else {
         respond_for_closed_replica(*message);
     }
 }
 
-void ReplicaDirectory::handle_release_request(const ShardMessage& asked) const {
-    const auto set = find_set(asked.shard);
+void ReplicaDirectory::handle_release_request(const ShardMessage& request) const {
+    const auto set = find_set(request.shard);
     if (!set) return;
-    auto message = replication::release_message_for(asked.message.from, *set, deps_.self);
+    auto message = replication::release_message_for(request.message.from, *set, deps_.self);
     if (!message) return;
-    // As in adopt(): the copy hears of its removal before anybody counts on that.
-    if (const auto copy = local_replica(asked.shard)) copy->set_replicas(*set);
-    deps_.calls->send_message(asked.message.from, encode(ShardMessage{asked.shard, std::move(*message)}));
+    // As in adopt(), the replica must learn of its removal before any other peer relies on it.
+    if (const auto replica = local_replica(request.shard)) replica->set_replicas(*set);
+    deps_.calls->send_message(request.message.from,
+                              encode(ShardMessage{request.shard, std::move(*message)}));
 }
 
-/// In recovery mode a copy is there, but takes nothing; silence would say that it is gone.
-void ReplicaDirectory::respond_for_closed_replica(const ShardMessage& asked) const {
-    if (asked.message.kind != replication::MessageKind::kAppend) return;
-    const auto& name = asked.shard;
+/// In recovery mode a replica exists but accepts nothing. Without a response, the primary would
+/// assume that it is gone.
+void ReplicaDirectory::respond_for_closed_replica(const ShardMessage& request) const {
+    if (request.message.kind != replication::MessageKind::kAppend) return;
+    const auto& name = request.shard;
     const auto found = deps_.registry->find(name.uid, name.incarnation);
     const auto set = find_set(name);
-    const auto* copy = set ? set->find(deps_.self) : nullptr;
-    if (copy == nullptr || !found || found->here(name.shard) == nullptr) return;
-    replication::Message answer;
-    answer.kind = replication::MessageKind::kClosed;
-    answer.from = deps_.self;
-    answer.to = asked.message.from;
-    answer.epoch = asked.message.epoch;
-    answer.incarnation = copy->incarnation;
-    answer.start = deps_.start;
-    deps_.calls->send_message(asked.message.from, encode(ShardMessage{name, std::move(answer)}));
+    const auto* replica = set ? set->find(deps_.self) : nullptr;
+    if (replica == nullptr || !found || found->here(name.shard) == nullptr) return;
+    replication::Message response;
+    response.kind = replication::MessageKind::kClosed;
+    response.from = deps_.self;
+    response.to = request.message.from;
+    response.epoch = request.message.epoch;
+    response.incarnation = replica->incarnation;
+    response.start = deps_.start;
+    deps_.calls->send_message(request.message.from,
+                              encode(ShardMessage{name, std::move(response)}));
 }
 
-std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>> ReplicaDirectory::local_shards() const {
-    std::vector<std::pair<GlobalShardId, SetPtr>> own;
+std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>> ReplicaDirectory::local_shards()
+    const {
+    std::vector<std::pair<GlobalShardId, SetPtr>> shards;
     std::vector<CollectionEntry> known;
     {
         const std::lock_guard lock(mutex_);
-        for (const auto& [uid, one] : collections_) {
-            if (one.record) known.push_back(one);
+        for (const auto& [uid, entry] : collections_) {
+            if (entry.record) known.push_back(entry);
         }
     }
-    for (const auto& one : known) {
-        const std::lock_guard lock(one.replicas->mutex);
-        for (const auto& [shard, slot] : one.replicas->slots) {
-            const auto* copy = slot.set->find(deps_.self);
-            if (copy == nullptr || copy->state == replication::ReplicaState::kDropped) continue;
-            own.emplace_back(GlobalShardId{one.record->uid, one.record->incarnation, shard}, slot.set);
+    for (const auto& entry : known) {
+        const std::lock_guard lock(entry.replicas->mutex);
+        for (const auto& [shard, slot] : entry.replicas->slots) {
+            const auto* replica = slot.set->find(deps_.self);
+            if (replica == nullptr || replica->state == replication::ReplicaState::kDropped)
+                continue;
+            shards.emplace_back(GlobalShardId{entry.record->uid, entry.record->incarnation, shard},
+                                slot.set);
         }
     }
-    return own;
+    return shards;
 }
 
-void ReplicaDirectory::set_quorum_available(bool seen) {
+void ReplicaDirectory::set_quorum_available(bool available) {
     for (const auto& [shard, set] : local_shards()) {
-        if (const auto copy = local_replica(shard)) copy->set_quorum_available(seen);
+        if (const auto replica = local_replica(shard)) replica->set_quorum_available(available);
     }
 }
 
 std::vector<ShardReport> ReplicaDirectory::reports() const {
     std::vector<ShardReport> reports;
     for (const auto& [shard, set] : local_shards()) {
-        const auto copy = local_replica(shard);
-        auto report = copy ? copy->report() : std::nullopt;
+        const auto replica = local_replica(shard);
+        auto report = replica ? replica->report() : std::nullopt;
         const bool filling = set->primary != deps_.self && is_resyncing_(shard);
-        // Its files are being exchanged.
+        // The replica's files are being swapped.
         if (!report && filling) report.emplace().start = deps_.start;
         if (!report) continue;
         report->filling = filling;
         report->is_listener = deps_.is_listener;
-        // Its index is compared with those of the others.
-        const bool compared =
-            std::any_of(set->replicas.begin(), set->replicas.end(), [](const auto& one) {
-                return one.in_sync && one.state == replication::ReplicaState::kCatchingUp;
+        // The controller compares the index backlogs while an in-sync replica is still indexing.
+        const bool indexing =
+            std::any_of(set->replicas.begin(), set->replicas.end(), [](const auto& entry) {
+                return entry.in_sync && entry.state == replication::ReplicaState::kCatchingUp;
             });
-        if (compared && copy) report->unindexed_vectors = copy->unindexed_vectors();
+        if (indexing && replica) report->unindexed_vectors = replica->unindexed_vectors();
         reports.push_back({shard, *report});
     }
     return reports;
 }
 
-void ReplicaDirectory::transfer_leadership(const std::vector<ShardChange>& wanted) {
-    for (const auto& [shard, change] : wanted) {
-        const auto here = local_replica(shard);
-        if (!here) continue;
-        log_info("cluster", "hands_back", "uid={} shard={} to={}", shard.uid, shard.shard.value,
-                 change.peer.value);
-        here->transfer_leadership(change.peer, [](const Status& begun) {
-            ignore_result(begun, "the controller looks at what became of it");
+void ReplicaDirectory::transfer_leadership(const std::vector<ShardChange>& changes) {
+    for (const auto& [shard, change] : changes) {
+        const auto local = local_replica(shard);
+        if (!local) continue;
+        log_info("cluster", "primary_rebalanced", "uid={} shard={} to={}", shard.uid,
+                 shard.shard.value, change.peer.value);
+        local->transfer_leadership(change.peer, [](const Status& started) {
+            ignore_result(started, "the controller checks the outcome");
         });
     }
 }
 
 std::size_t ReplicaDirectory::transfer_leadership() {
-    std::size_t left = 0;
+    std::size_t started_count = 0;
     for (const auto& [shard, set] : local_shards()) {
         if (set->primary != deps_.self) continue;
-        const bool others =
-            std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& copy) {
-                return copy.in_sync && copy.peer != deps_.self &&
-                       !deps_.calls->connection_refused(copy.peer);
+        const bool has_successor =
+            std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
+                return replica.in_sync && replica.peer != deps_.self &&
+                       !deps_.calls->connection_refused(replica.peer);
             });
-        const auto here = local_replica(shard);
-        if (!others || !here) continue;
-        ++left;
-        here->transfer_leadership(replication::kNoPeer, [](const Status& begun) {
-            // Asked again while it is not done.
-            ignore_result(begun, "it may be under way");
+        const auto local = local_replica(shard);
+        if (!has_successor || !local) continue;
+        ++started_count;
+        local->transfer_leadership(replication::kNoPeer, [](const Status& started) {
+            // The caller repeats this until the transfer is done.
+            ignore_result(started, "a transfer may already be running");
         });
     }
-    return left;
+    return started_count;
 }
 
 }  // namespace qdrantd::cluster

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/shard_call.hpp>
 
 namespace qdrantd::cluster {
 
@@ -12,14 +12,15 @@ namespace {
 
 using MaybeReport = std::optional<replication::ReplicaReport>;
 
-constexpr auto kAnswerTime = std::chrono::seconds(2);
+constexpr auto kReplicaReportTimeout = std::chrono::seconds(2);
 
-MaybeReport report_in(const Result<std::string>& answer, const GlobalShardId& shard) {
-    if (!answer.ok()) return std::nullopt;
-    const auto standing = decode_peer_heartbeat(*answer);
-    if (!standing.ok() || standing->shards.size() != 1 || standing->shards.front().shard != shard)
+MaybeReport extract_report(const Result<std::string>& response, const GlobalShardId& shard) {
+    if (!response.ok()) return std::nullopt;
+    const auto heartbeat = decode_peer_heartbeat(*response);
+    if (!heartbeat.ok() || heartbeat->shards.size() != 1 ||
+        heartbeat->shards.front().shard != shard)
         return std::nullopt;
-    return standing->shards.front().report;
+    return heartbeat->shards.front().report;
 }
 
 }  // namespace
@@ -31,29 +32,29 @@ void ReplicaReportCollector::register_handlers(CallTable& table) {
                     const auto address = consume_address(bytes);
                     if (!address.ok()) return reply(address.error());
                     const GlobalShardId shard{address->uid, address->incarnation, address->shard};
-                    PeerHeartbeat standing;
+                    PeerHeartbeat heartbeat;
                     if (const auto report = deps_.here(shard))
-                        standing.shards.push_back({shard, *report});
-                    reply(encode(standing));
+                        heartbeat.shards.push_back({shard, *report});
+                    reply(encode(heartbeat));
                 });
 }
 
-void ReplicaReportCollector::ask(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
-                      Reply<ReplicaReportMap> reply) const {
+void ReplicaReportCollector::ask(const GlobalShardId& shard, const std::vector<PeerId>& peers,
+                                 Deadline deadline, Reply<ReplicaReportMap> reply) const {
     auto gather = Gather<MaybeReport>::make(
         peers.size(),
-        [peers, reply = std::move(reply)](Result<std::vector<MaybeReport>> answers) mutable {
-            if (!answers.ok()) return reply(std::move(answers).error());
+        [peers, reply = std::move(reply)](Result<std::vector<MaybeReport>> responses) mutable {
+            if (!responses.ok()) return reply(std::move(responses).error());
             ReplicaReportMap reports;
             for (std::size_t i = 0; i < peers.size(); ++i) {
-                if (const auto& report = (*answers)[i]) reports[peers[i]] = *report;
+                if (const auto& report = (*responses)[i]) reports[peers[i]] = *report;
             }
             reply(std::move(reports));
         });
     std::string body;
     append_address({shard.uid, shard.incarnation, shard.shard}, body);
-    const auto within =
-        Deadline::at(std::min(deadline.when(), Deadline::after(kAnswerTime).when()));
+    const auto call_deadline =
+        Deadline::at(std::min(deadline.when(), Deadline::after(kReplicaReportTimeout).when()));
     std::size_t number = 0;
     for (const auto peer : peers) {
         auto part = gather->part(number++);
@@ -62,9 +63,9 @@ void ReplicaReportCollector::ask(const GlobalShardId& shard, const std::vector<P
             continue;
         }
         deps_.calls->call(
-            peer, CallKind::kReplicaReport, body, within,
-            [shard, part = std::move(part)](const Result<std::string>& answer) mutable {
-                part(report_in(answer, shard));
+            peer, CallKind::kReplicaReport, body, call_deadline,
+            [shard, part = std::move(part)](const Result<std::string>& response) mutable {
+                part(extract_report(response, shard));
             });
     }
 }

@@ -12,21 +12,21 @@ namespace {
 
 using replication::Message;
 
-constexpr std::uint8_t kVersion = 1;
-constexpr std::uint8_t kVersionWithTimes = 2;
+constexpr std::uint8_t kReplicaWireVersion = 1;
+constexpr std::uint8_t kReplicaWireVersionWithTimes = 2;
 constexpr std::uint8_t kNewestMessageKind = 7;
-// Marks of a peer's report. Older peers take any of them for the first.
-constexpr unsigned kWhole = 1;
-constexpr unsigned kLeaves = 2;
-// Marks of a shard's report.
-constexpr unsigned kDoubts = 1;
-constexpr unsigned kResigns = 2;
-constexpr unsigned kHasStart = 4;
-constexpr unsigned kFills = 8;
-constexpr unsigned kListens = 16;
-constexpr unsigned kFull = 32;
-constexpr unsigned kHasUnlinked = 64;
-constexpr unsigned kHasBranch = 128;
+// Flags of a heartbeat. Older peers read any non-zero value as a full report.
+constexpr unsigned kFullReportFlag = 1;
+constexpr unsigned kShuttingDownFlag = 2;
+// Flags of a shard report.
+constexpr unsigned kFencedFlag = 1;
+constexpr unsigned kResigningFlag = 2;
+constexpr unsigned kHasStartFlag = 4;
+constexpr unsigned kResyncingFlag = 8;
+constexpr unsigned kListenerFlag = 16;
+constexpr unsigned kDiskFullFlag = 32;
+constexpr unsigned kHasUnindexedFlag = 64;
+constexpr unsigned kDivergedFlag = 128;
 
 void put(ByteWriter& out, const GlobalShardId& name) {
     out.varint(name.uid);
@@ -34,7 +34,7 @@ void put(ByteWriter& out, const GlobalShardId& name) {
     out.varint(name.shard.value);
 }
 
-GlobalShardId get_name(ByteReader& in) {
+GlobalShardId get_shard_id(ByteReader& in) {
     GlobalShardId name;
     name.uid = in.varint();
     name.incarnation = in.u64();
@@ -42,16 +42,16 @@ GlobalShardId get_name(ByteReader& in) {
     return name;
 }
 
-void put(ByteWriter& out, replication::LogPosition at) {
-    out.varint(at.epoch.value);
-    out.varint(at.seq.value);
+void put(ByteWriter& out, replication::LogPosition position) {
+    out.varint(position.epoch.value);
+    out.varint(position.seq.value);
 }
 
 replication::LogPosition get_position(ByteReader& in) {
-    replication::LogPosition at;
-    at.epoch.value = in.varint();
-    at.seq.value = in.varint();
-    return at;
+    replication::LogPosition position;
+    position.epoch.value = in.varint();
+    position.seq.value = in.varint();
+    return position;
 }
 
 void put(ByteWriter& out, const replication::Entry& entry, bool has_timestamps) {
@@ -108,49 +108,52 @@ Message get_message(ByteReader& in, std::uint8_t kind, bool has_timestamps) {
     message.match.value = in.varint();
     message.last.value = in.varint();
     message.applied.value = in.varint();
-    // Each one takes bytes: a lie about the count ends with the input.
+    // Every element consumes input, so a forged count ends at the end of the input.
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        const auto at = get_position(in);
-        message.history.push_back({at.epoch, at.seq});
+        const auto position = get_position(in);
+        message.history.push_back({position.epoch, position.seq});
     }
     for (auto left = in.varint(); left > 0 && in.ok(); --left)
         message.entries.push_back(get_entry(in, has_timestamps));
     return message;
 }
 
-std::string begin(bool has_timestamps = false) {
-    return std::string(1, static_cast<char>(has_timestamps ? kVersionWithTimes : kVersion));
+std::string version_prefix(bool has_timestamps = false) {
+    return std::string(
+        1, static_cast<char>(has_timestamps ? kReplicaWireVersionWithTimes : kReplicaWireVersion));
 }
 
 Error unknown_version(std::uint8_t version) {
-    return {ErrorCode::kFormat, fmt::format("replication bytes of version {}", version)};
+    return {ErrorCode::kFormat, fmt::format("unsupported replication message version {}", version)};
 }
 
 Status check_version(ByteReader& in) {
-    if (const auto version = in.u8(); version != kVersion) return unknown_version(version);
+    if (const auto version = in.u8(); version != kReplicaWireVersion)
+        return unknown_version(version);
     return {};
 }
 
-/// Whether what follows has times.
+/// Returns whether the message has timestamps.
 Result<bool> read_version(ByteReader& in) {
     const auto version = in.u8();
-    if (version != kVersion && version != kVersionWithTimes) return unknown_version(version);
-    return version == kVersionWithTimes;
+    if (version != kReplicaWireVersion && version != kReplicaWireVersionWithTimes)
+        return unknown_version(version);
+    return version == kReplicaWireVersionWithTimes;
 }
 
 Status check_end(const ByteReader& in) {
     if (in.ok() && in.at_end()) return {};
-    return Error{ErrorCode::kChecksum, "replication bytes are cut short or too long"};
+    return Error{ErrorCode::kChecksum, "a replication message is truncated or has trailing bytes"};
 }
 
 }  // namespace
 
 std::string encode(const ShardMessage& message, bool has_timestamps) {
-    auto bytes = begin(has_timestamps);
-    std::size_t mutations = 0;
+    auto bytes = version_prefix(has_timestamps);
+    std::size_t entry_bytes_total = 0;
     for (const auto& entry : message.message.entries)
-        mutations += replication::entry_bytes(entry);
-    bytes.reserve(mutations + 128);
+        entry_bytes_total += replication::entry_bytes(entry);
+    bytes.reserve(entry_bytes_total + 128);
     ByteWriter out(bytes);
     put(out, message.shard);
     put(out, message.message, has_timestamps);
@@ -161,25 +164,25 @@ Result<ShardMessage> decode_shard_message(std::string_view bytes) {
     ByteReader in(bytes);
     QD_ASSIGN(const auto has_timestamps, read_version(in));
     ShardMessage message;
-    message.shard = get_name(in);
+    message.shard = get_shard_id(in);
     const auto kind = in.u8();
     if (kind > kNewestMessageKind)
-        return Error{ErrorCode::kFormat, fmt::format("a replication message of kind {}", kind)};
+        return Error{ErrorCode::kFormat, fmt::format("unknown replication message kind {}", kind)};
     message.message = get_message(in, kind, has_timestamps);
     QD_TRY(check_end(in));
     return message;
 }
 
 std::string encode(const PeerHeartbeat& report, bool has_timestamps) {
-    auto bytes = begin(has_timestamps);
+    auto bytes = version_prefix(has_timestamps);
     ByteWriter out(bytes);
     if (has_timestamps) out.u64(report.time.value);
     out.u64(report.lease.peer.value);
     out.varint(report.lease.number);
     out.varint(report.lease.applied);
     out.u64(report.start.value);
-    out.u8(
-        static_cast<std::uint8_t>((report.is_full_report ? kWhole : 0U) | (report.shutting_down ? kLeaves : 0U)));
+    out.u8(static_cast<std::uint8_t>((report.is_full_report ? kFullReportFlag : 0U) |
+                                     (report.shutting_down ? kShuttingDownFlag : 0U)));
     out.varint(report.shards.size());
     for (const auto& shard : report.shards) {
         put(out, shard.shard);
@@ -187,11 +190,14 @@ std::string encode(const PeerHeartbeat& report, bool has_timestamps) {
         put(out, shard.report.appended);
         out.varint(shard.report.applied.value);
         const bool other_start = shard.report.start != report.start;
-        out.u8(static_cast<std::uint8_t>(
-            (shard.report.fenced ? kDoubts : 0U) | (shard.report.resigning ? kResigns : 0U) |
-            (shard.report.filling ? kFills : 0U) | (shard.report.is_listener ? kListens : 0U) |
-            (shard.report.full ? kFull : 0U) | (other_start ? kHasStart : 0U) |
-            (shard.report.unindexed_vectors ? kHasUnlinked : 0U) | (shard.report.divergence ? kHasBranch : 0U)));
+        out.u8(static_cast<std::uint8_t>((shard.report.fenced ? kFencedFlag : 0U) |
+                                         (shard.report.resigning ? kResigningFlag : 0U) |
+                                         (shard.report.filling ? kResyncingFlag : 0U) |
+                                         (shard.report.is_listener ? kListenerFlag : 0U) |
+                                         (shard.report.full ? kDiskFullFlag : 0U) |
+                                         (other_start ? kHasStartFlag : 0U) |
+                                         (shard.report.unindexed_vectors ? kHasUnindexedFlag : 0U) |
+                                         (shard.report.divergence ? kDivergedFlag : 0U)));
         if (other_start) out.u64(shard.report.start.value);
         if (shard.report.unindexed_vectors) out.varint(*shard.report.unindexed_vectors);
     }
@@ -208,63 +214,63 @@ Result<PeerHeartbeat> decode_peer_heartbeat(std::string_view bytes) {
     report.lease.applied = in.varint();
     report.start.value = in.u64();
     const auto kind = in.u8();
-    report.is_full_report = (kind & kWhole) != 0;
-    report.shutting_down = (kind & kLeaves) != 0;
+    report.is_full_report = (kind & kFullReportFlag) != 0;
+    report.shutting_down = (kind & kShuttingDownFlag) != 0;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
         ShardReport shard;
-        shard.shard = get_name(in);
+        shard.shard = get_shard_id(in);
         shard.report.start = report.start;
         shard.report.epoch.value = in.varint();
         shard.report.appended = get_position(in);
         shard.report.applied.value = in.varint();
-        const auto marks = in.u8();
-        shard.report.fenced = (marks & kDoubts) != 0;
-        shard.report.resigning = (marks & kResigns) != 0;
-        shard.report.filling = (marks & kFills) != 0;
-        shard.report.is_listener = (marks & kListens) != 0;
-        shard.report.full = (marks & kFull) != 0;
-        shard.report.divergence = (marks & kHasBranch) != 0;
-        if ((marks & kHasStart) != 0) shard.report.start.value = in.u64();
-        if ((marks & kHasUnlinked) != 0) shard.report.unindexed_vectors = in.varint();
+        const auto flags = in.u8();
+        shard.report.fenced = (flags & kFencedFlag) != 0;
+        shard.report.resigning = (flags & kResigningFlag) != 0;
+        shard.report.filling = (flags & kResyncingFlag) != 0;
+        shard.report.is_listener = (flags & kListenerFlag) != 0;
+        shard.report.full = (flags & kDiskFullFlag) != 0;
+        shard.report.divergence = (flags & kDivergedFlag) != 0;
+        if ((flags & kHasStartFlag) != 0) shard.report.start.value = in.u64();
+        if ((flags & kHasUnindexedFlag) != 0) shard.report.unindexed_vectors = in.varint();
         report.shards.push_back(shard);
     }
     QD_TRY(check_end(in));
     return report;
 }
 
-std::string encode(const LeaseResponse& answer, bool has_timestamps) {
-    auto bytes = begin(has_timestamps);
+std::string encode(const LeaseResponse& response, bool has_timestamps) {
+    auto bytes = version_prefix(has_timestamps);
     ByteWriter out(bytes);
-    if (has_timestamps) out.u64(answer.time.value);
-    out.u8(answer.grant ? 1 : 0);
-    if (answer.grant) {
-        out.varint(answer.grant->number);
-        out.varint(answer.grant->commit);
+    if (has_timestamps) out.u64(response.time.value);
+    out.u8(response.grant ? 1 : 0);
+    if (response.grant) {
+        out.varint(response.grant->number);
+        out.varint(response.grant->commit);
     }
     return bytes;
 }
 
 Result<LeaseResponse> decode_lease_response(std::string_view bytes) {
     ByteReader in(bytes);
-    LeaseResponse answer;
+    LeaseResponse response;
     QD_ASSIGN(const auto has_timestamps, read_version(in));
-    if (has_timestamps) answer.time.value = in.u64();
+    if (has_timestamps) response.time.value = in.u64();
     if (in.u8() != 0) {
-        answer.grant.emplace();
-        answer.grant->number = in.varint();
-        answer.grant->commit = in.varint();
+        response.grant.emplace();
+        response.grant->number = in.varint();
+        response.grant->commit = in.varint();
     }
     QD_TRY(check_end(in));
-    return answer;
+    return response;
 }
 
 std::string encode(const std::vector<ShardChange>& changes) {
-    auto bytes = begin();
+    auto bytes = version_prefix();
     ByteWriter out(bytes);
     out.varint(changes.size());
-    for (const auto& one : changes) {
-        put(out, one.shard);
-        meta::write_set_change(out, one.change);
+    for (const auto& item : changes) {
+        put(out, item.shard);
+        meta::write_set_change(out, item.change);
     }
     return bytes;
 }
@@ -274,10 +280,10 @@ Result<std::vector<ShardChange>> decode_shard_changes(std::string_view bytes) {
     QD_TRY(check_version(in));
     std::vector<ShardChange> changes;
     for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        ShardChange one;
-        one.shard = get_name(in);
-        QD_ASSIGN(one.change, meta::read_set_change(in));
-        changes.push_back(one);
+        ShardChange item;
+        item.shard = get_shard_id(in);
+        QD_ASSIGN(item.change, meta::read_set_change(in));
+        changes.push_back(item);
     }
     QD_TRY(check_end(in));
     return changes;

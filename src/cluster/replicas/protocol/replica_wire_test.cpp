@@ -8,14 +8,14 @@
 namespace qdrantd::cluster {
 namespace {
 
-using replication::ReplicaState;
 using replication::EpochStart;
 using replication::LogPosition;
+using replication::ReplicaState;
 
 ShardMessage full_message() {
-    ShardMessage made;
-    made.shard = {7, 0xFEDCBA9876543210ULL, ShardId(3)};
-    auto& message = made.message;
+    ShardMessage shard_message;
+    shard_message.shard = {7, 0xFEDCBA9876543210ULL, ShardId(3)};
+    auto& message = shard_message.message;
     message.kind = replication::MessageKind::kAppend;
     message.from = PeerId(11);
     message.to = PeerId(UINT64_MAX);
@@ -33,7 +33,7 @@ ShardMessage full_message() {
     message.last = OpSeq(2);
     message.applied = OpSeq(3);
     message.history = {{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(250)}};
-    return made;
+    return shard_message;
 }
 
 PeerHeartbeat full_report() {
@@ -43,7 +43,7 @@ PeerHeartbeat full_report() {
     report.is_full_report = true;
     for (std::uint32_t i = 0; i < 3; ++i) {
         ShardReport shard{{2, 5, ShardId(i)}, {}};
-        // One was opened again since the process began.
+        // One shard was reopened after the process started.
         shard.report.start = i == 1 ? replication::ProcessStart(78) : report.start;
         shard.report.epoch = Epoch(i + 1);
         shard.report.appended = {Epoch(i), OpSeq(100 + i)};
@@ -57,20 +57,20 @@ PeerHeartbeat full_report() {
 }
 
 std::vector<ShardChange> full_changes() {
-    ShardChange one{{1, 2, ShardId(3)}, {}};
-    one.change.kind = replication::ChangeKind::kSetState;
-    one.change.epoch = Epoch(4);
-    one.change.version = replication::SetVersion(500);
-    one.change.peer = PeerId(6);
-    one.change.incarnation = replication::Incarnation(7);
-    one.change.start = replication::ProcessStart(8);
-    one.change.removed = PeerId(9);
-    one.change.lease_ms = 1999;
-    one.change.state = ReplicaState::kDropped;
-    return {one, one};
+    ShardChange item{{1, 2, ShardId(3)}, {}};
+    item.change.kind = replication::ChangeKind::kSetState;
+    item.change.epoch = Epoch(4);
+    item.change.version = replication::SetVersion(500);
+    item.change.peer = PeerId(6);
+    item.change.incarnation = replication::Incarnation(7);
+    item.change.start = replication::ProcessStart(8);
+    item.change.removed = PeerId(9);
+    item.change.lease_ms = 1999;
+    item.change.state = ReplicaState::kDropped;
+    return {item, item};
 }
 
-/// Every shorter and one longer form is refused, and nothing bad happens on the way.
+/// Expects that every truncation, a trailing byte and an unknown version are rejected.
 template <typename Decode>
 void expect_bounded(const std::string& bytes, Decode decode) {
     for (std::size_t size = 0; size < bytes.size(); ++size)
@@ -81,81 +81,81 @@ void expect_bounded(const std::string& bytes, Decode decode) {
     EXPECT_EQ(decode(other).error().code, ErrorCode::kFormat);
 }
 
-TEST(ReplicaWire, MessageComesBackWhole) {
+TEST(ReplicaWire, RoundTripsMessage) {
     const auto sent = full_message();
     const auto bytes = encode(sent);
-    const auto got = decode_shard_message(bytes);
-    ASSERT_TRUE(got.ok()) << describe(got.error());
-    EXPECT_EQ(got->shard, sent.shard);
-    EXPECT_EQ(encode(*got), bytes);
-    EXPECT_EQ(replication::describe(got->message), replication::describe(sent.message));
-    ASSERT_EQ(got->message.entries.size(), 2U);
-    EXPECT_EQ(*got->message.entries[0].mutation, *sent.message.entries[0].mutation);
-    EXPECT_EQ(got->message.entries[0].id, sent.message.entries[0].id);
-    EXPECT_EQ(got->message.entries[1].mutation, nullptr);
-    EXPECT_EQ(got->message.history, sent.message.history);
-    EXPECT_EQ(got->message.start, sent.message.start);
+    const auto decoded = decode_shard_message(bytes);
+    ASSERT_TRUE(decoded.ok()) << describe(decoded.error());
+    EXPECT_EQ(decoded->shard, sent.shard);
+    EXPECT_EQ(encode(*decoded), bytes);
+    EXPECT_EQ(replication::describe(decoded->message), replication::describe(sent.message));
+    ASSERT_EQ(decoded->message.entries.size(), 2U);
+    EXPECT_EQ(*decoded->message.entries[0].mutation, *sent.message.entries[0].mutation);
+    EXPECT_EQ(decoded->message.entries[0].id, sent.message.entries[0].id);
+    EXPECT_EQ(decoded->message.entries[1].mutation, nullptr);
+    EXPECT_EQ(decoded->message.history, sent.message.history);
+    EXPECT_EQ(decoded->message.start, sent.message.start);
     expect_bounded(bytes, decode_shard_message);
 }
 
-TEST(ReplicaWire, ReportComesBackWhole) {
+TEST(ReplicaWire, RoundTripsHeartbeat) {
     const auto sent = full_report();
-    const auto got = decode_peer_heartbeat(encode(sent));
-    ASSERT_TRUE(got.ok());
-    EXPECT_EQ(got->lease.peer, sent.lease.peer);
-    EXPECT_EQ(got->lease.number, sent.lease.number);
-    EXPECT_EQ(got->lease.applied, sent.lease.applied);
-    EXPECT_EQ(got->start, sent.start);
-    EXPECT_TRUE(got->is_full_report);
-    EXPECT_EQ(got->shards, sent.shards);
+    const auto decoded = decode_peer_heartbeat(encode(sent));
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_EQ(decoded->lease.peer, sent.lease.peer);
+    EXPECT_EQ(decoded->lease.number, sent.lease.number);
+    EXPECT_EQ(decoded->lease.applied, sent.lease.applied);
+    EXPECT_EQ(decoded->start, sent.start);
+    EXPECT_TRUE(decoded->is_full_report);
+    EXPECT_EQ(decoded->shards, sent.shards);
     expect_bounded(encode(sent), decode_peer_heartbeat);
 }
 
-TEST(ReplicaWire, TimesGoOnlyToThoseWhoReadThem) {
+TEST(ReplicaWire, EncodesTimestampsOnlyOnRequest) {
     auto sent = full_message();
     sent.message.entries[0].time = replication::WriteTime(1'792'000'000'000'001);
-    const auto has_timestamps = decode_shard_message(encode(sent, true));
-    ASSERT_TRUE(has_timestamps.ok()) << describe(has_timestamps.error());
-    EXPECT_EQ(has_timestamps->message.entries[0].time, sent.message.entries[0].time);
-    EXPECT_EQ(encode(*has_timestamps, true), encode(sent, true));
+    const auto with_times = decode_shard_message(encode(sent, true));
+    ASSERT_TRUE(with_times.ok()) << describe(with_times.error());
+    EXPECT_EQ(with_times->message.entries[0].time, sent.message.entries[0].time);
+    EXPECT_EQ(encode(*with_times, true), encode(sent, true));
     expect_bounded(encode(sent, true), decode_shard_message);
     EXPECT_EQ(decode_shard_message(encode(sent))->message.entries[0].time.value, 0U);
-    EXPECT_EQ(encode(sent)[0], 1) << "as builds from before there were times read it";
+    EXPECT_EQ(encode(sent)[0], 1) << "versions without timestamps can decode it";
 
-    auto standing = full_report();
-    standing.time = replication::WriteTime(7);
-    standing.shards[2].report.divergence = true;
-    const auto report = decode_peer_heartbeat(encode(standing, true));
+    auto heartbeat = full_report();
+    heartbeat.time = replication::WriteTime(7);
+    heartbeat.shards[2].report.divergence = true;
+    const auto report = decode_peer_heartbeat(encode(heartbeat, true));
     ASSERT_TRUE(report.ok());
     EXPECT_TRUE(report->has_timestamps);
     EXPECT_EQ(report->time.value, 7U);
-    EXPECT_EQ(report->shards, standing.shards);
-    EXPECT_FALSE(decode_peer_heartbeat(encode(standing))->has_timestamps);
-    EXPECT_EQ(decode_peer_heartbeat(encode(standing))->time.value, 0U);
+    EXPECT_EQ(report->shards, heartbeat.shards);
+    EXPECT_FALSE(decode_peer_heartbeat(encode(heartbeat))->has_timestamps);
+    EXPECT_EQ(decode_peer_heartbeat(encode(heartbeat))->time.value, 0U);
 }
 
-TEST(ReplicaWire, AReportTellsWhetherItsPeerLeaves) {
+TEST(ReplicaWire, HeartbeatCarriesShutdownFlag) {
     auto sent = full_report();
     EXPECT_FALSE(decode_peer_heartbeat(encode(sent))->shutting_down);
     const auto usual = encode(sent);
     sent.shutting_down = true;
-    const auto got = decode_peer_heartbeat(encode(sent));
-    ASSERT_TRUE(got.ok());
-    EXPECT_TRUE(got->shutting_down && got->is_full_report);
-    EXPECT_EQ(encode(sent).size(), usual.size()) << "older peers read the rest as ever";
+    const auto decoded = decode_peer_heartbeat(encode(sent));
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_TRUE(decoded->shutting_down && decoded->is_full_report);
+    EXPECT_EQ(encode(sent).size(), usual.size()) << "older peers can still decode the rest";
 }
 
-TEST(ReplicaWire, GrantAndChangesComeBackWhole) {
+TEST(ReplicaWire, RoundTripsGrantAndChanges) {
     for (const bool has_timestamps : {false, true}) {
-        const LeaseResponse answer{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
-        const auto got = decode_lease_response(encode(answer, has_timestamps));
-        ASSERT_TRUE(got.ok());
-        ASSERT_TRUE(got->grant.has_value());
-        EXPECT_EQ(got->grant->number, 12U);
-        EXPECT_EQ(got->grant->commit, 345U);
-        EXPECT_EQ(got->time.value, has_timestamps ? 99U : 0U);
+        const LeaseResponse response{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
+        const auto decoded = decode_lease_response(encode(response, has_timestamps));
+        ASSERT_TRUE(decoded.ok());
+        ASSERT_TRUE(decoded->grant.has_value());
+        EXPECT_EQ(decoded->grant->number, 12U);
+        EXPECT_EQ(decoded->grant->commit, 345U);
+        EXPECT_EQ(decoded->time.value, has_timestamps ? 99U : 0U);
         EXPECT_FALSE(decode_lease_response(encode(LeaseResponse(), has_timestamps))->grant);
-        expect_bounded(encode(answer, has_timestamps), decode_lease_response);
+        expect_bounded(encode(response, has_timestamps), decode_lease_response);
     }
 
     const auto changes = full_changes();
@@ -163,9 +163,9 @@ TEST(ReplicaWire, GrantAndChangesComeBackWhole) {
     expect_bounded(encode(changes), decode_shard_changes);
 }
 
-TEST(ReplicaWire, UnknownKindsAreRefused) {
+TEST(ReplicaWire, RejectsUnknownKinds) {
     auto bytes = encode(full_changes());
-    // Version, count, then uid, incarnation and shard of the first one.
+    // Skip the version, the count, and the uid, incarnation and shard of the first change.
     bytes[1 + 1 + 1 + 8 + 1] = 9;
     EXPECT_EQ(decode_shard_changes(bytes).error().code, ErrorCode::kFormat);
     auto message = encode(full_message());
@@ -173,9 +173,9 @@ TEST(ReplicaWire, UnknownKindsAreRefused) {
     EXPECT_EQ(decode_shard_message(message).error().code, ErrorCode::kFormat);
 }
 
-TEST(ReplicaWire, ALieAboutACountCostsNothing) {
-    PeerHeartbeat none;
-    auto bytes = encode(none);
+TEST(ReplicaWire, RejectsForgedCountWithoutAllocating) {
+    PeerHeartbeat empty;
+    auto bytes = encode(empty);
     bytes.pop_back();
     bytes += std::string("\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x7F", 9);
     EXPECT_EQ(decode_peer_heartbeat(bytes).error().code, ErrorCode::kChecksum);

@@ -11,40 +11,42 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr Duration kRepairStepInterval = std::chrono::seconds(1);
-/// Then it leaves without having handed over.
-constexpr Duration kHandOverMax = std::chrono::seconds(5);
-/// A copy that was mended more often than this rests, longer each time.
-constexpr std::uint32_t kMendedAtOnce = 2;
-constexpr Duration kRestMin = std::chrono::minutes(1);
-constexpr Duration kRestMax = std::chrono::hours(6);
+/// After this time, a corrupt primary leaves the set without a leadership transfer.
+constexpr Duration kRepairLeadershipTimeout = std::chrono::seconds(5);
+/// Further repairs of the same replica are delayed with exponential backoff.
+constexpr std::uint32_t kRepairsWithoutBackoff = 2;
+constexpr Duration kRepairBackoffMin = std::chrono::minutes(1);
+constexpr Duration kRepairBackoffMax = std::chrono::hours(6);
 
-Gauge& damaged_copies() {
-    static auto& found = gauge("qdrantd_cluster_damaged_copies",
-                               "Copies of shards here that are damaged and not filled anew yet.");
-    return found;
+Gauge& corrupt_replicas_gauge() {
+    static auto& metric = gauge("qdrantd_cluster_damaged_copies",
+                                "Local replicas that are corrupt and not repaired yet.");
+    return metric;
 }
 
-Counter& mended_copies() {
-    static auto& found = counter("qdrantd_cluster_copies_mended_total",
-                                 "Damaged copies of shards here that were filled anew.");
-    return found;
+Counter& repaired_replicas_counter() {
+    static auto& metric = counter("qdrantd_cluster_copies_mended_total",
+                                  "Corrupt local replicas that were repaired by a resync.");
+    return metric;
 }
 
 }  // namespace
 
 RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
-                   const shard::ReplicaCorruption& corruption) {
+                            const shard::ReplicaCorruption& corruption) {
     using replication::ReplicaState;
-    const auto* copy = set.find(self);
-    if (copy == nullptr || copy->state == ReplicaState::kDropped) return RepairStep::kWait;
-    if (copy->in_sync) {
+    const auto* replica = set.find(self);
+    if (replica == nullptr || replica->state == ReplicaState::kDropped) return RepairStep::kWait;
+    if (replica->in_sync) {
         if (set.in_sync_count() == 1) return RepairStep::kWait;
-        return set.primary == self && corruption.open ? RepairStep::kTransferLeadership : RepairStep::kLeave;
+        return set.primary == self && corruption.open ? RepairStep::kTransferLeadership
+                                                      : RepairStep::kLeave;
     }
-    // Until it is closed it may promise something.
+    // Until it is closed, the replica may still acknowledge entries.
     if (corruption.open) return RepairStep::kWait;
-    if (copy->unfenced_start != corruption.start) return RepairStep::kLeave;
-    return copy->is_catching_up() && set.primary != self ? RepairStep::kFetch : RepairStep::kWait;
+    if (replica->unfenced_start != corruption.start) return RepairStep::kLeave;
+    return replica->is_catching_up() && set.primary != self ? RepairStep::kFetch
+                                                            : RepairStep::kWait;
 }
 
 void ReplicaRepairer::tick() {
@@ -55,28 +57,31 @@ void ReplicaRepairer::tick() {
     std::map<GlobalShardId, RepairState> known;
     known.swap(shards_);
     for (const auto& [shard, set] : deps_.directory->local_shards()) {
-        const auto copy = deps_.directory->local_replica(shard);
-        const auto corruption = copy ? copy->corruption() : std::nullopt;
-        if (const auto at = known.find(shard); at != known.end()) {
-            // A copy that is being closed or replaced tells nothing for a moment.
-            if (corruption || !copy || !copy->report()) {
-                shards_.insert(*at);
+        const auto replica = deps_.directory->local_replica(shard);
+        const auto corruption = replica ? replica->corruption() : std::nullopt;
+        if (const auto previous = known.find(shard); previous != known.end()) {
+            // A replica that is being closed or replaced briefly reports nothing.
+            if (corruption || !replica || !replica->report()) {
+                shards_.insert(*previous);
             } else {
                 finish_repair(shard);
             }
         }
         if (!corruption) continue;
         ++corrupt;
-        repair(shard, *set, *copy, *corruption);
+        repair(shard, *set, *replica, *corruption);
     }
-    damaged_copies().set(corrupt);
+    corrupt_replicas_gauge().set(corrupt);
 }
 
 void ReplicaRepairer::finish_repair(const GlobalShardId& shard) {
-    log_info("cluster", "copy_mended", "uid={} shard={}", shard.uid, shard.shard.value);
-    mended_copies().add();
+    log_info("cluster", "replica_repaired", "collection={:?} uid={} shard={}",
+             deps_.directory->collection_of(shard), shard.uid, shard.shard.value);
+    repaired_replicas_counter().add();
     const auto now = deps_.clock->now();
-    std::erase_if(history_, [&](const auto& one) { return now - one.second.last > 2 * kRestMax; });
+    std::erase_if(history_, [&](const auto& entry) {
+        return now - entry.second.last > 2 * kRepairBackoffMax;
+    });
     auto& past = history_[shard];
     ++past.repair_count;
     past.last = now;
@@ -84,33 +89,36 @@ void ReplicaRepairer::finish_repair(const GlobalShardId& shard) {
 
 Duration ReplicaRepairer::backoff_of(const GlobalShardId& shard) const {
     const auto past = history_.find(shard);
-    if (past == history_.end() || past->second.repair_count < kMendedAtOnce) return {};
-    auto rest = kRestMin;
-    for (auto i = kMendedAtOnce; i < past->second.repair_count && rest < kRestMax; ++i)
-        rest *= 2;
-    return std::min(rest, kRestMax);
+    if (past == history_.end() || past->second.repair_count < kRepairsWithoutBackoff) return {};
+    auto backoff = kRepairBackoffMin;
+    for (auto i = kRepairsWithoutBackoff;
+         i < past->second.repair_count && backoff < kRepairBackoffMax; ++i)
+        backoff *= 2;
+    return std::min(backoff, kRepairBackoffMax);
 }
 
 void ReplicaRepairer::repair(const GlobalShardId& shard, const replication::ReplicaSet& set,
-                      collection::ShardReplica& copy, const shard::ReplicaCorruption& corruption) {
+                             collection::ShardReplica& replica,
+                             const shard::ReplicaCorruption& corruption) {
     const auto now = deps_.clock->now();
-    auto& known = shards_[shard];
-    if (known.start != corruption.start) {
-        known = {corruption.start, now, now + backoff_of(shard)};
+    auto& state = shards_[shard];
+    if (state.start != corruption.start) {
+        state = {corruption.start, now, now + backoff_of(shard)};
         log_warn("cluster", "copy_damaged", "uid={} shard={} rest_sec={} reason={:?}", shard.uid,
                  shard.shard.value,
-                 std::chrono::duration_cast<std::chrono::seconds>(known.retry_at - now).count(),
+                 std::chrono::duration_cast<std::chrono::seconds>(state.retry_at - now).count(),
                  corruption.reason.message);
     }
-    if (now < known.retry_at) return;
+    if (now < state.retry_at) return;
     auto step = next_repair_step(set, deps_.self, corruption);
     if (step == RepairStep::kWait) return;
-    if (step == RepairStep::kTransferLeadership && now - known.since >= kHandOverMax + backoff_of(shard))
+    if (step == RepairStep::kTransferLeadership &&
+        now - state.since >= kRepairLeadershipTimeout + backoff_of(shard))
         step = RepairStep::kLeave;
-    known.retry_at = now + kRepairStepInterval;
+    state.retry_at = now + kRepairStepInterval;
     if (step == RepairStep::kTransferLeadership) {
-        copy.transfer_leadership(replication::kNoPeer, [](const Status& begun) {
-            ignore_result(begun, "done again, or left without it");
+        replica.transfer_leadership(replication::kNoPeer, [](const Status& started) {
+            ignore_result(started, "the transfer is retried, and skipped after a timeout");
         });
         return;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies: docs/formats/replica-wire.md.
+// The message formats are in docs/formats/replica-wire.md.
 #include <qdrantd/cluster/replicas/repair/replica_scrubber.hpp>
 
 #include <algorithm>
@@ -17,23 +17,27 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint8_t kScrubWireVersion = 1;
-constexpr Duration kLookEvery = std::chrono::seconds(1);
-/// A walk over a large shard may take long; who is gone is known sooner.
-constexpr Duration kDigestTime = std::chrono::hours(6);
-constexpr Duration kTellTime = std::chrono::seconds(5);
+constexpr Duration kScrubPollInterval = std::chrono::seconds(1);
+/// Scanning a large shard can take hours. A peer that goes down fails the call sooner.
+constexpr Duration kDigestTimeout = std::chrono::hours(6);
+constexpr Duration kScrubResultTimeout = std::chrono::seconds(5);
 
-Error malformed_scrub_message() { return {ErrorCode::kFormat, "a call about a comparison does not read"}; }
-
-Counter& compared() {
-    static auto& found = counter("qdrantd_cluster_comparisons_total",
-                                 "Comparisons of the copies of a shard that came to a verdict.");
-    return found;
+Error malformed_scrub_message() {
+    return {ErrorCode::kFormat, "malformed anti-entropy message from another peer"};
 }
 
-Counter& found_different() {
-    static auto& found = counter("qdrantd_cluster_copies_different_total",
-                                 "Copies of shards that were found to differ from the others.");
-    return found;
+Counter& comparisons_counter() {
+    static auto& metric =
+        counter("qdrantd_cluster_comparisons_total",
+                "Anti-entropy checks of a shard's replicas that reached a verdict.");
+    return metric;
+}
+
+Counter& mismatches_counter() {
+    static auto& metric =
+        counter("qdrantd_cluster_copies_different_total",
+                "Replicas that an anti-entropy check found to differ from the others.");
+    return metric;
 }
 
 void write_shard(ByteWriter& out, const GlobalShardId& shard) {
@@ -57,8 +61,8 @@ std::string encode_digest(const shard::StateDigest& digest) {
     ByteWriter writer(out);
     writer.u64(digest.applied.value);
     writer.u64(digest.points);
-    for (const auto lane : digest.sum)
-        writer.u64(lane);
+    for (const auto word : digest.sum)
+        writer.u64(word);
     writer.u64(static_cast<std::uint64_t>(digest.took.count()));
     return out;
 }
@@ -68,10 +72,11 @@ Result<shard::StateDigest> decode_digest(std::string_view bytes) {
     shard::StateDigest digest;
     digest.applied = OpSeq(reader.u64());
     digest.points = reader.u64();
-    for (auto& lane : digest.sum)
-        lane = reader.u64();
-    constexpr auto kMost = std::chrono::duration_cast<std::chrono::microseconds>(kDigestTime);
-    const auto took = std::min(reader.u64(), static_cast<std::uint64_t>(kMost.count()));
+    for (auto& word : digest.sum)
+        word = reader.u64();
+    constexpr auto kDurationMax =
+        std::chrono::duration_cast<std::chrono::microseconds>(kDigestTimeout);
+    const auto took = std::min(reader.u64(), static_cast<std::uint64_t>(kDurationMax.count()));
     digest.took = std::chrono::microseconds(took);
     if (!reader.ok() || !reader.at_end()) return malformed_scrub_message();
     return digest;
@@ -92,8 +97,8 @@ void ReplicaScrubber::register_handlers(CallTable& table) {
                 });
     table.serve(CallKind::kScrubResult,
                 [this](PeerId from, const std::string& body, Deadline, Reply<std::string> reply) {
-                    auto heard = handle_outcome(from, body);
-                    if (!heard.ok()) return reply(std::move(heard).error());
+                    auto status = handle_outcome(from, body);
+                    if (!status.ok()) return reply(std::move(status).error());
                     reply(std::string());
                 });
 }
@@ -115,7 +120,7 @@ void ReplicaScrubber::tick() {
         end(*std::exchange(round_, std::nullopt), *votes);
     }
     const auto now = deps_.clock->now();
-    if (now - last_poll_ < kLookEvery) return;
+    if (now - last_poll_ < kScrubPollInterval) return;
     last_poll_ = now;
     poll();
     if (const auto chosen = plan_.next(now)) begin(*chosen);
@@ -123,27 +128,28 @@ void ReplicaScrubber::tick() {
 
 void ReplicaScrubber::poll() {
     std::map<GlobalShardId, ScrubSchedule::State> shards;
-    std::set<GlobalShardId> own;
+    std::set<GlobalShardId> local;
     for (const auto& [shard, set] : deps_.directory->local_shards()) {
-        own.insert(shard);
+        local.insert(shard);
         if (set->primary != deps_.self || set->in_sync_count() < 2) continue;
-        const auto copy = deps_.directory->local_replica(shard);
-        const auto report = copy ? copy->report() : std::nullopt;
-        if (!report || copy->corruption()) continue;
+        const auto replica = deps_.directory->local_replica(shard);
+        const auto report = replica ? replica->report() : std::nullopt;
+        if (!report || replica->corruption()) continue;
         shards.emplace(shard, ScrubSchedule::State{set->version, report->applied});
     }
     plan_.poll(shards, last_poll_);
-    std::erase_if(suspected_mismatches_, [&](const auto& one) { return !shards.contains(one.first); });
+    std::erase_if(suspected_mismatches_,
+                  [&](const auto& entry) { return !shards.contains(entry.first); });
     const std::lock_guard lock(mutex_);
-    std::erase_if(last_, [&](const auto& one) { return !own.contains(one.first); });
+    std::erase_if(last_, [&](const auto& entry) { return !local.contains(entry.first); });
 }
 
 void ReplicaScrubber::begin(const ScrubSchedule::ScrubTarget& chosen) {
     const auto set = deps_.directory->find_set(chosen.shard);
     if (!set || set->version != chosen.at.set) return;
     Round round{chosen, set->primary, {}};
-    for (const auto& copy : set->replicas) {
-        if (copy.in_sync) round.replicas.push_back({copy.peer, copy.incarnation});
+    for (const auto& replica : set->replicas) {
+        if (replica.in_sync) round.replicas.push_back({replica.peer, replica.incarnation});
     }
     inbox_ = std::make_shared<Inbox>();
     auto gather = Gather<ReplicaDigest>::make(
@@ -163,11 +169,11 @@ void ReplicaScrubber::begin(const ScrubSchedule::ScrubTarget& chosen) {
         ByteWriter writer(body);
         write_shard(writer, chosen.shard);
         writer.u64(chosen.at.applied.value);
-        deps_.calls->call(peer, CallKind::kDigest, std::move(body), Deadline::after(kDigestTime),
-                           [vote = std::move(vote)](const Result<std::string>& answer) mutable {
-                               vote(answer.ok() ? decode_digest(*answer)
-                                                : Result<shard::StateDigest>(answer.error()));
-                           });
+        deps_.calls->call(peer, CallKind::kDigest, std::move(body), Deadline::after(kDigestTimeout),
+                          [vote = std::move(vote)](const Result<std::string>& response) mutable {
+                              vote(response.ok() ? decode_digest(*response)
+                                                 : Result<shard::StateDigest>(response.error()));
+                          });
     }
 }
 
@@ -183,7 +189,7 @@ void ReplicaScrubber::end(const Round& round, const std::vector<ReplicaDigest>& 
     }
     plan_.on_finished(chosen, verdict.kind, took, deps_.clock->now());
     if (verdict.kind == Kind::kNone) return;
-    compared().add();
+    comparisons_counter().add();
     if (verdict.kind == Kind::kEqual) {
         suspected_mismatches_.erase(chosen.shard);
         return send_outcome(round, {});
@@ -194,35 +200,37 @@ void ReplicaScrubber::end(const Round& round, const std::vector<ReplicaDigest>& 
     std::string peers;
     for (const auto peer : verdict.different)
         peers += fmt::format("{}{}", peers.empty() ? "" : ",", peer.value);
-    log_error("cluster", "copies_differ", "uid={} shard={} at={} peers={} confirmed={}",
-              chosen.shard.uid, chosen.shard.shard.value, chosen.at.applied.value, peers,
-              confirmed);
+    log_error("cluster", "replicas_diverged",
+              "collection={:?} uid={} shard={} at={} peers={} confirmed={}",
+              deps_.directory->collection_of(chosen.shard), chosen.shard.uid,
+              chosen.shard.shard.value, chosen.at.applied.value, peers, confirmed);
     before = suspicion;
     if (!confirmed) return;
     suspected_mismatches_.erase(chosen.shard);
-    found_different().add(verdict.different.size());
+    mismatches_counter().add(verdict.different.size());
     send_outcome(round, verdict.different);
 }
 
 void ReplicaScrubber::send_outcome(const Round& round, const std::vector<PeerId>& different) {
     const auto& chosen = round.chosen;
-    for (const auto& copy : round.replicas) {
+    for (const auto& replica : round.replicas) {
         const bool equal =
-            std::find(different.begin(), different.end(), copy.peer) == different.end();
-        if (copy.peer == deps_.self) {
+            std::find(different.begin(), different.end(), replica.peer) == different.end();
+        if (replica.peer == deps_.self) {
             record_outcome(chosen.shard, chosen.at.applied, equal);
             continue;
         }
         std::string body;
         ByteWriter writer(body);
         write_shard(writer, chosen.shard);
-        writer.u64(copy.incarnation.value);
+        writer.u64(replica.incarnation.value);
         writer.u64(chosen.at.applied.value);
         writer.u8(equal ? 1 : 0);
-        deps_.calls->call(copy.peer, CallKind::kScrubResult, std::move(body),
-                           Deadline::after(kTellTime), [](const Result<std::string>& heard) {
-                               ignore_result(heard, "the next comparison finds it again");
-                           });
+        deps_.calls->call(replica.peer, CallKind::kScrubResult, std::move(body),
+                          Deadline::after(kScrubResultTimeout),
+                          [](const Result<std::string>& status) {
+                              ignore_result(status, "the next check repeats the result");
+                          });
     }
 }
 
@@ -231,22 +239,24 @@ void ReplicaScrubber::record_outcome(const GlobalShardId& shard, OpSeq at, bool 
         const std::lock_guard lock(mutex_);
         last_[shard] = {at, equal, deps_.clock->wall_micros()};
     }
-    const auto copy = equal ? nullptr : deps_.directory->local_replica(shard);
-    if (!copy) return;
-    copy->report_corruption(
+    const auto replica = equal ? nullptr : deps_.directory->local_replica(shard);
+    if (!replica) return;
+    replica->report_corruption(
         {ErrorCode::kChecksum,
-         fmt::format("the copy differs from the others after operation {}", at.value)});
+         fmt::format("the replica differs from the others after operation {}", at.value)});
 }
 
-void ReplicaScrubber::digest(const GlobalShardId& shard, OpSeq at, Reply<shard::StateDigest> reply) {
-    const auto copy = deps_.directory->local_replica(shard);
-    if (!copy) return reply(Error{ErrorCode::kNotFound, "the shard is not on this peer"});
+void ReplicaScrubber::digest(const GlobalShardId& shard, OpSeq at,
+                             Reply<shard::StateDigest> reply) {
+    const auto replica = deps_.directory->local_replica(shard);
+    if (!replica) return reply(Error{ErrorCode::kNotFound, "the shard is not on this peer"});
     if (digests_running_->fetch_add(1) >= kDigestsMax) {
         digests_running_->fetch_sub(1);
-        return reply(Error{ErrorCode::kUnavailable, "other digests are being made", 1});
+        return reply(
+            Error{ErrorCode::kUnavailable, "too many digests are being computed on this peer", 1});
     }
-    copy->digest_at(at, [digesting = digests_running_,
-                         reply = std::move(reply)](Result<shard::StateDigest> digest) mutable {
+    replica->digest_at(at, [digesting = digests_running_,
+                            reply = std::move(reply)](Result<shard::StateDigest> digest) mutable {
         digesting->fetch_sub(1);
         reply(std::move(digest));
     });
@@ -264,7 +274,7 @@ void ReplicaScrubber::handle_digest_request(const std::string& body, Reply<std::
            });
 }
 
-/// Only who reigns judges, and only the copy that it asked.
+/// Accepts a verdict only from the primary, and only for the incarnation that it checked.
 Status ReplicaScrubber::handle_outcome(PeerId from, const std::string& body) {
     ByteReader reader(body);
     const auto shard = read_shard(reader);
@@ -273,10 +283,10 @@ Status ReplicaScrubber::handle_outcome(PeerId from, const std::string& body) {
     const bool equal = reader.u8() != 0;
     if (!shard || !reader.ok() || !reader.at_end()) return malformed_scrub_message();
     const auto set = deps_.directory->find_set(*shard);
-    const auto* copy = set ? set->find(deps_.self) : nullptr;
-    if (copy == nullptr || !copy->in_sync || copy->incarnation != incarnation ||
+    const auto* replica = set ? set->find(deps_.self) : nullptr;
+    if (replica == nullptr || !replica->in_sync || replica->incarnation != incarnation ||
         set->primary != from)
-        return Error{ErrorCode::kPreconditionFailed, "the set has changed"};
+        return Error{ErrorCode::kPreconditionFailed, "the replica set has changed since the check"};
     record_outcome(*shard, at, equal);
     return {};
 }

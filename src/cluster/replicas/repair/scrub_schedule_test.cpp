@@ -10,32 +10,32 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using Kind = ScrubVerdict::Kind;
 
-constexpr GlobalShardId kShard{1, 1, ShardId(0)};
+constexpr GlobalShardId kScrubbedShard{1, 1, ShardId(0)};
 
-class ComparisonPlanTest : public ::testing::Test {
+class ScrubScheduleTest : public ::testing::Test {
   protected:
-    /// Goes on in steps of a second until something is to be compared; how long that took.
-    Duration until_next(std::uint64_t written_per_second = 0, seconds most = seconds(5000)) {
+    /// Advances in steps of one second until a check is due, and returns the elapsed time.
+    Duration until_next(std::uint64_t written_per_second = 0, seconds limit = seconds(5000)) {
         const auto begin = now_;
-        for (; now_ - begin <= most; now_ += seconds(1)) {
+        for (; now_ - begin <= limit; now_ += seconds(1)) {
             applied_ += written_per_second;
-            plan_.poll(shards(), now_);
-            chosen_ = plan_.next(now_);
+            schedule_.poll(shards(), now_);
+            chosen_ = schedule_.next(now_);
             if (chosen_) return now_ - begin;
         }
         return Duration::max();
     }
-    void end(Kind kind, Duration duration = milliseconds(5)) {
-        plan_.on_finished(chosen_.value(), kind, duration, now_);
+    void finish(Kind kind, Duration duration = milliseconds(5)) {
+        schedule_.on_finished(chosen_.value(), kind, duration, now_);
     }
     std::map<GlobalShardId, ScrubSchedule::State> shards() {
-        std::map<GlobalShardId, ScrubSchedule::State> all;
+        std::map<GlobalShardId, ScrubSchedule::State> states;
         for (std::uint32_t i = 0; i < count_; ++i)
-            all[{1, 1, ShardId(i)}] = {version_, OpSeq(applied_)};
-        return all;
+            states[{1, 1, ShardId(i)}] = {version_, OpSeq(applied_)};
+        return states;
     }
 
-    ScrubSchedule plan_;
+    ScrubSchedule schedule_;
     TimePoint now_{seconds(100)};
     std::uint32_t count_ = 1;
     replication::SetVersion version_{1};
@@ -43,79 +43,79 @@ class ComparisonPlanTest : public ::testing::Test {
     std::optional<ScrubSchedule::ScrubTarget> chosen_;
 };
 
-TEST_F(ComparisonPlanTest, AQuietShardIsComparedSeldomAndAChangedOneSooner) {
+TEST_F(ScrubScheduleTest, ChecksIdleShardRarelyAndChangedShardSooner) {
     EXPECT_EQ(until_next(), seconds(15));
-    EXPECT_EQ(chosen_->shard, kShard);
+    EXPECT_EQ(chosen_->shard, kScrubbedShard);
     EXPECT_EQ(chosen_->at.applied, OpSeq(10));
-    end(Kind::kEqual);
+    finish(Kind::kEqual);
     EXPECT_EQ(until_next(), seconds(30));
-    end(Kind::kEqual);
+    finish(Kind::kEqual);
     ++applied_;
     EXPECT_EQ(until_next(), seconds(10));
-    end(Kind::kEqual);
+    finish(Kind::kEqual);
     version_ = replication::SetVersion(2);
     EXPECT_EQ(until_next(), seconds(10));
 }
 
-TEST_F(ComparisonPlanTest, AllWalksTakeAFixedShareOfTheTime) {
+TEST_F(ScrubScheduleTest, LimitsScansToFixedShareOfTime) {
     until_next();
-    end(Kind::kEqual, milliseconds(35));
+    finish(Kind::kEqual, milliseconds(35));
     EXPECT_EQ(until_next(), seconds(35));
-    end(Kind::kEqual, milliseconds(500));
+    finish(Kind::kEqual, milliseconds(500));
     EXPECT_EQ(until_next(), seconds(40)) << "a difference is found within a minute";
-    end(Kind::kEqual, seconds(2));
+    finish(Kind::kEqual, seconds(2));
     EXPECT_EQ(until_next(), seconds(100));
-    end(Kind::kEqual, seconds(2));
+    finish(Kind::kEqual, seconds(2));
     ++applied_;
     EXPECT_EQ(until_next(), seconds(100));
-    end(Kind::kEqual, seconds(2));
-    // With more shards each one's turn comes later.
+    finish(Kind::kEqual, seconds(2));
+    // With more shards, each one is checked less often.
     count_ = 3;
     ++applied_;
     until_next();
-    EXPECT_NE(chosen_->shard, kShard);
-    end(Kind::kEqual, seconds(0));
+    EXPECT_NE(chosen_->shard, kScrubbedShard);
+    finish(Kind::kEqual, seconds(0));
     until_next();
-    end(Kind::kEqual, seconds(0));
+    finish(Kind::kEqual, seconds(0));
     const auto began = now_;
-    while (chosen_->shard != kShard) {
+    while (chosen_->shard != kScrubbedShard) {
         ASSERT_NE(until_next(), Duration::max());
-        if (chosen_->shard != kShard) end(Kind::kEqual, seconds(0));
+        if (chosen_->shard != kScrubbedShard) finish(Kind::kEqual, seconds(0));
     }
     EXPECT_GT(now_ - began, seconds(250));
 }
 
-TEST_F(ComparisonPlanTest, ADifferenceIsLookedAtAgainAtOnce) {
+TEST_F(ScrubScheduleTest, RechecksMismatchPromptly) {
     until_next();
-    end(Kind::kDifferent, seconds(100));
+    finish(Kind::kDifferent, seconds(100));
     EXPECT_EQ(until_next(), seconds(2));
 }
 
-TEST_F(ComparisonPlanTest, WithoutAVerdictItIsTriedAgainLessAndLessOften) {
+TEST_F(ScrubScheduleTest, BacksOffAfterInconclusiveChecks) {
     until_next();
-    for (const auto rest : {2, 4, 8, 16, 32, 60, 60}) {
-        end(Kind::kNone);
-        EXPECT_EQ(until_next(), seconds(rest));
+    for (const auto delay_sec : {2, 4, 8, 16, 32, 60, 60}) {
+        finish(Kind::kNone);
+        EXPECT_EQ(until_next(), seconds(delay_sec));
     }
-    end(Kind::kEqual);
+    finish(Kind::kEqual);
     ++applied_;
     until_next();
-    end(Kind::kNone);
+    finish(Kind::kNone);
     EXPECT_EQ(until_next(), seconds(2));
 }
 
-TEST_F(ComparisonPlanTest, UnderWritesAnOperationToComeIsNamed) {
+TEST_F(ScrubScheduleTest, TargetsFutureOperationUnderWrites) {
     until_next(1000);
     EXPECT_EQ(chosen_->at.applied, OpSeq(applied_ + 500));
-    end(Kind::kEqual);
+    finish(Kind::kEqual);
     EXPECT_EQ(until_next(1000), seconds(10));
 }
 
-TEST_F(ComparisonPlanTest, WhatReignsElsewhereIsForgotten) {
+TEST_F(ScrubScheduleTest, ForgetsShardWhosePrimaryMoved) {
     until_next();
     count_ = 0;
-    plan_.poll(shards(), now_);
-    end(Kind::kEqual);
+    schedule_.poll(shards(), now_);
+    finish(Kind::kEqual);
     EXPECT_EQ(until_next(0, seconds(100)), Duration::max());
 }
 

@@ -19,12 +19,12 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr PeerId kReader{7};
-constexpr GlobalShardId kShard{3, 99, ShardId(2)};
+constexpr GlobalShardId kSourceShard{3, 99, ShardId(2)};
 
-/// Hands calls to the source; those for parts may be lost.
-class Line final : public PeerCalls {
+/// Passes calls directly to the source, and can lose those that read parts.
+class LoopbackCalls final : public PeerCalls {
   public:
-    explicit Line(FileTransferSource& source) : source_(source) {}
+    explicit LoopbackCalls(FileTransferSource& source) : source_(source) {}
     void call(PeerId /*to*/, CallKind kind, std::string body, Deadline /*deadline*/,
               Reply<std::string> reply) override {
         const auto number = ++calls_;
@@ -47,9 +47,9 @@ class Line final : public PeerCalls {
     std::atomic<std::uint64_t> calls_{0};
 };
 
-class FileCopyTest : public ::testing::Test {
+class FileTransferTest : public ::testing::Test {
   protected:
-    FileCopyTest() {
+    FileTransferTest() {
         fs::remove_all(root_);
         fs::create_directories(root_);
         for (const auto& [name, size] : {std::pair("store/CURRENT", 16UL),
@@ -63,7 +63,7 @@ class FileCopyTest : public ::testing::Test {
         }
         list_.applied = OpSeq(5);
     }
-    ~FileCopyTest() override { fs::remove_all(root_); }
+    ~FileTransferTest() override { fs::remove_all(root_); }
 
     FileTransferSource::Options options() {
         FileTransferSource::Options options;
@@ -72,11 +72,11 @@ class FileCopyTest : public ::testing::Test {
         options.clock = &clock_;
         options.snapshot = [this](const GlobalShardId& address, PeerId,
                                   const std::string& directory) -> Result<TransferredSnapshot> {
-            if (!(address == kShard)) return Error{ErrorCode::kNotFound, "no such shard"};
+            if (!(address == kSourceShard)) return Error{ErrorCode::kNotFound, "no such shard"};
             for (std::size_t i = 0; i < list_.files.size(); ++i) {
                 const auto path = directory + "/" + list_.files[i].name;
                 QD_TRY(storage::create_directories_durably(fs::path(path).parent_path().string()));
-                // Linked files may go on growing.
+                // Hard-linked files may keep growing.
                 QD_TRY(storage::write_file_durably(path, contents_[i] + "more"));
             }
             return TransferredSnapshot{mark_, list_};
@@ -84,14 +84,15 @@ class FileCopyTest : public ::testing::Test {
         options.release = [this](const GlobalShardId&, PeerId) { ++released_; };
         return options;
     }
-    void expect_copy(const std::string& directory) {
+    void expect_downloaded(const std::string& directory) {
         for (std::size_t i = 0; i < list_.files.size(); ++i)
-            EXPECT_EQ(storage::read_file(directory + "/" + list_.files[i].name).value(), contents_[i]);
+            EXPECT_EQ(storage::read_file(directory + "/" + list_.files[i].name).value(),
+                      contents_[i]);
         EXPECT_EQ(shard::read_snapshot_list(directory).value(), list_);
     }
 
     const std::string root_ =
-        ::testing::TempDir() + "/file_copy_test." + std::to_string(::getpid());
+        ::testing::TempDir() + "/file_transfer_test." + std::to_string(::getpid());
     const std::string target_ = root_ + "/target";
     ManualClock clock_;
     shard::SnapshotFileList list_;
@@ -101,44 +102,44 @@ class FileCopyTest : public ::testing::Test {
     std::vector<std::string> contents_;
 };
 
-TEST_F(FileCopyTest, IsNoFasterThanTheRate) {
+TEST_F(FileTransferTest, SourceRespectsRateLimit) {
     auto slow = options();
     slow.bytes_per_sec = 1'000'000;
     FileTransferSource source(std::move(slow));
-    Line line(source);
+    LoopbackCalls calls(source);
     const auto begin = SystemClock::instance().now();
-    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
-    // 300 KB, of which the last part does not wait for its own time.
+    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {}).ok());
+    // 300 KB, of which the last part is sent without waiting for its own share of time.
     EXPECT_GE(SystemClock::instance().now() - begin, std::chrono::milliseconds(280));
-    expect_copy(target_);
+    expect_downloaded(target_);
 }
 
-TEST_F(FileCopyTest, BringsEveryFileAndForgetsTheCopy) {
+TEST_F(FileTransferTest, DownloadsEveryFileAndCleansUp) {
     FileTransferSource source(options());
-    Line line(source);
+    LoopbackCalls calls(source);
     TransferProgress progress;
     FetchOptions fetch;
     fetch.progress = &progress;
-    const auto state = fetch_snapshot(line, PeerId(1), kShard, target_, fetch);
+    const auto state = fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch);
     ASSERT_TRUE(state.ok()) << describe(state.error());
     EXPECT_EQ(state->list, list_);
     EXPECT_EQ(state->mark.primary_term, mark_.primary_term);
     EXPECT_EQ(state->mark.at, mark_.at);
     EXPECT_EQ(state->mark.history, mark_.history);
-    expect_copy(target_);
+    expect_downloaded(target_);
     EXPECT_EQ(progress.all.load(), list_.bytes());
     EXPECT_EQ(progress.done.load(), list_.bytes());
-    source.stop();  // after what it was told
+    source.stop();  // waits for the calls that it has received
     EXPECT_FALSE(fs::exists(root_ + "/work"));
     EXPECT_EQ(released_.load(), 0);
 }
 
-TEST_F(FileCopyTest, TheLogIsKeptWhileTheReaderInstalls) {
+TEST_F(FileTransferTest, RetainsLogWhileReaderInstalls) {
     FileTransferSource source(options());
-    Line line(source);
-    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {}).ok());
-    const auto stage = [&] { return source.stage_of(kShard, kReader); };
-    // The last call is not waited for.
+    LoopbackCalls calls(source);
+    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {}).ok());
+    const auto stage = [&] { return source.stage_of(kSourceShard, kReader); };
+    // The reader does not wait for its closing call.
     while (!stage() || stage()->kind != TransferStage::Kind::kSent)
         std::this_thread::yield();
     EXPECT_EQ(stage()->done, list_.bytes());
@@ -152,70 +153,70 @@ TEST_F(FileCopyTest, TheLogIsKeptWhileTheReaderInstalls) {
     EXPECT_FALSE(stage().has_value());
 }
 
-TEST_F(FileCopyTest, AReaderThatAsksAgainGaveUpWhatItHad) {
+TEST_F(FileTransferTest, NewSessionReplacesPreviousOneOfSameReader) {
     FileTransferSource source(options());
-    Line line(source);
+    LoopbackCalls calls(source);
     FetchOptions fetch;
     fetch.parallel = 1;
-    line.on_call = [&](std::uint64_t number) {
+    calls.on_call = [&](std::uint64_t number) {
         if (number == 3) {
-            EXPECT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_ + "2", {}).ok());
+            EXPECT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_ + "2", {}).ok());
         }
     };
-    EXPECT_EQ(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).error().code,
+    EXPECT_EQ(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch).error().code,
               ErrorCode::kNotFound);
-    expect_copy(target_ + "2");
+    expect_downloaded(target_ + "2");
     EXPECT_EQ(released_.load(), 0);
 }
 
-TEST_F(FileCopyTest, AsksAgainForPartsThatWereLost) {
+TEST_F(FileTransferTest, RetriesLostParts) {
     FileTransferSource source(options());
-    Line line(source);
-    // Each at its first try.
+    LoopbackCalls calls(source);
+    // Lose the first attempt of every part.
     std::mutex mutex;
     std::set<std::string> lost;
-    line.loses = [&](const std::string& body) {
+    calls.loses = [&](const std::string& body) {
         const std::lock_guard lock(mutex);
         return lost.insert(body).second;
     };
-    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, {.part_bytes = 5000}).ok());
-    expect_copy(target_);
+    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.part_bytes = 5000}).ok());
+    expect_downloaded(target_);
     EXPECT_GE(lost.size(), 300'000U / 5000);
 }
 
-TEST_F(FileCopyTest, LeavesNothingAfterAnError) {
+TEST_F(FileTransferTest, LeavesNothingAfterAnError) {
     FileTransferSource source(options());
-    Line line(source);
-    line.loses = [](const std::string&) { return true; };
-    EXPECT_EQ(fetch_snapshot(line, PeerId(1), kShard, target_, {}).error().code,
+    LoopbackCalls calls(source);
+    calls.loses = [](const std::string&) { return true; };
+    EXPECT_EQ(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {}).error().code,
               ErrorCode::kUnavailable);
     EXPECT_FALSE(fs::exists(target_));
-    line.loses = nullptr;
-    EXPECT_EQ(fetch_snapshot(line, PeerId(1), {3, 98, ShardId(2)}, target_, {}).error().code,
+    calls.loses = nullptr;
+    EXPECT_EQ(fetch_snapshot(calls, PeerId(1), {3, 98, ShardId(2)}, target_, {}).error().code,
               ErrorCode::kNotFound);
     FetchOptions fetch;
-    fetch.check_cancelled = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
-    EXPECT_FALSE(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).ok());
+    fetch.check_cancelled = [] { return Status(Error{ErrorCode::kCancelled, "cancelled"}); };
+    EXPECT_FALSE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch).ok());
     EXPECT_FALSE(fs::exists(target_));
 }
 
-TEST_F(FileCopyTest, OpenCopiesAreBoundedAndForgottenInTime) {
+TEST_F(FileTransferTest, BoundsAndExpiresSessions) {
     auto bounded = options();
     bounded.sessions_max = 1;
     FileTransferSource source(std::move(bounded));
-    Line line(source);
+    LoopbackCalls calls(source);
     std::atomic<bool> second{false};
-    line.on_call = [&](std::uint64_t number) {
+    calls.on_call = [&](std::uint64_t number) {
         if (number != 3) return;
-        // The reader of the first copy dies here, and another one comes.
-        line.reader = PeerId(8);
-        const auto refused = fetch_snapshot(line, PeerId(1), kShard, target_ + "2", {});
-        second.store(!refused.ok() && refused.error().code == ErrorCode::kUnavailable);
-        line.reader = kReader;
+        // The first reader dies here, and another one arrives.
+        calls.reader = PeerId(8);
+        const auto rejected = fetch_snapshot(calls, PeerId(1), kSourceShard, target_ + "2", {});
+        second.store(!rejected.ok() && rejected.error().code == ErrorCode::kUnavailable);
+        calls.reader = kReader;
         clock_.advance(std::chrono::hours(1));
         source.sweep();
     };
-    const auto list = fetch_snapshot(line, PeerId(1), kShard, target_, {.parallel = 1});
+    const auto list = fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.parallel = 1});
     ASSERT_FALSE(list.ok());
     EXPECT_EQ(list.error().code, ErrorCode::kNotFound);
     EXPECT_TRUE(second.load());
@@ -223,31 +224,32 @@ TEST_F(FileCopyTest, OpenCopiesAreBoundedAndForgottenInTime) {
     EXPECT_EQ(released_.load(), 1);
 }
 
-TEST_F(FileCopyTest, MalformedCallsAreRefused) {
+TEST_F(FileTransferTest, RejectsMalformedCalls) {
     FileTransferSource source(options());
-    for (const auto kind :
-         {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose, CallKind::kQuery}) {
+    for (const auto kind : {CallKind::kFileTransferOpen, CallKind::kFileTransferRead,
+                            CallKind::kFileTransferClose, CallKind::kQuery}) {
         for (const std::string body : {"", "\x01", "\x02xxxxxxxxxxxxxxxxxxxxxxxxxxxx"}) {
-            std::promise<ErrorCode> told;
-            source.handle(kReader, kind, body, [&](const Result<std::string>& answer) {
-                told.set_value(answer.ok() ? ErrorCode::kInternal : answer.error().code);
+            std::promise<ErrorCode> code_promise;
+            source.handle(kReader, kind, body, [&](const Result<std::string>& response) {
+                code_promise.set_value(response.ok() ? ErrorCode::kInternal
+                                                     : response.error().code);
             });
-            EXPECT_EQ(told.get_future().get(), ErrorCode::kFormat);
+            EXPECT_EQ(code_promise.get_future().get(), ErrorCode::kFormat);
         }
     }
 }
 
-TEST_F(FileCopyTest, KeepsToItsRate) {
+TEST_F(FileTransferTest, ReaderRespectsRateLimit) {
     FileTransferSource source(options());
-    Line line(source);
+    LoopbackCalls calls(source);
     const auto begin = SystemClock::instance().now();
     FetchOptions fetch;
     fetch.part_bytes = 10'000;
     fetch.bytes_per_sec = 3'000'000;
-    ASSERT_TRUE(fetch_snapshot(line, PeerId(1), kShard, target_, fetch).ok());
-    // The last part is asked for once those before it were earned.
+    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch).ok());
+    // The last part is requested once the rate has allowed all earlier ones.
     EXPECT_GE(SystemClock::instance().now() - begin, std::chrono::milliseconds(90));
-    expect_copy(target_);
+    expect_downloaded(target_);
 }
 
 }  // namespace

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The common time of the peers, by which writes to one point on both sides of a split are told
-// apart: the latest that this process heard, moved on by its monotonic clock. The wall clock is
-// read only until somebody was heard or a time was restored, so peers differ by less than their
-// clocks drift. How to use: observe() with what others tell; now() for what is logged here; advertised()
-// for what others are to hear. Thread safety: all methods. Ownership: value. Errors: none. Units:
-// microseconds, of the Unix epoch for who has the right time. Source: docs/replication.md, writes
-// without a majority.
+// The cluster clock, which orders conflicting writes from both sides of a partition (last write
+// wins); see docs/replication.md. It is the latest time received from any peer, advanced by the
+// local monotonic clock. The wall clock is used only until a time has been received or restored, so
+// peers differ by no more than the drift of their clocks.
+// How to use: observe() the times that peers send, stamp local writes with now(), and send
+// advertised() to the other peers.
+// Thread safety: all methods.
+// Units: microseconds, since the Unix epoch if the source of the time was set correctly.
 #pragma once
 
 #include <atomic>
@@ -17,20 +18,21 @@ namespace qdrantd::cluster {
 
 class ClusterClock {
   public:
-    /// `monotonic` runs on while the machine is suspended.
-    void observe(replication::WriteTime theirs, TimePoint monotonic);
-    /// The time as an earlier process knew it. It is used only until a peer is heard.
+    /// `monotonic` must keep running while the machine is suspended.
+    void observe(replication::WriteTime remote, TimePoint monotonic);
+    /// Restores the time that an earlier process saved. It is used only until observe() is called.
     void restore(replication::WriteTime time, TimePoint monotonic);
-    /// `wall`: microseconds since the Unix epoch.
+    /// `wall` is in microseconds since the Unix epoch.
     [[nodiscard]] replication::WriteTime now(TimePoint monotonic, std::int64_t wall) const;
-    /// 0 where it comes from nobody but this process's own wall clock, which others do not follow.
+    /// Returns 0 until a time has been observed, so that no peer follows an unconfirmed local
+    /// clock.
     [[nodiscard]] replication::WriteTime advertised(TimePoint monotonic) const;
 
     [[nodiscard]] replication::WriteTime now() const;
 
   private:
     static constexpr std::int64_t kUnset = INT64_MIN;
-    std::atomic<std::int64_t> offset_ = kUnset;  // of the monotonic clock
+    std::atomic<std::int64_t> offset_ = kUnset;  // from the monotonic clock
     std::atomic<std::int64_t> restored_offset_ = kUnset;
 };
 

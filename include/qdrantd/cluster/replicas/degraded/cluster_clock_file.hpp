@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the common time of the peers across a restart. The common time does not follow corrections
-// of any wall clock, so a peer that restarts during a partition needs its stored offset to order
-// its writes against those of the other side. How to use: load() at the start, then tick() several
-// times a second. Thread safety: one thread calls both; the file is written on the executor, which
-// must stop before this is destroyed. Errors: logged. Units: microseconds.
-// Format: docs/formats/collection-folders.md.
+// Persists the cluster clock across restarts. The cluster clock ignores corrections of any wall
+// clock, so a peer that restarts during a partition needs its stored offset to order its writes
+// against those of the other side. The format is in docs/formats/collection-folders.md.
+// How to use: load() at start-up, then tick() several times a second.
+// Thread safety: one thread calls both. The file is written on the executor, which must stop before
+// this object is destroyed.
+// Errors: logged.
+// Units: microseconds.
 #pragma once
 
 #include <atomic>
@@ -12,8 +14,8 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/cluster/replicas/degraded/cluster_clock.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/cluster/replicas/degraded/cluster_clock.hpp>
 
 namespace qdrantd::cluster {
 
@@ -28,14 +30,14 @@ class ClusterClockFile {
 
     /// `boot_id` identifies the running kernel; empty if unknown.
     ClusterClockFile(const std::string& storage_path, std::string boot_id, ClusterClock& time,
-                   Executor& writer);
+                     Executor& writer);
 
     void load(Clocks now = Clocks::read());
     /// Saves the offsets if they moved, and reports a large offset from the wall clock.
     void tick(Clocks now = Clocks::read());
 
   private:
-    /// The common time minus each clock.
+    /// The cluster clock minus each local clock.
     struct Offsets {
         std::int64_t monotonic = 0;
         std::int64_t wall = 0;
@@ -50,7 +52,7 @@ class ClusterClockFile {
     std::optional<TimePoint> attempted_;
     bool large_offset_ = false;
     std::atomic<bool> saving_ = false;
-    std::atomic<bool> failed_ = false;  // the last save
+    std::atomic<bool> failed_ = false;  // whether the last save failed
 };
 
 }  // namespace qdrantd::cluster

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Has copies here take writes alone while no majority of the cluster's peers is there
-// (stand_in_rule.hpp): where a write waits that nobody can confirm, where a read needs what is
-// logged and not confirmed, and where one did so before a restart. Finds out who is within reach,
-// and where one of their copies serves. How to use: register_handlers() while the node is put together;
-// tick() four times a second, on one thread; wanted() for each write that waits. Thread safety: all
-// methods; none blocks. Ownership: borrows what Parts names; late answers find it by a weak
-// pointer. Errors: none; why nobody takes writes is told by unavailable_reason(). Format:
-// docs/formats/peer-wire.md. Source: docs/replication.md, writes without a majority.
+// Makes local replicas degraded primaries while the cluster has no quorum, by the rules of
+// degraded_write_policy.hpp. That happens when a write cannot commit, when a read needs an
+// uncommitted tail, or when the replica was degraded primary before a restart. The manager also
+// probes which peers are reachable and routes to a degraded primary on one of them. See
+// docs/replication.md and docs/formats/peer-wire.md.
+// How to use: register_handlers() during start-up, tick() four times a second on one thread, and
+// wanted() for each stalled write.
+// Thread safety: all methods; none blocks.
+// Ownership: borrows the Dependencies; late responses hold it weakly.
+// Errors: none; unavailable_reason() explains why a shard has no degraded primary.
 #pragma once
 
 #include <map>
@@ -18,19 +20,19 @@
 #include <vector>
 
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/cluster/replicas/degraded/degraded_write_policy.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
 
-/// A shard that one copy here serves alone.
+/// A shard whose degraded primary is on this peer.
 struct DegradedShardInfo {
     std::string collection;
     ShardId shard;
     PeerId peer;
     std::int64_t since = 0;        // microseconds since the Unix epoch; 0: unknown
-    std::uint64_t operations = 0;  // that may have one copy
+    std::uint64_t operations = 0;  // that may exist on this replica only
 };
 
 class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrimaryManager> {
@@ -42,58 +44,61 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
         ReplicaDirectory* directory = nullptr;
         bool allowed = true;  // by the operator
     };
-    static std::shared_ptr<DegradedPrimaryManager> make(const Dependencies& parts) {
-        return std::shared_ptr<DegradedPrimaryManager>(new DegradedPrimaryManager(parts));
+    static std::shared_ptr<DegradedPrimaryManager> make(const Dependencies& dependencies) {
+        return std::shared_ptr<DegradedPrimaryManager>(new DegradedPrimaryManager(dependencies));
     }
 
     void register_handlers(CallTable& table);
 
-    /// A write to the shard waits, and nobody has confirmed it for a moment; or a read of what the
-    /// copy here has logged.
+    /// Reports that a write to the shard has stayed uncommitted for a while, or that a read needs
+    /// the local uncommitted tail.
     void wanted(const GlobalShardId& shard);
-    /// Why no copy takes writes alone; nothing while one does, or may yet.
+    /// Explains why the shard has no degraded primary; nullopt while it has one or may yet get one.
     [[nodiscard]] std::optional<std::string> unavailable_reason(const GlobalShardId& shard) const;
 
-    /// `leader_known`: a leader answered since the last turn. `cut_off`: see QuorumLossDetector.
-    void tick(bool leader_known, bool cut_off);
-    /// Nothing is done any more, also by answers that come late.
+    /// `leader_known` says whether a leader has responded since the last tick. `partitioned` comes
+    /// from QuorumLossDetector.
+    void tick(bool leader_known, bool partitioned);
+    /// Stops all activity, including the handling of late responses.
     void stop();
 
-    /// Of this peer, now.
+    /// The shards for which this peer is currently the degraded primary.
     [[nodiscard]] std::vector<DegradedShardInfo> states() const;
 
   private:
     struct PeerContact {
         TimePoint at{};
         bool request_pending = false;
-        PeerId leader;  // whom it follows; 0: nobody
+        PeerId leader;  // the leader that the peer follows; 0 if none
     };
-    /// A shard for which somebody is to take writes.
+    /// A shard that needs a degraded primary.
     struct ShardState {
-        TimePoint wanted{};  // last, by a write
-        TimePoint started_at{};   // the last try
+        TimePoint wanted{};      // the last request for one
+        TimePoint started_at{};  // the last attempt to start one
         std::string unavailable_reason;
-        TimePoint evaluated_at{};  // last
+        TimePoint evaluated_at{};
     };
 
-    explicit DegradedPrimaryManager(const Dependencies& parts) : deps_(parts) {}
+    explicit DegradedPrimaryManager(const Dependencies& dependencies) : deps_(dependencies) {}
 
     void probe_peers(const std::map<PeerId, std::string>& members, TimePoint now);
     [[nodiscard]] Reachability reachability(const std::map<PeerId, std::string>& members,
-                                        TimePoint now) const;
+                                            TimePoint now) const;
     void check_local_replicas(TimePoint now);
     void follow_chosen_primaries(const Reachability& reachability);
     [[nodiscard]] DegradedWritePolicy policy_for(const GlobalShardId& shard) const;
     void remove_finished(TimePoint now);
-    void count(const std::vector<DegradedShardInfo>& now);
-    void evaluate(const GlobalShardId& shard, const Reachability& reachability, bool cut_off, TimePoint now);
+    void update_metrics(const std::vector<DegradedShardInfo>& degraded_shards);
+    void evaluate(const GlobalShardId& shard, const Reachability& reachability, bool partitioned,
+                  TimePoint now);
     std::optional<std::string> start_locally(const GlobalShardId& shard,
-                                          const replication::ReplicaSet& set);
-    void request_remote_start(const GlobalShardId& shard, const replication::ReplicaSet& set, PeerId peer);
+                                             const replication::ReplicaSet& set);
+    void request_remote_start(const GlobalShardId& shard, const replication::ReplicaSet& set,
+                              PeerId peer);
 
     const Dependencies deps_;
-    std::uint64_t operations_ = 0;  // of the last turn
-    mutable std::mutex mutex_;      // guards what follows
+    std::uint64_t operations_ = 0;  // as of the last tick
+    mutable std::mutex mutex_;      // guards the rest
     bool stopped_ = false;
     std::map<PeerId, PeerContact> contacts_;
     std::map<GlobalShardId, ShardState> shards_;
@@ -101,7 +106,7 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
         Epoch epoch;
         TimePoint started_at{};
     };
-    std::map<GlobalShardId, LocalPrimary> local_primaries_;  // copies that serve alone
+    std::map<GlobalShardId, LocalPrimary> local_primaries_;
 };
 
 }  // namespace qdrantd::cluster

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which copy of a shard takes writes alone while no majority of the cluster's peers is there, or
-// why none does. How to use: choose_degraded_primary() on every peer that is cut off (cut_off.hpp), of a
-// shard where a write waits that nobody can confirm; may_stand_in() on the peer that was chosen.
-// Thread safety: pure functions. Ownership: values. Errors: reasons as texts, for clients. Source:
-// docs/replication.md, writes without a majority.
+// Decides which replica of a shard becomes degraded primary while the cluster has no quorum, or why
+// none does; see docs/replication.md.
+// How to use: every partitioned peer (quorum_loss_detector.hpp) calls choose_degraded_primary() for
+// a shard with a stalled write. The chosen peer then checks ineligibility_reason().
+// Thread safety: pure functions.
+// Errors: reasons are returned as text for clients.
 #pragma once
 
 #include <cstdint>
@@ -16,35 +17,37 @@
 
 namespace qdrantd::cluster {
 
-/// What a peer knows of the others.
+/// What a peer knows about the other members.
 struct Reachability {
-    std::size_t members = 0;  // of the cluster
-    std::set<PeerId> reachable;    // of them, those that gave a sign of life lately; this one, too
-    bool leader_known = false;         // one of those knows a leader
+    std::size_t members = 0;     // of the cluster
+    std::set<PeerId> reachable;  // members that responded recently, including this peer
+    bool leader_known = false;   // one of them knows a leader
 };
 
 struct DegradedWritePolicy {
-    bool allowed = true;    // `cluster.replication.without_majority` is `become_degraded_primary`
-    bool supported_by_all = false;  // every member's build knows of stand-ins
+    bool allowed = true;            // `cluster.replication.without_majority` is `stand_in`
+    bool supported_by_all = false;  // every member's version supports degraded writes
     std::uint32_t replication_factor = 1;
 };
 
 struct DegradedPrimaryChoice {
     PeerId peer = replication::kNoPeer;
-    std::string unavailable_reason;  // empty: `peer` is to take the writes, or it is not decided yet
+    std::string unavailable_reason;  // empty if `peer` was chosen or the choice is pending
 };
 
-/// The primary where it is near, otherwise the member with the lowest id, so that all peers of one
-/// side choose the same one. `set`: as applied here.
-DegradedPrimaryChoice choose_degraded_primary(const replication::ReplicaSet& set, const DegradedWritePolicy& rules,
-                              const Reachability& reachability);
+/// Chooses the primary if it is reachable, and otherwise the in-sync replica with the lowest peer
+/// id, so that all peers on one side of a partition agree. `set` comes from the local metadata.
+DegradedPrimaryChoice choose_degraded_primary(const replication::ReplicaSet& set,
+                                              const DegradedWritePolicy& policy,
+                                              const Reachability& reachability);
 
-/// Why the copy here may not, though it was chosen; nothing: it may. `report`: of the copy; nothing
-/// while it is not open.
-std::optional<std::string> ineligibility_reason(const std::optional<replication::ReplicaReport>& report);
+/// Explains why the chosen local replica cannot become degraded primary, or returns nullopt if it
+/// can. `report` is nullopt while the replica is not open.
+std::optional<std::string> ineligibility_reason(
+    const std::optional<replication::ReplicaReport>& report);
 
-/// Above every epoch that is known, and of no other reign: by 2^32 and 40 bits of peer and process
-/// start.
+/// Returns an epoch above every known one that no other primary term uses: `known` plus 2^32 plus a
+/// 40-bit hash of the peer and its process start.
 Epoch degraded_epoch(Epoch known, PeerId peer, replication::ProcessStart start);
 
 }  // namespace qdrantd::cluster

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the metadata says about writes that were acknowledged without quorum: which peers can have
-// accepted some, and which shard must receive them. Thread safety: pure functions. Ownership:
-// returned pointers point into the arguments. Source: docs/consistency.md.
+// Derives from the metadata which peers can have acknowledged writes without quorum, and which
+// shard must receive those writes; see docs/operations/consistency.md.
+// Thread safety: pure functions.
+// Ownership: returned pointers point into the arguments.
 #pragma once
 
 #include <cstddef>
@@ -13,8 +14,9 @@
 
 namespace qdrantd::cluster {
 
-/// Null if the collection or the shard does not exist.
-[[nodiscard]] meta::CollectionPtr find_collection(const meta::State& state, const GlobalShardId& shard);
+/// These return null if the collection or the shard does not exist.
+[[nodiscard]] meta::CollectionPtr find_collection(const meta::State& state,
+                                                  const GlobalShardId& shard);
 [[nodiscard]] const meta::ShardPlacement* find_placement(const meta::CollectionRecord& record,
                                                          ShardId shard);
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tracks where writes that were acknowledged without quorum wait for their merge: on this peer by
-// the marker files of its shards, on other peers by polling them. Operations that would strand such
-// writes ask here first. How to use: register_handlers() while the node is assembled, tick() several times a
-// second on one thread, stop(). Thread safety: all methods; only scan() and remove() block.
-// Ownership: borrows the dependencies until stop(). Format: docs/formats/replica-wire.md. Source:
-// docs/consistency.md.
+// Tracks where writes that were acknowledged without quorum wait for their merge: on this peer
+// through the marker files of its shards, and on other peers by polling them. Operations that would
+// strand such writes check here first. See docs/operations/consistency.md and
+// docs/formats/replica-wire.md.
+// How to use: register_handlers() during start-up, tick() several times a second on one thread,
+// then stop().
+// Thread safety: all methods; only scan() and remove() block.
+// Ownership: borrows the dependencies until stop().
 #pragma once
 
 #include <functional>
@@ -15,10 +17,10 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {
@@ -30,7 +32,7 @@ struct UnmergedShard {
     bool quarantined = false;
     /// A forced promotion or a snapshot recovery replaced the writes, so they will not be merged.
     bool superseded = false;
-    std::string failure;  // why the files cannot be merged; empty if nothing is known against it
+    std::string failure;  // why the files cannot be merged; empty if no failure is known
 };
 
 class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
@@ -41,7 +43,7 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
         PeerCalls* calls = nullptr;
         const CollectionRegistry* registry = nullptr;
         const consensus::MetaLog* log = nullptr;
-        bool writes_without_quorum = true;  // `cluster.replication.without_majority: become_degraded_primary`
+        bool writes_without_quorum = true;  // `cluster.replication.without_majority: stand_in`
     };
     static std::shared_ptr<UnmergedTracker> make(Dependencies dependencies) {
         return std::shared_ptr<UnmergedTracker>(new UnmergedTracker(std::move(dependencies)));
@@ -51,15 +53,15 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
     void tick();
     void stop() { pool_.stop(); }
 
-    /// Reads the disk.
+    /// Blocks on disk I/O.
     [[nodiscard]] Result<std::vector<UnmergedShard>> scan() const;
     /// The quarantined replicas as of the last periodic scan.
     [[nodiscard]] std::vector<UnmergedShard> quarantined() const;
-    /// Where the shard is while it is placed on this peer.
+    /// The directory of the shard while it is placed on this peer.
     [[nodiscard]] std::string directory_of(const GlobalShardId& shard) const;
-    /// Deletes a quarantined replica, if it still exists. Blocks on the disk.
+    /// Deletes a quarantined replica, if it still exists. Blocks on disk I/O.
     Status remove(const std::string& directory);
-    /// Sets UnmergedShard::failure, or clears it. Returns whether that changed it.
+    /// Sets or clears UnmergedShard::failure. Returns whether the value changed.
     bool set_failure(const std::string& directory, const std::string& failure);
 
     /// Succeeds if no peer holds unmerged writes of the collection, and every peer that could
@@ -78,27 +80,27 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
     struct PeerReport {
         std::set<std::uint64_t> unmerged;  // uids of collections
         bool has_replicas = true;
-        bool supported = true;  // false: the peer runs a version that does not answer this
+        bool supported = true;  // false if the peer is too old for this call
         TimePoint requested{};
     };
 
     explicit UnmergedTracker(Dependencies dependencies);
 
-    /// Unless `record` is null, the peer answers only once it routes by that record.
+    /// Unless `record` is null, the peer responds only once it routes by that record.
     void request(PeerId peer, const meta::CollectionRecord* record, Deadline deadline,
                  Reply<PeerReport> reply);
-    void answer(const std::string& body, Reply<std::string> reply);
+    void respond(const std::string& body, Reply<std::string> reply);
     [[nodiscard]] Result<std::string> report(std::string_view body) const;
     void poll(const meta::State& state);
     void refresh_quarantined();
-    /// These two REQUIRE that the mutex is held. The first is null if the report is outdated.
+    /// The next two methods require the mutex. recent_report() returns null for an outdated report.
     [[nodiscard]] const PeerReport* recent_report(PeerId peer) const;
     [[nodiscard]] bool is_suspect(const meta::State& state, const meta::CollectionRecord& record,
                                   PeerId peer) const;
 
     const Dependencies deps_;
-    TimePoint polled_{};        // by tick()
-    mutable std::mutex mutex_;  // guards what follows, except the pool
+    TimePoint polled_{};        // used only by tick()
+    mutable std::mutex mutex_;  // guards the rest, except the pool
     std::map<PeerId, PeerReport> reports_;
     std::vector<UnmergedShard> quarantined_;
     std::map<std::string, std::string> failures_;  // by directory

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The controller on the consensus leader: who reigns over each shard, which silent copies leave,
-// which proposals of copies go into the log, which dead copies begin to catch up, and the serving
-// leases. Pure: time and inputs are handed in.
-// How to use: make one at each election; feed it reports and proposals; put what next() gives into
-// ONE entry and tell on_applied() its outcome; answer requests for leases with grant(), after a
-// barrier that began when the request had come. Thread safety: none. Ownership: values.
-// Errors: none. Units: times of the leader's monotonic clock. Invariants: a shard has at most one
-// change of unknown outcome from here; every removal is held in the grantor from before it is
-// proposed until its set has moved, or it is known that the entry never comes. Source:
-// docs/replication.md.
+// The failover controller, which runs on the Raft leader; see docs/replication.md. It chooses the
+// primary of each shard, removes unresponsive replicas from in-sync sets, screens the changes that
+// replicas propose, starts the recovery of dead replicas, and grants serving leases. It is pure:
+// time and all other inputs are arguments.
+// How to use: create one per election and feed it heartbeats and proposals. Put the result of
+// next() into a single Raft entry and report the outcome with on_applied() or outcome_unknown().
+// Call grant() only after a read barrier that began after the lease request arrived.
+// Thread safety: none.
+// Units: times are on the leader's monotonic clock.
+// Invariants: each shard has at most one pending change from this controller. The grantor holds
+// every removal from before it is proposed until the replica set has moved on, or until the entry
+// is known never to commit.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +20,9 @@
 #include <set>
 #include <vector>
 
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/cluster/replicas/failover/primary_balancer.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
-#include <qdrantd/base/clock.hpp>
 #include <qdrantd/replication/failover.hpp>
 
 namespace qdrantd::cluster {
@@ -29,32 +31,33 @@ class FailoverController {
   public:
     struct Options {
         replication::FailoverLimits limits;
-        /// A dead copy rests so long before it catches up.
+        /// How long a dead replica waits before it starts to catch up.
         Duration recovery_delay = std::chrono::seconds(1);
-        /// Who is heard again after so long was away.
+        /// A peer that reports after a gap of this length counts as having been absent.
         Duration absence_threshold = std::chrono::seconds(1);
-        /// A copy whose peer refuses connections so long leaves; its process is gone.
+        /// A replica is removed once its peer has refused connections for this long.
         Duration connection_refused_timeout = std::chrono::milliseconds(500);
-        /// A catching up whose copy is silent so long is given up.
+        /// A catch-up is aborted once the replica has been unresponsive for this long.
         Duration catch_up_timeout = std::chrono::seconds(5);
-        /// A copy that catches up and whose log does not grow so long leaves room for others.
+        /// A replica whose log has not grown for this long gives up its transfer slot.
         Duration progress_window = std::chrono::seconds(5);
-        /// It is given up after this time, and rests longer each time until it is in sync.
+        /// A catch-up without progress is aborted after this time. The recovery delay then grows
+        /// with each abort, until the replica is in sync.
         Duration stall_timeout = std::chrono::seconds(30);
         Duration recovery_delay_max = std::chrono::minutes(5);
-        /// A copy that has everything is active once its index is as complete as those of the
-        /// others; at the latest when what is missing did not shrink for the one time, or after the
-        /// other, so that constant writes cannot keep a transfer open for ever.
+        /// An in-sync replica becomes active once its index is as complete as those of the others.
+        /// It also becomes active if its backlog has not shrunk for `indexing_stall_timeout`, or
+        /// after `indexing_wait_max`, so that constant writes cannot keep a transfer open forever.
         Duration indexing_stall_timeout = std::chrono::seconds(30);
         Duration indexing_wait_max = std::chrono::minutes(15);
         /// A change whose outcome is unknown is proposed again after this time.
         Duration retry_after = std::chrono::seconds(5);
-        /// A change of which nobody told the outcome counts as unknown after this time.
+        /// A change whose outcome was never reported counts as unknown after this time.
         Duration outcome_timeout = std::chrono::seconds(15);
-        std::size_t changes_max = 256;  // of one entry
-        /// A leader that hears the others first waits so long for one that is silent.
+        std::size_t changes_max = 256;  // per Raft entry
+        /// With `awaits_reports`, the leader waits this long for an unresponsive peer's report.
         Duration initial_report_timeout = std::chrono::seconds(3);
-        /// Copies of one collection that catch up at one time, to a peer and from one. 0: never.
+        /// Limits the concurrent catch-ups of one collection to and from a peer; 0 allows none.
         std::uint32_t incoming_max = 1;
         std::uint32_t outgoing_max = 1;
         /// A replica without free space may recover once after a restart if it lacks at most this
@@ -64,49 +67,54 @@ class FailoverController {
     };
     using IsConnectionRefused = std::function<bool(PeerId)>;
 
-    /// `awaits_reports`: copies may have taken writes alone of which this leader has yet to hear.
-    /// Until the members of all sets have reported, or are away, nothing is changed and no lease
-    /// granted.
+    /// Set `awaits_reports` if there may be degraded primaries that this leader does not know of.
+    /// It then changes nothing and grants no lease until every in-sync replica has reported, is
+    /// down or has timed out.
     FailoverController(TimePoint elected, Options options, bool awaits_reports = false)
         : awaiting_reports_(awaits_reports),
           options_(options),
           elected_(elected),
           last_tick_(elected),
           grantor_(elected, 0),
-          balance_(options.balance) {}
+          balancer_(options.balance) {}
 
-    /// Whether more is to be expected of the peer soon: its process is new, was silent, or is about
-    /// to end.
-    bool on_report(PeerId from, const PeerHeartbeat& report, const ReplicaSetTable& table, TimePoint now);
+    /// Returns true if changes are likely to follow soon: the peer has restarted, was absent, or
+    /// has begun to shut down.
+    bool on_report(PeerId from, const PeerHeartbeat& report, const ReplicaSetTable& table,
+                   TimePoint now);
     void on_proposals(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
 
-    /// The changes of the next entry; empty when there is nothing to do. They are open from now on.
-    std::vector<ShardChange> next(const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
-    /// The entry of these changes was applied, by `table` at the latest.
+    /// Returns the changes for the next entry, if any, and records them as pending.
+    std::vector<ShardChange> next(const ReplicaSetTable& table,
+                                  const IsConnectionRefused& connection_refused, TimePoint now);
+    /// Reports that the entry with these changes was applied. `table` includes its effect.
     void on_applied(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
-    /// It is not known whether it was, or will be.
+    /// Reports that it is unknown whether the entry has committed or will commit.
     void outcome_unknown(const std::vector<ShardChange>& changes);
-    /// Entries in doubt that keep a peer from its lease. One that is proposed from now on, whatever
-    /// it holds, follows them in the log if they are there at all: tell resolve_holds() once it is
-    /// applied.
+    /// Returns the holds whose entries have an unknown outcome and keep a peer from its lease. Any
+    /// entry proposed after this call follows those entries in the log, if they are in it at all,
+    /// so call resolve_holds() once such an entry is applied.
     [[nodiscard]] std::vector<std::uint64_t> unresolved_holds() const;
     void resolve_holds(const std::vector<std::uint64_t>& numbers, const ReplicaSetTable& table);
 
-    /// Shards whose reigning copies are to hand over, so that each peer has its share of the work.
-    std::vector<PrimaryMove> plan_rebalance(const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
+    /// Plans leadership transfers that spread the primaries evenly over the peers.
+    std::vector<PrimaryMove> plan_rebalance(const ReplicaSetTable& table,
+                                            const IsConnectionRefused& connection_refused,
+                                            TimePoint now);
 
-    /// `index` covers everything committed when the request came; the barrier that found it began
-    /// after that, in this leader's term, and so proves that the term's first entry is applied.
+    /// `index` covers everything that was committed when the request arrived. It comes from a read
+    /// barrier that began later, in this leader's term, which also proves that the first entry of
+    /// the term is applied.
     std::optional<replication::LeaseGrant> grant(const replication::LeaseRequest& request,
                                                  std::uint64_t index, TimePoint now);
 
   private:
     struct PeerState {
-        TimePoint heard;
-        replication::ProcessStart start;  // 0: not heard since the election
+        TimePoint last_heard;
+        replication::ProcessStart start;  // 0 if no report has arrived since the election
         bool shutting_down = false;
         std::map<GlobalShardId, replication::ReplicaReport> reports;
-        /// Since when whole reports leave out a copy that the sets name.
+        /// When the peer's full reports began to omit each of its in-sync replicas.
         std::map<GlobalShardId, TimePoint> absent;
         /// The replicas that this process has run without free space while they were not dead.
         std::set<GlobalShardId> ran_full;
@@ -120,78 +128,84 @@ class FailoverController {
         GlobalShardId shard;
         replication::SetChange change;
         std::vector<PeerId> peers;
-        std::uint64_t number = 0;  // tells equal changes apart
+        std::uint64_t number = 0;  // distinguishes equal changes
         bool outcome_unknown = false;
     };
-    /// Of a copy that catches up.
+    /// The progress of a replica that is catching up.
     struct RecoveryProgress {
         OpSeq appended;
-        TimePoint moved{};
+        TimePoint last_progress{};
         std::uint32_t aborted_count = 0;  // in a row
         bool catching_up = false;
     };
-    /// Of a copy in the set whose index catches up.
+    /// The progress of an in-sync replica that is still building its index.
     struct IndexingProgress {
         TimePoint since;
         TimePoint last_progress;
         std::uint64_t unindexed_min = UINT64_MAX;
     };
     using ReplicaId = std::pair<GlobalShardId, PeerId>;
-    /// Transfers under way of one collection, at one peer.
+    /// The number of running transfers, by collection uid and peer.
     using Load = std::map<std::pair<std::uint64_t, PeerId>, std::uint32_t>;
 
-    [[nodiscard]] bool all_members_reported(const ReplicaSetTable& table, const std::map<PeerId, bool>& refusing,
-                                 TimePoint now) const;
-    void record_degraded_primary(PeerId from, const ShardReport& report, const replication::ReplicaSet& set);
+    [[nodiscard]] bool all_members_reported(const ReplicaSetTable& table,
+                                            const std::map<PeerId, bool>& refusing,
+                                            TimePoint now) const;
+    void record_degraded_primary(PeerId from, const ShardReport& report,
+                                 const replication::ReplicaSet& set);
     void expire_degraded_primaries(const std::map<PeerId, bool>& refusing, TimePoint now);
-    static void record_missing_replicas(PeerId peer, PeerState& seen, const ReplicaSetTable& table, TimePoint now);
+    static void record_missing_replicas(PeerId peer, PeerState& peer_state,
+                                        const ReplicaSetTable& table, TimePoint now);
     void compensate_own_pause(TimePoint now);
-    [[nodiscard]] std::map<PeerId, bool> record_refused_connections(const ReplicaSetTable& table,
-                                                       const IsConnectionRefused& connection_refused, TimePoint now);
+    [[nodiscard]] std::map<PeerId, bool> record_refused_connections(
+        const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
     void drop_obsolete_changes(const ReplicaSetTable& table);
     void release(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
-    void fenced(const GlobalShardId& shard, const replication::SetChange& change);
-    /// Ends the holds that `is_over`: their entries are applied by `table`, or never will be.
+    void mark_hold_unknown(const GlobalShardId& shard, const replication::SetChange& change);
+    /// Ends the holds for which `is_over` is true: `table` includes their entries, or those entries
+    /// will never commit.
     template <typename IsOver>
     void end_holds(const ReplicaSetTable& table, IsOver is_over);
     [[nodiscard]] replication::PeerViews views_of(const GlobalShardId& shard,
                                                   const replication::ReplicaSet& set,
-                                                  const IsConnectionRefused& connection_refused, TimePoint now) const;
+                                                  const IsConnectionRefused& connection_refused,
+                                                  TimePoint now) const;
     [[nodiscard]] bool primary_restarted(const GlobalShardId& shard,
-                                        const replication::ReplicaSet& set) const;
-    [[nodiscard]] std::optional<replication::SetChange> change_for(
-        const GlobalShardId& shard, const replication::ReplicaSet& set, const IsConnectionRefused& connection_refused,
-        TimePoint now);
-    [[nodiscard]] std::optional<replication::SetChange> proposed_for(
+                                         const replication::ReplicaSet& set) const;
+    [[nodiscard]] std::optional<replication::SetChange> choose_change(
+        const GlobalShardId& shard, const replication::ReplicaSet& set,
+        const IsConnectionRefused& connection_refused, TimePoint now);
+    [[nodiscard]] std::optional<replication::SetChange> choose_proposal(
         const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views);
-    [[nodiscard]] std::optional<replication::SetChange> activation_for(
+    [[nodiscard]] std::optional<replication::SetChange> choose_activation(
         const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views, TimePoint now);
-    [[nodiscard]] std::optional<replication::SetChange> recovery_for(
+    [[nodiscard]] std::optional<replication::SetChange> choose_recovery(
         const GlobalShardId& shard, const replication::ReplicaSet& set,
         const replication::PeerViews& views, TimePoint now);
-    /// REQUIRES: the replica and the primary have reported.
+    /// The replica and the primary must have reported.
     [[nodiscard]] bool has_space_to_recover(const ReplicaId& name, PeerId primary,
                                             const replication::PeerViews& views) const;
     [[nodiscard]] bool has_transfer_slot(const GlobalShardId& shard, PeerId from, PeerId to) const;
     void count_transfers(const ReplicaSetTable& table, TimePoint now);
-    /// Whether its log grew, or a whole state came to it, within that time.
+    /// Whether the replica's log grew, or a snapshot transfer was running, within that time.
     bool is_progressing(const ReplicaId& name, Duration within, TimePoint now) const;
     void update_recovery_progress(const ReplicaSetTable& table, TimePoint now);
     [[nodiscard]] Duration backoff_of(const ReplicaId& name) const;
-    void open(const GlobalShardId& shard, const replication::ReplicaSet& set,
-              replication::SetChange& change, TimePoint now);
+    void begin_change(const GlobalShardId& shard, const replication::ReplicaSet& set,
+                      replication::SetChange& change, TimePoint now);
 
-    /// A member that took writes alone; nobody has a lease until it is adopted.
+    /// An in-sync replica that accepted writes without quorum. No lease is granted until it has
+    /// been adopted as the primary.
     struct DegradedPrimary {
         PeerId peer;
-        replication::SetVersion version;  // of the set that has it
+        replication::SetVersion version;  // of the replica set that contains it
     };
 
     bool awaiting_reports_ = false;
     std::map<GlobalShardId, DegradedPrimary> degraded_primaries_;
-    std::set<ReplicaId> recover_immediately_;  // of adopted shards: they catch up at once
+    std::set<ReplicaId> recover_immediately_;  // of adopted shards; they skip the delay
     const Options options_;
     const TimePoint elected_;
     TimePoint last_tick_;
@@ -205,7 +219,7 @@ class FailoverController {
     std::map<PeerId, TimePoint> connection_refused_since_;
     std::map<ReplicaId, RecoveryProgress> recovery_progress_;
     std::map<ReplicaId, IndexingProgress> indexing_progress_;
-    PrimaryBalancer balance_;
+    PrimaryBalancer balancer_;
     Load incoming_;
     Load outgoing_;
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The planned end of a peer, as far as its copies go: it says in its reports that it leaves, and
-// the controller has others reign and takes its copies out of their sets, so that nobody waits for
-// them afterwards. How to use: leave_replica_sets() while the peer still serves. Thread safety: one caller,
-// which it blocks. Ownership: borrows Parts. Errors: none; what stays is logged. Source:
-// docs/replication.md.
+// The replication side of a graceful shutdown; see docs/replication.md. The peer announces the
+// shutdown in its heartbeats, and the failover controller moves its primaries to other peers and
+// removes its replicas from their in-sync sets, so that no write waits for them afterwards.
+// How to use: call leave_replica_sets() while the peer is still serving.
+// Thread safety: one caller, which it blocks.
+// Ownership: borrows the dependencies.
+// Errors: none; shards that could not be transferred are logged.
 #pragma once
 
 #include <cstddef>
@@ -11,20 +13,20 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 
 namespace qdrantd::cluster {
 
-/// Shards that have a copy in sync on a peer.
+/// Counts the shards that have an in-sync replica on a peer.
 struct InSyncShardCounts {
-    std::size_t shared = 0;  // another copy in sync is on a peer that answers
-    std::size_t alone = 0;   // there is none
+    std::size_t shared = 0;  // another in-sync replica is reachable
+    std::size_t alone = 0;   // no other in-sync replica is reachable
     bool operator==(const InSyncShardCounts&) const = default;
 };
 [[nodiscard]] InSyncShardCounts count_in_sync_shards(
     PeerId self, const std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>>& shards,
-    const std::function<bool(PeerId)>& is_away);
+    const std::function<bool(PeerId)>& is_unreachable_peer);
 
 struct ShutdownDependencies {
     PeerId self;
@@ -32,7 +34,7 @@ struct ShutdownDependencies {
     ReplicaDirectory* directory = nullptr;
     const PeerCalls* calls = nullptr;
 };
-/// Until no set counts on this peer that could do without it, or the time is over.
-void leave_replica_sets(const ShutdownDependencies& parts, Duration time);
+/// Blocks until this peer has left every in-sync set that can do without it, or until the timeout.
+void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout);
 
 }  // namespace qdrantd::cluster

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which shards are handed over so that every peer reigns over as many as the others: after a
-// restart or a takeover the reigns are elsewhere, and with them the work of writes. How to use: the
-// controller asks next() from time to time, and has the reigning copies hand over in order. Pure:
-// time and inputs are handed in. Thread safety: none. Ownership: values. Errors: none; what does
-// not happen is left alone for a while. Invariant: each step lowers the sum of the squares of the
-// peers' numbers of reigns, over all shards and over those of each collection, so that no shard
-// goes in circles.
+// Plans leadership transfers so that every peer is primary for about as many shards as the others.
+// Restarts and failovers concentrate the primaries, and with them the cost of writes.
+// How to use: the failover controller calls next() periodically and asks the primaries to transfer
+// leadership. The balancer is pure: time and all other inputs are arguments.
+// Thread safety: none.
+// Errors: none; a move that does not happen is not retried for a while.
+// Invariant: each move lowers the sum of the squared primary counts of the peers, taken over all
+// shards and per collection, so no shard moves in circles.
 #pragma once
 
 #include <functional>
@@ -13,8 +14,8 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
 namespace qdrantd::cluster {
@@ -34,19 +35,20 @@ struct PrimaryMove {
 class PrimaryBalancer {
   public:
     struct Options {
-        /// Every copy whose peer is there must have been active so long.
+        /// Every replica on a healthy peer must have been active for this long.
         Duration stable_period = std::chrono::seconds(10);
         std::size_t concurrency_max = 4;
-        /// One that did not go by then rests.
+        /// A move that has not finished by then is abandoned, and not retried before `retry_delay`.
         Duration move_timeout = std::chrono::seconds(5);
         Duration retry_delay = std::chrono::minutes(1);
     };
-    /// Whether the copy of a shard on a peer is there, and could reign.
+    /// Whether the replica of a shard on a peer is reachable and could become primary.
     using IsHealthy = std::function<bool(const GlobalShardId&, PeerId)>;
 
     explicit PrimaryBalancer(Options options) : options_(options) {}
 
-    std::vector<PrimaryMove> next(const ReplicaSetTable& table, const IsHealthy& is_healthy, TimePoint now);
+    std::vector<PrimaryMove> next(const ReplicaSetTable& table, const IsHealthy& is_healthy,
+                                  TimePoint now);
 
   private:
     struct PendingMove {

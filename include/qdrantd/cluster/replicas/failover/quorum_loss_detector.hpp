@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether a peer is cut off from the majority for long enough that a copy here may take writes
-// alone, and reads are answered from what is there. It is not while a leader is elected or another
-// primary named: those end by themselves, and clients wait for them. How to use: tick() four times
-// a second. Thread safety: none. Ownership: value. Errors: none. Units: turns rather than time, so
-// that a process that was stopped does not take the time for silence of the others. Source:
-// docs/replication.md, reading and writes without a majority.
+// Detects that this peer has been partitioned from the majority for long enough to allow degraded
+// primaries and stale reads; see docs/replication.md. An election or a failover does not count,
+// because both end by themselves and clients wait for them.
+// How to use: call tick() four times a second.
+// Thread safety: none.
+// Units: ticks rather than time, so that a paused process does not mistake its own pause for a
+// partition.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +14,20 @@ namespace qdrantd::cluster {
 
 class QuorumLossDetector {
   public:
-    /// As long as the longest election and takeover may take (10 s).
+    /// 10 s, which covers the longest election and failover.
     static constexpr std::uint32_t kTicksWithoutLeader = 40;
-    /// The others' processes are gone (3 s). A peer that came back is known for it after 2 s.
+    /// 3 s, for peers whose processes are down. A restarted peer is noticed within 2 s.
     static constexpr std::uint32_t kTicksWithPeersDown = 12;
 
-    /// `leader_known`: since the last turn a leader that a majority follows answered a report of this peer,
-    /// whose lease may run on for a second after that was asked for. `most_gone`: without the peers
-    /// whose ports refuse connections there is no majority.
-    bool tick(bool leader_known, bool most_gone) {
+    /// Returns whether quorum is lost. `leader_known` says that a leader with a quorum has
+    /// responded to a heartbeat since the last tick; the lease from that heartbeat may run for
+    /// another second. `majority_down` says that no majority exists without the peers that refuse
+    /// connections.
+    bool tick(bool leader_known, bool majority_down) {
         ticks_without_leader_ = leader_known ? 0 : ticks_without_leader_ + 1;
-        ticks_with_peers_down_ = leader_known || !most_gone ? 0 : ticks_with_peers_down_ + 1;
-        return ticks_without_leader_ >= kTicksWithoutLeader || ticks_with_peers_down_ >= kTicksWithPeersDown;
+        ticks_with_peers_down_ = leader_known || !majority_down ? 0 : ticks_with_peers_down_ + 1;
+        return ticks_without_leader_ >= kTicksWithoutLeader ||
+               ticks_with_peers_down_ >= kTicksWithPeersDown;
     }
 
   private:

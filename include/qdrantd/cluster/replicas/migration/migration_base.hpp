@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// What copying points from shard to shard rests on while they are written to: PointMigration does it
-// for the tenants of a key, ReshardingJob for another number of shards. How to use: derive from it;
-// everything blocks, on a thread of the copying's own. Thread safety: one thread. Ownership:
-// borrows Parts. Errors: kCancelled once the server stops; those of the calls.
+// Shared machinery for copying points between shards while they receive writes. PointMigration uses
+// it to move tenants between shard keys, and ReshardingJob to change the number of shards.
+// How to use: derive from it. Every method blocks, so run the migration on its own thread.
+// Thread safety: one thread.
+// Ownership: borrows the Dependencies.
+// Errors: kCancelled once the server stops; otherwise those of the calls.
 #pragma once
 
 #include <functional>
 #include <future>
 #include <memory>
 
-#include <qdrantd/cluster/calls/peer_calls.hpp>
-#include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/cluster/calls/shard_call.hpp>
-#include <qdrantd/cluster/replicas/migration/migration_limits.hpp>
-#include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/cluster/calls/collection_registry.hpp>
+#include <qdrantd/cluster/calls/peer_calls.hpp>
+#include <qdrantd/cluster/calls/shard_call.hpp>
+#include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
+#include <qdrantd/cluster/replicas/migration/migration_limits.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {
@@ -27,39 +29,41 @@ class MigrationBase {
         const CollectionRegistry* registry = nullptr;
         PeerCalls* calls = nullptr;
         UnmergedTracker* unmerged = nullptr;
-        /// Replies once the shards here of the collection are as of entry `index`.
+        /// Replies once the collection's local shards are reconciled with metadata entry `index`.
         std::function<void(std::uint64_t uid, std::uint64_t index, Deadline, Reply<bool>)>
             when_reconciled;
         std::function<bool()> stopping;
     };
 
   protected:
-    explicit MigrationBase(const Dependencies& parts) : base_(parts) {}
+    explicit MigrationBase(const Dependencies& dependencies) : base_(dependencies) {}
     ~MigrationBase() = default;
 
     [[nodiscard]] Status check_cancelled() const;
     static void pause(Duration time);
 
-    /// What `ask(reply)` is answered with.
-    template <typename T, typename Ask>
-    Result<T> await_reply(Ask ask) const {
-        constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+    /// Blocks until `call(reply)` replies or the server stops.
+    template <typename T, typename Call>
+    Result<T> await_reply(Call call) const {
+        constexpr Duration kCancelCheckInterval = std::chrono::milliseconds(100);
         auto promise = std::make_shared<std::promise<Result<T>>>();
-        auto answer = promise->get_future();
-        ask(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
-        while (answer.wait_for(kLookEvery) != std::future_status::ready)
+        auto future = promise->get_future();
+        call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
+        while (future.wait_for(kCancelCheckInterval) != std::future_status::ready)
             QD_TRY(check_cancelled());
-        return answer.get();
+        return future.get();
     }
 
-    /// Whether writes to the shard are over that were routed by keys older than those of `fence`.
-    /// The copy that reigns refuses them once it has heard of it; who reigns after it has, too.
+    /// Whether all writes to the shard that were routed by keys older than those of `fence` have
+    /// finished. A primary that has applied the fence rejects such writes, and so does every later
+    /// one.
     [[nodiscard]] Result<bool> stale_writes_drained(const ShardAddress& shard, PeerId primary,
-                                        const WritesDrainedRequest& fence, Deadline deadline) const;
+                                                    const WritesDrainedRequest& fence,
+                                                    Deadline deadline) const;
 
-    /// Fails unless every write of the collection that was acknowledged without quorum is merged,
-    /// since one that arrived after the switch would be compared with a migrated point, whose time
-    /// is lost. Tries until `deadline`, at least once.
+    /// Fails unless every write of the collection that was acknowledged without quorum is merged. A
+    /// write merged after the switch would be compared with a migrated point, which has lost its
+    /// timestamp. Tries until `deadline`, at least once.
     [[nodiscard]] Status wait_until_merged(const meta::CollectionPtr& record,
                                            Deadline deadline) const;
 

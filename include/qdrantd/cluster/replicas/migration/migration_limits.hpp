@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The limits that keep a migration of points between shards moving: reads and writes are bounded in
-// bytes, and catching up with concurrent writes ends even if those writes are faster.
-// Thread safety: none; pure logic. Units: bytes in memory.
+// bytes, and the catch-up with concurrent writes ends even if those writes are faster.
+// Thread safety: none; pure logic.
+// Units: bytes in memory.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +11,8 @@
 
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/query/query.hpp>
 
 namespace qdrantd::cluster {
 

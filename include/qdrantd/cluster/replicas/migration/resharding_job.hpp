@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Carries one change of the number of shards through (meta/resharding.hpp), from whatever stage it
-// is in. Points are copied while they are written and read: the log of the shard that they come
-// from says which were touched, and of those the state of now is copied, until little is left; for
-// the last ones writes wait some round trips. Each step begins once every peer that answers goes by
-// the one before, so that no request misses a point or sees it twice.
-// How to use: on the peer that leads the consensus, run() on a thread of its own; again after an
-// error, with the same object, which knows how far it was. Thread safety: run() by one thread.
-// Ownership: borrows Parts. Errors: kCancelled once there is nothing left to do here; others are
-// worth another try. Source: docs/decisions/0027-resharding.md.
+// Drives one resharding operation (meta/resharding.hpp) to its end, from whatever stage it is in;
+// see decision 0027. Points are copied while they are written and read: after a full scan, the log
+// of each source names the points that changed, and their current state is copied until few are
+// left. Writes are held for a few round trips during the final changes. Each stage starts once
+// every reachable peer routes by the previous one, so that no request misses a point or sees it
+// twice.
+// How to use: on the Raft leader, call run() on a dedicated thread. After an error, call it again
+// on the same object, which remembers its progress.
+// Thread safety: run() on one thread.
+// Ownership: borrows the Dependencies.
+// Errors: kCancelled once there is nothing left to do on this peer; other errors are worth a retry.
 #pragma once
 
 #include <functional>
@@ -24,16 +26,16 @@ namespace qdrantd::cluster {
 class ReshardingJob : private MigrationBase {
   public:
     struct Dependencies : MigrationBase::Dependencies {
-        /// Whether this peer leads the consensus.
+        /// Whether this peer is the Raft leader.
         std::function<bool()> is_leader;
         /// The current consensus term.
         std::function<std::uint64_t()> term;
         /// See ReplicaControlLoop::lease_remaining().
         std::function<void(PeerId, std::uint64_t index, Reply<Duration>)> lease_remaining;
     };
-    ReshardingJob(const Dependencies& parts, std::uint64_t uid, std::uint64_t incarnation);
+    ReshardingJob(const Dependencies& dependencies, std::uint64_t uid, std::uint64_t incarnation);
 
-    /// Until it is over.
+    /// Runs until resharding has finished.
     Status run();
 
   private:
@@ -47,34 +49,38 @@ class ReshardingJob : private MigrationBase {
     Status migrate();
     Status begin_copying();
     Status copy_all(ShardId source);
-    /// Returns how many points were touched.
+    /// Copies the points that the next part of the source's log changed, and returns their number.
     Result<std::size_t> follow(ShardId source);
-    /// Follows every source up to its current end. Returns how many points were touched.
+    /// Follows every source up to its current end. Returns the number of changed points.
     Result<std::size_t> catch_up();
-    Result<model::ScrollPage> read_points(const CurrentState& now, ShardId source,
+    Result<model::ScrollPage> read_points(const CurrentState& current, ShardId source,
                                           const model::ScrollRequest& request);
-    Result<shard::ChangedPoints> changed_since(const CurrentState& now, ShardId source, OpSeq seq) const;
-    Status recopy_points(const CurrentState& now, ShardId source, const std::vector<model::PointId>& ids);
-    Status put(const CurrentState& now, std::vector<model::Record> records);
-    Status remove(const CurrentState& now, ShardId shard, const std::vector<model::PointId>& ids);
+    Result<shard::ChangedPoints> changed_since(const CurrentState& current, ShardId source,
+                                               OpSeq seq) const;
+    Status recopy_points(const CurrentState& current, ShardId source,
+                         const std::vector<model::PointId>& ids);
+    Status put(const CurrentState& current, std::vector<model::Record> records);
+    Status remove(const CurrentState& current, ShardId shard,
+                  const std::vector<model::PointId>& ids);
     Status cut_over();
     Status copy_final_changes();
-    /// Removes what the ring does not give to the shard.
+    /// Deletes the points that `ring` does not assign to the shard.
     Status clean(ShardId shard, const collection::HashRing& ring);
 
-    /// Writes to these shards that were routed before the last step are over.
+    /// Waits for the writes to these shards that were routed before the last stage change.
     Status wait_for_stale_writes(const std::vector<ShardId>& shards);
-    /// Every peer that answers routes new requests by the last step; kAll: nor is an older one
-    /// under way.
-    Status wait_for_peers(Requests which);
-    Result<bool> routes_by_current_step(const CurrentState& now, PeerId peer, Requests which) const;
+    /// Waits until every reachable peer routes new requests by the current stage. With kAll, it
+    /// also waits for the requests that were routed by an older one.
+    Status wait_for_peers(Requests scope);
+    Result<bool> routes_by_current_step(const CurrentState& current, PeerId peer,
+                                        Requests scope) const;
     /// A peer that is skipped may route by the previous step until its lease expires.
     void wait_for_lease_expiry(PeerId peer, std::uint64_t index) const;
 
-    /// As await_reply(), again and again while shards or peers are away.
-    template <typename T, typename Ask>
-    Result<T> await_with_retry(Ask ask) const;
-    /// Repeats `attempt()` on the same conditions.
+    /// Like await_reply(), but retries while shards or peers are unavailable.
+    template <typename T, typename Call>
+    Result<T> await_with_retry(Call call) const;
+    /// Retries `attempt()` under the same conditions.
     template <typename T, typename Attempt>
     Result<T> retry(Attempt attempt) const;
 
@@ -85,11 +91,13 @@ class ReshardingJob : private MigrationBase {
     /// belong to a divergent log suffix, which the shard does not keep in that form.
     const std::uint64_t term_;
     MigrationCatchUp catch_up_;
-    const std::uint64_t token_;           // tells its steps from those of others
-    Deadline write_hold_deadline_ = Deadline::never();  // while writes wait
+    /// Distinguishes this job's stage changes from those of other jobs.
+    const std::uint64_t token_;
+    /// Set while writes are held.
+    Deadline write_hold_deadline_ = Deadline::never();
     /// The targets have every point of a source as of this operation, or of a later one.
     std::map<ShardId, OpSeq> covered_;
-    bool copied_ = false;  // all was, once; what is left comes from the logs
+    bool copied_ = false;  // the scan is complete; the rest comes from the logs
 };
 
 }  // namespace qdrantd::cluster

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where this peer leads the consensus, carries on what the metadata says of changes of the number
-// of shards; on every peer, answers what that asks. How to use: register_handlers() while the node is put
-// together, start(), stop() while collections and log still serve. Thread safety: all methods;
-// stop() once. Ownership: borrows Parts. Errors: logged, and tried again after a pause that grows.
-// Limits: kRunsMax collections at one time.
+// Runs a ReshardingJob for each resharding operation in the metadata while this peer is the Raft
+// leader, and serves the calls of those jobs on every peer.
+// How to use: register_handlers() during start-up, then start(); stop() while the collections and
+// the metadata log are still running.
+// Thread safety: all methods; stop() once.
+// Ownership: borrows the Dependencies.
+// Errors: logged, and retried with exponential backoff.
+// Limits: kRunsMax collections at a time.
 #pragma once
 
 #include <atomic>
@@ -11,11 +14,11 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/replicas/migration/resharding_job.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/cluster/replicas/migration/resharding_job.hpp>
 
 namespace qdrantd::cluster {
 
@@ -23,8 +26,8 @@ class ReshardingScheduler {
   public:
     static constexpr std::size_t kRunsMax = 2;
 
-    /// `stopping` is filled in.
-    explicit ReshardingScheduler(const ReshardingJob::Dependencies& parts);
+    /// The scheduler sets `stopping` in the dependencies.
+    explicit ReshardingScheduler(const ReshardingJob::Dependencies& dependencies);
     ~ReshardingScheduler() { stop(); }
     ReshardingScheduler(const ReshardingScheduler&) = delete;
     ReshardingScheduler& operator=(const ReshardingScheduler&) = delete;
@@ -34,9 +37,9 @@ class ReshardingScheduler {
     void stop();
 
   private:
-    using CollectionKey = std::pair<std::uint64_t, std::uint64_t>;  // uid and incarnation of a collection
+    using CollectionKey = std::pair<std::uint64_t, std::uint64_t>;  // uid and incarnation
     struct JobEntry {
-        std::shared_ptr<ReshardingJob> run;
+        std::shared_ptr<ReshardingJob> job;
         bool running = false;
         TimePoint retry_at{};
         Duration pause{};
@@ -45,7 +48,7 @@ class ReshardingScheduler {
     void schedule();
     [[nodiscard]] bool has_work() const;
     void poll();
-    void run(const CollectionKey& collection_key, const std::shared_ptr<ReshardingJob>& run);
+    void run(const CollectionKey& collection_key, const std::shared_ptr<ReshardingJob>& job);
 
     ReshardingJob::Dependencies deps_;
     std::atomic<bool> stopping_ = false;
@@ -53,7 +56,7 @@ class ReshardingScheduler {
     std::map<CollectionKey, JobEntry> runs_;
     Timer::Ticket timer_{};
     const std::shared_ptr<Gate> gate_ =
-        std::make_shared<Gate>();  // of the timer, which may be late
+        std::make_shared<Gate>();  // for the timer, which may fire late
     ThreadPool pool_;
 };
 

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer owes the leader and gets for it: which reports of its shards are to be sent, and the
-// serving lease. How to use: make_request() every kLeaseRenewalInterval, with what all shards here report; send the
-// standing; hand the grant to on_grant(), or say on_report_lost() when no answer came; may_serve() before a
-// read is answered. Thread safety: all methods. Ownership: values. Errors: none. Units: times of
-// the own monotonic clock. Invariants: reports of one standing are bounded; every shard is told at
-// least every kFullReportInterval while there are at most kReportsMax. Source: docs/replication.md.
+// A peer's side of the heartbeat exchange with the Raft leader: it chooses the shard reports to
+// send and holds the serving lease; see docs/replication.md.
+// How to use: every kLeaseRenewalInterval, send the result of make_request() for all local shards.
+// Pass the grant to on_grant(), or call on_report_lost() if no response arrived. Check may_serve()
+// before serving a read.
+// Thread safety: all methods.
+// Units: times are on the local monotonic clock.
+// Invariants: a heartbeat has at most kReportsMax reports. As long as there are no more shards than
+// that, each one is reported at least every kFullReportInterval.
 #pragma once
 
 #include <atomic>
@@ -25,16 +28,17 @@ class LeaseClient {
 
     LeaseClient(PeerId self, replication::ProcessStart start) : self_(self), start_(start) {}
 
-    /// What to send now to the leader of `term`. `applied`: consensus index applied here.
+    /// Builds the next heartbeat for the leader of `term`. `applied` is the locally applied Raft
+    /// index.
     PeerHeartbeat make_request(const std::vector<ShardReport>& shards, std::uint64_t term,
-                     std::uint64_t applied, TimePoint now);
+                               std::uint64_t applied, TimePoint now);
     void on_grant(const replication::LeaseGrant& grant, TimePoint now);
-    /// From now on every standing says that the process is about to end.
+    /// Makes every further heartbeat announce that the process is shutting down.
     void begin_shutdown();
-    /// The last standing may not have come to the leader.
+    /// Reports that the last heartbeat may not have reached the leader.
     void on_report_lost();
 
-    /// `applied`: consensus index up to which the copies here know their sets.
+    /// `applied` is the Raft index up to which the local replicas know their replica sets.
     [[nodiscard]] bool may_serve(std::uint64_t applied, TimePoint now) const;
     /// Counts the grants that arrived when no lease was running. Two equal readings prove that the
     /// peer was not without a lease in between, provided that it has one at the second reading.
@@ -51,7 +55,7 @@ class LeaseClient {
     bool full_report_due_ = true;
     bool shutting_down_ = false;
     TimePoint last_full_report_{};
-    GlobalShardId next_{};  // where the next part of too many reports begins
+    GlobalShardId next_{};  // where the next batch starts if there are too many reports
 };
 
 }  // namespace qdrantd::cluster

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the copies of a shard tell of themselves now, asked of their peers: before an operator's
-// change that would be wrong if the copies that stay are silent, or have less than another one.
-// How to use: register_handlers() while the node is put together; ask(). Thread safety: all methods; none
-// blocks. Ownership: borrows what Parts names. Errors: none; who does not answer is left out.
-// Format: docs/formats/replica-wire.md.
+// Collects the current reports of a shard's replicas from their peers. It is used before an
+// operator's change that would be unsafe if the remaining replicas were unresponsive or behind
+// another one. The format is in docs/formats/replica-wire.md.
+// How to use: register_handlers() during start-up, then ask().
+// Thread safety: all methods; none blocks.
+// Ownership: borrows the Dependencies.
+// Errors: none; a peer that does not respond is omitted.
 #pragma once
 
 #include <map>
 #include <vector>
 
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd::cluster {
 
@@ -23,13 +25,14 @@ class ReplicaReportCollector {
     struct Dependencies {
         PeerId self;
         PeerCalls* calls = nullptr;
-        /// Of the copy here; nothing while it is not open.
+        /// The report of the local replica; nullopt while it is not open.
         std::function<std::optional<replication::ReplicaReport>(const GlobalShardId&)> here;
     };
-    explicit ReplicaReportCollector(Dependencies parts) : deps_(std::move(parts)) {}
+    explicit ReplicaReportCollector(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
     void register_handlers(CallTable& table);
-    /// Of those of `peers` that answer within two seconds, and whose copy is open.
+    /// Replies with the reports of those `peers` that respond within two seconds and have an open
+    /// replica.
     void ask(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
              Reply<ReplicaReportMap> reply) const;
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes by which copies of shards and the controller speak: messages of replication, reports
-// with a request for the serving lease, the grant, proposals of set changes.
-// How to use: encode() on one side, decode_…() on the other. Thread safety: pure functions.
-// `has_timestamps`: with the times of entries and peers, which builds of a metadata level below
-// meta::kFeatureVersionDegradedWrites do not read; what is read has them or not.
-// Errors: kFormat for a version that this build does not know, kChecksum for bytes that end early
-// or late. Nothing is sized by a number that was read.
-// Format: docs/formats/replica-wire.md.
+// Wire format of the traffic between replicas and the failover controller: replication messages,
+// heartbeats with lease requests, lease grants, and proposed replica set changes; see
+// docs/formats/replica-wire.md.
+// With `has_timestamps`, the encoders include the times of entries and peers, which peers below
+// meta::kFeatureVersionDegradedWrites cannot decode. The decoders accept both forms.
+// Thread safety: pure functions.
+// Errors: kFormat for an unknown version; kChecksum for truncated input or trailing bytes. No
+// allocation is sized by a decoded count.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@
 
 namespace qdrantd::cluster {
 
-/// One shard of one life of a collection, the same on every peer.
+/// Identifies a shard within one incarnation of a collection, identically on every peer.
 struct GlobalShardId {
     std::uint64_t uid = 0;
     std::uint64_t incarnation = 0;
@@ -43,22 +43,25 @@ struct ShardReport {
     bool operator==(const ShardReport&) const = default;
 };
 
-/// What a peer tells the leader, four times a second.
+/// What a peer sends to the leader four times a second.
 struct PeerHeartbeat {
     replication::LeaseRequest lease;
     replication::ProcessStart start;
-    /// The common time by this peer; 0: it has heard nobody since it started, or is an older build.
+    /// The sender's cluster clock; 0 if it has observed no time since it started, or is an older
+    /// version.
     replication::WriteTime time = {};
-    bool has_timestamps = false;   // as it was read: its answer may have a time, too
-    bool is_full_report = false;   // `shards` are all of this peer's, not only those that changed
-    bool shutting_down = false;  // its process is about to end
+    /// Set by the decoder; the response may then carry a time too.
+    bool has_timestamps = false;
+    /// Whether `shards` lists all of the peer's shards, not only those that changed.
+    bool is_full_report = false;
+    bool shutting_down = false;  // the peer's process is about to stop
     std::vector<ShardReport> shards;
 };
 
-/// What the leader answers.
+/// The leader's response to a heartbeat.
 struct LeaseResponse {
-    std::optional<replication::LeaseGrant> grant;  // nothing: not now
-    replication::WriteTime time = {};              // the common time by the leader; 0: not told
+    std::optional<replication::LeaseGrant> grant;  // nullopt if denied for now
+    replication::WriteTime time = {};              // the leader's cluster clock; 0 if absent
 };
 
 struct ShardChange {
@@ -73,7 +76,7 @@ Result<ShardMessage> decode_shard_message(std::string_view bytes);
 std::string encode(const PeerHeartbeat& report, bool has_timestamps = false);
 Result<PeerHeartbeat> decode_peer_heartbeat(std::string_view bytes);
 
-std::string encode(const LeaseResponse& answer, bool has_timestamps = false);
+std::string encode(const LeaseResponse& response, bool has_timestamps = false);
 Result<LeaseResponse> decode_lease_response(std::string_view bytes);
 
 std::string encode(const std::vector<ShardChange>& changes);

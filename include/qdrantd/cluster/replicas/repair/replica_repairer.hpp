@@ -1,31 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// Has damaged copies of this peer filled anew, without an operator: a damaged copy hands its reign
-// over, has a removal of itself committed that voids all it promised, and is given the whole state
-// of the copy that reigns, which takes the place of its files. The last copy in sync stays as it
-// is. How to use: tick() some times a second, on one thread. Thread safety: none. Ownership:
-// borrows Parts. Errors: none; a step that failed is done again. Source: docs/replication.md,
-// damage.
+// Repairs corrupt local replicas without an operator; see docs/replication.md. A corrupt replica
+// gives up the primary role, gets its own removal committed, which voids all its acknowledgements,
+// and then replaces its files with a snapshot from the primary. The last in-sync replica is left as
+// it is.
+// How to use: tick() several times a second, on one thread.
+// Thread safety: none.
+// Ownership: borrows the Dependencies.
+// Errors: none; a failed step is repeated.
 #pragma once
 
 #include <functional>
 #include <map>
 
-#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/shard/replica_corruption.hpp>
 
 namespace qdrantd::cluster {
 
 enum class RepairStep : std::uint8_t {
-    kWait,      // for others, or for ever: nobody else holds the shard
-    kTransferLeadership,  // another copy is to reign first
-    kLeave,     // out of the set, and out of every promise
-    kFetch,     // the whole state of the copy that reigns
+    kWait,                // for other peers, or forever if this is the last replica
+    kTransferLeadership,  // make another replica primary first
+    kLeave,               // leave the in-sync set, which voids all acknowledgements
+    kFetch,               // fetch a snapshot from the primary
 };
 
-/// What the copy on `self` does next about its damage.
+/// Returns the next step for the corrupt replica on `self`.
 RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
-                   const shard::ReplicaCorruption& corruption);
+                            const shard::ReplicaCorruption& corruption);
 
 class ReplicaRepairer {
   public:
@@ -33,28 +35,28 @@ class ReplicaRepairer {
         PeerId self;
         ReplicaDirectory* directory = nullptr;
         std::function<void(const ShardChange&)> propose;
-        /// Has the copy here filled by `from`; nothing where that is under way.
+        /// Starts a resync of the local replica from `from`, unless one is running.
         std::function<void(const GlobalShardId&, replication::Incarnation, PeerId from)> fetch;
         const Clock* clock = &SystemClock::instance();
     };
-    explicit ReplicaRepairer(Dependencies parts) : deps_(std::move(parts)) {}
+    explicit ReplicaRepairer(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
     void tick();
 
   private:
-    /// Of one damage.
+    /// The repair of one occurrence of corruption.
     struct RepairState {
         replication::ProcessStart start;
         TimePoint since{};
-        TimePoint retry_at{};  // the next step is done not before
+        TimePoint retry_at{};  // the earliest time of the next step
     };
-    /// Of a copy whose damage comes back, as where the reigning one is damaged, too.
+    /// Tracks recurring corruption, for example when the primary is corrupt too.
     struct RepairHistory {
         std::uint32_t repair_count = 0;
         TimePoint last{};
     };
     void repair(const GlobalShardId& shard, const replication::ReplicaSet& set,
-              collection::ShardReplica& copy, const shard::ReplicaCorruption& corruption);
+                collection::ShardReplica& replica, const shard::ReplicaCorruption& corruption);
     void finish_repair(const GlobalShardId& shard);
     [[nodiscard]] Duration backoff_of(const GlobalShardId& shard) const;
 

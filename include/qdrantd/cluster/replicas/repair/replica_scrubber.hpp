@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares the copies of the shards that reign here, one shard after the other, and has those that
-// differ filled anew: all copies in sync make a digest after one and the same operation; a
-// difference counts when a second comparison finds it again, in the same set. Also makes the
-// digests that other peers ask for. How to use: register_handlers() a table of calls, tick() some times a
-// second on one thread. Thread safety: tick() on one thread, the rest on any. Ownership: borrows
-// Parts, which outlive every answer. Errors: none; what failed is done again. Source:
-// docs/replication.md, damage.
+// Runs anti-entropy checks, one shard at a time, on the shards whose primary is local; see
+// docs/replication.md. All in-sync replicas compute a digest after the same operation. If a second
+// check of the same replica set confirms a mismatch, the differing replicas are marked corrupt and
+// so get resynced. The scrubber also computes the digests that other peers request.
+// How to use: register_handlers(), then tick() several times a second.
+// Thread safety: tick() on one thread, the rest on any.
+// Ownership: borrows the Dependencies, which must outlive every response.
+// Errors: none; a failed check is repeated.
 #pragma once
 
 #include <atomic>
@@ -14,11 +15,11 @@
 #include <mutex>
 #include <optional>
 
-#include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/replicas/repair/scrub_schedule.hpp>
-#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
-#include <qdrantd/cluster/services/collection_cluster.hpp>
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
+#include <qdrantd/cluster/replicas/repair/scrub_schedule.hpp>
+#include <qdrantd/cluster/services/collection_cluster.hpp>
 
 namespace qdrantd::cluster {
 
@@ -30,14 +31,14 @@ class ReplicaScrubber {
         ReplicaDirectory* directory = nullptr;
         const Clock* clock = &SystemClock::instance();
     };
-    explicit ReplicaScrubber(const Dependencies& parts) : deps_(parts) {}
+    explicit ReplicaScrubber(const Dependencies& dependencies) : deps_(dependencies) {}
 
     void register_handlers(CallTable& table);
     void tick();
-    /// The last comparison in which the copy here took part.
+    /// The result of the last check in which the local replica took part.
     [[nodiscard]] std::optional<ScrubResult> last_of(const GlobalShardId& shard) const;
 
-    /// Digests made at once for comparisons, each on a thread.
+    /// Limits the concurrent digest computations, each of which occupies a thread.
     static constexpr std::uint32_t kDigestsMax = 2;
 
   private:
@@ -50,7 +51,7 @@ class ReplicaScrubber {
         PeerId primary;
         std::vector<Participant> replicas;
     };
-    /// What a round found, for the next turn. Shared with answers that come late.
+    /// Passes the digests of a round to the next tick. Shared with responses that arrive late.
     struct Inbox {
         std::mutex mutex;
         std::optional<std::vector<ReplicaDigest>> votes;
@@ -73,10 +74,10 @@ class ReplicaScrubber {
     const Dependencies deps_;
     const std::shared_ptr<std::atomic<std::uint32_t>> digests_running_ =
         std::make_shared<std::atomic<std::uint32_t>>(0);
-    mutable std::mutex mutex_;  // guards the next
+    mutable std::mutex mutex_;  // guards last_
     std::map<GlobalShardId, ScrubResult> last_;
 
-    // Of tick().
+    // The rest is used only by tick().
     ScrubSchedule plan_;
     TimePoint last_poll_{};
     std::optional<Round> round_;

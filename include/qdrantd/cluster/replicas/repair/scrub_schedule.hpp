@@ -1,39 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-// When the copies of which shard are compared next: soon after the shard or its set changed, seldom
-// while it rests, and so that all walks together take a fixed share of one processor. How to use:
-// poll() with all shards that reign here, then next(); on_finished() with the outcome. Pure: time is
-// handed in. Thread safety: none. Errors: none.
-// Source: docs/decisions/0015-copies-compared-in-the-background.md.
+// Schedules anti-entropy checks; see decision 0015. A shard is checked soon after its data or its
+// replica set changed and rarely while it is idle, and all scans together use a fixed share of one
+// CPU core.
+// How to use: poll() with all shards whose primary is local, then next(), and on_finished() with
+// the outcome. The schedule is pure: time is an argument.
+// Thread safety: none.
 #pragma once
 
 #include <map>
 #include <optional>
 
-#include <qdrantd/cluster/replicas/repair/scrub_verdict.hpp>
-#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
+#include <qdrantd/cluster/replicas/repair/scrub_verdict.hpp>
 
 namespace qdrantd::cluster {
 
 class ScrubSchedule {
   public:
     struct Options {
-        /// After a shard was seen first: it may be filled just now.
+        /// The delay before the first check of a shard, which may still be resyncing.
         Duration first = std::chrono::seconds(15);
-        /// Of a shard that changed since its copies were equal, and of one that did not: at least
-        /// so long, and so many times what all walks took, between two comparisons.
+        /// The time between two checks, for a shard that has changed since its replicas were equal
+        /// and for one that has not: at least the interval, and at least the cost factor times the
+        /// estimated duration of scanning all shards.
         Duration changed_interval = std::chrono::seconds(10);
         std::uint32_t changed_cost_factor = 50;
         Duration idle_interval = std::chrono::seconds(30);
         std::uint32_t idle_cost_factor = 1000;
-        /// A difference is to be found and mended within a minute, where `changed_cost_factor` allow it.
+        /// Lets a mismatch be found and repaired within a minute, if `changed_cost_factor` allows.
         Duration idle_interval_max = std::chrono::seconds(40);
-        Duration retry_interval = std::chrono::seconds(2);  // without a verdict, or to confirm one
+        /// After a check without a verdict, or to confirm a mismatch.
+        Duration retry_interval = std::chrono::seconds(2);
         Duration retry_interval_max = std::chrono::minutes(1);
         Duration interval_max = std::chrono::hours(24 * 7);
-        Duration lead_time = std::chrono::milliseconds(500);  // for all copies to hear of the operation
+        /// How far ahead the checked operation is chosen, so that all replicas get the request in
+        /// time.
+        Duration lead_time = std::chrono::milliseconds(500);
     };
-    /// What a shard is known by.
+    /// What identifies the content of a shard.
     struct State {
         replication::SetVersion set;
         OpSeq applied;
@@ -41,31 +46,32 @@ class ScrubSchedule {
     };
     struct ScrubTarget {
         GlobalShardId shard;
-        State at;  // its operation is the one after which the copies are compared
+        State at;  // the replicas are compared after this operation
     };
 
     ScrubSchedule() : ScrubSchedule(Options{}) {}
     explicit ScrubSchedule(const Options& options) : options_(options) {}
 
-    /// All shards that are to be compared, as they are now.
+    /// Updates the current state of all shards that are to be checked.
     void poll(const std::map<GlobalShardId, State>& shards, TimePoint now);
     [[nodiscard]] std::optional<ScrubTarget> next(TimePoint now) const;
-    /// `duration`: the longest walk.
-    void on_finished(const ScrubTarget& chosen, ScrubVerdict::Kind kind, Duration duration, TimePoint now);
+    /// `duration` is that of the longest scan.
+    void on_finished(const ScrubTarget& chosen, ScrubVerdict::Kind kind, Duration duration,
+                     TimePoint now);
 
   private:
     struct ShardEntry {
         State state;
-        State equal;  // at the last comparison that found the copies equal
+        State equal;  // at the last check that found the replicas equal
         OpSeq counted_from;
         TimePoint counted{};
-        double per_second = 0;  // operations, of the last second
-        TimePoint since{};      // of the end of the last comparison, or seen first
+        double per_second = 0;  // the recent rate of operations
+        TimePoint since{};      // when the last check ended, or the shard first appeared
         Duration duration{};
         std::optional<ScrubVerdict::Kind> last;
-        std::uint32_t inconclusive_count = 0;  // comparisons without a verdict in a row
+        std::uint32_t inconclusive_count = 0;  // consecutive checks without a verdict
     };
-    [[nodiscard]] TimePoint due(const ShardEntry& one) const;
+    [[nodiscard]] TimePoint due(const ShardEntry& entry) const;
 
     const Options options_;
     std::map<GlobalShardId, ShardEntry> shards_;

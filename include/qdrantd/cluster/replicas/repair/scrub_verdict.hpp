@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the digests of a shard's copies say about them. Thread safety: pure function. Errors: none.
+// Compares the digests of a shard's replicas.
+// Thread safety: pure function.
 #pragma once
 
 #include <optional>
@@ -12,19 +13,18 @@ namespace qdrantd::cluster {
 
 struct ReplicaDigest {
     PeerId peer;
-    std::optional<shard::StateDigest> digest;  // none: it could not be made
+    std::optional<shard::StateDigest> digest;  // nullopt if it could not be computed
 };
 
 struct ScrubVerdict {
-    /// kNone: not all copies were seen at one operation, which says nothing about any of them.
+    /// kNone means that the digests do not all cover the same operation, so nothing is known.
     enum class Kind : std::uint8_t { kNone, kEqual, kDifferent };
     Kind kind = Kind::kNone;
-    std::vector<PeerId> different;  // from what counts; never all
+    std::vector<PeerId> different;  // the replicas that differ from the reference; never all
     bool operator==(const ScrubVerdict&) const = default;
 };
 
-/// What most copies hold counts; where no content has more copies than each other one, that of
-/// `primary`.
+/// The reference is the content that most replicas hold, or the primary's if there is a tie.
 ScrubVerdict compare_digests(const std::vector<ReplicaDigest>& votes, PeerId primary);
 
 }  // namespace qdrantd::cluster

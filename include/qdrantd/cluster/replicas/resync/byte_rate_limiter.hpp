@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes per second that all who send files share. How to use: reserve() says how long to wait
-// before the bytes go out; parts of at most part_bytes() keep that wait short. Thread safety: all
-// methods. Errors: none.
+// Limits the byte rate that all outgoing file transfers share.
+// How to use: reserve() returns how long to wait before sending the bytes. Parts of at most
+// part_bytes() keep that wait short.
+// Thread safety: all methods.
 #pragma once
 
 #include <algorithm>
@@ -14,20 +15,20 @@ namespace qdrantd::cluster {
 
 class ByteRateLimiter {
   public:
-    /// 0: no limit.
+    /// A rate of 0 means unlimited.
     explicit ByteRateLimiter(std::uint64_t bytes_per_sec) : bytes_per_sec_(bytes_per_sec) {}
 
-    /// An eighth of a second's bytes, and 4 KiB at least.
-    [[nodiscard]] std::uint64_t part_bytes(std::uint64_t most) const {
-        if (bytes_per_sec_ == 0) return most;
-        return std::min(most, std::max<std::uint64_t>(bytes_per_sec_ / 8, 4096));
+    /// Returns the bytes of an eighth of a second, at least 4 KiB, but no more than `limit`.
+    [[nodiscard]] std::uint64_t part_bytes(std::uint64_t limit) const {
+        if (bytes_per_sec_ == 0) return limit;
+        return std::min(limit, std::max<std::uint64_t>(bytes_per_sec_ / 8, 4096));
     }
 
     Duration reserve(std::uint64_t bytes, TimePoint now) {
         if (bytes_per_sec_ == 0) return Duration::zero();
         const auto seconds = static_cast<double>(bytes) / static_cast<double>(bytes_per_sec_);
         const std::lock_guard lock(mutex_);
-        // What was not used before is not made up for.
+        // Unused capacity does not accumulate.
         const auto begin = std::max(next_, now);
         next_ =
             begin + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));

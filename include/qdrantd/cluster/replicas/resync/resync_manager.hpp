@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whole states of shards from the copy that reigns to one that its log does not reach. How to use:
-// register_handlers() a table of calls; tell request_resync() on the peer of the reigning copy, whose call has the
-// other peer fetch the files, verify them and let them take the place of its copy; stop() while the
-// pools of the shards still run. Thread safety: all methods; stop() once. Ownership: borrows Parts;
-// owns its folder. Errors: none to the caller: what failed is logged, leaves nothing, and is begun
-// anew when the reigning copy asks again. Limits: copies fetched at once here, copies read at once
-// from here, bytes under way of each. Source: docs/replication.md, catching up.
+// Runs snapshot transfers from a primary to replicas that its log no longer reaches; see
+// docs/replication.md.
+// How to use: register_handlers(). On the primary's peer, request_resync() makes the other peer
+// download the files, verify them and replace its replica with them. Call stop() while the pools of
+// the shards are still running.
+// Thread safety: all methods; stop() once.
+// Ownership: borrows the Dependencies; owns its directory.
+// Errors: a failed transfer is logged, leaves no files, and starts over when the primary asks
+// again.
+// Limits: the concurrent incoming and outgoing transfers and the bytes in flight are bounded.
 #pragma once
 
 #include <atomic>
@@ -17,11 +20,11 @@
 #include <optional>
 #include <string>
 
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/replicas/resync/file_transfer.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/replication/ready.hpp>
 #include <qdrantd/replication/replica_set.hpp>
 
@@ -32,36 +35,38 @@ class ResyncManager {
     using SetPtr = std::shared_ptr<const replication::ReplicaSet>;
     struct Dependencies {
         PeerId self;
-        std::string directory;  // for this alone, on the file system of the shards; emptied at start
+        /// Exclusive to this manager, on the file system of the shards, and emptied at start-up.
+        std::string directory;
         PeerCalls* calls = nullptr;
         const CollectionRegistry* registry = nullptr;
-        /// The newest applied set; null for a shard that is not known.
+        /// The latest applied replica set; null for an unknown shard.
         std::function<SetPtr(const GlobalShardId&)> set_of;
         std::size_t concurrency_max = 2;
-        std::uint64_t bytes_per_sec = 0;  // that go from here, of all copies; 0: no limit
+        std::uint64_t bytes_per_sec = 0;  // over all outgoing transfers; 0 means unlimited
     };
-    explicit ResyncManager(Dependencies parts);
+    explicit ResyncManager(Dependencies dependencies);
     ~ResyncManager() { stop(); }
     ResyncManager(const ResyncManager&) = delete;
     ResyncManager& operator=(const ResyncManager&) = delete;
 
     void register_handlers(CallTable& table);
-    /// The copy here reigns, and what `need` names waits for a whole state. Must not block.
-    void request_resync(const GlobalShardId& shard, const replication::ResyncRequest& need);
-    /// Has the copy here, of that life in its set, filled by the reigning one on `from`; refused
-    /// where that is not so, nothing where it is under way.
+    /// Called on the primary when the replica in `request` needs a snapshot. Does not block.
+    void request_resync(const GlobalShardId& shard, const replication::ResyncRequest& request);
+    /// Starts a resync of the local replica from the primary on `from`, unless one is running.
+    /// Fails unless the replica set confirms that primary and that this incarnation is catching up.
     Status fetch(const GlobalShardId& shard, replication::Incarnation incarnation, PeerId from);
     void stop();
 
-    /// Of a state that goes from here to `reader`.
-    [[nodiscard]] std::optional<TransferStage> outgoing_stage(const GlobalShardId& shard, PeerId reader) const {
+    /// The progress of the transfer from this peer to `reader`.
+    [[nodiscard]] std::optional<TransferStage> outgoing_stage(const GlobalShardId& shard,
+                                                              PeerId reader) const {
         return source_.stage_of(shard, reader);
     }
-    /// Of a state that comes here.
+    /// The progress of the transfer to this peer.
     [[nodiscard]] std::optional<TransferStage> incoming_stage(const GlobalShardId& shard) const;
-    /// Why the last try to fill the copy here failed; empty where it did not.
+    /// Why the last resync of the local replica failed; empty if it did not.
     [[nodiscard]] std::string last_failure(const GlobalShardId& shard) const;
-    /// Tries to fill a copy of that collection here that failed, since the start.
+    /// The number of failed resyncs of the collection's local replicas since start-up.
     [[nodiscard]] std::uint64_t failures(std::uint64_t uid) const;
 
   private:
@@ -72,7 +77,7 @@ class ResyncManager {
     struct FailedResync {
         Duration pause{};
         TimePoint until{};
-        std::string why;
+        std::string reason;
     };
     struct ResyncTask {
         GlobalShardId shard;
@@ -80,17 +85,19 @@ class ResyncManager {
         PeerId from;
     };
 
-    Result<TransferredSnapshot> create_snapshot(const GlobalShardId& shard, PeerId reader, const std::string& directory);
+    Result<TransferredSnapshot> create_snapshot(const GlobalShardId& shard, PeerId reader,
+                                                const std::string& directory);
     void release(const GlobalShardId& shard, PeerId reader);
-    [[nodiscard]] std::shared_ptr<collection::ShardReplica> local_replica(const GlobalShardId& shard) const;
+    [[nodiscard]] std::shared_ptr<collection::ShardReplica> local_replica(
+        const GlobalShardId& shard) const;
     Status begin(PeerId from, std::string_view body);
     void begin_async(PeerId from, std::string body, Reply<std::string> reply);
-    void run(const ResyncTask& wanted, TransferProgress& progress);
-    Status fetch_and_install(const ResyncTask& wanted, TransferProgress& progress);
-    /// Whether the copy on `reader` is to be filled from here.
+    void run(const ResyncTask& task, TransferProgress& progress);
+    Status fetch_and_install(const ResyncTask& task, TransferProgress& progress);
+    /// Whether the replica on `reader` is waiting for a resync from this peer.
     [[nodiscard]] bool needs_resync(const GlobalShardId& shard, PeerId reader) const;
-    /// An error once the copy here is not to be filled by that peer any more.
-    [[nodiscard]] Status check_still_needed(const ResyncTask& wanted) const;
+    /// Fails once the local replica no longer needs a resync from the task's peer.
+    [[nodiscard]] Status check_still_needed(const ResyncTask& task) const;
     void schedule();
 
     const Dependencies deps_;
@@ -98,7 +105,7 @@ class ResyncManager {
     std::condition_variable stopped_;
     mutable std::mutex mutex_;  // guards the next four
     std::map<GlobalShardId, IncomingResync> incoming_;
-    std::map<GlobalShardId, FailedResync> failed_;  // not begun again for a while
+    std::map<GlobalShardId, FailedResync> failed_;  // not retried for a while
     std::map<std::uint64_t, std::uint64_t> failures_;
     Timer::Ticket timer_{};
     FileTransferSource source_;
