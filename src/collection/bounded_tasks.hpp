@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A few tasks at a time on an executor, for one who waits for all of them. How to use: start()
-// each, look at error() to end early, wait() at the end. Thread safety: one thread, which must not
-// be the executor's. Ownership: borrows the executor. Errors: the first of a task; others are
-// dropped.
+// Runs tasks on an executor with bounded concurrency, for a caller that waits for all of them.
+// How to use: start() each task, check error() to stop early, and call wait() at the end.
+// Thread safety: one thread, which must not belong to the executor.
+// Ownership: borrows the executor.
+// Errors: the first error of any task; later ones are dropped.
 #pragma once
 
 #include <condition_variable>
@@ -16,13 +17,13 @@ namespace qdrantd::collection {
 
 class BoundedTasks {
   public:
-    BoundedTasks(Executor& executor, std::size_t at_once)
-        : executor_(executor), concurrency_(at_once) {}
+    BoundedTasks(Executor& executor, std::size_t concurrency)
+        : executor_(executor), concurrency_(concurrency) {}
     BoundedTasks(const BoundedTasks&) = delete;
     BoundedTasks& operator=(const BoundedTasks&) = delete;
     ~BoundedTasks() { wait_until_running(0); }
 
-    /// Waits for its turn. Where the executor refuses, the task runs here.
+    /// Waits for a free slot. If the executor rejects the task, it runs on the calling thread.
     void start(const std::function<Status()>& task) {
         wait_until_running(concurrency_ - 1);
         {
@@ -47,9 +48,9 @@ class BoundedTasks {
         if (error_.ok()) error_ = status;
         changed_.notify_all();
     }
-    void wait_until_running(std::size_t most) {
+    void wait_until_running(std::size_t limit) {
         std::unique_lock lock(mutex_);
-        changed_.wait(lock, [this, most] { return running_ <= most; });
+        changed_.wait(lock, [this, limit] { return running_ <= limit; });
     }
 
     Executor& executor_;

@@ -8,17 +8,18 @@
 namespace qdrantd::collection {
 namespace {
 
-TEST(BoundedTasks, RunsAllAndSomeAtATime) {
+TEST(BoundedTasks, RunsAllTasksWithinConcurrencyLimit) {
     ThreadPool pool({.name = "pool", .threads = 8});
     std::atomic<int> running{0};
-    std::atomic<int> most{0};
+    std::atomic<int> peak{0};
     std::atomic<int> ran{0};
     {
         BoundedTasks tasks(pool, 3);
         for (int i = 0; i < 100; ++i) {
             tasks.start([&] {
-                const int now = ++running;
-                for (int seen = most; seen < now && !most.compare_exchange_weak(seen, now);) {
+                const int current = ++running;
+                for (int seen = peak;
+                     seen < current && !peak.compare_exchange_weak(seen, current);) {
                 }
                 std::this_thread::yield();
                 --running;
@@ -29,11 +30,11 @@ TEST(BoundedTasks, RunsAllAndSomeAtATime) {
         EXPECT_TRUE(tasks.wait().ok());
     }
     EXPECT_EQ(ran, 100);
-    EXPECT_LE(most, 3);
+    EXPECT_LE(peak, 3);
     pool.stop();
 }
 
-TEST(BoundedTasks, TellsTheFirstErrorAndRunsWhereNobodyElseDoes) {
+TEST(BoundedTasks, ReportsFirstErrorAndRunsRejectedTasksInline) {
     ThreadPool pool({.name = "pool", .threads = 1});
     pool.stop();
     BoundedTasks tasks(pool, 2);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/collection/hash_ring.hpp>
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/collection/update_router.hpp>
-#include <qdrantd/base/concurrency/gather.hpp>
-#include <qdrantd/base/random.hpp>
 #include <qdrantd/model/filter/filter_eval.hpp>
 
 namespace qdrantd::collection {
@@ -30,8 +30,8 @@ TEST(HashRing, SpreadsPointsEvenly) {
     }
 }
 
-TEST(HashRing, OwnersAreFixedForGood) {
-    // Part of the data's layout: these never change.
+TEST(HashRing, AssignmentNeverChanges) {
+    // The assignment is part of the data layout.
     const HashRing ring(shards(3));
     std::string owners;
     for (std::uint64_t i = 0; i < 32; ++i)
@@ -39,7 +39,7 @@ TEST(HashRing, OwnersAreFixedForGood) {
     EXPECT_EQ(owners, "20011120222222121000000002200101");
 }
 
-TEST(HashRing, AShardMoreMovesPointsToItOnly) {
+TEST(HashRing, AddingShardMovesPointsOnlyToIt) {
     const HashRing before(shards(3));
     const HashRing after(shards(4));
     int moved = 0;
@@ -53,7 +53,7 @@ TEST(HashRing, AShardMoreMovesPointsToItOnly) {
     EXPECT_LT(moved, 3500);
 }
 
-TEST(HashRing, ArcsAreTrueOfTheOwnedPoints) {
+TEST(HashRing, HashRangesMatchOwnedPoints) {
     for (const std::uint32_t count : {1U, 2U, 5U}) {
         const HashRing ring(shards(count));
         for (std::uint32_t shard = 0; shard <= count; ++shard) {
@@ -86,14 +86,14 @@ TEST(UpdateRouter, EveryPointGoesToItsOwnerOnce) {
     EXPECT_EQ(points, 100U);
 }
 
-TEST(UpdateRouter, FiltersGoToAllShardsAndIdsToTheirs) {
+TEST(UpdateRouter, SendsFiltersToAllShardsAndIdsToOwners) {
     const HashRing ring(shards(4));
     EXPECT_EQ(route_update(ring, shards(4), model::DeletePoints{model::Filter{}}).size(), 4U);
-    const std::vector<model::PointId> one{model::PointId(7)};
-    const auto routed = route_update(ring, shards(4), model::ClearPayload{one});
+    const std::vector<model::PointId> single_id{model::PointId(7)};
+    const auto routed = route_update(ring, shards(4), model::ClearPayload{single_id});
     ASSERT_EQ(routed.size(), 1U);
     EXPECT_EQ(routed.front().first, ring.owner(model::PointId(7)));
-    model::DeleteVectors both{{"v"}, one, model::Filter{}};
+    model::DeleteVectors both{{"v"}, single_id, model::Filter{}};
     const auto parts = route_update(ring, shards(4), std::move(both));
     ASSERT_EQ(parts.size(), 4U);
     for (const auto& [shard, operation] : parts) {
@@ -145,15 +145,15 @@ TEST(QueryMerge, OrderedPointsComeOnceForEachValue) {
             out.push_back({.id = model::PointId(id), .score = 1, .order_value = value});
         return out;
     };
-    const auto one = ordered({{1, 1}, {2, 3}, {1, 5}});
-    const auto other = ordered({{3, 3}, {1, 4}});  // 1 was moved, and is still there
-    EXPECT_EQ(ids_of(merge_hits({one, other}, {HitOrder::By::kValueAscending}, 0, 10)),
+    const auto first = ordered({{1, 1}, {2, 3}, {1, 5}});
+    const auto second = ordered({{3, 3}, {1, 4}});  // point 1 was migrated but not yet cleaned up
+    EXPECT_EQ(ids_of(merge_hits({first, second}, {HitOrder::By::kValueAscending}, 0, 10)),
               (Ids{1, 2, 3, 1}));
-    EXPECT_EQ(ids_of(merge_hits({one, other}, {HitOrder::By::kValueDescending}, 0, 10)),
+    EXPECT_EQ(ids_of(merge_hits({first, second}, {HitOrder::By::kValueDescending}, 0, 10)),
               (Ids{1, 3, 2, 1}));
 }
 
-TEST(QueryMerge, SamplesAreTheSameHoweverPointsAreSpread) {
+TEST(QueryMerge, SampleIsIndependentOfSharding) {
     std::vector<std::uint64_t> drawn;
     for (const std::size_t shards : {2U, 5U}) {
         std::vector<std::vector<model::ScoredPoint>> parts(shards);
@@ -204,15 +204,15 @@ TEST(QueryMerge, PagesOfManyShardsEqualOnePage) {
     }
 }
 
-TEST(QueryMerge, PagesGoOnBehindAnIdThatManyKeysHave) {
+TEST(QueryMerge, PagingAdvancesPastIdSharedBySeveralKeys) {
     std::vector<std::uint64_t> seen;
     std::optional<model::PointId> from = model::PointId(0);
     for (int page = 0; from && page < 10; ++page) {
-        std::vector<model::ScrollPage> pages(3);  // each has 4 and 5
-        for (auto& one : pages) {
+        std::vector<model::ScrollPage> pages(3);  // each shard has points 4 and 5
+        for (auto& shard_page : pages) {
             const bool first = from->number() <= 4;
-            one.points.push_back({.id = model::PointId(first ? 4 : 5)});
-            if (first) one.next_offset = model::PointId(5);
+            shard_page.points.push_back({.id = model::PointId(first ? 4 : 5)});
+            if (first) shard_page.next_offset = model::PointId(5);
         }
         const auto merged = merge_pages(std::move(pages), 1);
         for (const auto id : ids_of(merged.points))
@@ -229,29 +229,29 @@ TEST(QueryMerge, RecordsComeInRequestOrderOnce) {
     EXPECT_EQ(ids_of(order_records(std::move(records), ids)), (std::vector<std::uint64_t>{2, 1}));
 }
 
-TEST(Gather, AnswersOnceWithAllOrTheFirstError) {
-    int answers = 0;
+TEST(Gather, RepliesOnceWithAllPartsOrFirstError) {
+    int replies = 0;
     {
         auto gather = Gather<int>::make(2, [&](Result<std::vector<int>> all) {
-            ++answers;
+            ++replies;
             EXPECT_EQ(*all, (std::vector{1, 2}));
         });
         auto second = gather->part(1);
         gather->part(0)(1);
-        EXPECT_EQ(answers, 0);
+        EXPECT_EQ(replies, 0);
         second(2);
     }
     auto failing = Gather<int>::make(2, [&](Result<std::vector<int>> all) {
-        ++answers;
+        ++replies;
         EXPECT_EQ(all.error().message, "first");
     });
     failing->part(1)(Error{ErrorCode::kInternal, "first"});
     failing->part(0)(Error{ErrorCode::kInternal, "second"});
     auto none = Gather<int>::make(0, [&](Result<std::vector<int>> all) {
-        ++answers;
+        ++replies;
         EXPECT_TRUE(all->empty());
     });
-    EXPECT_EQ(answers, 3);
+    EXPECT_EQ(replies, 3);
 }
 
 }  // namespace

@@ -5,9 +5,9 @@ namespace qdrantd::collection {
 
 namespace {
 
-class RoomWhenUsed final : public shard::UpdatePermit {
+class PassThroughPermit final : public shard::UpdatePermit {
   public:
-    explicit RoomWhenUsed(ShardClient& client) : client_(client) {}
+    explicit PassThroughPermit(ShardClient& client) : client_(client) {}
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         client_.update(std::move(operation), options, std::move(reply));
@@ -27,7 +27,7 @@ void ShardClient::term_statistics(model::QueryRequest /*request*/, ReadOptions /
 
 void ShardClient::reserve(const model::UpdateOperation& /*operation*/, Deadline /*deadline*/,
                           Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
-    reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<RoomWhenUsed>(*this)));
+    reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<PassThroughPermit>(*this)));
 }
 
 }  // namespace qdrantd::collection

@@ -9,7 +9,7 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// Whether the operation names points, whose owners differ from key to key.
+/// True if the operation names points by id. Their owners depend on the shard key.
 struct NamesPoints {
     bool operator()(const model::UpsertPoints&) const { return true; }
     bool operator()(const model::UpdateVectors&) const { return true; }
@@ -22,8 +22,8 @@ struct NamesPoints {
 }  // namespace
 
 ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
-                         bool custom, const ShardAvailabilityMap& uses,
-                         const std::optional<RingChange>& change)
+                   bool custom, const ShardAvailabilityMap& uses,
+                   const std::optional<RingChange>& change)
     : custom_(custom), moving_(change.has_value()), keys_(std::move(keys)), change_(change) {
     std::sort(shards.begin(), shards.end());
     for (const auto shard : shards) {
@@ -41,9 +41,9 @@ ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKe
         moving_ = moving_ || group.unready() || group.use == ShardAvailability::kMirroredToFallback;
         if (!change || !change->mixed || change->key != key) continue;
         for (const auto shard : group.shards) {
-            auto own = std::make_shared<model::Filter>();
-            own->must.emplace_back(group.ring->hash_ranges_of(shard));
-            ownership_filters_.emplace(shard, std::move(own));
+            auto filter = std::make_shared<model::Filter>();
+            filter->must.emplace_back(group.ring->hash_ranges_of(shard));
+            ownership_filters_.emplace(shard, std::move(filter));
         }
     }
 }
@@ -70,7 +70,7 @@ bool ShardMap::may_clean_up(ShardId shard) const {
     return change_->key != (key != nullptr ? std::optional(*key) : std::nullopt);
 }
 
-/// Spec cluster.md §4.2: a lost key takes nothing from those who do not ask for it.
+/// As in Qdrant, a lost shard key does not fail requests that do not name it.
 bool ShardMap::excludes(const model::ShardKeySelector& selector, ShardId shard) const {
     return selector.empty() && lost_.size() < keys_.size() && lost_.contains(shard);
 }
@@ -80,10 +80,11 @@ const ShardMap::Group* ShardMap::find(const model::ShardKey& key) const {
     return found == groups_.end() ? nullptr : &found->second;
 }
 
-/// Spec cluster.md §4.3.
+/// Selects the target if it is usable, and otherwise the fallback. A write goes to both while the
+/// target mirrors its writes.
 Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& target,
-                                                            const model::ShardKey& fallback,
-                                                            Purpose what) const {
+                                                      const model::ShardKey& fallback,
+                                                      Purpose purpose) const {
     const auto* first = find(target);
     const auto* second = find(fallback);
     if (first == nullptr && second == nullptr) {
@@ -93,8 +94,8 @@ Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& tar
     }
     Groups groups;
     if (first != nullptr && first->usable()) groups.push_back(first);
-    const bool both =
-        what == Purpose::kWrite && first != nullptr && first->use == ShardAvailability::kMirroredToFallback;
+    const bool both = purpose == Purpose::kWrite && first != nullptr &&
+                      first->use == ShardAvailability::kMirroredToFallback;
     if ((groups.empty() || both) && second != nullptr && second != first && second->usable())
         groups.push_back(second);
     if (!groups.empty()) return groups;
@@ -104,7 +105,7 @@ Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& tar
 }
 
 Result<ShardMap::Groups> ShardMap::groups_of(const model::ShardKeySelector& selector,
-                                                   Purpose what) const {
+                                             Purpose purpose) const {
     Groups groups;
     if (selector.empty()) {
         for (const auto& [key, group] : groups_) {
@@ -113,18 +114,19 @@ Result<ShardMap::Groups> ShardMap::groups_of(const model::ShardKeySelector& sele
         return groups;
     }
     if (selector.fallback)
-        return target_or_fallback(selector.keys.front(), *selector.fallback, what);
+        return target_or_fallback(selector.keys.front(), *selector.fallback, purpose);
     for (const auto& key : selector.keys) {
         const auto* group = find(key);
         if (group == nullptr) {
-            return Error{what == Purpose::kRead ? ErrorCode::kBadRequest : ErrorCode::kBadInput,
+            return Error{purpose == Purpose::kRead ? ErrorCode::kBadRequest : ErrorCode::kBadInput,
                          fmt::format("Shard key {} not found", model::to_string(key))};
         }
         if (group->unready()) {
             const auto* const rejection =
-                what == Purpose::kRead ? "it does not have enough active replicas"
-                                   : "Failed to apply operation to at least one `Active` replica. "
-                                     "Nothing was written";
+                purpose == Purpose::kRead
+                    ? "it does not have enough active replicas"
+                    : "Failed to apply operation to at least one `Active` replica. "
+                      "Nothing was written";
             return Error{ErrorCode::kInternal,
                          fmt::format("Points are still to be copied to shard key {}: {}",
                                      model::to_string(key), rejection)};
@@ -149,8 +151,9 @@ bool ShardMap::is_held(const model::ShardKeySelector& selector) const {
     if (!moving_) return false;
     if (is_held_by_resharding(selector)) return true;
     if (selector.fallback) return closing(find(selector.keys.front()));
-    return selector.empty() && std::any_of(groups_.begin(), groups_.end(),
-                                           [&](const auto& one) { return closing(&one.second); });
+    return selector.empty() && std::any_of(groups_.begin(), groups_.end(), [&](const auto& entry) {
+               return closing(&entry.second);
+           });
 }
 
 Result<std::vector<ShardId>> ShardMap::for_read(const model::ShardKeySelector& selector) const {
@@ -178,7 +181,7 @@ Result<std::map<ShardId, std::vector<model::PointId>>> ShardMap::owners(
 }
 
 Result<RoutedUpdate> ShardMap::route(const model::ShardKeySelector& selector,
-                                        model::UpdateOperation operation) const {
+                                     model::UpdateOperation operation) const {
     if (custom_ && selector.empty() && std::visit(NamesPoints{}, operation))
         return Error{ErrorCode::kBadInput, "Shard key not specified"};
     QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kWrite));

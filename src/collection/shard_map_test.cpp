@@ -7,13 +7,13 @@ namespace qdrantd::collection {
 namespace {
 
 using model::ShardKey;
-using Ids = std::vector<model::PointId>;
+using PointIds = std::vector<model::PointId>;
 
 const ShardKey kWord("a");
 const ShardKey kNumber(std::uint64_t{1});
 const ShardKey kDigit("1");
 
-/// Shards 1 and 2 of "a", 3 of 1, 4 of "1".
+/// Shards 1 and 2 have the key "a", shard 3 has the key 1, and shard 4 has the key "1".
 ShardMap keyed() {
     return {{ShardId(1), ShardId(2), ShardId(3), ShardId(4)},
             {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}, {ShardId(4), kDigit}},
@@ -34,19 +34,19 @@ std::size_t points_of(const RoutedUpdate& parts, ShardId shard) {
     return 0;
 }
 
-TEST(ShardMap, ReadsAskTheShardsOfTheirKeys) {
+TEST(ShardMap, ReadsGoToShardsOfTheirKeys) {
     const auto shards = keyed();
     EXPECT_EQ(shards.for_read({}).value().size(), 4U);
     EXPECT_EQ(shards.for_read({{kWord}}).value(), (std::vector{ShardId(1), ShardId(2)}));
-    // A number is not the word of its digits.
+    // The number 1 and the string "1" are different keys.
     EXPECT_EQ(shards.for_read({{kNumber}}).value(), std::vector{ShardId(3)});
     EXPECT_EQ(shards.for_read({{kDigit, kNumber, kDigit}}).value(),
               (std::vector{ShardId(3), ShardId(4)}));
     EXPECT_EQ(shards.for_read({{ShardKey("x")}}).error(),
               (Error{ErrorCode::kBadRequest, "Shard key \"x\" not found"}));
-    const auto owners = shards.owners({}, Ids{model::PointId(7)}).value();
-    EXPECT_EQ(owners.size(), 3U);  // one of each key
-    EXPECT_EQ(shards.owners({{kNumber}}, Ids{model::PointId(7)}).value().size(), 1U);
+    const auto owners = shards.owners({}, PointIds{model::PointId(7)}).value();
+    EXPECT_EQ(owners.size(), 3U);  // one shard per key
+    EXPECT_EQ(shards.owners({{kNumber}}, PointIds{model::PointId(7)}).value().size(), 1U);
 }
 
 TEST(ShardMap, WritesByIdNeedAKey) {
@@ -55,8 +55,8 @@ TEST(ShardMap, WritesByIdNeedAKey) {
               (Error{ErrorCode::kBadInput, "Shard key not specified"}));
     EXPECT_EQ(shards.route({{ShardKey(std::uint64_t{9})}}, upsert(3)).error(),
               (Error{ErrorCode::kBadInput, "Shard key 9 not found"}));
-    EXPECT_FALSE(shards.route({}, model::DeletePoints{Ids{model::PointId(1)}}).ok());
-    // By filter they go everywhere; without any key nowhere.
+    EXPECT_FALSE(shards.route({}, model::DeletePoints{PointIds{model::PointId(1)}}).ok());
+    // A write by filter goes to every key, and nowhere if the collection has no keys.
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 4U);
     EXPECT_TRUE(
         ShardMap({}, {}, true).route({}, model::DeletePoints{model::Filter{}}).value().empty());
@@ -69,21 +69,22 @@ TEST(ShardMap, EachKeyGetsTheWholeWriteOverItsOwnRing) {
     EXPECT_EQ(points_of(parts, ShardId(4)), 0U);
     EXPECT_GT(points_of(parts, ShardId(1)), 0U);
     EXPECT_EQ(points_of(parts, ShardId(1)) + points_of(parts, ShardId(2)), 200U);
-    // Where a point is written is where it is read.
-    const auto owners = shards.owners({{kWord}}, Ids{model::PointId(7)}).value();
-    const auto one = shards.route({{kWord}}, model::DeletePoints{Ids{model::PointId(7)}}).value();
-    ASSERT_EQ(one.size(), 1U);
-    EXPECT_EQ(one.front().first, owners.begin()->first);
+    // A point is read from the shard that it was written to.
+    const auto owners = shards.owners({{kWord}}, PointIds{model::PointId(7)}).value();
+    const auto deletion =
+        shards.route({{kWord}}, model::DeletePoints{PointIds{model::PointId(7)}}).value();
+    ASSERT_EQ(deletion.size(), 1U);
+    EXPECT_EQ(deletion.front().first, owners.begin()->first);
 }
 
-TEST(ShardMap, AFallbackServesWhileTheTargetIsNotThere) {
+TEST(ShardMap, UsesFallbackWhileTargetDoesNotExist) {
     const auto shards = keyed();
     EXPECT_EQ(shards.for_read({{ShardKey("x")}, kNumber}).value(), std::vector{ShardId(3)});
     EXPECT_EQ(shards.for_read({{kDigit}, kNumber}).value(), std::vector{ShardId(4)});
     EXPECT_EQ(shards.for_read({{ShardKey("x")}, ShardKey("y")}).error().code, ErrorCode::kNotFound);
 }
 
-/// `use`: of shard 4, the target; shard 3 is its fallback.
+/// Shard 4 is the target and has the availability `use`. Shard 3 is its fallback.
 ShardMap filled(ShardAvailability use) {
     return {{ShardId(3), ShardId(4)},
             {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
@@ -91,7 +92,7 @@ ShardMap filled(ShardAvailability use) {
             {{ShardId(4), use}}};
 }
 
-TEST(ShardMap, ATargetTakesOverOnceItIsFilled) {
+TEST(ShardMap, SwitchesToTargetOnceItIsFilled) {
     const model::ShardKeySelector both{{kDigit}, kNumber};
     const auto reads = [&](ShardAvailability use) { return filled(use).for_read(both).value(); };
     const auto writes = [&](ShardAvailability use) {
@@ -103,19 +104,22 @@ TEST(ShardMap, ATargetTakesOverOnceItIsFilled) {
     };
     const std::vector fallback{ShardId(3)};
     const std::vector target{ShardId(4)};
-    for (const auto use : {ShardAvailability::kFilling, ShardAvailability::kClosing, ShardAvailability::kLost}) {
+    for (const auto use :
+         {ShardAvailability::kFilling, ShardAvailability::kClosing, ShardAvailability::kLost}) {
         EXPECT_EQ(reads(use), fallback);
         EXPECT_EQ(writes(use), fallback);
     }
     EXPECT_EQ(reads(ShardAvailability::kMirroredToFallback), target);
-    EXPECT_EQ(writes(ShardAvailability::kMirroredToFallback), (std::vector{ShardId(3), ShardId(4)}));
+    EXPECT_EQ(writes(ShardAvailability::kMirroredToFallback),
+              (std::vector{ShardId(3), ShardId(4)}));
     EXPECT_EQ(reads(ShardAvailability::kAll), target);
     EXPECT_EQ(writes(ShardAvailability::kAll), target);
-    const auto may_run_inline = filled(ShardAvailability::kFilling).for_read({{kDigit}, ShardKey("x")});
-    EXPECT_EQ(may_run_inline.error().code, ErrorCode::kUnavailable);
+    const auto without_fallback =
+        filled(ShardAvailability::kFilling).for_read({{kDigit}, ShardKey("x")});
+    EXPECT_EQ(without_fallback.error().code, ErrorCode::kUnavailable);
 }
 
-TEST(ShardMap, AKeyThatIsBeingFilledIsLeftOutAndRefused) {
+TEST(ShardMap, SkipsOrRejectsKeyThatIsBeingFilled) {
     const auto shards = filled(ShardAvailability::kFilling);
     EXPECT_TRUE(shards.moving());
     EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
@@ -125,21 +129,23 @@ TEST(ShardMap, AKeyThatIsBeingFilledIsLeftOutAndRefused) {
     EXPECT_FALSE(filled(ShardAvailability::kLost).moving());
 }
 
-TEST(ShardMap, ReadsWithoutAKeyDoWithoutLostShards) {
+TEST(ShardMap, ReadsWithoutKeySkipLostShards) {
     const auto shards = filled(ShardAvailability::kLost);
     EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
-    const auto owners = shards.owners({}, Ids{model::PointId(7)}).value();
+    const auto owners = shards.owners({}, PointIds{model::PointId(7)}).value();
     EXPECT_EQ(owners.size(), 1U);
     EXPECT_TRUE(owners.contains(ShardId(3)));
-    EXPECT_EQ(shards.for_read({{kDigit}}).value(), std::vector{ShardId(4)}) << "who asks is told";
+    EXPECT_EQ(shards.for_read({{kDigit}}).value(), std::vector{ShardId(4)})
+        << "a read that names the key must fail";
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 2U);
-    const ShardAvailabilityMap all{{ShardId(3), ShardAvailability::kLost}, {ShardId(4), ShardAvailability::kLost}};
+    const ShardAvailabilityMap all{{ShardId(3), ShardAvailability::kLost},
+                                   {ShardId(4), ShardAvailability::kLost}};
     const ShardMap none({ShardId(3), ShardId(4)}, {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
-                           true, all);
-    EXPECT_EQ(none.for_read({}).value().size(), 2U) << "who asks is told";
+                        true, all);
+    EXPECT_EQ(none.for_read({}).value().size(), 2U) << "the read must fail if all shards are lost";
 }
 
-TEST(ShardMap, WritesWaitWhileATargetIsClosed) {
+TEST(ShardMap, HoldsWritesDuringCutover) {
     const auto shards = filled(ShardAvailability::kClosing);
     EXPECT_TRUE(shards.is_held({{kDigit}, kNumber}));
     EXPECT_TRUE(shards.is_held({}));
@@ -171,8 +177,8 @@ TEST(ShardMap, AShardThatIsBeingFilledTakesNoRequests) {
 TEST(ShardMap, OnlyTheKeyWhoseShardsChangeIsHeldAndMixed) {
     const RingChange change{.key = kWord, .held = true, .mixed = true};
     const ShardMap shards({ShardId(1), ShardId(2), ShardId(3)},
-                             {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}},
-                             true, {}, change);
+                          {{ShardId(1), kWord}, {ShardId(2), kWord}, {ShardId(3), kNumber}}, true,
+                          {}, change);
     EXPECT_TRUE(shards.is_held({}));
     EXPECT_TRUE(shards.is_held({{kWord}}));
     EXPECT_TRUE(shards.is_held({{kNumber}, kWord}));

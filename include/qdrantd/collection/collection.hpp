@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// One named collection as this peer serves it: routes writes by the hash ring, fans reads out to
-// its shards, here or elsewhere, and merges their answers. How to use: make(), then any method from
-// any thread; stop() before destroying. Shards here open on first use, and may be closed while
-// idle. Thread safety: all methods; changes (set_…, place, open, stop) one at a time. A shard here
-// is made when it was not yet; one that was must be there (`<folder>.shards`,
-// shard/made_shards.hpp). Ownership: owns its folder and that record, and its shards here, shares
-// the clients of those elsewhere; borrows the pools. Errors: those of the shards; one failing shard
-// fails the request, an answer is never partial.
+// One named collection as this peer serves it. It routes writes by the hash ring, fans reads out to
+// its local and remote shards, and merges their responses. Local shards open on first use and may
+// be closed while idle. A local shard is created only if it never existed; one that the shard
+// registry (`<directory>.shards`) lists must be on disk.
+// How to use: call make(), then any method, and stop() before destroying the collection.
+// Thread safety: all methods. Run changes (set_…, place, open, stop) one at a time.
+// Ownership: owns its directory, the registry and the local shards; shares the clients of remote
+// shards; borrows the pools.
+// Errors: those of the shards. One failing shard fails the request; a response is never partial.
 #pragma once
 
 #include <cstdint>
@@ -18,63 +19,67 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/collection/shard_map.hpp>
-#include <qdrantd/collection/open_shard_cache.hpp>
-#include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/collection/shard_replica.hpp>
-#include <qdrantd/collection/usage_observer.hpp>
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
-#include <qdrantd/model/report/memory_report.hpp>
-#include <qdrantd/model/point/point_key.hpp>
-#include <qdrantd/model/query/query.hpp>
-#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/collection/open_shard_cache.hpp>
+#include <qdrantd/collection/shard_client.hpp>
+#include <qdrantd/collection/shard_map.hpp>
+#include <qdrantd/collection/shard_replica.hpp>
+#include <qdrantd/collection/usage_observer.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/point_key.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 namespace qdrantd::collection {
 
 using FieldSchemas = model::FieldSchemas;
 using ShardDirectories = std::map<ShardId, std::string>;
-/// The shards of the collection, and who answers for each.
+/// The shards of a collection, and the client that serves each of them.
 struct ShardLayout {
-    std::set<ShardId> here;  // on this disk
-    /// Requests for these shards go to the client, which may wrap the one here; for others to the
-    /// one here.
+    std::set<ShardId> local;  // the shards with a local replica
+    /// Requests for these shards go to the client, which may wrap the local replica. Requests for
+    /// other shards go straight to the local replica.
     std::map<ShardId, std::shared_ptr<ShardClient>> clients;
-    /// Of all shards of a collection with custom sharding.
+    /// The key of every shard, if the collection uses custom sharding.
     std::map<ShardId, model::ShardKey> keys;
-    std::set<ShardId> must_exist;  // of those here: never made empty
-    /// With files on this disk that stay closed; the client answers for what is here of them.
+    std::set<ShardId> must_exist;  // local shards that must never be created empty
+    /// Shards whose local files stay closed. The client responds in place of the local replica.
     std::map<ShardId, std::shared_ptr<ShardClient>> closed;
-    /// Without a copy in sync anywhere, nor any here: what is here of them may be on its way back,
-    /// and is kept.
+    /// Shards with neither an in-sync replica anywhere nor a local replica. Their local files are
+    /// kept, because a recovery may be about to use them.
     std::set<ShardId> lost;
-    ShardAvailabilityMap uses;                  // of a collection with custom sharding
-    std::optional<RingChange> ring;  // while the number of shards changes
-    std::uint64_t keys_version = 0;  // grows with every change of the above; writes tell it
-    /// Copies here refuse writes that were routed by older versions.
+    ShardAvailabilityMap uses;       // only with custom sharding
+    std::optional<RingChange> ring;  // set during resharding
+    /// Increases with every change of the fields above; writes carry it.
+    std::uint64_t keys_version = 0;
+    /// Local replicas reject writes that were routed by an older version than this.
     std::map<ShardId, std::uint64_t> min_keys_version;
 };
 
 struct CollectionOptions {
-    std::string name;    // for messages
-    std::string directory;  // of this collection alone
+    std::string name;       // for messages
+    std::string directory;  // not shared with other collections
     model::CollectionConfig config;
     FieldSchemas schema;
     ShardLayout layout;
     Executor* searchers = nullptr;  // runs reads
-    /// Making a shard is a dozen syncs, one after another; the disk does those of several at once.
+    /// Creating a shard takes a dozen sequential fsyncs, and the disk can overlap those of several
+    /// shards.
     std::size_t open_concurrency = 4;
-    /// Closes idle shards here for others; null: they stay open.
+    /// Closes idle shards to free capacity for others. If null, shards stay open.
     std::shared_ptr<OpenShardCache> open_shards = nullptr;
-    shard::ShardOptions
-        shard;  // pools, durability and limits; folder, config and schema are filled in here
-    /// Asked where a shard is opened, for what it knows of its other copies; null: it has none.
+    /// Pools, durability and limits. The collection fills in `directory`, `config` and `schema`.
+    shard::ShardOptions shard;
+    /// Called when a shard opens, to learn about its other replicas. Null if there is no
+    /// replication.
     std::function<std::optional<shard::ReplicationOptions>(ShardId)> replication;
-    std::shared_ptr<UsageObserver> watch = nullptr;  // told of the work of the shards here; may be null
+    /// Observes the work of local shards; may be null.
+    std::shared_ptr<UsageObserver> observer = nullptr;
 };
 
 /// Restricts a query to certain points. A `has_id` condition cannot do that, because it matches its
@@ -89,14 +94,15 @@ class Collection {
     static std::shared_ptr<Collection> make(CollectionOptions options);
     virtual ~Collection() = default;
 
-    /// `keys`: of a collection with custom sharding. Those of reads are in their options.
+    /// `keys` applies to collections with custom sharding. Reads pass theirs in ReadOptions.
     virtual void update(model::UpdateOperation operation, const model::ShardKeySelector& keys,
                         WriteOptions options, Reply<model::UpdateResult> reply) = 0;
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) {
         update(std::move(operation), {}, options, std::move(reply));
     }
-    /// REQUIRES: the request is valid for the collection, and names no point instead of its vector.
+    /// REQUIRES: the request is valid for the collection, and point ids in it have been resolved to
+    /// vectors.
     virtual void query(model::QueryRequest request, const PointScope& scope, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
     void query(model::QueryRequest request, ReadOptions options,
@@ -110,92 +116,100 @@ class Collection {
                         Reply<model::ScrollPage> reply) = 0;
     virtual void count(model::CountRequest request, ReadOptions options,
                        Reply<std::uint64_t> reply) = 0;
-    /// kBadInput where no index of the field tells its values.
+    /// Fails with kBadInput if the field has no index that can list its values.
     virtual void facet(model::FacetRequest request, ReadOptions options,
                        Reply<std::vector<model::FacetHit>> reply) = 0;
 
-    /// Deletes points of a shard that has a copy here which, by their ids, belong to another one.
-    /// Without `wait` it goes on after the answer.
+    /// Deletes the points of a shard with a local replica that the hash ring assigns to another
+    /// shard. Without `wait`, the cleanup continues after the reply.
     virtual void clean_up(ShardId shard, WriteOptions options,
                           Reply<model::UpdateResult> reply) = 0;
 
-    /// Sums over all shards; the first failure if any failed. Opens shards. One that cannot be
-    /// asked until `deadline` is left out, and shows as failed; those here are waited for.
+    /// Replies with the sums over all shards, or with the first failure. Opens shards. A remote
+    /// shard that does not respond by `deadline` is omitted and reported as failed; local shards
+    /// are always waited for.
     virtual void info(Deadline deadline, Reply<shard::ShardInfo> reply) = 0;
     [[nodiscard]] virtual std::shared_ptr<const model::CollectionConfig> config() const = 0;
     [[nodiscard]] virtual FieldSchemas schema() const = 0;
     [[nodiscard]] virtual bool has_shard_key(const model::ShardKey& key) const = 0;
     /// Null unless strict mode is enabled.
     [[nodiscard]] virtual std::shared_ptr<const model::StrictMode> strict_mode() const = 0;
-    /// Sums over the shards, as estimates.
+    /// Replies with estimated sums over all shards.
     virtual void sizes(Deadline deadline, Reply<model::StoredSizes> reply) = 0;
-    /// What the shards here take; the first failure if any failed. Opens them.
+    /// Replies with the memory usage of the local shards, or with the first failure. Opens them.
     virtual void local_memory_usage(Deadline deadline, Reply<model::MemoryReport> reply) = 0;
     virtual void set_config(const model::CollectionConfig& config) = 0;
-    /// The payload indexes from now on. Building goes on in the background.
+    /// Replaces the set of payload indexes. New indexes are built in the background.
     virtual void set_field_indexes(const FieldSchemas& fields) = 0;
-    /// Replies once every shard has indexed `path` as `schema`, or should not any more. Elsewhere,
-    /// one known to be away is not waited for; one that does not answer makes it kWaitTimeout.
+    /// Replies once every shard has indexed `path` as `schema`, or the index is no longer wanted. A
+    /// remote shard that is known to be unreachable is skipped; one that does not respond makes the
+    /// status kWaitTimeout.
     virtual void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline deadline, Reply<model::UpdateResult> reply) = 0;
-    /// Changes which shards there are and where. One that was here and is not any more is closed;
-    /// its files stay, and may be removed from now on. Blocks on the disk.
+    /// Changes the set of shards and their location. A shard that is no longer local is closed; its
+    /// files remain, and the caller may then remove them. Blocks on disk I/O.
     virtual void place(ShardLayout layout) = 0;
-    /// The shard on this disk, or who answers for it while it stays closed, for requests of other
-    /// peers; null when it is not here. Never routes on to other peers.
+    /// Returns the local replica (or its substitute while it stays closed) to serve requests from
+    /// other peers, or null if there is none. The client never forwards to other peers.
     [[nodiscard]] virtual std::shared_ptr<ShardClient> here(ShardId shard) const = 0;
-    /// All copies of the shard, whatever its key may be used for; null when there is none of them.
+    /// Returns the client for all replicas of the shard, regardless of the availability of its key,
+    /// or null if the shard does not exist.
     [[nodiscard]] virtual std::shared_ptr<ShardClient> shard(ShardId shard) const = 0;
-    /// No write that was routed before `keys_version` is under way at the copy here, nor will be.
-    [[nodiscard]] virtual bool stale_writes_drained(ShardId shard, std::uint64_t keys_version) const = 0;
-    /// By which keys requests are routed here.
+    /// True if the local replica has no write in flight that was routed before `keys_version`, and
+    /// will accept none.
+    [[nodiscard]] virtual bool stale_writes_drained(ShardId shard,
+                                                    std::uint64_t keys_version) const = 0;
+    /// The layout versions (`keys_version`) by which this peer routes requests.
     struct RoutingVersions {
-        std::uint64_t newest = 0;  // those that come from now on
-        std::uint64_t oldest = 0;  // of all that are under way
+        std::uint64_t newest = 0;  // used by new requests
+        std::uint64_t oldest = 0;  // the oldest that a request in flight uses
     };
     [[nodiscard]] virtual RoutingVersions routing_versions() const = 0;
-    /// The same as one of the shard's copies.
+    /// Returns the replication interface of the local replica, or null if there is none.
     [[nodiscard]] virtual std::shared_ptr<ShardReplica> replica(ShardId shard) const = 0;
 
     [[nodiscard]] virtual std::set<ShardId> local_shards() const = 0;
-    /// A copy of the shard here, as of one operation, in a new folder beside the collection's.
-    /// Opens it; blocks on the disk.
+    /// Writes a snapshot of the local replica, as of one operation, to a new directory beside the
+    /// collection's. Opens the shard. Blocks on disk I/O.
     virtual Result<shard::SnapshotFileList> snapshot(
         ShardId shard, const std::string& directory,
         const std::function<Status()>& check_cancelled = {}) = 0;
-    /// The steps of Shard of that name, on the shard here.
+    /// These two call the methods of the same name on the local shard::Shard.
     virtual Status checkpoint_for_snapshot(ShardId shard) = 0;
-    virtual Status link_snapshot(ShardId shard, const std::string& directory, Deadline deadline) = 0;
-    /// Verifies the snapshots in these folders, beside the collection's, and opens each once as
-    /// what it is to be here, while the old ones serve. Asks `check_cancelled` often, and ends with its
-    /// error. Blocks on the disk.
-    /// `epochs`: in which they begin anew, where it is not the first.
-    virtual Status prepare(const ShardDirectories& snapshots, const std::map<ShardId, Epoch>& epochs,
+    virtual Status link_snapshot(ShardId shard, const std::string& directory,
+                                 Deadline deadline) = 0;
+    /// Verifies the snapshots in these directories, which lie beside the collection's, and opens
+    /// each once with its future configuration while the old shards keep serving. Calls
+    /// `check_cancelled` often and returns its error. `epochs` gives the starting epoch of the
+    /// shards that do not start in the first one. Blocks on disk I/O.
+    virtual Status prepare(const ShardDirectories& snapshots,
+                           const std::map<ShardId, Epoch>& epochs,
                            const std::function<Status()>& check_cancelled) = 0;
-    /// Lets prepared snapshots take the places of shards here, all or none; those answer
-    /// kUnavailable while folders are exchanged. `agree` is asked while they are and could still be
-    /// put back; its error does that. Folders that are left are the caller's to remove. Blocks on
-    /// the disk.
+    /// Atomically replaces local shards with prepared snapshots. The shards reply kUnavailable
+    /// while their directories are swapped. `agree` is called while the swap can still be rolled
+    /// back, and an error from it rolls the swap back. The caller removes leftover directories.
+    /// Blocks on disk I/O.
     virtual Status restore(const ShardDirectories& snapshots,
                            const std::function<Status()>& agree = {}) = 0;
-    /// The same for shards that are not here yet, before they are placed here.
+    /// Like restore(), for shards that are not local yet. Call it before place() adds them.
     virtual Status add_restored_shards(const ShardDirectories& snapshots) = 0;
-    /// Lets `snapshot`, a state of another copy at `mark`, take the place of the copy here, which
-    /// goes on from it. Refused as Shard::begin_install() says; then the copy is as it was. The
-    /// folder is the caller's to remove. Asks `check_cancelled` until that begins. Blocks on the disk,
-    /// and on reads that are under way.
+    /// Replaces the local replica with `snapshot`, the state of another replica at `mark`. If
+    /// Shard::begin_install() rejects the snapshot, the replica is unchanged. Calls
+    /// `check_cancelled` until the replacement begins. The caller removes the directory. Blocks on
+    /// disk I/O and on reads in flight.
     virtual Status install(ShardId shard, const std::string& snapshot,
                            const replication::SnapshotPosition& mark,
                            const std::function<Status()>& check_cancelled = {}) = 0;
 
-    /// Opens every shard here, some at a time on the writers' pool; asks `check_cancelled` before each,
-    /// on the caller's thread, and ends with its error. Blocks on the disk. Not from that pool.
+    /// Opens all local shards, several at a time on the writer pool. Calls `check_cancelled` on the
+    /// caller's thread before each shard and returns its error. Blocks on disk I/O. Must not be
+    /// called from the writer pool.
     virtual Status open(const std::function<Status()>& check_cancelled) = 0;
-    /// Refuses new work, waits for what runs, closes the shards.
+    /// Rejects new work, waits for running work, and closes the shards.
     virtual void stop() = 0;
-    /// stop() where the folder is removed next: keeps nothing that is not on the disk, and not the
-    /// record of what was made. Who removes a folder without this removes
-    /// ShardRegistry::path_of(folder), too.
+    /// Like stop(), for a collection whose directory is about to be removed: it flushes nothing and
+    /// deletes the shard registry. A caller that removes the directory without this call must also
+    /// remove ShardRegistry::path_of(directory).
     virtual void abandon() = 0;
 };
 

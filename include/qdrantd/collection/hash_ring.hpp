@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which shard owns a point: a consistent hash ring (Karger et al., 1997) with 256 places per shard.
-// The ring is part of the data's layout: equal on every peer and in every version.
+// Assigns points to shards with a consistent hash ring (Karger et al., 1997) that has 256 tokens
+// per shard. The ring is part of the data layout, so it is identical on every peer and in every
+// version.
 // Thread safety: immutable after construction.
 #pragma once
 
@@ -16,15 +17,15 @@ namespace qdrantd::collection {
 
 class HashRing {
   public:
-    /// REQUIRES: at least one shard, no shard twice.
+    /// REQUIRES: `shards` is not empty and has no duplicates.
     explicit HashRing(const std::vector<ShardId>& shards);
 
     [[nodiscard]] ShardId owner(const model::PointId& id) const;
-    /// True of the points that `shard` owns; of none where it is not on the ring.
+    /// Returns a condition that matches the points of `shard`, or none if it is not on the ring.
     [[nodiscard]] model::HashRangesCondition hash_ranges_of(ShardId shard) const;
 
   private:
-    // Sorted by place. Empty when there is one shard.
+    // Sorted by token. Empty if there is only one shard.
     std::vector<std::pair<std::uint64_t, ShardId>> tokens_;
     ShardId only_;
 };

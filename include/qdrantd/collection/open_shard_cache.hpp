@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the open shards within what the process may spend on them: closes idle ones, that used
-// longest ago first (docs/decisions/0013-idle-shards-are-closed.md). How to use: one object for the
-// process, given to its collections; a shard enters before it opens, and leaves by the end of its
-// place. stop() before the executor ends. Thread safety: all methods. Ownership: borrows the
-// executor; knows the shards weakly. Errors: kUnavailable where there is no room, and none becomes
-// free in time because all shards are at work.
+// Bounds the resources of open shards by closing idle ones, least recently used first (decision
+// 0013).
+// How to use: create one cache per process and pass it to every collection. A shard calls enter()
+// before it opens and leaves by destroying its Registration. Call stop() before the executor stops.
+// Thread safety: all methods.
+// Ownership: borrows the executor and holds weak references to the shards.
+// Errors: kUnavailable if the cache is full and every shard stays busy until the timeout.
 #pragma once
 
 #include <atomic>
@@ -16,45 +17,46 @@
 #include <vector>
 
 #include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/result.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::collection {
 
-/// A shard that can be opened again.
+/// A shard that can be closed and reopened later.
 class ClosableShard {
   public:
     virtual ~ClosableShard() = default;
-    /// Closes it, unless it is in use. Blocks on the disk. Returns whether it is closed now.
+    /// Closes the shard unless it is in use, and returns whether it did. Blocks on disk I/O.
     virtual bool close_if_idle() = 0;
-    /// The tick() of its last use.
+    /// The value of OpenShardCache::tick() at the shard's last use.
     [[nodiscard]] virtual std::uint64_t last_used() const = 0;
-    /// Descriptors that it holds, roughly; 0 while it is not open yet.
+    /// The approximate number of file descriptors that the shard holds; 0 until it is open.
     [[nodiscard]] virtual std::size_t open_files() = 0;
-    /// It will not be closed for others.
+    /// True if the shard is never evicted.
     [[nodiscard]] virtual bool is_pinned_open() const = 0;
 };
 
 class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
   public:
     struct Limits {
-        /// Of descriptors. Idle shards are closed to hold no more; where all are at work, others
-        /// open all the same, up to `files_max`.
+        /// `files` is the soft limit on file descriptors, enforced by closing idle shards. If all
+        /// shards are busy, more may open, up to the hard limit `files_max`.
         std::size_t files = 6000;
         std::size_t files_max = 8000;
-        std::size_t shards = 4096;  // for their memory; as `files`, without a second limit
-        Duration wait_timeout = std::chrono::seconds(5);  // of who finds no room
+        std::size_t shards = 4096;  // a soft limit that bounds memory; there is no hard one
+        Duration wait_timeout = std::chrono::seconds(5);  // how long enter() waits for capacity
     };
-    /// What a shard is taken to hold when it opens: five tables, and the files of the store.
+    /// The descriptors that a newly opened shard is assumed to hold: five tables, plus the other
+    /// files of its store.
     static constexpr std::size_t kInitialFilesEstimate = 10;
 
-    /// `closers` may block on the disk; shards are closed there ahead of need.
+    /// Background eviction runs on `closers`, which must tolerate blocking disk I/O.
     static std::shared_ptr<OpenShardCache> make(Limits limits, Executor& closers);
     ~OpenShardCache() { stop(); }
     OpenShardCache(const OpenShardCache&) = delete;
     OpenShardCache& operator=(const OpenShardCache&) = delete;
 
-    /// Of one open shard.
+    /// The entry of one open shard. Destroying it removes the shard from the cache.
     class Registration {
       public:
         Registration() = default;
@@ -75,19 +77,20 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
         std::uint64_t number_ = 0;
     };
 
-    /// Closes others where there is no room, which blocks on the disk.
+    /// Registers a shard. If the cache is full, closes other shards, which blocks on disk I/O.
     Result<Registration> enter(std::weak_ptr<ClosableShard> shard);
-    /// Counts openings; by it shards note cheaply when they were used.
+    /// A logical clock that counts calls of enter(). Shards use it to record their last use
+    /// cheaply.
     [[nodiscard]] std::uint64_t tick() const { return tick_.load(std::memory_order_relaxed); }
-    /// Whether one more may open without any being closed.
+    /// True if one more shard can open without an eviction.
     [[nodiscard]] bool has_room() const;
-    /// Whether so many more would have room that stay open.
+    /// True if `shards` more shards that are pinned open would fit.
     [[nodiscard]] bool could_keep_open(std::size_t shards) const;
     [[nodiscard]] std::size_t count() const;
-    /// Asks the shards what they hold by now, and closes some ahead of need. Comes by itself now
-    /// and then. Blocks on the disk.
+    /// Refreshes the descriptor count of every shard, and evicts shards if the cache is nearly
+    /// full. Also runs periodically. Blocks on disk I/O.
     void run_eviction();
-    /// Closes nothing from now on.
+    /// Disables eviction.
     void stop();
 
   private:
@@ -96,7 +99,7 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
         std::weak_ptr<ClosableShard> shard;
         std::size_t files = kInitialFilesEstimate;
     };
-    /// An entry whose shard is kept alive meanwhile.
+    /// An entry that keeps its shard alive.
     struct PinnedEntry {
         std::uint64_t number = 0;
         std::shared_ptr<ClosableShard> shard;
@@ -105,35 +108,35 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
     struct Load {
         std::size_t files = 0;
         std::size_t shards = 0;
-        [[nodiscard]] bool within(const Load& most) const {
-            return files <= most.files && shards <= most.shards;
+        [[nodiscard]] bool within(const Load& limit) const {
+            return files <= limit.files && shards <= limit.shards;
         }
     };
 
     OpenShardCache(Limits limits, Executor& closers) : limits_(limits), closers_(closers) {}
     void leave(std::uint64_t number);
-    /// REQUIRES: the lock is held.
+    /// REQUIRES: `mutex_` is held.
     std::vector<Entry>::iterator find(std::uint64_t number);
     [[nodiscard]] std::vector<PinnedEntry> all() const;
     [[nodiscard]] Load load() const;
     [[nodiscard]] bool stopped() const;
-    [[nodiscard]] Load limits_in_eighths(std::size_t number) const {
-        return {limits_.files * number / 8, limits_.shards * number / 8};
+    [[nodiscard]] Load limits_in_eighths(std::size_t eighths) const {
+        return {limits_.files * eighths / 8, limits_.shards * eighths / 8};
     }
     void evict_soon();
     void schedule_eviction();
-    /// Closes idle shards other than `spared` until no more than `most` are held, or none is left.
-    void evict_down_to(const Load& most, std::uint64_t spared);
+    /// Closes idle shards other than `spared` until the load is within `limit` or none is left.
+    void evict_down_to(const Load& limit, std::uint64_t spared);
 
     const Limits limits_;
     Executor& closers_;
     std::atomic<std::uint64_t> tick_{1};
     mutable std::mutex mutex_;
     std::condition_variable capacity_freed_;
-    std::vector<Entry> entries_;  // in ascending order of their numbers
-    std::size_t files_ = 0;       // of all entries
+    std::vector<Entry> entries_;  // sorted by number
+    std::size_t files_ = 0;       // the sum over all entries
     std::uint64_t next_ = 1;
-    bool eviction_scheduled_ = false;  // now, or soon
+    bool eviction_scheduled_ = false;  // an eviction is queued or running
     bool stopped_ = false;
     Timer::Ticket timer_{};
 };

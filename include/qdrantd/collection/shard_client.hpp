@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What any replica of a shard can do, wherever it is: in this process (Collection::here), on
-// another peer, or on several. Thread safety: all methods. Replies come exactly once, on any
-// thread, and must not block. Errors: those of shard/shard.hpp; kUnavailable when a pool's queue is
-// full or the shard is stopping.
+// The operations of a shard, whether it is local (Collection::here), remote or replicated.
+// Thread safety: all methods. A reply is called exactly once, on any thread, and must not block.
+// Errors: those of shard/shard.hpp; kUnavailable if a pool's queue is full or the shard is
+// stopping.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +10,16 @@
 #include <optional>
 #include <vector>
 
-#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
+#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/report/request_report.hpp>
-#include <qdrantd/model/point/shard_key.hpp>
-#include <qdrantd/model/config/strict_mode.hpp>
-#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/shard/shard.hpp>
 #include <qdrantd/shard/update_permit.hpp>
 #include <qdrantd/shard/write_options.hpp>
@@ -30,27 +30,29 @@ using WriteOptions = shard::WriteOptions;
 
 struct ReadOptions {
     Deadline deadline = Deadline::never();
-    /// Where no replica can show that it has every acknowledged write: answer from what is there
-    /// (replication.md §4.3), or refuse with kUnavailable.
+    /// Applies if no replica can confirm that it has every acknowledged write. If true, a replica
+    /// serves a possibly stale read; if false, the read fails with kUnavailable.
     bool stale_allowed = true;
-    /// Points that wait for their index, as well; not for queries and facets.
+    /// Also returns deferred points, which are waiting to be indexed. Queries and facets ignore it.
     bool include_deferred = false;
-    /// Which shards a Collection asks; means nothing to a shard.
+    /// Selects the shards that a Collection reads. Shards ignore it.
     model::ShardKeySelector shard_key = {};
-    /// A Collection asks its copy of this shard here alone, in whatever state it is.
+    /// Makes a Collection read only its local replica of this shard, whatever the replica's state.
     std::optional<ShardId> local_replica = std::nullopt;
-    /// How a replicated shard chooses among its copies; means nothing to one of them. So many more
-    /// are asked at once, and one more where none answers in time; none: as the router does.
+    /// Controls hedged reads of a replicated shard: `fan_out` additional replicas are read at once,
+    /// and one more whenever `fan_out_delay` passes without a response. Without a delay, the
+    /// router's default applies. A single replica ignores both.
     std::uint32_t fan_out = 0;
     std::optional<Duration> fan_out_delay = std::nullopt;
-    /// Equal words ask the copies in an equal order on every peer; 0: the nearest first.
+    /// Reads with the same value try the replicas in the same order on every peer. With 0, the
+    /// nearest replica comes first.
     std::uint64_t affinity = 0;
-    /// Where the answer takes its room, until it was sent; null: it is not counted.
+    /// Accounts for the memory of the response until it is sent. If null, it is not counted.
     std::shared_ptr<ResponseReservation> room = {};
-    /// Nothing else is done for the request meanwhile: the thread that asks may search itself,
-    /// where that is short (common/event_thread.hpp).
+    /// True if the request has no other work in parallel, so that the calling thread may run a
+    /// short search itself (common/event_thread.hpp).
     bool may_run_inline = false;
-    /// Whoever answers for a shard says here what it did; null: nobody asks.
+    /// Receives a report of the work that each shard did. May be null.
     std::shared_ptr<model::StageReport> report = {};
 };
 
@@ -64,22 +66,22 @@ class ShardClient {
   public:
     virtual ~ShardClient() = default;
 
-    /// An error when it is known without asking that every call would end with it.
+    /// Returns an error if every call is already known to fail with it.
     [[nodiscard]] virtual Status usable() const { return {}; }
-    /// Whether a read would now wait until what is logged is confirmed and applied, and may as well
-    /// go to the primary.
+    /// True if a read would have to wait for appended entries to be committed and applied, so that
+    /// it might as well go to the primary.
     [[nodiscard]] virtual bool has_unapplied_entries() { return false; }
 
     virtual void update(model::UpdateOperation operation, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;
-    /// Room for this update, see shard/update_room.hpp. By default room is found when it is used.
-    /// This client outlives the room.
+    /// Reserves space in the update queue for `operation`. The default permit reserves nothing and
+    /// queues the update when it is used. The client must outlive the permit.
     virtual void reserve(const model::UpdateOperation& operation, Deadline deadline,
                          Reply<std::unique_ptr<shard::UpdatePermit>> reply);
     virtual void query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) = 0;
-    /// As segment::Segment::term_statistics(). kUnsupported by default, and from peers of older
-    /// versions, which also return it for a query that carries statistics.
+    /// See Segment::term_statistics(). Replies kUnsupported by default. So do peers of older
+    /// versions, which also reply kUnsupported to a query that carries statistics.
     virtual void term_statistics(model::QueryRequest request, ReadOptions options,
                                  Reply<model::TermStatistics> reply);
     virtual void retrieve(model::RetrieveRequest request, ReadOptions options,
@@ -88,18 +90,18 @@ class ShardClient {
                         Reply<model::ScrollPage> reply) = 0;
     virtual void count(model::CountRequest request, ReadOptions options,
                        Reply<std::uint64_t> reply) = 0;
-    /// The values of an indexed field that most points have, as the request asks one shard.
+    /// Replies with the most frequent values of an indexed field in this shard.
     virtual void facet(model::FacetRequest request, ReadOptions options,
                        Reply<std::vector<model::FacetHit>> reply) = 0;
     virtual void info(ReadOptions options, Reply<shard::ShardInfo> reply) = 0;
-    /// Estimates that cost little to make.
+    /// Replies with cheap estimates.
     virtual void sizes(ReadOptions options, Reply<model::StoredSizes> reply) = 0;
-    /// As Shard::when_indexed.
+    /// See Shard::when_indexed().
     virtual void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline deadline, Reply<OpSeq> reply) = 0;
 };
 
-/// A shard that nobody here can reach: every call is answered with `reason`.
+/// Returns a client for an unreachable shard, which fails every call with `reason`.
 std::shared_ptr<ShardClient> make_unusable_shard(Error reason);
 
 }  // namespace qdrantd::collection

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Splits an operation into the parts of the shards that own its points. Filters go to every shard.
-// Pure. Thread safety: pure functions. Ownership: vectors and payloads are moved into the parts.
+// Splits an operation among the shards that own its points. A filter goes to every shard.
+// Thread safety: pure functions.
+// Ownership: vectors and payloads are moved into the parts.
 #pragma once
 
 #include <utility>
@@ -13,7 +14,8 @@ namespace qdrantd::collection {
 
 using RoutedUpdate = std::vector<std::pair<ShardId, model::UpdateOperation>>;
 
-/// Parts in ascending order of shard; shards without a point of theirs get none.
+/// Returns the parts in ascending order of shard. A shard that owns none of the points gets no
+/// part.
 RoutedUpdate route_update(const HashRing& ring, const std::vector<ShardId>& shards,
                           model::UpdateOperation operation);
 

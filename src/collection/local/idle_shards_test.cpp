@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Real shards that have room for a few of them only, under everything that may meet their closing.
+// Tests real shards in a cache that holds only a few of them, with every operation that can race
+// with their eviction.
 #include <qdrantd/collection/collection.hpp>
 
 #include <cstdlib>
@@ -15,32 +16,32 @@
 namespace qdrantd::collection {
 namespace {
 
-constexpr std::size_t kOpenAtMost = 4;
+constexpr std::size_t kOpenShardsMax = 4;
 
 std::uint64_t test_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* from_env = std::getenv("QDRANTD_SEED");
+    return from_env != nullptr ? std::strtoull(from_env, nullptr, 10) : Random::entropy();
 }
 
-template <typename T, typename Ask>
-Result<T> await_reply(Ask ask) {
-    std::promise<Result<T>> told;
-    auto answer = told.get_future();
-    ask(Reply<T>([&told](Result<T> result) { told.set_value(std::move(result)); }));
-    return answer.get();
+template <typename T, typename Call>
+Result<T> await_reply(Call call) {
+    std::promise<Result<T>> promise;
+    auto future = promise.get_future();
+    call(Reply<T>([&promise](Result<T> result) { promise.set_value(std::move(result)); }));
+    return future.get();
 }
 
-/// The metadata of a shard, and what its copy here sends.
+/// Stands in for the metadata of a shard, and counts what the local replica sends.
 class Consensus final : public shard::ReplicationPort {
   public:
     Consensus() {
         set_.primary = kSelf;
         set_.primary_start = kStart;
-        replication::ReplicaRecord copy;
-        copy.peer = kSelf;
-        copy.in_sync = true;
-        copy.state = replication::ReplicaState::kActive;
-        set_.replicas.push_back(copy);
+        replication::ReplicaRecord replica;
+        replica.peer = kSelf;
+        replica.in_sync = true;
+        replica.state = replication::ReplicaState::kActive;
+        set_.replicas.push_back(replica);
     }
     std::optional<shard::ReplicationOptions> options() {
         shard::ReplicationOptions options;
@@ -54,7 +55,7 @@ class Consensus final : public shard::ReplicationPort {
         const std::lock_guard lock(mutex_);
         return set_;
     }
-    replication::ReplicaSet add_copy() {
+    replication::ReplicaSet add_replica() {
         replication::SetChange change;
         change.kind = replication::ChangeKind::kSetState;
         change.peer = PeerId(2);
@@ -83,23 +84,24 @@ class IdleShardsTest : public ::testing::Test {
   protected:
     IdleShardsTest()
         : directory_(std::filesystem::path(::testing::TempDir()) /
-                  fmt::format("qdrantd_idle_{:016x}", Random::entropy())),
+                     fmt::format("qdrantd_idle_{:016x}", Random::entropy())),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
-          // One for each request of a test: those that wait for room hold up nobody who would make
-          // it.
+          // One thread per concurrent request, so that requests that wait for capacity do not block
+          // the requests that would free it.
           searchers_({.name = "search", .threads = 8}),
           writers_({.name = "write", .threads = 2}),
           background_({.name = "background", .threads = 2}),
-          open_shards_(OpenShardCache::make(
-              {kOpenAtMost * OpenShardCache::kInitialFilesEstimate, 2 * kOpenAtMost * OpenShardCache::kInitialFilesEstimate,
-               1000, std::chrono::seconds(60)},
-              writers_)) {
+          open_shards_(
+              OpenShardCache::make({kOpenShardsMax * OpenShardCache::kInitialFilesEstimate,
+                                    2 * kOpenShardsMax * OpenShardCache::kInitialFilesEstimate,
+                                    1000, std::chrono::seconds(60)},
+                                   writers_)) {
         std::filesystem::create_directories(directory_);
     }
     ~IdleShardsTest() override {
         open_shards_->stop();
-        for (const auto& one : all_)
-            one->stop();
+        for (const auto& collection : all_)
+            collection->stop();
         searchers_.stop();
         writers_.stop();
         background_.stop();
@@ -112,7 +114,7 @@ class IdleShardsTest : public ::testing::Test {
         options.directory = (directory_ / name).string();
         options.config.params.vectors.single = true;
         options.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
-        if (options.layout.here.empty()) options.layout.here = {ShardId(0)};
+        if (options.layout.local.empty()) options.layout.local = {ShardId(0)};
         options.searchers = &searchers_;
         options.open_shards = open_shards_;
         options.shard.durability = shard::Durability::kOs;
@@ -126,39 +128,43 @@ class IdleShardsTest : public ::testing::Test {
             all_.push_back(make(std::to_string(i)));
     }
 
-    static Result<model::UpdateResult> put(Collection& into, std::uint64_t id, bool wait = true) {
+    static Result<model::UpdateResult> put(Collection& collection, std::uint64_t id,
+                                           bool wait = true) {
         model::UpsertPoints upsert;
         upsert.points.push_back({model::PointId(id),
                                  {{"", model::DenseVector{1, 2}}},
                                  model::Payload::trusted(R"({"k":1})")});
         return await_reply<model::UpdateResult>([&](auto reply) {
-            into.update(std::move(upsert), {wait, Deadline::never(), {}}, std::move(reply));
+            collection.update(std::move(upsert), {wait, Deadline::never(), {}}, std::move(reply));
         });
     }
-    static Result<std::uint64_t> count(Collection& of) {
-        return await_reply<std::uint64_t>([&](auto reply) { of.count({}, {}, std::move(reply)); });
+    static Result<std::uint64_t> count(Collection& collection) {
+        return await_reply<std::uint64_t>(
+            [&](auto reply) { collection.count({}, {}, std::move(reply)); });
     }
-    /// Points found, and whether this thread found them.
-    static Result<std::pair<std::size_t, bool>> search(Collection& in, bool may_run_inline) {
+    /// Returns the number of hits, and whether the search ran on the calling thread.
+    static Result<std::pair<std::size_t, bool>> search(Collection& collection,
+                                                       bool may_run_inline) {
         model::QueryRequest request;
         request.nearest =
             model::NearestQuery{.target = model::VectorValue(model::DenseVector{1, 2})};
         request.limit = 10;
         ReadOptions options;
         options.may_run_inline = may_run_inline;
-        const auto asker = std::this_thread::get_id();
+        const auto caller = std::this_thread::get_id();
         return await_reply<std::pair<std::size_t, bool>>([&](auto reply) {
-            in.query(std::move(request), options,
-                     [asker, reply = std::move(reply)](
-                         Result<std::vector<model::ScoredPoint>> found) mutable {
-                         if (!found.ok()) return reply(std::move(found).error());
-                         reply(std::pair(found->size(), std::this_thread::get_id() == asker));
-                     });
+            collection.query(
+                std::move(request), options,
+                [caller,
+                 reply = std::move(reply)](Result<std::vector<model::ScoredPoint>> found) mutable {
+                    if (!found.ok()) return reply(std::move(found).error());
+                    reply(std::pair(found->size(), std::this_thread::get_id() == caller));
+                });
         });
     }
-    static Result<shard::ShardInfo> info(Collection& of) {
+    static Result<shard::ShardInfo> info(Collection& collection) {
         return await_reply<shard::ShardInfo>(
-            [&](auto reply) { of.info(Deadline::never(), std::move(reply)); });
+            [&](auto reply) { collection.info(Deadline::never(), std::move(reply)); });
     }
 
     const std::filesystem::path directory_;
@@ -167,25 +173,25 @@ class IdleShardsTest : public ::testing::Test {
     ThreadPool writers_;
     ThreadPool background_;
     std::shared_ptr<OpenShardCache> open_shards_;
-    std::vector<std::unique_ptr<Consensus>> consensus_;  // of shards that are copies
+    std::vector<std::unique_ptr<Consensus>> consensus_;  // for replicated shards
     std::vector<std::shared_ptr<Collection>> all_;
 };
 
-TEST_F(IdleShardsTest, AClosedShardTellsWhatItHoldsWithoutOpening) {
-    make_all(3 * kOpenAtMost);
+TEST_F(IdleShardsTest, ReportsInfoOfClosedShardWithoutOpeningIt) {
+    make_all(3 * kOpenShardsMax);
     for (std::size_t i = 0; i < all_.size(); ++i) {
         for (std::uint64_t id = 0; id <= i; ++id)
             ASSERT_TRUE(put(*all_[i], id).ok());
     }
-    ASSERT_LE(open_shards_->count(), 2 * kOpenAtMost);
-    // The first ones are closed by now; asking opens none of them.
+    ASSERT_LE(open_shards_->count(), 2 * kOpenShardsMax);
+    // The first shards have been evicted, and info() reopens none of them.
     const auto tick = open_shards_->tick();
-    for (std::size_t i = 0; i < kOpenAtMost; ++i) {
-        const auto told = info(*all_[i]);
-        ASSERT_TRUE(told.ok()) << describe(told.error());
-        EXPECT_EQ(told->points, i + 1);
-        EXPECT_EQ(told->failure, "");
-        EXPECT_FALSE(told->optimizing);
+    for (std::size_t i = 0; i < kOpenShardsMax; ++i) {
+        const auto shard_info = info(*all_[i]);
+        ASSERT_TRUE(shard_info.ok()) << describe(shard_info.error());
+        EXPECT_EQ(shard_info->points, i + 1);
+        EXPECT_EQ(shard_info->failure, "");
+        EXPECT_FALSE(shard_info->optimizing);
     }
     EXPECT_EQ(open_shards_->tick(), tick);
     for (std::size_t i = 0; i < all_.size(); ++i)
@@ -193,40 +199,42 @@ TEST_F(IdleShardsTest, AClosedShardTellsWhatItHoldsWithoutOpening) {
     EXPECT_GT(open_shards_->tick(), tick);
 }
 
-TEST_F(IdleShardsTest, ClosedShardsTakeChangesOfTheirIndexes) {
-    make_all(3 * kOpenAtMost);
-    for (const auto& one : all_)
-        ASSERT_TRUE(put(*one, 1).ok());
+TEST_F(IdleShardsTest, AppliesIndexChangesToClosedShards) {
+    make_all(3 * kOpenShardsMax);
+    for (const auto& collection : all_)
+        ASSERT_TRUE(put(*collection, 1).ok());
     model::FieldSchemas fields;
     const auto path = model::JsonPath::parse("k").value();
     fields[path].type = model::FieldType::kInteger;
-    for (const auto& one : all_) {
-        one->set_field_indexes(fields);
+    for (const auto& collection : all_) {
+        collection->set_field_indexes(fields);
         const auto built = await_reply<model::UpdateResult>([&](auto reply) {
-            one->when_indexed(path, fields[path], Deadline::never(), std::move(reply));
+            collection->when_indexed(path, fields[path], Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(built.ok()) << describe(built.error());
-        EXPECT_TRUE(info(*one)->indexed_payloads.contains(path));
+        EXPECT_TRUE(info(*collection)->indexed_payloads.contains(path));
     }
 }
 
-TEST_F(IdleShardsTest, AnOnlyCopyIsClosedUntilItGetsAnother) {
+TEST_F(IdleShardsTest, EvictsSoleReplicaUntilAnotherIsAdded) {
     auto& consensus = consensus_;
-    for (std::size_t i = 0; i < 3 * kOpenAtMost; ++i) {
+    for (std::size_t i = 0; i < 3 * kOpenShardsMax; ++i) {
         consensus.push_back(std::make_unique<Consensus>());
         CollectionOptions options;
-        options.replication = [&one = *consensus.back()](ShardId) { return one.options(); };
+        options.replication = [&metadata = *consensus.back()](ShardId) {
+            return metadata.options();
+        };
         all_.push_back(make(std::to_string(i), std::move(options)));
     }
     for (std::uint64_t round = 1; round <= 3; ++round) {
-        for (const auto& one : all_) {
-            const auto put = this->put(*one, round);
+        for (const auto& collection : all_) {
+            const auto put = this->put(*collection, round);
             ASSERT_TRUE(put.ok()) << describe(put.error());
-            EXPECT_EQ(count(*one).value(), round);
+            EXPECT_EQ(count(*collection).value(), round);
         }
     }
-    ASSERT_LE(open_shards_->count(), 2 * kOpenAtMost);
-    // Closed ones are there for who asks for reports; nobody was asked for a new reign.
+    ASSERT_LE(open_shards_->count(), 2 * kOpenShardsMax);
+    // Closed shards still produce reports, and reopening them proposed no new primary term.
     for (std::size_t i = 0; i < all_.size(); ++i) {
         const auto report = all_[i]->replica(ShardId(0))->report();
         ASSERT_TRUE(report) << i;
@@ -235,13 +243,13 @@ TEST_F(IdleShardsTest, AnOnlyCopyIsClosedUntilItGetsAnother) {
         EXPECT_EQ(consensus[i]->sent, 0);
     }
     const auto tick = open_shards_->tick();
-    all_.front()->replica(ShardId(0))->set_replicas(consensus.front()->add_copy());
+    all_.front()->replica(ShardId(0))->set_replicas(consensus.front()->add_replica());
     const auto deadline = Deadline::after(std::chrono::seconds(60));
     while (consensus.front()->sent == 0 && !deadline.passed())
         std::this_thread::yield();
     EXPECT_GT(consensus.front()->sent, 0);
     EXPECT_GT(open_shards_->tick(), tick);
-    // From now on it stays.
+    // With two replicas, the shard stays open.
     for (std::size_t i = 1; i < all_.size(); ++i)
         EXPECT_EQ(count(*all_[i]).value(), 3U);
     const auto sent = consensus.front()->sent.load();
@@ -250,7 +258,7 @@ TEST_F(IdleShardsTest, AnOnlyCopyIsClosedUntilItGetsAnother) {
     EXPECT_GT(consensus.front()->sent, sent);
 }
 
-TEST_F(IdleShardsTest, AShortSearchIsDoneWhereItArrives) {
+TEST_F(IdleShardsTest, RunsShortSearchOnCallingThread) {
     make_all(1);
     auto& target = *all_.front();
     ASSERT_TRUE(put(target, 1).ok());
@@ -258,9 +266,9 @@ TEST_F(IdleShardsTest, AShortSearchIsDoneWhereItArrives) {
     const EventThread searches;
     EXPECT_EQ(search(target, true).value(), std::pair(std::size_t{1}, true));
     EXPECT_EQ(search(target, false).value(), std::pair(std::size_t{1}, false));
-    // Several shards are searched at once.
+    // Several shards are searched in parallel, on the pool.
     CollectionOptions options;
-    options.layout.here = {ShardId(0), ShardId(1)};
+    options.layout.local = {ShardId(0), ShardId(1)};
     all_.push_back(make("two", std::move(options)));
     ASSERT_TRUE(put(*all_.back(), 1).ok());
     ASSERT_TRUE(put(*all_.back(), 2).ok());
@@ -268,11 +276,11 @@ TEST_F(IdleShardsTest, AShortSearchIsDoneWhereItArrives) {
     EXPECT_EQ(search(*all_.back(), true).value(), std::pair(std::size_t{3}, false));
 }
 
-/// Nothing is refused, and nothing is lost, whatever closes meanwhile.
-TEST_F(IdleShardsTest, UsesFromManyThreadsNeverMeetAClosedShard) {
+/// No request is rejected and no write is lost, whichever shards are evicted meanwhile.
+TEST_F(IdleShardsTest, ConcurrentRequestsSurviveEviction) {
     const auto seed = test_seed();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
-    make_all(5 * kOpenAtMost);
+    make_all(5 * kOpenShardsMax);
     constexpr std::size_t kThreads = 6;
     std::vector<std::atomic<std::uint64_t>> written(all_.size());
     std::vector<std::thread> threads;
@@ -281,21 +289,21 @@ TEST_F(IdleShardsTest, UsesFromManyThreadsNeverMeetAClosedShard) {
             Random random(seed + thread);
             const EventThread searches;
             for (std::uint64_t step = 0; step < 150; ++step) {
-                const auto which = random.below(all_.size());
-                auto& target = *all_[which];
-                const auto before = written[which].load();
+                const auto index = random.below(all_.size());
+                auto& target = *all_[index];
+                const auto before = written[index].load();
                 switch (random.below(5)) {
                     case 0: {
                         const auto put = this->put(target, step * kThreads + thread, true);
                         ASSERT_TRUE(put.ok()) << describe(put.error());
-                        ++written[which];
+                        ++written[index];
                         break;
                     }
                     case 1: {
-                        const auto told = info(target);
-                        ASSERT_TRUE(told.ok()) << describe(told.error());
-                        EXPECT_EQ(told->failure, "");
-                        EXPECT_GE(told->points, before);
+                        const auto shard_info = info(target);
+                        ASSERT_TRUE(shard_info.ok()) << describe(shard_info.error());
+                        EXPECT_EQ(shard_info->failure, "");
+                        EXPECT_GE(shard_info->points, before);
                         break;
                     }
                     case 2: {

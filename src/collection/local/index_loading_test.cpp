@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may ask what while the payload indexes of an opened shard are loaded: here that goes on when
-// the test says so.
+// Tests which requests can run while an opened shard loads its payload indexes. The tests control
+// when the loading proceeds.
 #include <qdrantd/collection/collection.hpp>
 
 #include <filesystem>
@@ -13,20 +13,20 @@
 namespace qdrantd::collection {
 namespace {
 
-constexpr std::uint64_t kLoadedPoints = 9000;  // more than are loaded by the opening
-constexpr Duration kLoadingAtMost = std::chrono::seconds(60);
+constexpr std::uint64_t kLoadedPoints = 9000;  // more than a shard loads while opening
+constexpr Duration kLoadTimeout = std::chrono::seconds(60);
 
 class IndexLoadingTest : public ::testing::Test {
   protected:
     IndexLoadingTest()
         : directory_(std::filesystem::path(::testing::TempDir()) /
-                  fmt::format("qdrantd_loading_{:016x}", Random::entropy())),
+                     fmt::format("qdrantd_loading_{:016x}", Random::entropy())),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
           searchers_({.name = "search", .threads = 1}),
           writers_({.name = "write", .threads = 1}),
           background_({.name = "background", .threads = 1}) {
         std::filesystem::create_directories(directory_);
-        const auto made = make(writers_);
+        const auto created = make(writers_);
         for (std::uint64_t id = 0; id < kLoadedPoints;) {
             model::UpsertPoints upsert;
             for (int i = 0; i < 1000; ++i, ++id) {
@@ -35,12 +35,12 @@ class IndexLoadingTest : public ::testing::Test {
                      {{"", model::DenseVector{1, 2}}},
                      model::Payload::trusted(fmt::format(R"({{"k":{}}})", id % 3))});
             }
-            auto put = ask<model::UpdateResult>([&](auto reply) {
-                made->update(std::move(upsert), {true, Deadline::never(), {}}, std::move(reply));
+            auto put = call_async<model::UpdateResult>([&](auto reply) {
+                created->update(std::move(upsert), {true, Deadline::never(), {}}, std::move(reply));
             });
             EXPECT_TRUE(put.get().ok());
         }
-        made->stop();
+        created->stop();
         opened_ = make(held_);
     }
     ~IndexLoadingTest() override {
@@ -59,7 +59,7 @@ class IndexLoadingTest : public ::testing::Test {
         options.config.params.vectors.single = true;
         options.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         options.schema[*model::JsonPath::parse("k")].type = model::FieldType::kInteger;
-        options.layout.here = {ShardId(0)};
+        options.layout.local = {ShardId(0)};
         options.searchers = &searchers_;
         options.shard.durability = shard::Durability::kOs;
         options.shard.writers = &writers;
@@ -68,12 +68,12 @@ class IndexLoadingTest : public ::testing::Test {
         return Collection::make(std::move(options));
     }
 
-    template <typename T, typename Ask>
-    static std::future<Result<T>> ask(Ask ask) {
-        auto told = std::make_shared<std::promise<Result<T>>>();
-        auto answer = told->get_future();
-        ask(Reply<T>([told](Result<T> result) { told->set_value(std::move(result)); }));
-        return answer;
+    template <typename T, typename Call>
+    static std::future<Result<T>> call_async(Call call) {
+        auto promise = std::make_shared<std::promise<Result<T>>>();
+        auto future = promise->get_future();
+        call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
+        return future;
     }
     std::future<Result<std::uint64_t>> count(const char* field, ReadOptions options = {}) {
         model::CountRequest request;
@@ -81,12 +81,12 @@ class IndexLoadingTest : public ::testing::Test {
             request.filter.emplace().must.emplace_back(model::FieldCondition{
                 *model::JsonPath::parse(field), model::Match(model::MatchValue{std::int64_t{1}})});
         }
-        return ask<std::uint64_t>([&](auto reply) {
+        return call_async<std::uint64_t>([&](auto reply) {
             opened_->count(std::move(request), std::move(options), std::move(reply));
         });
     }
     shard::ShardInfo info() {
-        return ask<shard::ShardInfo>(
+        return call_async<shard::ShardInfo>(
                    [&](auto reply) { opened_->info(Deadline::never(), std::move(reply)); })
             .get()
             .value();
@@ -97,37 +97,37 @@ class IndexLoadingTest : public ::testing::Test {
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;
-    ManualExecutor held_;  // loads indexes
+    ManualExecutor held_;  // runs the index loading
     std::shared_ptr<Collection> opened_;
 };
 
-TEST_F(IndexLoadingTest, OnlyWhoAsksTheIndexWaits) {
-    auto of_index = count("k");
-    // The only thread that searches goes on with others, which come later.
+TEST_F(IndexLoadingTest, OnlyRequestsThatNeedTheIndexWait) {
+    auto indexed_count = count("k");
+    // The single search thread is free to serve later requests.
     EXPECT_EQ(count(nullptr).get().value(), kLoadedPoints);
     EXPECT_EQ(count("other").get().value(), 0U);
     EXPECT_TRUE(info().optimizing);
-    EXPECT_EQ(of_index.wait_for(Duration::zero()), std::future_status::timeout);
+    EXPECT_EQ(indexed_count.wait_for(Duration::zero()), std::future_status::timeout);
     const auto late = count("k", {.deadline = Deadline::after(std::chrono::milliseconds(1))}).get();
     ASSERT_FALSE(late.ok());
     EXPECT_EQ(late.error().code, ErrorCode::kTimeout);
 
     EXPECT_GT(held_.run_all(), 0U);
-    ASSERT_EQ(of_index.wait_for(kLoadingAtMost), std::future_status::ready);
-    EXPECT_EQ(of_index.get().value(), kLoadedPoints / 3);
+    ASSERT_EQ(indexed_count.wait_for(kLoadTimeout), std::future_status::ready);
+    EXPECT_EQ(indexed_count.get().value(), kLoadedPoints / 3);
     EXPECT_EQ(count("k").get().value(), kLoadedPoints / 3);
-    const auto now = info();
-    EXPECT_FALSE(now.optimizing);
-    EXPECT_EQ(now.indexed_payloads.begin()->second, kLoadedPoints);
+    const auto loaded = info();
+    EXPECT_FALSE(loaded.optimizing);
+    EXPECT_EQ(loaded.indexed_payloads.begin()->second, kLoadedPoints);
 }
 
 TEST_F(IndexLoadingTest, ClosingEndsTheWait) {
-    auto of_index = count("k");
+    auto indexed_count = count("k");
     EXPECT_EQ(count(nullptr).get().value(), kLoadedPoints);
     auto closing = std::async(std::launch::async, [this] { opened_->stop(); });
-    ASSERT_EQ(of_index.wait_for(kLoadingAtMost), std::future_status::ready);
-    EXPECT_EQ(of_index.get().error().code, ErrorCode::kUnavailable);
-    // Tasks that were posted end unrun.
+    ASSERT_EQ(indexed_count.wait_for(kLoadTimeout), std::future_status::ready);
+    EXPECT_EQ(indexed_count.get().error().code, ErrorCode::kUnavailable);
+    // The queued loading tasks return without doing their work.
     while (closing.wait_for(Duration::zero()) != std::future_status::ready)
         held_.run_all();
 }

@@ -8,36 +8,37 @@
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
+#include "collection/local/replica_set_checks.hpp"
 #include "collection/local/usage_meter.hpp"
 
 namespace qdrantd::collection {
 
 namespace {
 
-/// A short search that takes so long has waited, for a disk most likely; others will, too.
-constexpr auto kStall = std::chrono::milliseconds(3);
-constexpr auto kStallsFor = std::chrono::seconds(1);
+/// A short search that takes this long has probably waited for the disk, and so will the next ones.
+constexpr auto kStallThreshold = std::chrono::milliseconds(3);
+constexpr auto kStallCooldown = std::chrono::seconds(1);
 
 Error stopping() { return collection_closing(); }
 
-/// `reply`, keeping the gate open until it was called.
+/// Wraps `reply` so that the gate pass is held until the reply has been called.
 template <typename T>
 Reply<T> holding(Gate::Pass pass, Reply<T> reply) {
     return [pass = std::move(pass), reply = std::move(reply)](Result<T> result) mutable {
         reply(std::move(result));
-        const auto left = std::move(pass);
+        const auto released = std::move(pass);
     };
 }
 
-/// Limits that do not read were refused when they were set.
+/// Malformed limits cannot occur here, because they are rejected when they are set.
 model::StrictMode limits_of(const model::CollectionConfig& config) {
     const auto limits = model::parse_strict_mode(config.strict_mode_json);
     return limits.ok() ? *limits : model::StrictMode{};
 }
 
-/// A read with what it asks for.
+/// A read together with its request, which determines the payload indexes that it needs.
 template <typename Request, typename Work>
-struct Asking {
+struct BoundRead {
     Request request;
     Work work;
 
@@ -47,44 +48,25 @@ struct Asking {
     }
 };
 template <typename Request, typename Work>
-Asking(Request, Work) -> Asking<Request, Work>;
+BoundRead(Request, Work) -> BoundRead<Request, Work>;
 
-/// Waits for an answer that comes: the shard answers what it still has when it stops.
-template <typename Ask>
-Status told_by(Ask call_shard) {
-    std::promise<Status> told;
-    call_shard([&told](Status status) { told.set_value(std::move(status)); });
-    return told.get_future().get();
-}
-
-/// A copy that is not in sync may begin with nothing: the others have it all.
-bool may_begin_empty(const shard::ReplicationOptions& replication) {
-    const auto* copy = replication.set.find(replication.self);
-    if (copy == nullptr || copy->in_sync) return false;
-    return copy->is_catching_up() || copy->incarnation == replication::Incarnation(1);
-}
-
-/// Another copy in sync has what this one may have lost.
-bool has_in_sync_peer(const shard::ReplicationOptions& replication) {
-    const auto& set = replication.set;
-    return set.in_sync_count() > (set.in_sync(replication.self) ? 1U : 0U);
-}
-
-/// This copy is all there is of the shard, and was promoted as the one that `start` names.
-bool reigns_alone(const shard::ReplicationOptions& now, replication::ProcessStart start) {
-    const auto& set = now.set;
-    return set.replicas.size() == 1 && set.in_sync(now.self) && set.primary == now.self &&
-           set.primary_start == start;
+/// Blocks until the reply. A shard that stops still completes its outstanding replies.
+template <typename Call>
+Status wait_for_reply(Call call) {
+    std::promise<Status> promise;
+    call([&promise](Status status) { promise.set_value(std::move(status)); });
+    return promise.get_future().get();
 }
 
 }  // namespace
 
 LocalShard::LocalShard(shard::ShardOptions options, Replication replication, Executor& searchers,
-                       std::shared_ptr<OpenShardCache> open_shards, std::shared_ptr<UsageObserver> watch)
+                       std::shared_ptr<OpenShardCache> open_shards,
+                       std::shared_ptr<UsageObserver> observer)
     : searchers_(searchers),
       replication_(std::move(replication)),
       open_shards_(std::move(open_shards)),
-      observer_(std::move(watch)),
+      observer_(std::move(observer)),
       options_(std::move(options)) {
     rates_.set(limits_of(options_.config));
     has_indexes_ = !options_.schema.empty();
@@ -97,31 +79,34 @@ Result<shard::Shard*> LocalShard::open() {
     const std::lock_guard lock(mutex_);
     if (shard_) return shard_.get();
     if (gate_.closed()) return stopping();
-    OpenShardCache::Registration place;
+    OpenShardCache::Registration registration;
     if (open_shards_) {
-        QD_ASSIGN(place, open_shards_->enter(weak_from_this()));
+        QD_ASSIGN(registration, open_shards_->enter(weak_from_this()));
     }
     if (replication_) options_.replication = replication_();
     auto options = options_;
-    if (const auto rested = std::exchange(*report_.lock(), std::nullopt);
-        rested && options.replication) {
-        options.replication->start = rested->start;
+    if (const auto last_report = std::exchange(*report_.lock(), std::nullopt);
+        last_report && options.replication) {
+        options.replication->start = last_report->start;
         options.replication->resumes_term = true;
     }
     if (options.must_exist && options.replication && may_begin_empty(*options.replication)) {
-        // Its admission may be on the way, by what the lost files answered.
+        // Its admission to the in-sync set may be in flight, based on what the lost files had
+        // acknowledged.
         options.must_exist = false;
         options.replication->replaces_lost_files = true;
     }
-    // Made empty in place of lost files, it doubts, whatever record of them is left.
+    // If the replica is created empty in place of lost files, it must be fenced, even if no record
+    // of those files remains.
     if (options.predates_process && options.replication && has_in_sync_peer(*options.replication))
         options.replication->replaces_lost_files = true;
     auto opened = shard::Shard::open(std::move(options));
     open_failure_.lock()->reset();
     if (!opened.ok())
-        *open_failure_.lock() = {shard::ReplicaFault::Kind::kNotOpened, opened.error().message, false};
+        *open_failure_.lock() = {shard::ReplicaFault::Kind::kNotOpened, opened.error().message,
+                                 false};
     QD_ASSIGN(shard_, std::move(opened));
-    registration_ = std::move(place);
+    registration_ = std::move(registration);
     cached_info_.lock()->reset();
     publish_shard();
     return shard_.get();
@@ -131,13 +116,13 @@ Gate::Pass LocalShard::enter() {
     auto pass = gate_.enter();
     if (!open_shards_) return pass;
     const auto tick = open_shards_->tick();
-    // Most uses find it noted, and leave the cache line to others.
+    // Most uses find the current tick, and skipping the store avoids cache line contention.
     if (last_used_.load(std::memory_order_relaxed) != tick)
         last_used_.store(tick, std::memory_order_relaxed);
     return pass;
 }
 
-/// `reply`, until which the shard is not closed for others.
+/// Wraps `reply` so that the shard is not evicted until it has been called.
 template <typename T>
 Reply<T> LocalShard::awaited(Reply<T> reply) {
     awaited_->fetch_add(1);
@@ -147,46 +132,45 @@ Reply<T> LocalShard::awaited(Reply<T> reply) {
     };
 }
 
-/// The gate is left before the answer comes, so that closing the collection ends what it waits for.
-template <typename T, typename Ask>
-void LocalShard::call_shard(Reply<T> reply, Ask call_shard) {
+/// The gate is left before the reply, so that closing the collection can cancel the operation
+/// instead of waiting for it.
+template <typename T, typename Call>
+void LocalShard::call_shard(Reply<T> reply, Call call) {
     auto pass = std::make_shared<Gate::Pass>(enter());
-    if (!*pass) {
-        reply(stopping());
-        return;
-    }
-    auto answer = std::make_shared<Reply<T>>(std::move(reply));
-    auto posted = searchers_.post([this, pass, answer, call_shard = std::move(call_shard)]() mutable {
+    if (!*pass) return reply(stopping());
+    auto shared_reply = std::make_shared<Reply<T>>(std::move(reply));
+    auto posted = searchers_.post([this, pass, shared_reply, call = std::move(call)]() mutable {
         auto shard = open();
         if (shard.ok()) {
-            call_shard(**shard, awaited(std::move(*answer)));
+            call(**shard, awaited(std::move(*shared_reply)));
         } else {
-            (*answer)(std::move(shard).error());
+            (*shared_reply)(std::move(shard).error());
         }
         *pass = Gate::Pass();
     });
-    if (!posted.ok()) (*answer)(std::move(posted).error());
+    if (!posted.ok()) (*shared_reply)(std::move(posted).error());
 }
 
 bool LocalShard::is_only_replica() const {
     if (!replication_) return true;
-    const auto now = replication_();
+    const auto current = replication_();
     const auto report = shard_->report();
-    return now && report && reigns_alone(*now, report->start);
+    return current && report && is_sole_primary(*current, report->start);
 }
 
 bool LocalShard::close_if_idle() {
     const std::unique_lock lock(mutex_, std::try_to_lock);
-    if (!lock || !shard_ || gate_.closed() || !shard_->can_close_idle() || !is_only_replica()) return false;
-    const bool left = gate_.run_if_empty([this] {
+    if (!lock || !shard_ || gate_.closed() || !shard_->can_close_idle() || !is_only_replica())
+        return false;
+    const bool was_idle = gate_.run_if_empty([this] {
         idle_closed_.store(true);
         opened_.store(nullptr);
         replication_shard_.store(nullptr);
     });
-    if (!left) return false;
+    if (!was_idle) return false;
     auto info = shard_->info();
-    if (awaited_->load() > 0 || info.optimizing || !info.failure.empty() || !shard_->can_close_idle() ||
-        !is_only_replica()) {
+    if (awaited_->load() > 0 || info.optimizing || !info.failure.empty() ||
+        !shard_->can_close_idle() || !is_only_replica()) {
         publish_shard();
         return false;
     }
@@ -195,17 +179,18 @@ bool LocalShard::close_if_idle() {
     shard_->close_idle();
     shard_.reset();
     registration_ = {};
-    log_debug("collection", "idle_shard_closed", "folder={}", options_.directory);
+    log_debug("collection", "idle_shard_closed", "directory={}", options_.directory);
     return true;
 }
 
-/// To who tells it, then to who uses it.
+/// Publishes the shard to replication first, then to readers.
 void LocalShard::publish_shard() {
     replication_shard_.store(shard_.get(), std::memory_order_release);
     idle_closed_.store(false);
-    // What changed before it could be told; nobody reads before that.
-    if (const auto now = replication_ ? replication_() : std::nullopt)
-        shard_->set_replicas(now->set);
+    // Catch up on changes to the replica set that arrived while the shard was closed, before any
+    // read.
+    if (const auto current = replication_ ? replication_() : std::nullopt)
+        shard_->set_replicas(current->set);
     opened_.store(shard_.get(), std::memory_order_release);
 }
 
@@ -216,12 +201,12 @@ std::size_t LocalShard::open_files() {
 }
 
 bool LocalShard::is_pinned_open() const {
-    const auto now = replication_ ? replication_() : std::nullopt;
-    return now && now->set.replicas.size() > 1;
+    const auto current = replication_ ? replication_() : std::nullopt;
+    return current && current->set.replicas.size() > 1;
 }
 
-Result<shard::SnapshotFileList> LocalShard::snapshot(const std::string& directory,
-                                                 const std::function<Status()>& check_cancelled) {
+Result<shard::SnapshotFileList> LocalShard::snapshot(
+    const std::string& directory, const std::function<Status()>& check_cancelled) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
@@ -243,19 +228,20 @@ Status LocalShard::link_snapshot(const std::string& directory, Deadline deadline
 }
 
 Status LocalShard::install(const std::string& snapshot, const replication::SnapshotPosition& mark,
-                           const shard::SnapshotTarget& home) {
+                           const shard::SnapshotTarget& target) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(auto* shard, open());
-    QD_TRY(told_by([&](Reply<void> reply) { shard->begin_install(mark, std::move(reply)); }));
-    auto installed = shard::install_snapshot(snapshot, home);
-    auto opened =
-        told_by([&](Reply<void> reply) { shard->end_install(installed.ok(), std::move(reply)); });
+    QD_TRY(
+        wait_for_reply([&](Reply<void> reply) { shard->begin_install(mark, std::move(reply)); }));
+    auto installed = shard::install_snapshot(snapshot, target);
+    auto opened = wait_for_reply(
+        [&](Reply<void> reply) { shard->end_install(installed.ok(), std::move(reply)); });
     return installed.ok() ? opened : installed;
 }
 
 void LocalShard::stop() {
-    // Who waits for an index would keep the gate.
+    // Requests that wait for an index would keep the gate from closing.
     if_open([](shard::Shard& shard) { shard.stop_waiting_for_index(); });
     gate_.close();
     const std::lock_guard lock(mutex_);
@@ -271,108 +257,105 @@ void LocalShard::abandon() {
     registration_ = {};
 }
 
-/// Runs `work(shard)` and answers with what it returns.
+/// Runs `work(shard)` and replies with its result.
 template <typename T, typename Work>
 void LocalShard::run(Executor& on, Deadline deadline, Reply<T> reply, Work work) {
     auto pass = enter();
     if (!pass) return reply(stopping());
-    // Shared, for the pool destroys a task that it refuses.
-    auto answer = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
-    auto posted = on.post([this, answer, deadline, work = std::move(work)]() mutable {
+    // The reply is shared because the pool destroys a task that it rejects.
+    auto shared_reply = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
+    auto posted = on.post([this, shared_reply, deadline, work = std::move(work)]() mutable {
         if (deadline.passed()) {
-            (*answer)(
+            (*shared_reply)(
                 Error{ErrorCode::kTimeout, "the request waited in the queue past its deadline"});
             return;
         }
         auto shard = open();
-        if (!shard.ok()) return (*answer)(std::move(shard).error());
-        reply_when_loaded<T>(**shard, deadline, answer, std::move(work));
+        if (!shard.ok()) return (*shared_reply)(std::move(shard).error());
+        reply_when_loaded<T>(**shard, deadline, shared_reply, std::move(work));
     });
-    if (!posted.ok()) (*answer)(std::move(posted).error());
+    if (!posted.ok()) (*shared_reply)(std::move(posted).error());
 }
 
-/// Answers now, unless `work` needs a payload index that is still being loaded: then the thread
-/// goes on with other searches until it is there.
+/// Runs `work` now, unless it needs a payload index that is still loading. In that case the work is
+/// posted again later, and the thread is free for other searches.
 template <typename T, typename Work>
 void LocalShard::reply_when_loaded(shard::Shard& shard, Deadline deadline,
-                               const std::shared_ptr<Reply<T>>& answer, Work work) {
+                                   const std::shared_ptr<Reply<T>>& shared_reply, Work work) {
     if constexpr (requires { work.needs_loading_index(shard); }) {
         if (work.needs_loading_index(shard)) {
-            return shard.when_loaded(
-                deadline, [this, &shard, answer, work = std::move(work)](Status loaded) mutable {
-                    if (!loaded.ok()) return (*answer)(std::move(loaded).error());
-                    auto posted = searchers_.post([&shard, answer, work = std::move(work)] {
-                        (*answer)(catch_out_of_memory([&] { return work(shard); }));
-                    });
-                    if (!posted.ok()) (*answer)(std::move(posted).error());
+            return shard.when_loaded(deadline, [this, &shard, shared_reply,
+                                                work = std::move(work)](Status loaded) mutable {
+                if (!loaded.ok()) return (*shared_reply)(std::move(loaded).error());
+                auto posted = searchers_.post([&shard, shared_reply, work = std::move(work)] {
+                    (*shared_reply)(catch_out_of_memory([&] { return work(shard); }));
                 });
+                if (!posted.ok()) (*shared_reply)(std::move(posted).error());
+            });
         }
     }
-    (*answer)(catch_out_of_memory([&] { return work(shard); }));
+    (*shared_reply)(catch_out_of_memory([&] { return work(shard); }));
 }
 
-/// run() of a read. A copy of a replicated shard answers once it is known to have every
-/// acknowledged write; where that cannot be known, from what is there, if the caller allows it.
+/// Like run(), but a replica first passes the read barrier, which confirms that it has every
+/// acknowledged write. The barrier is skipped if the caller allows stale reads.
 template <typename T, typename Work>
 void LocalShard::read(Executor& on, ReadOptions options, Reply<T> reply, Work work) {
     if (!replication_ || options.stale_allowed)
         return run<T>(on, options.deadline, std::move(reply), std::move(work));
     auto pass = enter();
     if (!pass) return reply(stopping());
-    auto answer = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
-    auto posted =
-        on.post([this, answer, deadline = options.deadline, work = std::move(work)]() mutable {
+    auto shared_reply = std::make_shared<Reply<T>>(holding(std::move(pass), std::move(reply)));
+    auto posted = on.post(
+        [this, shared_reply, deadline = options.deadline, work = std::move(work)]() mutable {
             auto shard = open();
-            if (!shard.ok()) {
-                (*answer)(std::move(shard).error());
-                return;
-            }
-            read_after_barrier<T>(**shard, deadline, answer, std::move(work));
+            if (!shard.ok()) return (*shared_reply)(std::move(shard).error());
+            read_after_barrier<T>(**shard, deadline, shared_reply, std::move(work));
         });
-    if (!posted.ok()) (*answer)(std::move(posted).error());
+    if (!posted.ok()) (*shared_reply)(std::move(posted).error());
 }
 
 namespace {
 
-/// A copy that has failed is not worth waiting for, which one that has not settled is.
-Error why_unsettled(const shard::Shard& shard) {
+/// Distinguishes a failed replica from one that is merely behind and is worth waiting for.
+Error barrier_error(const shard::Shard& shard) {
     if (auto sizes = shard.sizes(); !sizes.ok()) return std::move(sizes).error();
     return {ErrorCode::kPreconditionFailed,
-            "this replica cannot show that it has every acknowledged write"};
+            "this replica cannot confirm that it has every acknowledged write"};
 }
 
 }  // namespace
 
 template <typename T, typename Work>
 void LocalShard::read_after_barrier(shard::Shard& shard, Deadline deadline,
-                              const std::shared_ptr<Reply<T>>& answer, Work work) {
-    const auto asker = std::this_thread::get_id();
-    shard.wait_until_applied(deadline, [this, &shard, asker, deadline, answer,
-                            work = std::move(work)](Result<bool> settled) mutable {
-        if (!settled.ok() || !*settled) {
-            (*answer)(why_unsettled(shard));
+                                    const std::shared_ptr<Reply<T>>& shared_reply, Work work) {
+    const auto caller = std::this_thread::get_id();
+    shard.wait_until_applied(deadline, [this, &shard, caller, deadline, shared_reply,
+                                        work = std::move(work)](Result<bool> caught_up) mutable {
+        if (!caught_up.ok() || !*caught_up) {
+            (*shared_reply)(barrier_error(shard));
             return;
         }
-        auto answer_now = [this, &shard, answer, deadline, work = std::move(work)]() mutable {
+        auto run_read = [this, &shard, shared_reply, deadline, work = std::move(work)]() mutable {
             if (deadline.passed()) {
-                (*answer)(Error{ErrorCode::kTimeout,
-                                "the request waited for the replica past its deadline"});
+                (*shared_reply)(Error{ErrorCode::kTimeout,
+                                      "the request waited for the replica past its deadline"});
                 return;
             }
-            reply_when_loaded<T>(shard, deadline, answer, std::move(work));
+            reply_when_loaded<T>(shard, deadline, shared_reply, std::move(work));
         };
-        if (std::this_thread::get_id() == asker) return answer_now();
-        auto posted = searchers_.post(std::move(answer_now));
-        if (!posted.ok()) (*answer)(std::move(posted).error());
+        if (std::this_thread::get_id() == caller) return run_read();
+        auto posted = searchers_.post(std::move(run_read));
+        if (!posted.ok()) (*shared_reply)(std::move(posted).error());
     });
 }
 
-template <typename Tell>
-bool LocalShard::if_open(Tell tell) {
+template <typename Action>
+bool LocalShard::if_open(Action action) {
     const auto pass = gate_.enter();
     auto* shard = pass ? replication_shard_.load(std::memory_order_acquire) : nullptr;
     if (shard == nullptr) return false;
-    tell(*shard);
+    action(*shard);
     return true;
 }
 
@@ -381,9 +364,9 @@ void LocalShard::receive(replication::Message message) {
 }
 
 void LocalShard::set_replicas(const replication::ReplicaSet& set) {
-    const bool told = if_open([&](shard::Shard& shard) { shard.set_replicas(set); });
-    // It has others to work with now.
-    if (!told && idle_closed_.load() && set.replicas.size() > 1) wake();
+    const bool was_open = if_open([&](shard::Shard& shard) { shard.set_replicas(set); });
+    // A shard with other replicas must stay open.
+    if (!was_open && idle_closed_.load() && set.replicas.size() > 1) wake();
 }
 
 void LocalShard::wake() {
@@ -396,16 +379,16 @@ void LocalShard::wake() {
     if (!posted.ok()) wake_again_.store(true);
 }
 
-void LocalShard::set_quorum_available(bool seen) {
-    if_open([&](shard::Shard& shard) { shard.set_quorum_available(seen); });
+void LocalShard::set_quorum_available(bool available) {
+    if_open([&](shard::Shard& shard) { shard.set_quorum_available(available); });
 }
 
 std::optional<replication::ReplicaReport> LocalShard::report() {
     if (wake_again_.exchange(false)) wake();
     std::optional<replication::ReplicaReport> report;
-    const bool told = if_open([&](const shard::Shard& shard) { report = shard.report(); });
-    // Nothing has changed since it was closed.
-    if (!told && !gate_.closed()) report = *report_.read();
+    const bool was_open = if_open([&](const shard::Shard& shard) { report = shard.report(); });
+    // Nothing has changed since the eviction.
+    if (!was_open && !gate_.closed()) report = *report_.read();
     return report;
 }
 
@@ -437,7 +420,8 @@ void LocalShard::unpin(PeerId target) {
 }
 
 void LocalShard::become_degraded_primary(Epoch epoch, Reply<void> reply) {
-    if (!if_open([&](shard::Shard& shard) { shard.become_degraded_primary(epoch, std::move(reply)); }))
+    if (!if_open(
+            [&](shard::Shard& shard) { shard.become_degraded_primary(epoch, std::move(reply)); }))
         reply(stopping());
 }
 
@@ -453,7 +437,8 @@ std::optional<replication::DivergentRange> LocalShard::divergence() {
     return divergence;
 }
 
-Result<shard::DivergentLogPage> LocalShard::read_divergent_log(shard::DivergentLogCursor from, std::size_t bytes) {
+Result<shard::DivergentLogPage> LocalShard::read_divergent_log(shard::DivergentLogCursor from,
+                                                               std::size_t bytes) {
     const auto pass = enter();
     if (!pass) return stopping();
     QD_ASSIGN(const auto* shard, open());
@@ -466,15 +451,15 @@ void LocalShard::divergence_merged() {
 
 void LocalShard::merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
                        Reply<shard::MergeOutcome> reply) {
-    const bool told = if_open([&](shard::Shard& shard) {
+    const bool was_open = if_open([&](shard::Shard& shard) {
         shard.merge(std::move(entries), id, deadline, std::move(reply));
     });
-    if (!told) reply(stopping());
+    if (!was_open) reply(stopping());
 }
 
 void LocalShard::digest(Reply<shard::StateDigest> reply) {
-    call_shard<shard::StateDigest>(std::move(reply), [](shard::Shard& shard, auto answer) {
-        shard.digest(std::move(answer));
+    call_shard<shard::StateDigest>(std::move(reply), [](shard::Shard& shard, auto on_done) {
+        shard.digest(std::move(on_done));
     });
 }
 
@@ -499,21 +484,21 @@ std::optional<shard::ReplicaFault> LocalShard::fault() {
     return fault;
 }
 
-/// What a write costs: the points it changes; those that a filter chooses are counted first.
+/// A write costs one token per point. The points that a filter selects are counted first.
 struct LocalShard::Cost {
-    std::optional<std::uint64_t> named;
-    model::CountRequest chosen;
+    std::optional<std::uint64_t> point_count;
+    model::CountRequest count_request;
 };
 
 LocalShard::Cost LocalShard::cost_of(const model::UpdateOperation& operation) const {
     if (!rates_.limits_writes()) return {0, {}};
-    if (const auto named = explicit_point_count(operation)) return {named, {}};
+    if (const auto point_count = explicit_point_count(operation)) return {point_count, {}};
     return {std::nullopt, {*selector_filter(operation), false}};
 }
 
 void LocalShard::charge(Cost cost, Deadline deadline, UniqueFunction<void(Status)> then) {
-    if (cost.named) {
-        then(*cost.named == 0 ? Status() : rates_.charge_write(*cost.named));
+    if (cost.point_count) {
+        then(*cost.point_count == 0 ? Status() : rates_.charge_write(*cost.point_count));
         return;
     }
     run<std::uint64_t>(
@@ -522,16 +507,18 @@ void LocalShard::charge(Cost cost, Deadline deadline, UniqueFunction<void(Status
             then(points.ok() ? rates_.charge_write(std::max<std::uint64_t>(*points, 1))
                              : Status(std::move(points).error()));
         },
-        Asking{std::move(cost.chosen), [deadline](const auto& shard, const auto& chosen) {
-                   return shard.count(chosen, deadline, true);
-               }});
+        BoundRead{std::move(cost.count_request),
+                  [deadline](const auto& shard, const auto& count_request) {
+                      return shard.count(count_request, deadline, true);
+                  }});
 }
 
 bool LocalShard::has_unapplied_entries() {
-    // What is read elsewhere is charged there.
+    // A redirected read would be charged to the primary's rate limit instead of this replica's.
     if (rates_.limits_reads()) return false;
     bool has_unapplied_entries = false;
-    if_open([&](const shard::Shard& shard) { has_unapplied_entries = shard.has_unapplied_entries(); });
+    if_open(
+        [&](const shard::Shard& shard) { has_unapplied_entries = shard.has_unapplied_entries(); });
     return has_unapplied_entries;
 }
 
@@ -559,10 +546,7 @@ void LocalShard::reserve(const model::UpdateOperation& operation, Deadline deadl
 void LocalShard::submit(model::UpdateOperation operation, WriteOptions options,
                         Reply<model::UpdateResult> reply) {
     auto pass = enter();
-    if (!pass) {
-        reply(stopping());
-        return;
-    }
+    if (!pass) return reply(stopping());
     reply = metered_write(observer_, operation, has_indexes_, std::move(reply));
     if (options.routing_version != 0) {
         if (auto entered = fence_->enter(options.routing_version); !entered.ok())
@@ -574,80 +558,74 @@ void LocalShard::submit(model::UpdateOperation operation, WriteOptions options,
         };
     }
     if (auto* shard = opened_.load(std::memory_order_acquire); shard && replication_) {
-        // It may wait long for other copies; closing the collection answers it.
+        // The write may wait a long time for other replicas. Closing the collection completes it.
         shard->update(std::move(operation), options, awaited(std::move(reply)));
         return;
     }
     if (replication_) {
         return call_shard<model::UpdateResult>(
             std::move(reply),
-            [operation = std::move(operation), options](shard::Shard& shard, auto answer) mutable {
-                shard.update(std::move(operation), options, std::move(answer));
+            [operation = std::move(operation), options](shard::Shard& shard, auto on_done) mutable {
+                shard.update(std::move(operation), options, std::move(on_done));
             });
     }
-    auto answer = holding(std::move(pass), std::move(reply));
+    auto on_done = holding(std::move(pass), std::move(reply));
     if (auto* shard = opened_.load(std::memory_order_acquire)) {
-        shard->update(std::move(operation), options, std::move(answer));
+        shard->update(std::move(operation), options, std::move(on_done));
         return;
     }
-    auto held = std::make_shared<Reply<model::UpdateResult>>(std::move(answer));
+    auto held = std::make_shared<Reply<model::UpdateResult>>(std::move(on_done));
     auto posted =
         searchers_.post([this, held, operation = std::move(operation), options]() mutable {
             auto shard = open();
-            if (!shard.ok()) {
-                (*held)(std::move(shard).error());
-                return;
-            }
+            if (!shard.ok()) return (*held)(std::move(shard).error());
             (*shard)->update(std::move(operation), options, std::move(*held));
         });
     if (!posted.ok()) (*held)(std::move(posted).error());
 }
 
-/// Keeps the gate open, so that closing the shard waits for the update.
+/// Holds a gate pass, so that closing the shard waits for the update.
 class LocalShard::QueuePermit final : public shard::UpdatePermit {
   public:
-    QueuePermit(Gate::Pass pass, std::unique_ptr<shard::UpdatePermit> room, std::shared_ptr<UsageObserver> watch,
-         bool indexed)
+    QueuePermit(Gate::Pass pass, std::unique_ptr<shard::UpdatePermit> permit,
+                std::shared_ptr<UsageObserver> observer, bool indexed)
         : pass_(std::move(pass)),
-          room_(std::move(room)),
-          observer_(std::move(watch)),
+          permit_(std::move(permit)),
+          observer_(std::move(observer)),
           indexed_(indexed) {}
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         reply = metered_write(observer_, operation, indexed_, std::move(reply));
-        room_->update(std::move(operation), options, holding(std::move(pass_), std::move(reply)));
+        permit_->update(std::move(operation), options, holding(std::move(pass_), std::move(reply)));
     }
 
   private:
-    Gate::Pass pass_;  // left after the room was given back
-    std::unique_ptr<shard::UpdatePermit> room_;
+    Gate::Pass pass_;  // released after the permit
+    std::unique_ptr<shard::UpdatePermit> permit_;
     const std::shared_ptr<UsageObserver> observer_;
     const bool indexed_;
 };
 
 void LocalShard::reserve_queue_permit(std::size_t bytes, Deadline deadline,
-                              Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
+                                      Reply<std::unique_ptr<shard::UpdatePermit>> reply) {
     auto pass = enter();
-    if (!pass) {
-        reply(stopping());
-        return;
-    }
-    Reply<std::unique_ptr<shard::UpdatePermit>> answer =
-        [pass = std::move(pass), watch = observer_, indexed = has_indexes_.load(),
-         reply = std::move(reply)](Result<std::unique_ptr<shard::UpdatePermit>> room) mutable {
-            if (room.ok()) {
+    if (!pass) return reply(stopping());
+    Reply<std::unique_ptr<shard::UpdatePermit>> on_done =
+        [pass = std::move(pass), observer = observer_, indexed = has_indexes_.load(),
+         reply = std::move(reply)](Result<std::unique_ptr<shard::UpdatePermit>> permit) mutable {
+            if (permit.ok()) {
                 reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<QueuePermit>(
-                    std::move(pass), std::move(*room), std::move(watch), indexed)));
+                    std::move(pass), std::move(*permit), std::move(observer), indexed)));
             } else {
-                reply(std::move(room).error());
-                const auto left = std::move(pass);
+                reply(std::move(permit).error());
+                const auto released = std::move(pass);
             }
         };
     if (auto* shard = opened_.load(std::memory_order_acquire)) {
-        shard->reserve(bytes, deadline, std::move(answer));
+        shard->reserve(bytes, deadline, std::move(on_done));
         return;
     }
-    auto held = std::make_shared<Reply<std::unique_ptr<shard::UpdatePermit>>>(std::move(answer));
+    auto held = std::make_shared<Reply<std::unique_ptr<shard::UpdatePermit>>>(std::move(on_done));
     auto posted = searchers_.post([this, held, bytes, deadline]() mutable {
         auto shard = open();
         if (shard.ok()) {
@@ -663,21 +641,21 @@ template <typename T, typename Request, typename Work>
 void LocalShard::metered(Executor& on, std::string_view name, std::uint64_t cost, Request request,
                          ReadOptions options, Reply<T> reply, Work work) {
     auto charged = [this, name, cost, options, work](const shard::Shard& shard,
-                                                     const Request& asked) -> Result<T> {
-        // A try that another copy takes over costs nothing here.
+                                                     const Request& input) -> Result<T> {
+        // Charge after the read barrier, so that an attempt that moves to another replica is free.
         QD_TRY(rates_.charge_read(cost));
-        MeteredShard by{observer_.get(), options.report.get(), {}, options_.id, [this] {
-                            const std::lock_guard lock(mutex_);
-                            return options_.schema;
-                        }};
-        if (by.stage != nullptr && replication_) {
-            if (const auto now = replication_()) by.peer = now->self;
+        MeteredShard metering{observer_.get(), options.report.get(), {}, options_.id, [this] {
+                                  const std::lock_guard lock(mutex_);
+                                  return options_.schema;
+                              }};
+        if (metering.stage != nullptr && replication_) {
+            if (const auto current = replication_()) metering.peer = current->self;
         }
-        return metered_read(by, name, asked, [&](model::ReadReport* report) {
-            return work(shard, asked, options, *report);
+        return metered_read(metering, name, input, [&](model::ReadReport* report) {
+            return work(shard, input, options, *report);
         });
     };
-    read<T>(on, options, std::move(reply), Asking{std::move(request), std::move(charged)});
+    read<T>(on, options, std::move(reply), BoundRead{std::move(request), std::move(charged)});
 }
 
 bool LocalShard::is_short_query(const model::QueryRequest& request) {
@@ -689,33 +667,36 @@ bool LocalShard::is_short_query(const model::QueryRequest& request) {
 void LocalShard::query(model::QueryRequest request, ReadOptions options,
                        Reply<std::vector<model::ScoredPoint>> reply) {
     const auto cost = query_cost(request);
-    const auto began = SystemClock::instance().now();
-    const auto pass = gate_.enter();  // This lives until the end.
-    const bool stays = options.may_run_inline && pass && EventThread::is_current() && is_short_query(request);
-    auto& on = stays ? static_cast<Executor&>(inline_budget_) : searchers_;
+    const auto started_at = SystemClock::instance().now();
+    const auto pass = gate_.enter();  // keeps the shard alive for this call
+    const bool runs_inline =
+        options.may_run_inline && pass && EventThread::is_current() && is_short_query(request);
+    auto& on = runs_inline ? static_cast<Executor&>(inline_executor_) : searchers_;
     metered(on, "query", cost, std::move(request), options, std::move(reply),
-            [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.query(asked, how.deadline, how.room.get(), &report);
+            [](const auto& shard, const auto& input, const auto& opts, auto& report) {
+                return shard.query(input, opts.deadline, opts.room.get(), &report);
             });
     const auto now = SystemClock::instance().now();
-    if (stays && now - began > kStall) stalled_until_.store(now + kStallsFor);
+    if (runs_inline && now - started_at > kStallThreshold)
+        stalled_until_.store(now + kStallCooldown);
 }
 
 /// Not metered: the query that follows is charged against the rate limit.
 void LocalShard::term_statistics(model::QueryRequest request, ReadOptions options,
                                  Reply<model::TermStatistics> reply) {
-    auto work = [deadline = options.deadline](const auto& shard, const auto& asked) {
-        return shard.term_statistics(asked, deadline);
+    auto work = [deadline = options.deadline](const auto& shard, const auto& input) {
+        return shard.term_statistics(input, deadline);
     };
-    read(searchers_, std::move(options), std::move(reply), Asking{std::move(request), work});
+    read(searchers_, std::move(options), std::move(reply), BoundRead{std::move(request), work});
 }
 
 void LocalShard::retrieve(model::RetrieveRequest request, ReadOptions options,
                           Reply<std::vector<model::Record>> reply) {
     const auto cost = request.ids.size();
     metered(searchers_, "retrieve", cost, std::move(request), options, std::move(reply),
-            [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.retrieve(asked, how.deadline, how.room.get(), how.include_deferred, &report);
+            [](const auto& shard, const auto& input, const auto& opts, auto& report) {
+                return shard.retrieve(input, opts.deadline, opts.room.get(), opts.include_deferred,
+                                      &report);
             });
 }
 
@@ -723,8 +704,9 @@ void LocalShard::scroll(model::ScrollRequest request, ReadOptions options,
                         Reply<model::ScrollPage> reply) {
     const auto cost = 1 + model::count_conditions(request.filter);
     metered(searchers_, "scroll", cost, std::move(request), options, std::move(reply),
-            [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.scroll(asked, how.deadline, how.room.get(), how.include_deferred, &report);
+            [](const auto& shard, const auto& input, const auto& opts, auto& report) {
+                return shard.scroll(input, opts.deadline, opts.room.get(), opts.include_deferred,
+                                    &report);
             });
 }
 
@@ -732,8 +714,8 @@ void LocalShard::count(model::CountRequest request, ReadOptions options,
                        Reply<std::uint64_t> reply) {
     const auto cost = 1 + model::count_conditions(request.filter);
     metered(searchers_, "count", cost, std::move(request), options, std::move(reply),
-            [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.count(asked, how.deadline, how.include_deferred, &report);
+            [](const auto& shard, const auto& input, const auto& opts, auto& report) {
+                return shard.count(input, opts.deadline, opts.include_deferred, &report);
             });
 }
 
@@ -741,20 +723,20 @@ void LocalShard::facet(model::FacetRequest request, ReadOptions options,
                        Reply<std::vector<model::FacetHit>> reply) {
     const auto cost = 1 + model::count_conditions(request.filter);
     metered(searchers_, "facet", cost, std::move(request), options, std::move(reply),
-            [](const auto& shard, const auto& asked, const auto& how, auto& report) {
-                return shard.facet(asked, how.deadline, how.room.get(), &report);
+            [](const auto& shard, const auto& input, const auto& opts, auto& report) {
+                return shard.facet(input, opts.deadline, opts.room.get(), &report);
             });
 }
 
-/// No other copy can have taken a write that this one does not know of.
+/// True if no other replica can have accepted a write that this one does not know about.
 bool LocalShard::is_leased() const {
-    const auto now = replication_ ? replication_() : std::nullopt;
-    return !now || now->port->lease_valid();
+    const auto current = replication_ ? replication_() : std::nullopt;
+    return !current || current->port->lease_valid();
 }
 
 void LocalShard::info(ReadOptions options, Reply<shard::ShardInfo> reply) {
-    if (const auto known = *cached_info_.read(); known && (options.stale_allowed || is_leased()))
-        return reply(*known);
+    if (const auto cached = *cached_info_.read(); cached && (options.stale_allowed || is_leased()))
+        return reply(*cached);
     read<shard::ShardInfo>(
         searchers_, options, std::move(reply),
         [](const shard::Shard& shard) -> Result<shard::ShardInfo> { return shard.info(); });
@@ -782,8 +764,8 @@ void LocalShard::set_field_indexes(const std::map<model::JsonPath, model::FieldS
 
 void LocalShard::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline /*deadline*/, Reply<OpSeq> reply) {
-    call_shard<OpSeq>(std::move(reply), [path, schema](shard::Shard& shard, auto answer) {
-        shard.when_indexed(path, schema, std::move(answer));
+    call_shard<OpSeq>(std::move(reply), [path, schema](shard::Shard& shard, auto on_done) {
+        shard.when_indexed(path, schema, std::move(on_done));
     });
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard in this process, opened on first use, and closed for others while nobody uses it, unless
-// it has copies elsewhere (a copy that was closed shows the others what it was): reads run on the
-// search pool, once a copy of a replicated shard can show that it has every acknowledged write;
-// writes go to the shard's own writer. Thread safety: all methods. Ownership: owns the shard,
-// borrows the pools. stop() before destroying.
+// A shard in this process. It opens on first use and may be evicted while idle, unless it has other
+// replicas (an evicted replica keeps reporting its last state). Reads run on the search pool, after
+// the read barrier if the shard is replicated. Writes go to the shard's own writer.
+// Thread safety: all methods.
+// Ownership: owns the shard and borrows the pools. Call stop() before destroying it.
 //
-// Who uses the shard is inside the gate from before it looks at `opened_` until it is done. The
-// shard is closed under `mutex_`, which open() takes, too, after `opened_` was emptied while nobody
-// was inside: who comes then waits in open(), and is not refused.
+// Every user holds a pass of the gate from before it reads `opened_` until it is done. Eviction
+// clears `opened_` while the gate is empty and then closes the shard under `mutex_`, which open()
+// also takes. A request that arrives during an eviction therefore waits in open() and is not
+// rejected.
 #pragma once
 
 #include <atomic>
@@ -15,14 +16,14 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/collection/open_shard_cache.hpp>
-#include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/collection/shard_replica.hpp>
-#include <qdrantd/collection/usage_observer.hpp>
 #include <qdrantd/base/concurrency/event_thread.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/collection/open_shard_cache.hpp>
+#include <qdrantd/collection/shard_client.hpp>
+#include <qdrantd/collection/shard_replica.hpp>
+#include <qdrantd/collection/usage_observer.hpp>
 #include <qdrantd/shard/shard.hpp>
 
 #include "collection/local/rate_limits.hpp"
@@ -35,12 +36,13 @@ class LocalShard final : public ShardClient,
                          public ClosableShard,
                          public std::enable_shared_from_this<LocalShard> {
   public:
-    /// Asked when the shard is opened; null: it has no other copies.
+    /// Called when the shard opens. Null if the shard is not replicated.
     using Replication = std::function<std::optional<shard::ReplicationOptions>()>;
 
-    /// `open_shards`: null where it is never closed for others. `watch`: may be null.
+    /// If `open_shards` is null, the shard is never evicted. `observer` may be null.
     LocalShard(shard::ShardOptions options, Replication replication, Executor& searchers,
-               std::shared_ptr<OpenShardCache> open_shards, std::shared_ptr<UsageObserver> watch);
+               std::shared_ptr<OpenShardCache> open_shards,
+               std::shared_ptr<UsageObserver> observer);
     ~LocalShard() override;
 
     [[nodiscard]] bool has_unapplied_entries() override;
@@ -67,7 +69,7 @@ class LocalShard final : public ShardClient,
 
     void receive(replication::Message message) override;
     void set_replicas(const replication::ReplicaSet& set) override;
-    void set_quorum_available(bool seen) override;
+    void set_quorum_available(bool available) override;
     [[nodiscard]] std::optional<replication::ReplicaReport> report() override;
     Result<shard::ChangedPoints> changed_since(OpSeq seq) override;
     [[nodiscard]] std::optional<std::uint64_t> unindexed_vectors() override;
@@ -77,7 +79,8 @@ class LocalShard final : public ShardClient,
     void become_degraded_primary(Epoch epoch, Reply<void> reply) override;
     [[nodiscard]] std::optional<shard::DegradedStatus> degraded_mode() override;
     [[nodiscard]] std::optional<replication::DivergentRange> divergence() override;
-    Result<shard::DivergentLogPage> read_divergent_log(shard::DivergentLogCursor from, std::size_t bytes) override;
+    Result<shard::DivergentLogPage> read_divergent_log(shard::DivergentLogCursor from,
+                                                       std::size_t bytes) override;
     void divergence_merged() override;
     void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
                Reply<shard::MergeOutcome> reply) override;
@@ -97,95 +100,98 @@ class LocalShard final : public ShardClient,
     void set_field_indexes(const std::map<model::JsonPath, model::FieldSchema>& fields);
     void set_config(const model::CollectionConfig& config);
     void memory(Deadline deadline, Reply<model::MemoryReport> reply);
-    /// Of writes to this copy.
+    /// The fence for writes to this replica.
     [[nodiscard]] WriteFence& fence() { return *fence_; }
 
-    /// The shard, opened if need be. Blocks on the disk.
+    /// Returns the shard, opening it if necessary. Blocks on disk I/O.
     Result<shard::Shard*> open();
-    /// See collection.hpp.
+    /// See Collection::snapshot().
     Result<shard::SnapshotFileList> snapshot(const std::string& directory,
-                                         const std::function<Status()>& check_cancelled);
+                                             const std::function<Status()>& check_cancelled);
     Status checkpoint_for_snapshot();
     Status link_snapshot(const std::string& directory, Deadline deadline);
-    /// See collection.hpp. REQUIRES: prepare_snapshot() succeeded.
+    /// See Collection::install().
+    /// REQUIRES: prepare_snapshot() succeeded.
     Status install(const std::string& snapshot, const replication::SnapshotPosition& mark,
-                   const shard::SnapshotTarget& home);
-    /// Refuses new calls, waits for the running ones, closes the shard.
+                   const shard::SnapshotTarget& target);
+    /// Rejects new calls, waits for running ones, and closes the shard.
     void stop();
-    /// stop() where the files are removed next.
+    /// Like stop(), for a shard whose files are about to be removed.
     void abandon();
 
   private:
     class QueuePermit;
     struct Cost;
-    /// Into the gate, as one who uses the shard.
+    /// Enters the gate and records the use of the shard.
     [[nodiscard]] Gate::Pass enter();
     template <typename T>
     Reply<T> awaited(Reply<T> reply);
-    /// Calls `ask(shard, reply)` for an answer that may take long.
-    template <typename T, typename Ask>
-    void call_shard(Reply<T> reply, Ask call_shard);
-    // The following read on `on`.
+    /// Calls `call(shard, reply)` for an operation whose reply may take a long time.
+    template <typename T, typename Call>
+    void call_shard(Reply<T> reply, Call call);
+    // The following methods run `work` on the executor `on`.
     template <typename T, typename Work>
     void run(Executor& on, Deadline deadline, Reply<T> reply, Work work);
     template <typename T, typename Work>
     void read(Executor& on, ReadOptions options, Reply<T> reply, Work work);
     template <typename T, typename Work>
     void reply_when_loaded(shard::Shard& shard, Deadline deadline,
-                       const std::shared_ptr<Reply<T>>& answer, Work work);
-    /// read() of a request that is charged and measured. `work(shard, request, options, report)`.
+                           const std::shared_ptr<Reply<T>>& shared_reply, Work work);
+    /// Like read(), but charges `cost` against the rate limit and measures the call `work(shard,
+    /// request, options, report)`.
     template <typename T, typename Request, typename Work>
     void metered(Executor& on, std::string_view name, std::uint64_t cost, Request request,
                  ReadOptions options, Reply<T> reply, Work work);
-    /// REQUIRES: an EventThread.
+    /// REQUIRES: the caller is an EventThread.
     [[nodiscard]] bool is_short_query(const model::QueryRequest& request);
     template <typename T, typename Work>
     void read_after_barrier(shard::Shard& shard, Deadline deadline,
-                      const std::shared_ptr<Reply<T>>& answer, Work work);
-    /// `tell(shard)` if it is open and stays so meanwhile.
-    template <typename Tell>
-    bool if_open(Tell tell);
-    /// REQUIRES: `mutex_` is held and the shard there, as for the next.
+                            const std::shared_ptr<Reply<T>>& shared_reply, Work work);
+    /// Calls `action(shard)` if the shard is open, and keeps it open during the call.
+    template <typename Action>
+    bool if_open(Action action);
+    /// REQUIRES (for both): `mutex_` is held and `shard_` is set.
     [[nodiscard]] bool is_only_replica() const;
     void publish_shard();
-    /// Opens it soon.
+    /// Opens the shard in the background.
     void wake();
     [[nodiscard]] bool is_leased() const;
     void submit(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply);
     void reserve_queue_permit(std::size_t bytes, Deadline deadline,
-                      Reply<std::unique_ptr<shard::UpdatePermit>> reply);
+                              Reply<std::unique_ptr<shard::UpdatePermit>> reply);
     [[nodiscard]] Cost cost_of(const model::UpdateOperation& operation) const;
     void charge(Cost cost, Deadline deadline, UniqueFunction<void(Status)> then);
 
     Executor& searchers_;
-    InlineExecutor inline_budget_;
-    std::atomic<TimePoint> stalled_until_{TimePoint{}};  // searches do, probably
-    /// Shared with the writes, which may be answered when this is gone.
+    InlineExecutor inline_executor_;
+    std::atomic<TimePoint> stalled_until_{TimePoint{}};  // no inline searches before this time
+    /// Shared with writes, whose replies may outlive this object.
     const std::shared_ptr<WriteFence> fence_ = std::make_shared<WriteFence>();
     const Replication replication_;
     const std::shared_ptr<OpenShardCache> open_shards_;
     const std::shared_ptr<UsageObserver> observer_;
-    std::atomic<bool> has_indexes_{false};  // of payloads
+    std::atomic<bool> has_indexes_{false};  // payload indexes
     Gate gate_;
     std::atomic<std::uint64_t> last_used_{0};
-    /// Shared with the answers, which may come when this is gone.
+    /// Counts outstanding replies, which may outlive this object.
     const std::shared_ptr<std::atomic<std::size_t>> awaited_ =
         std::make_shared<std::atomic<std::size_t>>(0);
-    std::atomic<bool> idle_closed_{false};  // closed for others, or about to be
+    std::atomic<bool> idle_closed_{false};  // evicted, or about to be
     std::atomic<bool> wake_again_{false};
     RateLimits rates_;
     std::atomic<shard::Shard*> opened_{nullptr};
-    std::atomic<shard::Shard*> replication_shard_{nullptr};  // the same, a little earlier: for what it is told
-    std::mutex mutex_;                          // guards opening and what follows
+    /// Like `opened_`, but published earlier, for replication messages.
+    std::atomic<shard::Shard*> replication_shard_{nullptr};
+    std::mutex mutex_;  // guards opening and the members below
     shard::ShardOptions options_;
     OpenShardCache::Registration registration_;
     std::unique_ptr<shard::Shard> shard_;
-    /// Of a copy that was closed for others.
+    /// The last report of an evicted replica.
     Guarded<std::optional<replication::ReplicaReport>> report_;
-    /// What it was when it was closed for others; null once that may have changed.
+    /// The info at the time of eviction; null once it may be out of date.
     Guarded<std::shared_ptr<const shard::ShardInfo>> cached_info_;
-    Guarded<std::optional<shard::ReplicaFault>> open_failure_;  // by the last try
+    Guarded<std::optional<shard::ReplicaFault>> open_failure_;  // of the last attempt to open
 };
 
 }  // namespace qdrantd::collection

@@ -11,18 +11,18 @@ namespace qdrantd::collection {
 
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::seconds(10);
-/// A shard at work may be idle soon, of which nobody tells.
+constexpr Duration kEvictionInterval = std::chrono::seconds(10);
+/// Shards do not signal when they become idle, so enter() polls.
 constexpr Duration kRetryPause = std::chrono::milliseconds(20);
 
-Gauge& open_now() {
+Gauge& open_shards_gauge() {
     static auto& value = gauge("qdrantd_collection_open_shards", "Shards that are open.");
     return value;
 }
 
-Counter& closed_idle() {
+Counter& evictions_counter() {
     static auto& value = counter("qdrantd_collection_idle_shards_closed_total",
-                                 "Idle shards closed to make room for others.");
+                                 "Idle shards that were closed to free capacity for other shards.");
     return value;
 }
 
@@ -43,18 +43,20 @@ Result<OpenShardCache::Registration> OpenShardCache::enter(std::weak_ptr<Closabl
         entries_.push_back({number, std::move(shard)});
         files_ += kInitialFilesEstimate;
     }
-    open_now().add(1);
-    Registration place(shared_from_this(), number);
+    open_shards_gauge().add(1);
+    Registration registration(shared_from_this(), number);
     if (!load().within(limits_in_eighths(7))) evict_soon();
     const auto deadline = Deadline::after(limits_.wait_timeout);
     while (true) {
         evict_down_to(limits_in_eighths(8), number);
         std::unique_lock lock(mutex_);
-        if (files_ <= limits_.files_max || stopped_) return place;
+        if (files_ <= limits_.files_max || stopped_) return registration;
         if (deadline.passed()) break;
         capacity_freed_.wait_for(lock, kRetryPause);
     }
-    return Error{ErrorCode::kUnavailable, "no further shard can be open: all that are have work",
+    return Error{ErrorCode::kUnavailable,
+                 "cannot open another shard: the limit on open files is reached and all open "
+                 "shards are busy",
                  1};
 }
 
@@ -65,14 +67,14 @@ void OpenShardCache::leave(std::uint64_t number) {
         files_ -= entry->files;
         entries_.erase(entry);
     }
-    open_now().add(-1);
+    open_shards_gauge().add(-1);
     capacity_freed_.notify_all();
 }
 
 std::vector<OpenShardCache::Entry>::iterator OpenShardCache::find(std::uint64_t number) {
     const auto entry = std::lower_bound(
         entries_.begin(), entries_.end(), number,
-        [](const Entry& one, std::uint64_t wanted) { return one.number < wanted; });
+        [](const Entry& candidate, std::uint64_t wanted) { return candidate.number < wanted; });
     return entry != entries_.end() && entry->number == number ? entry : entries_.end();
 }
 
@@ -84,14 +86,15 @@ OpenShardCache::Load OpenShardCache::load() const {
 std::size_t OpenShardCache::count() const { return load().shards; }
 
 bool OpenShardCache::has_room() const {
-    const auto now = load();
-    return Load{now.files + kInitialFilesEstimate, now.shards + 1}.within(limits_in_eighths(6));
+    const auto current = load();
+    return Load{current.files + kInitialFilesEstimate, current.shards + 1}.within(
+        limits_in_eighths(6));
 }
 
 bool OpenShardCache::could_keep_open(std::size_t shards) const {
     auto files = shards * kInitialFilesEstimate;
-    for (const auto& one : all()) {
-        if (one.shard->is_pinned_open()) files += one.files;
+    for (const auto& pinned : all()) {
+        if (pinned.shard->is_pinned_open()) files += pinned.files;
     }
     return files <= limits_.files_max;
 }
@@ -107,30 +110,30 @@ std::vector<OpenShardCache::PinnedEntry> OpenShardCache::all() const {
     return shards;
 }
 
-void OpenShardCache::evict_down_to(const Load& most, std::uint64_t spared) {
-    if (load().within(most) || stopped()) return;
+void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared) {
+    if (load().within(limit) || stopped()) return;
     std::vector<std::pair<std::uint64_t, std::shared_ptr<ClosableShard>>> by_last_use;
-    for (auto& one : all()) {
-        if (one.number == spared) continue;
-        const auto last_used = one.shard->last_used();
-        by_last_use.emplace_back(last_used, std::move(one.shard));
+    for (auto& pinned : all()) {
+        if (pinned.number == spared) continue;
+        const auto last_used = pinned.shard->last_used();
+        by_last_use.emplace_back(last_used, std::move(pinned.shard));
     }
     std::stable_sort(by_last_use.begin(), by_last_use.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
     for (auto& [last_used, shard] : by_last_use) {
-        if (shard->close_if_idle()) closed_idle().add();
+        if (shard->close_if_idle()) evictions_counter().add();
         shard.reset();
-        if (load().within(most) || stopped()) return;
+        if (load().within(limit) || stopped()) return;
     }
 }
 
 void OpenShardCache::run_eviction() {
-    for (auto& one : all()) {
-        const auto files = one.shard->open_files();
-        one.shard.reset();
+    for (auto& pinned : all()) {
+        const auto files = pinned.shard->open_files();
+        pinned.shard.reset();
         if (files == 0) continue;
         const std::lock_guard lock(mutex_);
-        const auto entry = find(one.number);
+        const auto entry = find(pinned.number);
         if (entry == entries_.end()) continue;
         files_ += files - entry->files;
         entry->files = files;
@@ -159,7 +162,7 @@ void OpenShardCache::evict_soon() {
 void OpenShardCache::schedule_eviction() {
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
-    timer_ = Timer::instance().after(kLookEvery, [weak = weak_from_this()] {
+    timer_ = Timer::instance().after(kEvictionInterval, [weak = weak_from_this()] {
         const auto self = weak.lock();
         if (!self) return;
         self->evict_soon();

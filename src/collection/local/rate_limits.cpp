@@ -10,7 +10,7 @@ namespace qdrantd::collection {
 
 namespace {
 
-struct Named {
+struct ExplicitPointCount {
     std::optional<std::uint64_t> operator()(const model::UpsertPoints& upsert) const {
         return upsert.points.size();
     }
@@ -28,7 +28,7 @@ struct Named {
     }
 };
 
-struct Chosen {
+struct SelectorFilter {
     const model::Filter* operator()(const model::UpsertPoints&) const { return nullptr; }
     const model::Filter* operator()(const model::UpdateVectors&) const { return nullptr; }
     const model::Filter* operator()(const model::DeleteVectors& removal) const {
@@ -78,17 +78,17 @@ struct RankingCost {
 TokenBucket::TokenBucket(std::uint64_t per_minute, TimePoint now)
     : per_minute_(per_minute), tokens_(static_cast<double>(per_minute)), refilled_(now) {}
 
-Status TokenBucket::take(std::uint64_t tokens, TimePoint now, const char* what) {
+Status TokenBucket::take(std::uint64_t tokens, TimePoint now, const char* kind) {
     if (tokens > per_minute_) {
         return Error{ErrorCode::kRateLimited,
                      fmt::format("{} rate limit exceeded, request larger than rate limiter "
                                  "capacity, please try to split your request",
-                                 what)};
+                                 kind)};
     }
     const auto capacity = static_cast<double>(per_minute_);
     const auto per_second = capacity / 60;
-    const std::chrono::duration<double> passed = now - refilled_;
-    tokens_ = std::min(capacity, tokens_ + passed.count() * per_second);
+    const std::chrono::duration<double> elapsed = now - refilled_;
+    tokens_ = std::min(capacity, tokens_ + elapsed.count() * per_second);
     refilled_ = now;
     const auto wanted = static_cast<double>(tokens);
     if (tokens_ >= wanted) {
@@ -100,7 +100,7 @@ Status TokenBucket::take(std::uint64_t tokens, TimePoint now, const char* what) 
     return Error{ErrorCode::kRateLimited,
                  fmt::format("{} rate limit exceeded: Operation requires {} tokens but only {:.1f} "
                              "were available. Retry after {}s",
-                             what, tokens, tokens_, seconds),
+                             kind, tokens, tokens_, seconds),
                  seconds};
 }
 
@@ -142,13 +142,13 @@ std::uint64_t query_cost(const model::QueryRequest& request) {
 }
 
 std::optional<std::uint64_t> explicit_point_count(const model::UpdateOperation& operation) {
-    const auto named = std::visit(Named{}, operation);
-    if (!named) return std::nullopt;
-    return std::max<std::uint64_t>(*named, 1);
+    const auto count = std::visit(ExplicitPointCount{}, operation);
+    if (!count) return std::nullopt;
+    return std::max<std::uint64_t>(*count, 1);
 }
 
 const model::Filter* selector_filter(const model::UpdateOperation& operation) {
-    return std::visit(Chosen{}, operation);
+    return std::visit(SelectorFilter{}, operation);
 }
 
 }  // namespace qdrantd::collection

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many operations one replica of a shard serves per minute: a token bucket each for reads and
-// writes (spec operations.md §5.2), full at the start. How to use: set() the limits, then charge()
-// before the work. Costs one atomic load while nothing is limited. Thread safety: all methods.
+// Limits the operations that one replica serves per minute, with one token bucket for reads and one
+// for writes. Both start full. Without limits, a charge costs one atomic load.
+// How to use: set() the limits, then call charge_read() or charge_write() before the work.
+// Thread safety: all methods.
 // Errors: kRateLimited, with the time to wait unless the request is larger than the bucket.
 #pragma once
 
@@ -22,8 +23,8 @@ class TokenBucket {
     TokenBucket(std::uint64_t per_minute, TimePoint now);
 
     [[nodiscard]] std::uint64_t per_minute() const { return per_minute_; }
-    /// `what` is "Read" or "Write".
-    Status take(std::uint64_t tokens, TimePoint now, const char* what);
+    /// `kind` is "Read" or "Write", for the error message.
+    Status take(std::uint64_t tokens, TimePoint now, const char* kind);
 
   private:
     std::uint64_t per_minute_;
@@ -35,7 +36,8 @@ class RateLimits {
   public:
     explicit RateLimits(const Clock& clock = SystemClock::instance()) : clock_(clock) {}
 
-    /// Buckets whose limit stays keep what is in them. None unless strict mode is enabled.
+    /// A bucket whose limit is unchanged keeps its tokens. Limits apply only if strict mode is
+    /// enabled.
     void set(const model::StrictMode& limits);
     [[nodiscard]] bool limits_reads() const { return reads_limited_.load(); }
     [[nodiscard]] bool limits_writes() const { return writes_limited_.load(); }
@@ -51,17 +53,19 @@ class RateLimits {
     const Clock& clock_;
     std::atomic<bool> reads_limited_{false};
     std::atomic<bool> writes_limited_{false};
-    std::mutex mutex_;  // guards what follows
+    std::mutex mutex_;  // guards the members below
     Limiter reads_;
     Limiter writes_;
 };
 
-/// The read tokens of one query stage: those of its vectors, at least 1, plus its filter
-/// conditions.
+/// Returns the read tokens for one query stage: the cost of its vectors (at least 1) plus the
+/// number of filter conditions.
 [[nodiscard]] std::uint64_t query_cost(const model::QueryRequest& request);
-/// Points that the operation names, at least 1; none where a filter chooses them.
-[[nodiscard]] std::optional<std::uint64_t> explicit_point_count(const model::UpdateOperation& operation);
-/// The filter that chooses the points, where explicit_point_count() is none.
+/// Returns the number of points that the operation names (at least 1), or nullopt if a filter
+/// selects them.
+[[nodiscard]] std::optional<std::uint64_t> explicit_point_count(
+    const model::UpdateOperation& operation);
+/// Returns the filter that selects the points if explicit_point_count() is nullopt.
 [[nodiscard]] const model::Filter* selector_filter(const model::UpdateOperation& operation);
 
 }  // namespace qdrantd::collection

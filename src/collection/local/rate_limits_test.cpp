@@ -14,25 +14,25 @@ model::StrictMode limited(std::uint64_t reads, std::uint64_t writes) {
     return limits;
 }
 
-TEST(RateLimits, AFullBucketEmptiesAndRefillsByTheMinute) {
+TEST(RateLimits, BucketEmptiesAndRefillsOverTime) {
     ManualClock clock;
     RateLimits limits(clock);
     limits.set(limited(60, 30));
     for (int i = 0; i < 60; ++i)
         ASSERT_TRUE(limits.charge_read(1).ok()) << i;
-    const auto refused = limits.charge_read(3);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kRateLimited);
-    EXPECT_EQ(refused.error().message,
+    const auto rejected = limits.charge_read(3);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kRateLimited);
+    EXPECT_EQ(rejected.error().message,
               "Read rate limit exceeded: Operation requires 3 tokens but only 0.0 were available. "
               "Retry after 3s");
-    EXPECT_EQ(refused.error().retry_after_sec, 3U);
-    EXPECT_TRUE(limits.charge_write(30).ok());  // of its own bucket
+    EXPECT_EQ(rejected.error().retry_after_sec, 3U);
+    EXPECT_TRUE(limits.charge_write(30).ok());  // writes have their own bucket
     clock.advance(std::chrono::seconds(3));
     EXPECT_TRUE(limits.charge_read(3).ok());
     EXPECT_FALSE(limits.charge_read(1).ok());
     clock.advance(std::chrono::hours(1));
-    EXPECT_TRUE(limits.charge_read(60).ok());  // no more than full
+    EXPECT_TRUE(limits.charge_read(60).ok());  // the refill stops at the capacity
     EXPECT_FALSE(limits.charge_read(1).ok());
 }
 
@@ -40,16 +40,16 @@ TEST(RateLimits, ARequestLargerThanTheBucketNeverFits) {
     ManualClock clock;
     RateLimits limits(clock);
     limits.set(limited(10, 10));
-    const auto refused = limits.charge_write(11);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().message,
+    const auto rejected = limits.charge_write(11);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().message,
               "Write rate limit exceeded, request larger than rate limiter capacity, please try to "
               "split your request");
-    EXPECT_FALSE(refused.error().retry_after_sec.has_value());
+    EXPECT_FALSE(rejected.error().retry_after_sec.has_value());
     EXPECT_TRUE(limits.charge_write(10).ok());
 }
 
-TEST(RateLimits, ChangesKeepABucketWhoseLimitStays) {
+TEST(RateLimits, KeepsBucketWhoseLimitIsUnchanged) {
     ManualClock clock;
     RateLimits limits(clock);
     EXPECT_TRUE(limits.charge_read(1000).ok());  // no limits yet
@@ -70,9 +70,9 @@ TEST(RateLimits, WritesCostThePointsTheyName) {
     EXPECT_EQ(explicit_point_count(model::DeletePoints{ids}), 2U);
     EXPECT_EQ(explicit_point_count(model::DeleteVectors{{"v"}, ids, std::nullopt}), 2U);
     EXPECT_EQ(explicit_point_count(model::UpsertPoints{}), 1U);
-    const model::UpdateOperation chosen = model::DeletePoints{model::Filter{}};
-    EXPECT_FALSE(explicit_point_count(chosen).has_value());
-    EXPECT_NE(selector_filter(chosen), nullptr);
+    const model::UpdateOperation by_filter = model::DeletePoints{model::Filter{}};
+    EXPECT_FALSE(explicit_point_count(by_filter).has_value());
+    EXPECT_NE(selector_filter(by_filter), nullptr);
     EXPECT_EQ(selector_filter(model::UpdateOperation(model::DeletePoints{ids})), nullptr);
 }
 

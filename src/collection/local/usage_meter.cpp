@@ -13,14 +13,14 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// By the place in the variant.
+/// Indexed by the alternative of UpdateOperation.
 constexpr std::array<std::string_view, std::variant_size_v<model::UpdateOperation>> kWriteNames{
     "upsert",         "delete",       "update_vectors",
     "delete_vectors", "set_payload",  "overwrite_payload",
     "delete_payload", "clear_payload"};
 
-/// Points that an upsert has; of others, those that it names.
-std::uint64_t points_of(const model::UpdateOperation& operation) {
+/// Returns the number of points that the operation contains or names.
+std::uint64_t point_count_of(const model::UpdateOperation& operation) {
     if (const auto* upsert = std::get_if<model::UpsertPoints>(&operation))
         return upsert->points.size();
     if (const auto* update = std::get_if<model::UpdateVectors>(&operation))
@@ -30,24 +30,27 @@ std::uint64_t points_of(const model::UpdateOperation& operation) {
 
 }  // namespace
 
-Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& watch,
+Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& observer,
                                          const model::UpdateOperation& operation, bool indexed,
                                          Reply<model::UpdateResult> reply) {
-    if (watch == nullptr) return reply;
-    // The operation is gone when the time is known, and too large to be kept.
-    return [watch, kind = operation.index(), points = points_of(operation),
-            usage = shard::write_usage(operation, indexed), began = SystemClock::instance().now(),
-            reply = std::move(reply)](Result<model::UpdateResult> result) mutable {
-        if (result.ok()) watch->add(usage);
-        const auto took = SystemClock::instance().now() - began;
-        if (took >= watch->slow_threshold()) {
-            watch->slow({"points-update",
-                         fmt::format(R"({{"{}":{{"points":{}}}}})", kWriteNames.at(kind), points),
-                         took,
-                         {}});
-        }
-        reply(std::move(result));
-    };
+    if (observer == nullptr) return reply;
+    // The operation is too large to keep until its duration is known, so only a summary is
+    // captured.
+    return
+        [observer, kind = operation.index(), points = point_count_of(operation),
+         usage = shard::write_usage(operation, indexed), started_at = SystemClock::instance().now(),
+         reply = std::move(reply)](Result<model::UpdateResult> result) mutable {
+            if (result.ok()) observer->add(usage);
+            const auto took = SystemClock::instance().now() - started_at;
+            if (took >= observer->slow_threshold()) {
+                observer->slow(
+                    {"points-update",
+                     fmt::format(R"({{"{}":{{"points":{}}}}})", kWriteNames.at(kind), points),
+                     took,
+                     {}});
+            }
+            reply(std::move(result));
+        };
 }
 
 }  // namespace qdrantd::collection

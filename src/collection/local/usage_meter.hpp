@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Measures the reads and writes of one shard, and tells those who want to know: the collection's
-// watch of all, the request's report of its own. How to use: metered_read() around a read,
-// metered_write() around the reply of a write. Thread safety: free functions. Ownership: replies
-// share the watch.
+// Measures the reads and writes of one shard, and reports them to the collection's observer and to
+// the report of the request.
+// How to use: wrap a read in metered_read(), and the reply of a write in metered_write().
+// Thread safety: free functions.
+// Ownership: replies share the observer.
 #pragma once
 
 #include <chrono>
@@ -13,56 +14,57 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/collection/usage_observer.hpp>
 #include <qdrantd/base/clock.hpp>
-#include <qdrantd/base/ids.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/ids.hpp>
+#include <qdrantd/collection/usage_observer.hpp>
+#include <qdrantd/model/point/update.hpp>
 #include <qdrantd/model/report/request_json.hpp>
 #include <qdrantd/model/report/request_report.hpp>
-#include <qdrantd/model/point/update.hpp>
 
 namespace qdrantd::collection {
 
-/// Which shard works, and for whom.
+/// The shard that does the work, and the recipients of the measurements.
 struct MeteredShard {
-    UsageObserver* watch = nullptr;           // may be null
+    UsageObserver* observer = nullptr;    // may be null
     model::StageReport* stage = nullptr;  // may be null
     std::optional<PeerId> peer;
     ShardId shard;
-    /// Asked of slow requests alone.
+    /// Called only for slow requests.
     std::function<model::FieldSchemas()> indexes;
 };
 
-/// What `read(report)` returns.
+/// Calls `read(report)` and returns its result.
 template <typename Request, typename Read>
-auto metered_read(const MeteredShard& by, std::string_view name, const Request& request,
+auto metered_read(const MeteredShard& metering, std::string_view name, const Request& request,
                   Read read) {
     const auto& clock = SystemClock::instance();
     model::ReadReport report;
-    report.detailed = by.stage != nullptr && by.stage->detailed();
-    const auto began = clock.now();
+    report.detailed = metering.stage != nullptr && metering.stage->detailed();
+    const auto started_at = clock.now();
     auto result = read(&report);
-    const auto took = clock.now() - began;
+    const auto took = clock.now() - started_at;
     report.microseconds = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(took).count());
-    if (by.watch != nullptr) {
-        by.watch->add(report.usage());
-        if (took >= by.watch->slow_threshold()) {
+    if (metering.observer != nullptr) {
+        metering.observer->add(report.usage());
+        if (took >= metering.observer->slow_threshold()) {
             SlowOperation slow{name, model::request_json(request), took, {}};
             if constexpr (requires { request.filter; }) {
                 if (request.filter)
-                    slow.missing = model::missing_indexes(by.indexes(), *request.filter);
+                    slow.missing = model::missing_indexes(metering.indexes(), *request.filter);
             }
-            by.watch->slow(std::move(slow));
+            metering.observer->slow(std::move(slow));
         }
     }
-    if (by.stage != nullptr) by.stage->add({by.peer, by.shard, std::move(report)});
+    if (metering.stage != nullptr)
+        metering.stage->add({metering.peer, metering.shard, std::move(report)});
     return result;
 }
 
-/// `reply`, which also tells the watch how long the write took and what it wrote. `indexed`: there
-/// are payload indexes.
-Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& watch,
+/// Wraps `reply` so that it also reports the duration and size of the write to the observer.
+/// `indexed` is true if the shard has payload indexes.
+Reply<model::UpdateResult> metered_write(const std::shared_ptr<UsageObserver>& observer,
                                          const model::UpdateOperation& operation, bool indexed,
                                          Reply<model::UpdateResult> reply);
 

@@ -7,15 +7,15 @@ Status WriteFence::enter(std::uint64_t version) {
     if (version == 0) return {};
     const std::lock_guard lock(mutex_);
     if (version < oldest_) return stale_routing_error();
-    ++open_[version];
+    ++in_flight_[version];
     return {};
 }
 
 void WriteFence::leave(std::uint64_t version) {
     if (version == 0) return;
     const std::lock_guard lock(mutex_);
-    const auto at = open_.find(version);
-    if (--at->second == 0) open_.erase(at);
+    const auto entry = in_flight_.find(version);
+    if (--entry->second == 0) in_flight_.erase(entry);
 }
 
 void WriteFence::reject_older(std::uint64_t version) {
@@ -25,7 +25,7 @@ void WriteFence::reject_older(std::uint64_t version) {
 
 bool WriteFence::stale_writes_drained(std::uint64_t version) const {
     const std::lock_guard lock(mutex_);
-    return oldest_ >= version && (open_.empty() || open_.begin()->first >= version);
+    return oldest_ >= version && (in_flight_.empty() || in_flight_.begin()->first >= version);
 }
 
 Error stale_routing_error() {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps writes out of a copy that were routed by keys that have changed since: then points of this
-// shard may be served by another one. How to use: enter() in front of each write and leave() when
-// it is answered; reject_older() when the keys change; stale_writes_drained() once no older one is under way.
-// Thread safety: all methods. Units: versions of a collection's keys; 0 belongs to writes that are
-// let in always.
+// Rejects writes that were routed by an outdated layout, because another shard may now own their
+// points.
+// How to use: call enter() before each write and leave() when it completes. Call reject_older()
+// when the layout changes; stale_writes_drained() then reports when the older writes have finished.
+// Thread safety: all methods.
+// Units: versions are values of ShardLayout::keys_version. A write with version 0 is always
+// admitted.
 #pragma once
 
 #include <cstddef>
@@ -21,17 +23,17 @@ class WriteFence {
     [[nodiscard]] Status enter(std::uint64_t version);
     void leave(std::uint64_t version);
     void reject_older(std::uint64_t version);
-    /// Nothing that was routed before `version` is under way, nor will be.
+    /// True if no write that was routed before `version` is in flight or will be admitted.
     [[nodiscard]] bool stale_writes_drained(std::uint64_t version) const;
 
   private:
     mutable std::mutex mutex_;
     std::uint64_t oldest_ = 0;
-    std::map<std::uint64_t, std::size_t> open_;  // writes under way, by version
+    std::map<std::uint64_t, std::size_t> in_flight_;  // write counts by version
 };
 
 Error stale_routing_error();
-/// Whether the write must be routed anew, by newer keys.
+/// True if the write must be rerouted with a newer layout.
 bool is_stale_routing(const Error& error);
 
 }  // namespace qdrantd::collection

@@ -8,15 +8,15 @@ namespace qdrantd::collection {
 
 namespace {
 
-constexpr std::uint64_t kLeastOfShard = 128;
-constexpr std::uint64_t kTimesTheLimit = 4;
+constexpr std::uint64_t kShardLimitMin = 128;
+constexpr std::uint64_t kOversampling = 4;
 
 }  // namespace
 
 model::FacetRequest shard_facet_request(model::FacetRequest request, std::size_t shards) {
     if (shards < 2) return request;
-    const bool all = request.exact || request.limit > UINT64_MAX / kTimesTheLimit;
-    request.limit = all ? UINT64_MAX : std::max(kTimesTheLimit * request.limit, kLeastOfShard);
+    const bool all = request.exact || request.limit > UINT64_MAX / kOversampling;
+    request.limit = all ? UINT64_MAX : std::max(kOversampling * request.limit, kShardLimitMin);
     return request;
 }
 
@@ -36,7 +36,7 @@ std::vector<model::FacetHit> merge_facets(std::vector<std::vector<model::FacetHi
             auto sum = sums.extract(sums.begin());
             hits.push_back({std::move(sum.key()), sum.mapped()});
         }
-        // They are in the order of their values.
+        // The hits are sorted by value, which the stable sort keeps as the tie-breaker.
         std::stable_sort(hits.begin(), hits.end(),
                          [](const auto& a, const auto& b) { return a.count > b.count; });
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One facet from those of many shards (spec data.md §3.6). Thread safety: pure functions.
+// Merges the facets of several shards.
+// Thread safety: pure functions.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +11,11 @@
 
 namespace qdrantd::collection {
 
-/// What each of `shards` shards is asked for. A value that is rare in one may be frequent in all:
-/// for an exact answer they name all of theirs.
+/// Returns the request to send to each of `shards` shards. A value that is rare in one shard may be
+/// frequent overall, so the limit is raised, and an exact facet requests all values.
 model::FacetRequest shard_facet_request(model::FacetRequest request, std::size_t shards);
 
-/// The `limit` values with the largest sums: by sum, then by value.
+/// Returns the `limit` values with the highest total counts, ordered by count and then by value.
 std::vector<model::FacetHit> merge_facets(std::vector<std::vector<model::FacetHit>> parts,
                                           std::uint64_t limit);
 

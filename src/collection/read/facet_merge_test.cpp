@@ -15,7 +15,7 @@ TEST(FacetMerge, SumsEqualValuesAndOrdersBySumThenValue) {
     EXPECT_EQ(merge_facets({}, 2), Hits());
 }
 
-TEST(FacetMerge, AsksSeveralShardsForMoreThanIsWanted) {
+TEST(FacetMerge, OversamplesWithSeveralShards) {
     model::FacetRequest request;
     request.limit = 10;
     EXPECT_EQ(shard_facet_request(request, 1).limit, 10U);

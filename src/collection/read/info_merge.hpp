@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a collection says of itself, put together from what its shards say. Thread safety: pure
-// functions.
+// Combines the info of shards into the info of their collection.
+// Thread safety: pure functions.
 #pragma once
 
 #include <algorithm>
@@ -13,40 +13,40 @@
 
 namespace qdrantd::collection {
 
-/// Whether the shard may be well, but out of reach.
+/// True if the shard may be healthy but could not be reached.
 inline bool is_unreachable_error(const Error& error) {
     return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout;
 }
 
-/// `part`, given nothing but the reason where the shard cannot be asked.
+/// Wraps `part` so that an unreachable shard yields an empty info with the error as its failure.
 inline Reply<shard::ShardInfo> tolerate_unreachable(Reply<shard::ShardInfo> part) {
     return [part = std::move(part)](Result<shard::ShardInfo> info) mutable {
         if (info.ok() || !is_unreachable_error(info.error())) return part(std::move(info));
-        shard::ShardInfo none;
-        none.segments = 0;
-        none.failure = info.error().message;
-        part(std::move(none));
+        shard::ShardInfo empty;
+        empty.segments = 0;
+        empty.failure = info.error().message;
+        part(std::move(empty));
     };
 }
 
-inline void add(shard::ShardInfo& sum, ShardId id, const shard::ShardInfo& one) {
-    sum.points += one.points;
-    sum.deferred_points += one.deferred_points;
-    sum.slots += one.slots;
-    sum.indexed_vectors += one.indexed_vectors;
-    sum.pending_vectors += one.pending_vectors;
-    sum.segments += one.segments;
-    sum.queue_length += one.queue_length;
-    sum.applied = std::max(sum.applied, one.applied);
-    sum.optimizing = sum.optimizing || one.optimizing;
-    if (sum.failure.empty() && !one.failure.empty())
-        sum.failure = fmt::format("shard {}: {}", id.value, one.failure);
-    for (const auto& [path, points] : one.indexed_payloads)
+inline void add(shard::ShardInfo& sum, ShardId id, const shard::ShardInfo& part) {
+    sum.points += part.points;
+    sum.deferred_points += part.deferred_points;
+    sum.slots += part.slots;
+    sum.indexed_vectors += part.indexed_vectors;
+    sum.pending_vectors += part.pending_vectors;
+    sum.segments += part.segments;
+    sum.queue_length += part.queue_length;
+    sum.applied = std::max(sum.applied, part.applied);
+    sum.optimizing = sum.optimizing || part.optimizing;
+    if (sum.failure.empty() && !part.failure.empty())
+        sum.failure = fmt::format("shard {}: {}", id.value, part.failure);
+    for (const auto& [path, points] : part.indexed_payloads)
         sum.indexed_payloads[path] += points;
-    for (const auto& [path, reason] : one.failed_indexes)
+    for (const auto& [path, reason] : part.failed_indexes)
         sum.failed_indexes.emplace(path, fmt::format("shard {}: {}", id.value, reason));
-    sum.disk_bytes += one.disk_bytes;
-    sum.memory_bytes += one.memory_bytes;
+    sum.disk_bytes += part.disk_bytes;
+    sum.memory_bytes += part.memory_bytes;
 }
 
 }  // namespace qdrantd::collection

@@ -8,8 +8,8 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// Integers and floats of one field are compared without being rounded.
-long double place_in_order(const model::Record& record) {
+/// A long double holds both the integers and the floats of a field without rounding.
+long double sort_key(const model::Record& record) {
     if (!record.order_value) return 0;
     return std::visit([](auto value) { return static_cast<long double>(value); },
                       *record.order_value);
@@ -23,8 +23,8 @@ model::ScrollPage merge_ordered_pages(std::vector<model::ScrollPage> pages, bool
     for (auto& page : pages)
         std::move(page.points.begin(), page.points.end(), std::back_inserter(merged.points));
     const auto before = [](const model::Record& a, const model::Record& b) {
-        const auto left = place_in_order(a);
-        const auto right = place_in_order(b);
+        const auto left = sort_key(a);
+        const auto right = sort_key(b);
         return left != right ? left < right : a.id < b.id;
     };
     std::stable_sort(merged.points.begin(), merged.points.end(), [&](const auto& a, const auto& b) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One page of a scroll by the values of a field from those of many shards (spec data.md §3.5).
+// Merges the pages that several shards return for a scroll with `order_by`.
 // Thread safety: pure function.
 #pragma once
 
@@ -10,8 +10,9 @@
 
 namespace qdrantd::collection {
 
-/// The first `limit` by value, then by id; backwards where `descending`. A point comes as often as
-/// it has values. There is no next page: who goes on begins at the last value.
+/// Returns the first `limit` points by value and then by id, in reverse if `descending` is set. A
+/// point occurs once for each of its values. There is no next offset: a client continues from the
+/// last value.
 model::ScrollPage merge_ordered_pages(std::vector<model::ScrollPage> pages, bool descending,
                                       std::uint64_t limit);
 

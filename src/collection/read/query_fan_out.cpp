@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/collection/query_merge.hpp>
 
 #include "collection/read/shard_key_tagging.hpp"
 #include "collection/read/statistics_request.hpp"
@@ -17,15 +17,15 @@ using ShardHits = std::vector<model::ScoredPoint>;
 
 /// A selector with a fallback may resolve to another key from one stage of a query to the next, so
 /// a stage over known points goes to the keys where they were found.
-Result<std::vector<ShardId>> shards_in_scope(const ShardMap& keyed,
+Result<std::vector<ShardId>> shards_in_scope(const ShardMap& shard_map,
                                              const model::ShardKeySelector& selector,
                                              const PointScope& scope) {
-    if (!selector.fallback || !scope.only) return keyed.for_read(selector);
+    if (!selector.fallback || !scope.only) return shard_map.for_read(selector);
     model::ShardKeySelector found_in;
     for (const auto& [key, ids] : *scope.only) {
         if (key) found_in.keys.push_back(*key);
     }
-    return keyed.for_read(found_in.empty() ? selector : found_in);
+    return shard_map.for_read(found_in.empty() ? selector : found_in);
 }
 
 void query_target(const QueryTarget& target, model::QueryRequest request,
@@ -44,8 +44,9 @@ void query_target(const QueryTarget& target, model::QueryRequest request,
 
 void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryRequest request,
                      HitOrder order, ReadOptions options, Reply<ShardHits> reply) {
-    const auto searched = static_cast<std::size_t>(std::count_if(
-        targets.begin(), targets.end(), [](const QueryTarget& one) { return one.searched; }));
+    const auto searched = static_cast<std::size_t>(
+        std::count_if(targets.begin(), targets.end(),
+                      [](const QueryTarget& candidate) { return candidate.searched; }));
     // Several shards are better searched in parallel than one by one on the calling thread.
     options.may_run_inline = options.may_run_inline && searched == 1;
     const auto offset = std::exchange(request.offset, 0);
@@ -118,15 +119,15 @@ class TwoPhaseQuery : public std::enable_shared_from_this<TwoPhaseQuery> {
 }  // namespace
 
 Result<std::vector<QueryTarget>> query_targets(
-    const ShardMap& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
+    const ShardMap& shard_map, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
     const model::ShardKeySelector& selector, const PointScope& scope) {
-    QD_ASSIGN(const auto ids, shards_in_scope(keyed, selector, scope));
+    QD_ASSIGN(const auto ids, shards_in_scope(shard_map, selector, scope));
     std::vector<QueryTarget> targets;
     targets.reserve(ids.size());
     for (const auto id : ids) {
         auto& target = targets.emplace_back();
         target.shard = shards.at(id);
-        if (const auto* key = keyed.key_of(id)) target.key = *key;
+        if (const auto* key = shard_map.key_of(id)) target.key = *key;
         if (scope.only) {
             const auto only = scope.only->find(target.key);
             target.searched = only != scope.only->end();
@@ -136,8 +137,8 @@ Result<std::vector<QueryTarget>> query_targets(
         if (const auto excluded = scope.excluded.find(target.key); excluded != scope.excluded.end())
             target.must_not.emplace_back(model::HasIdCondition{excluded->second});
         // During resharding a shard also holds points that belong to other shards.
-        if (auto own = keyed.ownership_filter(id))
-            target.must.emplace_back(model::SubFilter{std::move(own)});
+        if (auto ownership = shard_map.ownership_filter(id))
+            target.must.emplace_back(model::SubFilter{std::move(ownership)});
     }
     return targets;
 }

@@ -26,9 +26,9 @@ struct QueryTarget {
     bool searched = true;
 };
 
-/// The shards of the keys that `selector` names, each with its part of `scope`.
+/// Returns the shards of the keys that `selector` names, each with its part of `scope`.
 Result<std::vector<QueryTarget>> query_targets(
-    const ShardMap& keyed, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
+    const ShardMap& shard_map, const std::map<ShardId, std::shared_ptr<ShardClient>>& shards,
     const model::ShardKeySelector& selector, const PointScope& scope);
 
 /// Shards return payloads and vectors with their hits: read later, they might belong to a newer

@@ -12,7 +12,7 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// Holds integers and floats exactly, so that mixed ones have an order.
+/// A long double holds integers and floats exactly, so that mixed values can be compared.
 long double order_value(const model::ScoredPoint& hit) {
     if (!hit.order_value) return 0;
     return std::visit([](auto value) { return static_cast<long double>(value); }, *hit.order_value);
@@ -48,9 +48,9 @@ class ComesBefore {
 
   private:
     template <typename Value>
-    static bool before(Value of_a, Value of_b, const model::ScoredPoint& a,
+    static bool before(Value value_a, Value value_b, const model::ScoredPoint& a,
                        const model::ScoredPoint& b) {
-        return of_a != of_b ? of_a < of_b : identity_of(a) < identity_of(b);
+        return value_a != value_b ? value_a < value_b : identity_of(a) < identity_of(b);
     }
     [[nodiscard]] std::uint64_t sample_hash(const model::ScoredPoint& hit) const {
         return model::sample_hash(model::sample_seed(order_.seed, hit.shard_key), hit.id);
@@ -59,24 +59,24 @@ class ComesBefore {
     const HitOrder order_;
 };
 
-/// Leaves each point to the part with its newest version.
+/// Keeps each point only in the part that has its newest version.
 void drop_older_versions(std::vector<std::vector<model::ScoredPoint>>& parts) {
     struct Newest {
         std::uint64_t version = 0;
         std::size_t part = 0;
     };
     std::unordered_map<model::PointKey, Newest> newest;
-    bool shared = false;
+    bool has_duplicates = false;
     for (std::size_t part = 0; part < parts.size(); ++part) {
         for (const auto& hit : parts[part]) {
-            const auto [found, fresh] =
+            const auto [found, inserted] =
                 newest.try_emplace(model::point_key(hit), Newest{hit.version, part});
-            if (fresh || found->second.part == part) continue;
-            shared = true;
+            if (inserted || found->second.part == part) continue;
+            has_duplicates = true;
             if (hit.version > found->second.version) found->second = {hit.version, part};
         }
     }
-    if (!shared) return;
+    if (!has_duplicates) return;
     for (std::size_t part = 0; part < parts.size(); ++part) {
         std::erase_if(parts[part], [&](const model::ScoredPoint& hit) {
             return newest.at(model::point_key(hit)).part != part;
@@ -126,22 +126,23 @@ std::vector<model::ScoredPoint> merge_hits(std::vector<std::vector<model::Scored
 
 model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_t limit) {
     model::ScrollPage merged;
-    const auto note_next = [&merged](const model::PointId& id) {
+    const auto lower_next_offset = [&merged](const model::PointId& id) {
         if (!merged.next_offset || id < *merged.next_offset) merged.next_offset = id;
     };
     for (auto& page : pages) {
         std::move(page.points.begin(), page.points.end(), std::back_inserter(merged.points));
-        if (page.next_offset) note_next(*page.next_offset);
+        if (page.next_offset) lower_next_offset(*page.next_offset);
     }
     std::sort(merged.points.begin(), merged.points.end(),
               [](const auto& a, const auto& b) { return identity_of(a) < identity_of(b); });
-    // The next page begins with an id, so one that several keys have is not cut in two.
+    // The next offset is an id, so points with the same id under several keys must stay on one
+    // page.
     auto end = std::min<std::size_t>(merged.points.size(), limit);
     while (end > 0 && end < merged.points.size() &&
            merged.points[end].id == merged.points[end - 1].id)
         ++end;
     if (end < merged.points.size()) {
-        note_next(merged.points[end].id);
+        lower_next_offset(merged.points[end].id);
         merged.points.resize(end);
     }
     return merged;
@@ -149,21 +150,21 @@ model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_
 
 std::vector<model::Record> order_records(std::vector<model::Record> records,
                                          const std::vector<model::PointId>& ids) {
-    std::unordered_map<model::PointId, std::size_t> places;
-    places.reserve(ids.size());
+    std::unordered_map<model::PointId, std::size_t> positions;
+    positions.reserve(ids.size());
     for (std::size_t i = 0; i < ids.size(); ++i)
-        places.emplace(ids[i], i);
+        positions.emplace(ids[i], i);
     // Pairs of the position of the id in the request and of the record in `records`.
     std::vector<std::pair<std::size_t, std::size_t>> order;
     order.reserve(records.size());
     for (std::size_t i = 0; i < records.size(); ++i) {
-        if (const auto found = places.find(records[i].id); found != places.end())
+        if (const auto found = positions.find(records[i].id); found != positions.end())
             order.emplace_back(found->second, i);
     }
     std::sort(order.begin(), order.end());
     std::vector<model::Record> ordered;
     ordered.reserve(order.size());
-    for (const auto& [place, index] : order) {
+    for (const auto& [position, index] : order) {
         if (ordered.empty() || identity_of(ordered.back()) != identity_of(records[index]))
             ordered.push_back(std::move(records[index]));
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names the shard key of the points in a shard's answer: shards do not know their keys. Thread
-// safety: pure functions.
+// Adds the shard key to the points in a shard's response, because shards do not know their keys.
+// Thread safety: pure functions.
 #pragma once
 
 #include <utility>
@@ -23,13 +23,13 @@ inline void set_shard_key(model::ScrollPage& page, const model::ShardKey& key) {
     set_shard_key(page.points, key);
 }
 
-/// `part`, given points that name `key`, which is null without custom sharding.
+/// Wraps `part` so that the points it receives carry `key`, which is null without custom sharding.
 template <typename T>
 Reply<T> tag_with_shard_key(const model::ShardKey* key, Reply<T> part) {
     if (key == nullptr) return part;
-    return [key = *key, part = std::move(part)](Result<T> answer) mutable {
-        if (answer.ok()) set_shard_key(*answer, key);
-        part(std::move(answer));
+    return [key = *key, part = std::move(part)](Result<T> response) mutable {
+        if (response.ok()) set_shard_key(*response, key);
+        part(std::move(response));
     };
 }
 

@@ -36,7 +36,7 @@ struct QueryDimensions {
     void operator()(const auto& /*ranking without vectors*/) {}
 };
 
-/// Sorted and unique.
+/// Returns the dimensions sorted and without duplicates.
 std::vector<std::uint32_t> dimensions_of(const model::QueryRequest& query) {
     QueryDimensions dimensions;
     if (query.nearest) dimensions.add(std::get<model::VectorValue>(query.nearest->target));

@@ -12,11 +12,11 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// A shard goes on behind a missing point up to the end of such a chunk (spec data.md §3.8).
+/// As in Qdrant, a shard continues past a missing point until the end of a chunk of this size.
 constexpr std::size_t kChunkPoints = 32;
 
-/// A filter passes over points that are not there.
-model::Filter named(std::vector<model::PointId> ids) {
+/// Unlike a list of ids, a filter skips points that do not exist.
+model::Filter has_id_filter(std::vector<model::PointId> ids) {
     std::sort(ids.begin(), ids.end());
     ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
     return {.must = {model::HasIdCondition{std::move(ids)}},
@@ -45,14 +45,15 @@ struct Splitter {
         if (!operation.ids) return {};
         PointUpdateSteps work;
         work.ids = *operation.ids;
-        auto filter = named(*std::move(operation.ids));
+        auto filter = has_id_filter(*std::move(operation.ids));
         if (operation.filter) {
-            const auto either = [](model::Filter part) {
+            const auto as_condition = [](model::Filter part) {
                 return model::SubFilter{std::make_shared<const model::Filter>(std::move(part))};
             };
-            model::Filter both;
-            both.should = {either(std::move(filter)), either(*std::move(operation.filter))};
-            filter = std::move(both);
+            model::Filter combined;
+            combined.should = {as_condition(std::move(filter)),
+                               as_condition(*std::move(operation.filter))};
+            filter = std::move(combined);
         }
         work.steps.emplace_back(
             model::DeleteVectors{std::move(operation.names), std::nullopt, std::move(filter)});
@@ -63,7 +64,7 @@ struct Splitter {
         if (ids == nullptr) return {};
         PointUpdateSteps work;
         work.ids = *ids;
-        operation.selector = named(work.ids);
+        operation.selector = has_id_filter(work.ids);
         work.steps.emplace_back(std::move(operation));
         return work;
     }
@@ -95,7 +96,7 @@ void MultiKeyWrite::run_step() {
 
 void MultiKeyWrite::continue_on_executor() {
     if (next_ == options_.work.steps.size()) return verify_points_exist();
-    // Replies that come at once would make a deep stack.
+    // Posting avoids deep recursion when replies are synchronous.
     auto posted = options_.executor->post([self = shared_from_this()] { self->run_step(); });
     if (!posted.ok()) reply_(std::move(posted).error());
 }
@@ -107,13 +108,13 @@ void MultiKeyWrite::verify_points_exist() {
     options_.retrieve(
         {options_.work.ids, model::PayloadSelector::none(), {}},
         [self = shared_from_this(), result](Result<std::vector<model::Record>> found) {
-            // The write is done; that nobody can be asked is no failure of it.
+            // The write has succeeded, so a failed check does not fail it.
             if (!found.ok()) return self->reply_(result);
-            std::unordered_set<model::PointId> there;
+            std::unordered_set<model::PointId> existing;
             for (const auto& record : *found)
-                there.insert(record.id);
+                existing.insert(record.id);
             for (const auto& id : self->options_.work.ids) {
-                if (there.contains(id)) continue;
+                if (existing.contains(id)) continue;
                 return self->reply_(
                     Error{ErrorCode::kNotFound,
                           fmt::format("No point with id {} found", id.to_string())});

@@ -1,26 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-// A change of named points under several shard keys. Each point needs to be under one of them: that
-// the others lack it neither ends the work there nor is a mistake; that all lack it is one.
-// How to use: split_point_update() says whether an operation is such a change; then
-// MultiKeyWrite::start(). Thread safety: replies come on any thread. Ownership: kept alive by
-// its steps. Errors: those of the write; kNotFound for a point that is under none of the keys.
+// Updates points by id under several shard keys. Each point must exist under at least one of the
+// keys. Its absence under the other keys is not an error and must not stop the update there.
+// How to use: call split_point_update(), and MultiKeyWrite::start() if it returns steps.
+// Thread safety: replies are called on any thread.
+// Ownership: the write is kept alive by its pending steps.
+// Errors: those of the write; kNotFound for a point that exists under none of the keys.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <vector>
 
-#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/collection/shard_client.hpp>
 
 namespace qdrantd::collection {
 
-/// What does the same as one operation, without a part that a missing point ends early.
+/// Steps that are equivalent to one operation, but that a missing point cannot cut short.
 struct PointUpdateSteps {
-    std::vector<model::UpdateOperation> steps;  // none: no change of points that have to exist
+    /// Empty if the operation does not require its points to exist.
+    std::vector<model::UpdateOperation> steps;
     std::vector<model::PointId> ids;
 };
-/// `operation` is moved from where there are steps.
+/// Moves from `operation` if the result has steps.
 PointUpdateSteps split_point_update(model::UpdateOperation& operation);
 
 class MultiKeyWrite : public std::enable_shared_from_this<MultiKeyWrite> {
@@ -28,10 +30,10 @@ class MultiKeyWrite : public std::enable_shared_from_this<MultiKeyWrite> {
     struct Options {
         PointUpdateSteps work;
         bool wait = true;
-        /// Under all of the keys.
+        /// These two apply to all the keys.
         std::function<void(model::UpdateOperation, Reply<model::UpdateResult>)> write;
         std::function<void(model::RetrieveRequest, Reply<std::vector<model::Record>>)> retrieve;
-        Executor* executor = nullptr;  // runs later steps
+        Executor* executor = nullptr;  // runs the steps after the first
     };
     static void start(Options options, Reply<model::UpdateResult> reply);
 
@@ -44,7 +46,7 @@ class MultiKeyWrite : public std::enable_shared_from_this<MultiKeyWrite> {
 
     Options options_;
     Reply<model::UpdateResult> reply_;
-    std::size_t next_ = 0;  // of the steps
+    std::size_t next_ = 0;  // the index of the next step
     std::vector<model::UpdateResult> done_;
 };
 

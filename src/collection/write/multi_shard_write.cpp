@@ -5,14 +5,15 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/collection/query_merge.hpp>
 
 namespace qdrantd::collection {
 
 namespace {
 
-/// The sum, or the first failure; where other parts were written, it says so (spec data.md §1.2).
+/// Returns the merged result or the first failure. As in Qdrant, the error says if other parts were
+/// written.
 Result<model::UpdateResult> merge_parts(std::vector<Result<model::UpdateResult>> parts) {
     std::vector<model::UpdateResult> done;
     std::optional<Error> failure;
@@ -20,7 +21,7 @@ Result<model::UpdateResult> merge_parts(std::vector<Result<model::UpdateResult>>
         if (part.ok()) {
             done.push_back(*part);
         } else if (!failure || failure->code == ErrorCode::kNotFound) {
-            // A point that one part misses says less than what kept another from being written.
+            // Any other failure is more informative than a missing point.
             failure = std::move(part).error();
         }
     }
@@ -35,7 +36,8 @@ Result<model::UpdateResult> merge_parts(std::vector<Result<model::UpdateResult>>
 }  // namespace
 
 void MultiShardWrite::run(Options options, Reply<model::UpdateResult> reply) {
-    const std::shared_ptr<MultiShardWrite> write(new MultiShardWrite(std::move(options), std::move(reply)));
+    const std::shared_ptr<MultiShardWrite> write(
+        new MultiShardWrite(std::move(options), std::move(reply)));
     write->reserve_next();
 }
 
@@ -45,19 +47,19 @@ void MultiShardWrite::reserve_next() {
         const auto& part = options_.parts[permits_.size()];
         part.client->reserve(
             part.operation, options_.write_options.deadline,
-            [self = shared_from_this()](Result<std::unique_ptr<shard::UpdatePermit>> room) {
-                if (self->take(std::move(room))) self->reserve_next();
+            [self = shared_from_this()](Result<std::unique_ptr<shard::UpdatePermit>> permit) {
+                if (self->accept_permit(std::move(permit))) self->reserve_next();
             });
     });
 }
 
-bool MultiShardWrite::take(Result<std::unique_ptr<shard::UpdatePermit>> room) {
-    if (room.ok()) {
-        permits_.push_back(std::move(*room));
+bool MultiShardWrite::accept_permit(Result<std::unique_ptr<shard::UpdatePermit>> permit) {
+    if (permit.ok()) {
+        permits_.push_back(std::move(*permit));
         return true;
     }
     permits_.clear();
-    reply_(std::move(room).error());
+    reply_(std::move(permit).error());
     return false;
 }
 
@@ -68,11 +70,11 @@ void MultiShardWrite::queue_all() {
             reply(merge_parts(std::move(*parts)));
         });
     for (std::size_t i = 0; i < permits_.size(); ++i) {
-        const auto room = std::move(permits_[i]);
-        room->update(std::move(options_.parts[i].operation), options_.write_options,
-                     [part = gather->part(i)](Outcome result) mutable {
-                         part(Result<Outcome>(std::move(result)));
-                     });
+        const auto permit = std::move(permits_[i]);
+        permit->update(std::move(options_.parts[i].operation), options_.write_options,
+                       [part = gather->part(i)](Outcome result) mutable {
+                           part(Result<Outcome>(std::move(result)));
+                       });
     }
 }
 

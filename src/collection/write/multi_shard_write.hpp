@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// One write over several shards: room is taken in the queues of all of them, one after another in
-// the order of their numbers, before any part is queued. So a full queue here refuses or delays the
-// write as a whole. A shard of another peer grants room without asking it: what refuses there (a
-// full queue, a rate limit, a lost connection) comes when other parts may have been written.
-// How to use: MultiShardWrite::run(). Thread safety: the replies may come on any thread. Ownership:
-// owns the parts until they are queued; keeps `clients` alive. Errors: those of the shards; where
-// room is refused nothing is written, where a part fails later the first failure, which counts the
-// parts that failed unless all did.
+// Writes to several shards. It reserves a permit in the update queue of every shard, in ascending
+// order, before it queues any part, so a full local queue rejects or delays the whole write. A
+// remote shard grants its permit without contacting the peer, so a failure there (a full queue, a
+// rate limit, a lost connection) may come after other parts have been written.
+// How to use: call MultiShardWrite::run().
+// Thread safety: replies are called on any thread.
+// Ownership: owns the parts until they are queued, and keeps `clients` alive.
+// Errors: those of the shards. If a permit is denied, nothing is written. If a part fails later,
+// the reply is the first failure, with the number of failed parts unless all failed.
 #pragma once
 
 #include <memory>
 #include <vector>
 
-#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/base/concurrency/trampoline.hpp>
+#include <qdrantd/collection/shard_client.hpp>
 
 namespace qdrantd::collection {
 
@@ -24,8 +25,8 @@ class MultiShardWrite : public std::enable_shared_from_this<MultiShardWrite> {
         model::UpdateOperation operation;
     };
     struct Options {
-        std::vector<Part> parts;              // in the order of the shards' numbers
-        std::shared_ptr<const void> clients;  // keeps them
+        std::vector<Part> parts;              // in ascending order of shard
+        std::shared_ptr<const void> clients;  // keeps the clients of the parts alive
         WriteOptions write_options;
     };
     static void run(Options options, Reply<model::UpdateResult> reply);
@@ -34,8 +35,8 @@ class MultiShardWrite : public std::enable_shared_from_this<MultiShardWrite> {
     MultiShardWrite(Options options, Reply<model::UpdateResult> reply)
         : options_(std::move(options)), reply_(std::move(reply)) {}
     void reserve_next();
-    /// False when it was refused and told.
-    bool take(Result<std::unique_ptr<shard::UpdatePermit>> room);
+    /// Stores the permit, or replies with the error and returns false.
+    bool accept_permit(Result<std::unique_ptr<shard::UpdatePermit>> permit);
     void queue_all();
 
     Options options_;

@@ -6,36 +6,36 @@
 namespace qdrantd::collection {
 namespace {
 
-using RoomReply = Reply<std::unique_ptr<shard::UpdatePermit>>;
+using PermitReply = Reply<std::unique_ptr<shard::UpdatePermit>>;
 
-/// Grants, keeps or refuses requests for room; counts what is queued and given back.
-class FakeShard final : public ShardClient {
+/// Grants, holds or rejects requests for permits, and counts updates and outstanding permits.
+class FakeQueueShard final : public ShardClient {
   public:
-    enum class Way { kGrant, kHold, kRefuse };
+    enum class Mode { kGrant, kHold, kReject };
 
-    class Room final : public shard::UpdatePermit {
+    class Permit final : public shard::UpdatePermit {
       public:
-        explicit Room(FakeShard& shard) : shard_(shard) {}
-        ~Room() override { --shard_.rooms; }
+        explicit Permit(FakeQueueShard& shard) : shard_(shard) {}
+        ~Permit() override { --shard_.permits; }
         void update(model::UpdateOperation operation, WriteOptions options,
                     Reply<model::UpdateResult> reply) override {
             shard_.update(std::move(operation), options, std::move(reply));
         }
 
       private:
-        FakeShard& shard_;
+        FakeQueueShard& shard_;
     };
 
     void reserve(const model::UpdateOperation& /*operation*/, Deadline /*deadline*/,
-                 RoomReply reply) override {
-        asked = true;
-        if (way == Way::kRefuse) return reply(Error{ErrorCode::kUnavailable, "full"});
-        if (way == Way::kHold) return void(held = std::move(reply));
+                 PermitReply reply) override {
+        reserve_called = true;
+        if (mode == Mode::kReject) return reply(Error{ErrorCode::kUnavailable, "full"});
+        if (mode == Mode::kHold) return void(held = std::move(reply));
         grant(std::move(reply));
     }
-    void grant(RoomReply reply) {
-        ++rooms;
-        reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<Room>(*this)));
+    void grant(PermitReply reply) {
+        ++permits;
+        reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<Permit>(*this)));
     }
     void update(model::UpdateOperation /*operation*/, WriteOptions /*options*/,
                 Reply<model::UpdateResult> reply) override {
@@ -54,15 +54,15 @@ class FakeShard final : public ShardClient {
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq>) override {}
 
-    Way way = Way::kGrant;
-    std::optional<Error> failure;  // of updates
-    RoomReply held;
-    bool asked = false;
-    int rooms = 0;
+    Mode mode = Mode::kGrant;
+    std::optional<Error> failure;  // returned by update()
+    PermitReply held;
+    bool reserve_called = false;
+    int permits = 0;
     int updates = 0;
 };
 
-class SpreadWriteTest : public ::testing::Test {
+class MultiShardWriteTest : public ::testing::Test {
   protected:
     void run() {
         MultiShardWrite::Options options;
@@ -70,89 +70,89 @@ class SpreadWriteTest : public ::testing::Test {
             options.parts.push_back(
                 {&shard, model::DeletePoints{std::vector<model::PointId>{model::PointId(1)}}});
         MultiShardWrite::run(std::move(options), [this](Result<model::UpdateResult> result) {
-            answer_.emplace(std::move(result));
+            result_.emplace(std::move(result));
         });
     }
 
-    std::array<FakeShard, 3> shards_;
-    std::optional<Result<model::UpdateResult>> answer_;
+    std::array<FakeQueueShard, 3> shards_;
+    std::optional<Result<model::UpdateResult>> result_;
 };
 
-TEST_F(SpreadWriteTest, WritesEveryPart) {
+TEST_F(MultiShardWriteTest, WritesEveryPart) {
     run();
-    ASSERT_TRUE(answer_);
-    ASSERT_TRUE(answer_->ok());
-    EXPECT_EQ((*answer_)->operation_id, 7U);
+    ASSERT_TRUE(result_);
+    ASSERT_TRUE(result_->ok());
+    EXPECT_EQ((*result_)->operation_id, 7U);
     for (const auto& shard : shards_) {
         EXPECT_EQ(shard.updates, 1);
-        EXPECT_EQ(shard.rooms, 0);
-        EXPECT_TRUE(shard.asked);
+        EXPECT_EQ(shard.permits, 0);
+        EXPECT_TRUE(shard.reserve_called);
     }
 }
 
-TEST_F(SpreadWriteTest, AShardWithoutRoomLetsNothingBeWritten) {
-    shards_[2].way = FakeShard::Way::kRefuse;
+TEST_F(MultiShardWriteTest, WritesNothingIfOnePermitIsDenied) {
+    shards_[2].mode = FakeQueueShard::Mode::kReject;
     run();
-    ASSERT_TRUE(answer_);
-    EXPECT_EQ(answer_->error().message, "full");
+    ASSERT_TRUE(result_);
+    EXPECT_EQ(result_->error().message, "full");
     for (const auto& shard : shards_) {
         EXPECT_EQ(shard.updates, 0);
-        EXPECT_EQ(shard.rooms, 0) << "given back";
+        EXPECT_EQ(shard.permits, 0) << "permits are released";
     }
 }
 
-TEST_F(SpreadWriteTest, NothingIsQueuedBeforeAllHaveRoom) {
-    shards_[1].way = FakeShard::Way::kHold;
+TEST_F(MultiShardWriteTest, QueuesNothingUntilAllPermitsAreGranted) {
+    shards_[1].mode = FakeQueueShard::Mode::kHold;
     run();
-    EXPECT_FALSE(answer_);
-    EXPECT_EQ(shards_[0].rooms, 1);
+    EXPECT_FALSE(result_);
+    EXPECT_EQ(shards_[0].permits, 1);
     EXPECT_EQ(shards_[0].updates, 0);
-    EXPECT_FALSE(shards_[2].asked) << "in the order of the shards";
+    EXPECT_FALSE(shards_[2].reserve_called) << "permits are reserved in shard order";
     shards_[1].grant(std::move(shards_[1].held));
-    ASSERT_TRUE(answer_);
-    EXPECT_TRUE(answer_->ok());
+    ASSERT_TRUE(result_);
+    EXPECT_TRUE(result_->ok());
     for (const auto& shard : shards_)
         EXPECT_EQ(shard.updates, 1);
 }
 
-TEST_F(SpreadWriteTest, ARefusalAfterWaitingGivesTheOthersBack) {
-    shards_[1].way = FakeShard::Way::kHold;
+TEST_F(MultiShardWriteTest, ReleasesPermitsAfterLateRejection) {
+    shards_[1].mode = FakeQueueShard::Mode::kHold;
     run();
     shards_[1].held(Error{ErrorCode::kTimeout, "late"});
-    ASSERT_TRUE(answer_);
-    EXPECT_EQ(answer_->error().code, ErrorCode::kTimeout);
-    EXPECT_EQ(shards_[0].rooms, 0);
+    ASSERT_TRUE(result_);
+    EXPECT_EQ(result_->error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(shards_[0].permits, 0);
     EXPECT_EQ(shards_[0].updates, 0);
 }
 
-TEST_F(SpreadWriteTest, AFailureTellsHowManyShardsFailed) {
+TEST_F(MultiShardWriteTest, ReportsNumberOfFailedShards) {
     shards_[1].failure = Error{ErrorCode::kNotFound, "No point with id 7 found"};
     run();
-    ASSERT_TRUE(answer_);
-    EXPECT_EQ(answer_->error().code, ErrorCode::kNotFound);
-    EXPECT_EQ(answer_->error().message,
+    ASSERT_TRUE(result_);
+    EXPECT_EQ(result_->error().code, ErrorCode::kNotFound);
+    EXPECT_EQ(result_->error().message,
               "1 out of 3 shards failed to apply operation. First error captured: "
               "No point with id 7 found");
     for (const auto& shard : shards_)
         EXPECT_EQ(shard.updates, 1);
 }
 
-TEST_F(SpreadWriteTest, WhereAllFailTheFirstFailureIsTheAnswer) {
+TEST_F(MultiShardWriteTest, ReturnsFirstFailureIfAllShardsFail) {
     for (auto& shard : shards_)
         shard.failure = Error{ErrorCode::kNotFound, "No point with id 7 found"};
     run();
-    ASSERT_TRUE(answer_);
-    EXPECT_EQ(answer_->error().message, "No point with id 7 found");
+    ASSERT_TRUE(result_);
+    EXPECT_EQ(result_->error().message, "No point with id 7 found");
 }
 
-TEST_F(SpreadWriteTest, AClientWithoutQueueHasRoomWhenItIsUsed) {
+TEST_F(MultiShardWriteTest, DefaultPermitForwardsUpdate) {
     run();
-    std::unique_ptr<shard::UpdatePermit> room;
+    std::unique_ptr<shard::UpdatePermit> permit;
     shards_[0].ShardClient::reserve(model::DeletePoints{}, Deadline::never(),
-                                    [&](auto got) { room = std::move(*got); });
+                                    [&](auto granted) { permit = std::move(*granted); });
     const int before = shards_[0].updates;
-    room->update(model::DeletePoints{std::vector<model::PointId>{}}, {},
-                 [](const Result<model::UpdateResult>& result) { EXPECT_TRUE(result.ok()); });
+    permit->update(model::DeletePoints{std::vector<model::PointId>{}}, {},
+                   [](const Result<model::UpdateResult>& result) { EXPECT_TRUE(result.ok()); });
     EXPECT_EQ(shards_[0].updates, before + 1);
 }
 

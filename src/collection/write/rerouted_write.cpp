@@ -9,13 +9,14 @@ namespace qdrantd::collection {
 
 namespace {
 
-/// A key is closed for some round trips.
-constexpr Duration kPause = std::chrono::milliseconds(10);
+/// A cutover lasts a few round trips.
+constexpr Duration kReroutePause = std::chrono::milliseconds(10);
 
 }  // namespace
 
 void ReroutedWrite::start(Options options, Reply<model::UpdateResult> reply) {
-    const std::shared_ptr<ReroutedWrite> write(new ReroutedWrite(std::move(options), std::move(reply)));
+    const std::shared_ptr<ReroutedWrite> write(
+        new ReroutedWrite(std::move(options), std::move(reply)));
     write->run();
 }
 
@@ -32,9 +33,10 @@ void ReroutedWrite::run() {
 void ReroutedWrite::run_later() {
     if (options_.write_options.deadline.passed()) {
         return reply_(
-            Error{ErrorCode::kTimeout, "the shard keys of the collection did not settle in time"});
+            Error{ErrorCode::kTimeout,
+                  "timed out waiting for a change of the collection's shard layout to finish"});
     }
-    Timer::instance().after(kPause, [self = shared_from_this()] {
+    Timer::instance().after(kReroutePause, [self = shared_from_this()] {
         auto posted = self->options_.executor->post([self] { self->run(); });
         if (!posted.ok()) self->reply_(std::move(posted).error());
     });

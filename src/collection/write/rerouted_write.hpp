@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// A write to a collection one of whose keys is being filled from another one: it waits while that
-// key is closed, and is routed again where a shard says that it was routed by keys that are gone.
-// How to use: ReroutedWrite::start(). Thread safety: replies come on any thread. Ownership: kept alive
-// by its tries. Errors: those of the write; kUnavailable where no pool carries out another try;
-// kTimeout at the deadline, and then nothing was written by its last try.
+// A write to a collection whose points are migrating between shards. It waits while its shard key
+// is being cut over, and is rerouted if a shard rejects its routing as stale.
+// How to use: call ReroutedWrite::start().
+// Thread safety: replies are called on any thread.
+// Ownership: the write is kept alive by its pending attempt.
+// Errors: those of the write; kUnavailable if the executor rejects a retry; kTimeout at the
+// deadline, in which case the last attempt wrote nothing.
 #pragma once
 
 #include <functional>
 #include <memory>
 
-#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/collection/shard_client.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
 
 namespace qdrantd::collection {
@@ -21,12 +23,12 @@ class ReroutedWrite : public std::enable_shared_from_this<ReroutedWrite> {
         model::UpdateOperation operation;
         model::ShardKeySelector keys;
         WriteOptions write_options;
-        /// By the newest keys.
+        /// These two use the newest layout.
         std::function<bool(const model::ShardKeySelector&)> is_held;
         std::function<void(model::UpdateOperation, const model::ShardKeySelector&, WriteOptions,
                            Reply<model::UpdateResult>)>
             write;
-        Executor* executor = nullptr;  // runs later tries
+        Executor* executor = nullptr;  // runs the retries
     };
     static void start(Options options, Reply<model::UpdateResult> reply);
 

@@ -11,7 +11,7 @@ namespace qdrantd::collection {
 
 namespace {
 
-constexpr std::uint64_t kPage = 5000;
+constexpr std::uint64_t kCleanupPagePoints = 5000;
 
 }  // namespace
 
@@ -28,41 +28,46 @@ void ShardCleanup::next(std::optional<model::PointId> from) {
         complete(model::UpdateResult{last_operation_, model::UpdateStatus::kWaitTimeout});
     model::ScrollRequest page;
     page.offset = from;
-    page.limit = kPage;
+    page.limit = kCleanupPagePoints;
     page.with_payload = {};
-    ReadOptions all;
-    all.include_deferred = true;
-    options_.copy->scroll(std::move(page), all, [self = shared_from_this()](auto found) {
-        if (!found.ok()) return self->complete(std::move(found).error());
-        std::vector<model::PointId> foreign;
-        for (const auto& point : found->points) {
-            if (!self->options_.belongs(point.id)) foreign.push_back(point.id);
-        }
-        self->remove(std::move(foreign), found->next_offset);
-    });
+    ReadOptions read_options;
+    read_options.include_deferred = true;
+    options_.replica->scroll(std::move(page), read_options,
+                             [self = shared_from_this()](auto scrolled) {
+                                 if (!scrolled.ok())
+                                     return self->complete(std::move(scrolled).error());
+                                 std::vector<model::PointId> foreign;
+                                 for (const auto& point : scrolled->points) {
+                                     if (!self->options_.belongs(point.id))
+                                         foreign.push_back(point.id);
+                                 }
+                                 self->remove(std::move(foreign), scrolled->next_offset);
+                             });
 }
 
-void ShardCleanup::remove(std::vector<model::PointId> ids, std::optional<model::PointId> then) {
-    const auto continue_on_executor = [self = shared_from_this(), then] {
-        if (then) return self->next(then);
+void ShardCleanup::remove(std::vector<model::PointId> ids,
+                          std::optional<model::PointId> next_offset) {
+    const auto proceed = [self = shared_from_this(), next_offset] {
+        if (next_offset) return self->next(next_offset);
         self->complete(model::UpdateResult{self->last_operation_, model::UpdateStatus::kCompleted});
     };
-    if (ids.empty()) return continue_on_executor();
-    log_info("collection", "cleaned_up", "points={}", ids.size());
+    if (ids.empty()) return proceed();
+    log_info("collection", "shard_cleanup", "points={}", ids.size());
     WriteOptions write_options;
     write_options.id = {replication::kMigrationOrigin, Random::entropy()};
     write_options.routing_version = options_.write_options.routing_version;
     options_.shard->update(model::DeletePoints{std::move(ids)}, write_options,
-                           [self = shared_from_this(), continue_on_executor](auto removed) {
+                           [self = shared_from_this(), proceed](auto removed) {
                                if (!removed.ok()) return self->complete(std::move(removed).error());
                                self->last_operation_ = removed->operation_id;
-                               continue_on_executor();
+                               proceed();
                            });
 }
 
 void ShardCleanup::complete(Result<model::UpdateResult> result) {
     if (auto reply = std::exchange(reply_, {})) return reply(std::move(result));
-    if (!result.ok()) log_warn("collection", "cleanup", "error={:?}", describe(result.error()));
+    if (!result.ok())
+        log_warn("collection", "shard_cleanup_failed", "error={:?}", describe(result.error()));
 }
 
 }  // namespace qdrantd::collection

@@ -8,8 +8,8 @@
 namespace qdrantd::collection {
 namespace {
 
-/// Points 0 to 11,999 less those that were deleted.
-class FakeShard final : public ShardClient {
+/// A shard that stores only point ids.
+class FakeIdShard final : public ShardClient {
   public:
     void update(model::UpdateOperation operation, WriteOptions /*options*/,
                 Reply<model::UpdateResult> reply) override {
@@ -51,16 +51,16 @@ class ShardCleanupTest : public ::testing::Test {
             shard_->points.insert(model::PointId(id));
     }
     Result<model::UpdateResult> run(WriteOptions write_options) {
-        std::optional<Result<model::UpdateResult>> complete;
+        std::optional<Result<model::UpdateResult>> outcome;
         const auto even = [](const model::PointId& id) { return id.number() % 2 == 0; };
         ShardCleanup::run({shard_, shard_, even, write_options},
-                          [&](auto result) { complete.emplace(std::move(result)); });
-        return *complete;
+                          [&](auto result) { outcome.emplace(std::move(result)); });
+        return *outcome;
     }
-    const std::shared_ptr<FakeShard> shard_ = std::make_shared<FakeShard>();
+    const std::shared_ptr<FakeIdShard> shard_ = std::make_shared<FakeIdShard>();
 };
 
-TEST_F(ShardCleanupTest, DeletesWhatBelongsElsewherePageByPage) {
+TEST_F(ShardCleanupTest, DeletesForeignPointsPageByPage) {
     const auto done = run({.wait = true});
     ASSERT_TRUE(done.ok());
     EXPECT_EQ(done->status, model::UpdateStatus::kCompleted);
@@ -71,14 +71,14 @@ TEST_F(ShardCleanupTest, DeletesWhatBelongsElsewherePageByPage) {
     EXPECT_FALSE(run({.wait = true})->operation_id) << "nothing is left to delete";
 }
 
-TEST_F(ShardCleanupTest, GoesOnWhenNobodyWaitsAnyMore) {
+TEST_F(ShardCleanupTest, ContinuesAfterEarlyReply) {
     EXPECT_EQ(run({.wait = false})->status, model::UpdateStatus::kAcknowledged);
     EXPECT_EQ(shard_->points.size(), 6000U);
     const auto late = Deadline::after(std::chrono::seconds(-1));
     EXPECT_EQ(run({.wait = true, .deadline = late})->status, model::UpdateStatus::kWaitTimeout);
 }
 
-TEST_F(ShardCleanupTest, EndsWithAFailure) {
+TEST_F(ShardCleanupTest, StopsAtFirstFailure) {
     shard_->failure = Error{ErrorCode::kIo, "full"};
     EXPECT_EQ(run({.wait = true}).error().message, "full");
 }

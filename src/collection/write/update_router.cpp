@@ -24,7 +24,7 @@ struct Router {
     const HashRing& ring;
     const std::vector<ShardId>& shards;
 
-    /// Operations that are a list of points and fields that every part repeats.
+    /// Splits the points of the operation. Every part repeats its other fields.
     template <typename Operation>
     RoutedUpdate by_points(Operation& operation) const {
         auto parts = split(ring, operation.points, [](const auto& point) { return point.id; });
@@ -38,7 +38,7 @@ struct Router {
         return routed;
     }
 
-    /// Operations with a selector: ids go to their owners, a filter to all.
+    /// Splits an operation with a selector: ids go to their owners, and a filter to all shards.
     template <typename Operation>
     RoutedUpdate by_selector(Operation& operation) const {
         RoutedUpdate routed;
@@ -81,9 +81,9 @@ struct Router {
 RoutedUpdate route_update(const HashRing& ring, const std::vector<ShardId>& shards,
                           model::UpdateOperation operation) {
     if (shards.size() == 1) {
-        RoutedUpdate whole;
-        whole.emplace_back(shards.front(), std::move(operation));
-        return whole;
+        RoutedUpdate unsplit;
+        unsplit.emplace_back(shards.front(), std::move(operation));
+        return unsplit;
     }
     return std::visit(Router{ring, shards}, operation);
 }
