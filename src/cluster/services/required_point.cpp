@@ -3,8 +3,8 @@
 
 namespace qdrantd::cluster {
 
-void ensure_required_point_exists(PointService& points, const access::Caller& caller, Deadline deadline,
-                       Reply<void> reply) {
+void ensure_required_point_exists(PointService& points, const access::Caller& caller,
+                                  Deadline deadline, Reply<void> reply) {
     constexpr auto kFailed = "Invalid JWT, stateful validation failed";
     ReadContext context;
     context.deadline = deadline;
@@ -12,12 +12,12 @@ void ensure_required_point_exists(PointService& points, const access::Caller& ca
     model::CountRequest request;
     request.filter = caller.required->filter;
     points.count(caller.required->collection, std::move(request), std::move(context),
-                 [reply = std::move(reply)](const Result<std::uint64_t>& found) mutable {
-                     if (found.ok() && *found > 0) return reply({});
-                     if (found.ok()) return reply(Error{ErrorCode::kUnauthenticated, kFailed});
-                     if (found.error().code == ErrorCode::kNotFound)
+                 [reply = std::move(reply)](const Result<std::uint64_t>& matches) mutable {
+                     if (matches.ok() && *matches > 0) return reply({});
+                     if (matches.ok()) return reply(Error{ErrorCode::kUnauthenticated, kFailed});
+                     if (matches.error().code == ErrorCode::kNotFound)
                          return reply(Error{ErrorCode::kTokenRejected, kFailed});
-                     reply(found.error());
+                     reply(matches.error());
                  });
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The audit logs of all peers as one. Thread safety: all methods. Errors: kInternal where a peer
-// cannot be reached, whose part would be missing; kTimeout; those of audit::search().
+// Searches the audit logs of all peers as one log.
+// Thread safety: all methods.
+// Errors: kInternal if a peer is unreachable, because its records would be missing; kTimeout; those
+// of audit::search().
 #pragma once
 
 #include <string>
@@ -14,7 +16,8 @@ namespace qdrantd::cluster {
 class AuditService {
   public:
     virtual ~AuditService() = default;
-    /// Lines as they were written, newest first. Peers that keep no files add nothing.
+    /// Replies with the lines as they were written, newest first. Peers without audit files
+    /// contribute nothing.
     virtual void search(audit::Query query, Deadline deadline,
                         Reply<std::vector<std::string>> reply) = 0;
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the cluster is, as one peer sees it: a verdict, and the findings that it rests on
-// (docs/cluster.md, health). How to use: HealthService::ask(), or last() where an answer must come
-// at once. Thread safety: values; all methods of the service. Errors: kUnavailable while the server
-// stops, kTimeout where nothing could be found out in time. Units: microseconds since the Unix
-// epoch. Invariants: names are part of the API and never change.
+// The health of the cluster as one peer sees it: a verdict and the findings behind it
+// (docs/operations/monitoring.md#cluster-health).
+// How to use: call HealthService::ask(), or last() if the caller cannot wait.
+// Thread safety: the structs are values; all methods of the service are thread-safe.
+// Errors: kUnavailable during shutdown; kTimeout if the check produced no result in time.
+// Units: times are microseconds since the Unix epoch.
+// Invariants: the names of findings and severities are part of the API and never change.
 #pragma once
 
 #include <array>
@@ -16,16 +18,16 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/base/ids.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/ids.hpp>
 
 namespace qdrantd::cluster {
 
-/// The worst one of all findings is the verdict.
+/// The highest severity of all findings is the verdict.
 enum class Severity : std::uint8_t {
     kInfo,         // nothing is wrong
-    kDegraded,     // something is missing; all points are served, also after one more loss
-    kAtRisk,       // one more loss, and some points are out of reach
+    kDegraded,     // redundancy is reduced, but the cluster survives one more failure
+    kAtRisk,       // one more failure would make some points unavailable
     kUnavailable,  // some requests for points fail
 };
 
@@ -57,41 +59,41 @@ enum class FindingKind : std::uint8_t {
 };
 inline constexpr std::size_t kFindingKinds = 24;
 
-/// `no_quorum_timeout` and so on.
+/// Returns the API name of the kind, such as `no_majority`.
 std::string_view finding_name(FindingKind kind);
-/// `info`, `degraded`, `at_risk`, `unavailable`.
+/// Returns `info`, `degraded`, `at_risk` or `unavailable`.
 std::string_view severity_name(Severity severity);
-/// The same of a verdict, which is `ok` where there is nothing worse than `info`.
+/// Like severity_name(), but returns `ok` for kInfo.
 std::string_view verdict_name(Severity severity);
 
 struct Finding {
     FindingKind kind = FindingKind::kNoLeader;
     Severity severity = Severity::kInfo;
-    std::string message;           // what is the matter
-    std::string next;              // what happens without an operator; empty: nothing
-    std::string action;            // what an operator can do; empty: nothing is needed
-    std::string collection;        // empty: it is of none
-    std::uint64_t uid = 0;         // of that collection
-    std::optional<ShardId> shard;  // of it
+    std::string message;     // describes the problem
+    std::string next;        // what happens automatically; may be empty
+    std::string action;      // what an operator can do; may be empty
+    std::string collection;  // empty if no collection is affected
+    std::uint64_t uid = 0;   // of the collection
+    std::optional<ShardId> shard;
     std::optional<PeerId> peer;
     struct ReplicaCounts {
         std::size_t there = 0, wanted = 0;
     };
     std::optional<ReplicaCounts> replicas;  // of the shard
-    std::int64_t since = 0;        // when the peer that answers found it first, in this process
+    std::int64_t since = 0;                 // when this process first observed it
 };
 
 struct ClusterHealth {
     Severity verdict = Severity::kInfo;
     std::string summary;
-    PeerId peer;                                      // who answers
-    std::int64_t checked = 0;                         // when
-    std::size_t peers = 1;                            // members, with those that did not answer
-    std::vector<PeerId> unresponsive;                       // members that did not answer
-    std::vector<Finding> findings;                    // the worst first; only so many of them
-    std::array<std::size_t, kFindingKinds> counts{};  // of all, by kind
-    std::size_t replicas_missing = 0;                   // of all shards, against the wanted number
-    /// Of the peer that answers: 0 bytes in all where nothing is known.
+    PeerId peer;                                      // the peer that ran the check
+    std::int64_t checked = 0;                         // the time of the check
+    std::size_t peers = 1;                            // members, including unresponsive ones
+    std::vector<PeerId> unresponsive;                 // members that did not respond
+    std::vector<Finding> findings;                    // most severe first; may be truncated
+    std::array<std::size_t, kFindingKinds> counts{};  // all findings, by kind
+    std::size_t replicas_missing = 0;                 // summed over all shards
+    /// The resources of `peer`. A total of 0 bytes means that it is unknown.
     struct Resources {
         std::uint64_t disk_bytes = 0, disk_free = 0;
         std::uint64_t memory_bytes = 0, memory_free = 0;
@@ -105,9 +107,9 @@ using ClusterHealthPtr = std::shared_ptr<const ClusterHealth>;
 class HealthService {
   public:
     virtual ~HealthService() = default;
-    /// Looks now. Answers within two seconds, also where other peers are silent.
+    /// Runs a check now. Replies within two seconds, even if other peers are unresponsive.
     virtual void ask(Reply<ClusterHealthPtr> reply) = 0;
-    /// As of the last look, some seconds ago; null before the first one.
+    /// Returns the result of the last check, a few seconds old, or null before the first check.
     [[nodiscard]] virtual ClusterHealthPtr last() const = 0;
 };
 

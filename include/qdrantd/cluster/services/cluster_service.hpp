@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The facade for the cluster's own API (spec of the cluster, §2): who is in it, removing peers,
-// metadata keys, readiness. In standalone mode every change is refused with kStandalone.
-// Thread safety: all methods. Replies come exactly once, on any thread, and must not block.
-// Errors: classes and texts of §2.1, §2.3, §3.2.
+// The service for the cluster API: membership, peer removal, metadata keys and readiness. In
+// standalone mode every change is rejected with kStandalone.
+// Thread safety: all methods. A reply is called exactly once, on any thread, and must not block.
+// Errors: the same classes and texts as Qdrant's.
 #pragma once
 
 #include <cstdint>
@@ -11,27 +11,27 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/cluster/services/quota_service.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/cluster/services/placement_service.hpp>
+#include <qdrantd/cluster/services/quota_service.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
 
 struct ClusterInfo {
     bool enabled = false;
-    std::map<PeerId, std::string> peers;  // addresses, with a trailing slash; this peer included
+    std::map<PeerId, std::string> peers;  // URIs with a trailing slash, including this peer's
     consensus::ConsensusStatus consensus;
     std::map<std::string, consensus::SendFailure> send_failures;  // by address
 };
 
-/// One peer as this one sees it now.
+/// The current state of a peer, as this peer sees it.
 struct PeerHealth {
     std::string uri;
     bool responsive = false;
-    consensus::PeerReport report;  // of the last answer; meaningless while not responsive
+    consensus::PeerReport report;  // meaningful only if `responsive` is set
 };
 
 class ClusterService {
@@ -39,28 +39,29 @@ class ClusterService {
     virtual ~ClusterService() = default;
 
     [[nodiscard]] virtual ClusterInfo info() const = 0;
-    /// Asks every known peer; silent ones are listed as not responsive.
+    /// Queries every known peer. Peers that do not respond are listed as unresponsive.
     virtual void peers_health(Deadline deadline, Reply<std::map<PeerId, PeerHealth>> reply) = 0;
 
     virtual void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) = 0;
     virtual void recover(Reply<bool> reply) = 0;
 
-    /// Sorted.
+    /// Replies with the keys in sorted order.
     virtual void list_keys(Reply<std::vector<std::string>> reply) = 0;
-    /// JSON text; nullopt for a missing key.
+    /// Replies with the JSON text of the value, or nullopt if the key does not exist.
     virtual void get_key(std::string key, Reply<std::optional<std::string>> reply) = 0;
-    /// Without `wait` it replies once the change is on its way. nullopt removes the key.
+    /// A value of nullopt removes the key. Without `wait`, replies once the change is proposed.
     virtual void set_key(std::string key, std::optional<std::string> value_json, bool wait,
                          Deadline deadline, Reply<bool> reply) = 0;
 
-    /// True once this peer serves what its cluster expects of it; stays true (§2.4). Waits a
-    /// little.
+    /// Replies true once this peer serves what the cluster expects of it, and from then on. May
+    /// wait briefly.
     virtual void ready(Deadline deadline, Reply<bool> reply) = 0;
-    /// An index that covers all committed changes of metadata is applied here when it replies.
+    /// A read barrier: replies with an index that covers all committed metadata changes, once this
+    /// peer has applied it.
     virtual void barrier(Deadline deadline, Reply<std::uint64_t> reply) = 0;
-    /// Where copies are kept; null in standalone mode.
+    /// Returns null in standalone mode.
     [[nodiscard]] virtual PlacementService* placement() { return nullptr; }
-    /// Null where nobody keeps any.
+    /// Returns null if the implementation has no quotas.
     [[nodiscard]] virtual QuotaService* quotas() { return nullptr; }
 };
 

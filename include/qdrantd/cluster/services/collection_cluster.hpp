@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the API tells and changes of a collection's shards: where their copies are, transfers, shard
-// keys (spec cluster.md §2.5-2.6, §4). Part of CollectionService. Thread safety: values.
+// The types through which CollectionService reports and changes the shards of a collection: replica
+// locations, transfers and shard keys.
+// Thread safety: values.
 #pragma once
 
 #include <cstdint>
@@ -21,42 +22,43 @@
 
 namespace qdrantd::cluster {
 
-/// What a copy holds, by its own peer.
+/// The contents of a replica, as reported by its peer.
 struct ReplicaStats {
     std::uint64_t points = 0;
     std::uint64_t vectors = 0;
-    std::uint64_t optimized = 0;  // vectors that a graph covers
+    std::uint64_t optimized = 0;  // indexed vectors
     std::uint64_t vector_bytes = 0;
     std::uint64_t payload_bytes = 0;
     std::string status;  // `green`, `yellow`, `red`
 };
 
-/// Of the copies of a shard with each other, as the one here took part.
+/// The result of an anti-entropy check in which the local replica took part.
 struct ScrubResult {
-    OpSeq at;  // the operation after which they were compared
+    OpSeq at;  // the operation after which the replicas were compared
     bool equal = false;
     std::int64_t when = 0;  // microseconds since the Unix epoch
 };
 
-/// One copy of a shard.
+/// One replica of a shard.
 struct ShardReplicaInfo {
     ShardId shard;
     std::optional<model::ShardKey> key;
     PeerId peer;
-    std::string_view state;                // a name of §5.1
-    std::uint64_t points = 0;              // of a copy here; 0 where it cannot be asked
-    std::size_t waiting = 0;               // updates in front of it
-    std::vector<shard::CatchUpProgress> catching_up_replicas = {};  // by a copy here
-    /// Of a copy here, where it was asked for and could be made.
+    std::string_view state;    // one of Qdrant's replica state names
+    std::uint64_t points = 0;  // local replicas only; 0 if unavailable
+    std::size_t waiting = 0;   // queued updates
+    /// The replicas that the local replica is catching up.
+    std::vector<shard::CatchUpProgress> catching_up_replicas = {};
+    /// Set for a local replica if a digest was requested and could be computed.
     std::optional<shard::StateDigest> digest = {};
-    /// Of a copy anywhere, where they were asked for and it answered.
+    /// Set for any replica if statistics were requested and its peer responded.
     std::optional<ReplicaStats> stats = {};
     std::optional<ScrubResult> last_scrub = {};
-    std::string corruption = {};     // why it is to be filled anew; empty: it is not
-    std::uint64_t deferred = 0;  // points of a copy here that wait for their index
-    /// Of a copy here that takes writes alone, for no majority of peers is there.
+    std::string corruption = {};  // why the replica needs a resync; empty if it is intact
+    std::uint64_t deferred = 0;   // points of a local replica that wait to be indexed
+    /// Set if the local replica is a degraded primary, which accepts writes without quorum.
     std::optional<shard::DegradedStatus> degraded_primary = {};
-    /// Of a copy here.
+    /// The remaining fields are set only for local replicas.
     std::map<std::string, model::VectorCounts> vectors = {};
     std::uint64_t disk_bytes = 0;
     bool optimizing = false;
@@ -64,14 +66,14 @@ struct ShardReplicaInfo {
 };
 
 struct CollectionClusterInfo {
-    PeerId peer;  // who answers
+    PeerId peer;  // the responding peer
     std::size_t shard_count = 0;
     std::vector<ShardReplicaInfo> local, remote;
-    std::uint64_t failed_transfers = 0;     // to this peer, since it started
-    std::vector<meta::Transfer> transfers;  // by shard
-    /// What this peer knows of their progress, in their order; empty where it knows nothing.
+    std::uint64_t failed_transfers = 0;     // to this peer, since its start
+    std::vector<meta::Transfer> transfers;  // ordered by shard
+    /// The progress of each entry of `transfers`; empty if this peer does not know it.
     std::vector<std::string> comments = {};
-    std::optional<meta::Resharding> resharding = {};  // while it is under way
+    std::optional<meta::Resharding> resharding = {};  // set during resharding
 };
 
 struct TransferShard {
@@ -101,16 +103,17 @@ struct DropShardingKey {
 };
 struct ReplicatePoints {
     model::ShardKey from, to;
-    std::optional<model::Filter> filter;  // none: all points
+    std::optional<model::Filter> filter;  // nullopt: all points
 };
-/// One shard more or less, of a key or of a collection without keys.
+/// Adds or removes one shard, of a shard key or of a collection without shard keys.
 struct ReshardCollection {
     bool up = true;
-    std::optional<PeerId> peer;  // for the new shard, or which has the one that goes
+    std::optional<PeerId> peer;  // hosts the shard that is added or removed
     std::optional<model::ShardKey> key;
-    std::string uuid;  // none: drawn
+    std::string uuid;  // generated if empty
 };
-/// The further steps, which the server makes by itself: who asks for one waits for it.
+/// The later steps of resharding. The server runs them automatically, so a request for one only
+/// waits for it.
 enum class ReshardingStep : std::uint8_t {
     kFinishMigratingPoints,
     kCommitReadHashRing,
@@ -118,7 +121,7 @@ enum class ReshardingStep : std::uint8_t {
     kFinish,
     kAbort,
 };
-/// Not of Qdrant: see docs/cluster.md.
+/// An extension of Qdrant's API; see docs/operations/shards.md#recovering-a-lost-shard.
 struct ForcePromoteReplica {
     ShardId shard;
     PeerId peer;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The facade for collections, aliases and payload indexes: one method per public operation (spec
-// data.md §2, §4.1). Thread safety: all methods. Replies come exactly once, on any thread, and must
-// not block. Errors: classes and texts of spec data.md §1.3 and §2.
+// The service for collections, aliases and payload indexes, with one method per API operation.
+// Thread safety: all methods. A reply is called exactly once, on any thread, and must not block.
+// Errors: the same classes and texts as Qdrant's.
 #pragma once
 
 #include <cstdint>
@@ -10,13 +10,13 @@
 #include <variant>
 #include <vector>
 
-#include <qdrantd/cluster/services/collection_cluster.hpp>
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/cluster/services/collection_cluster.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
-#include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/shard/shard_info.hpp>
 
 namespace qdrantd::cluster {
@@ -41,7 +41,7 @@ enum class CollectionStatus : std::uint8_t { kGreen, kYellow, kGrey, kRed };
 struct CollectionInfo {
     CollectionStatus status = CollectionStatus::kGreen;
     std::string optimizer_error;  // empty: "ok"
-    /// What is the matter with its copies, the worst first; without what its configuration lacks.
+    /// Problems with the replicas, most severe first. Configuration warnings are not included.
     std::vector<std::string> warnings;
     std::uint64_t indexed_vectors_count = 0;
     std::uint64_t points_count = 0;
@@ -51,7 +51,8 @@ struct CollectionInfo {
     std::optional<std::uint64_t> last_operation;
     /// The time that this peer spent opening the collection's shards at its start or at creation.
     std::uint64_t init_time_ms = 0;
-    /// Points that wait for their index; nothing where the configuration does not ask for that.
+    /// The number of points that wait to be indexed; nullopt unless the configuration defers
+    /// points.
     std::optional<std::uint64_t> deferred_points;
     model::CollectionConfig config;
     struct FieldInfo {
@@ -61,9 +62,9 @@ struct CollectionInfo {
     std::map<model::JsonPath, FieldInfo> payload_schema;
 };
 
-/// One shard of a collection on this peer, and what is done, or is to be done, for it.
+/// A local shard with its running and pending optimizations.
 struct ShardOptimizationInfo {
-    model::PointId id;  // a UUID, the same as long as the shard lives
+    model::PointId id;  // a UUID that is stable for the life of the shard
     ShardId shard = {};
     shard::ShardInfo info = {};
 };
@@ -76,18 +77,18 @@ class CollectionService {
                         Reply<bool> reply) = 0;
     virtual void patch(std::string name, model::CollectionPatch patch, Deadline deadline,
                        Reply<bool> reply) = 0;
-    /// False when there was none. Does not resolve aliases.
+    /// Replies false if the collection did not exist. Does not resolve aliases.
     virtual void remove(std::string name, Deadline deadline, Reply<bool> reply) = 0;
     virtual void get(std::string name, Reply<CollectionInfo> reply) = 0;
-    /// Names, sorted.
+    /// Replies with the names in sorted order.
     virtual void list(Reply<std::vector<std::string>> reply) = 0;
     /// Resolves aliases.
     virtual void exists(std::string name, Reply<bool> reply) = 0;
-    /// In order; earlier actions stay when a later one fails.
+    /// Applies the actions in order. A failure does not roll back earlier actions.
     virtual void update_aliases(std::vector<AliasAction> actions, Deadline deadline,
                                 Reply<bool> reply) = 0;
     virtual void list_aliases(Reply<std::vector<AliasInfo>> reply) = 0;
-    /// Empty for a missing collection.
+    /// Replies with an empty list if the collection does not exist.
     virtual void list_collection_aliases(std::string collection,
                                          Reply<std::vector<AliasInfo>> reply) = 0;
     virtual void create_field_index(std::string collection, model::JsonPath path,
@@ -95,32 +96,34 @@ class CollectionService {
                                     Reply<model::UpdateResult> reply) = 0;
     virtual void delete_field_index(std::string collection, model::JsonPath path, bool wait,
                                     Deadline deadline, Reply<model::UpdateResult> reply) = 0;
-    /// Adds a vector that points may have. Replies once all peers that can be reached take writes
-    /// with the name.
+    /// Adds a named vector. Replies once all reachable peers accept writes that use the name.
     virtual void create_vector(std::string collection, std::string name, model::NewVector vector,
                                bool wait, Deadline deadline, Reply<model::UpdateResult> reply) = 0;
-    /// Takes it from all points. A name that no vector has is no mistake.
+    /// Removes the named vector from all points. An unknown name is not an error.
     virtual void delete_vector(std::string collection, std::string name, bool wait,
                                Deadline deadline, Reply<model::UpdateResult> reply) = 0;
-    /// The copies of its shards and their counts here, which are asked until `deadline`. `digests`:
-    /// with a walk over every point here, so that copies can be compared.
+    /// Replies with the replicas of all shards, and with the point counts of the local replicas
+    /// that respond by `deadline`. With `digests`, it also scans every local point so that replicas
+    /// can be compared.
     virtual void cluster_info(std::string name, bool digests, Deadline deadline,
                               Reply<CollectionClusterInfo> reply) = 0;
-    /// The same, with what every copy's own peer tells of it and of the transfers.
+    /// Like cluster_info(), with the statistics and transfer progress that each replica's peer
+    /// reports.
     virtual void cluster_info_from_all_peers(std::string name, Deadline deadline,
-                                   Reply<CollectionClusterInfo> reply) = 0;
-    /// Replies once the change is made and shows here; data may move for long after that.
+                                             Reply<CollectionClusterInfo> reply) = 0;
+    /// Replies once the change is committed and visible on this peer. Data may keep moving long
+    /// after that.
     virtual void change_cluster(std::string name, CollectionClusterOperation operation,
                                 Deadline deadline, Reply<bool> reply) = 0;
-    /// Nothing for a collection without custom sharding.
+    /// Replies nullopt for a collection without custom sharding.
     virtual void shard_keys(std::string name,
                             Reply<std::optional<std::vector<model::ShardKey>>> reply) = 0;
-    /// Of its shards on this peer.
+    /// Covers only the local shards.
     virtual void shard_optimizations(std::string name, Deadline deadline,
-                            Reply<std::vector<ShardOptimizationInfo>> reply) = 0;
-    /// What its shards on this peer take. Looks at all their files.
+                                     Reply<std::vector<ShardOptimizationInfo>> reply) = 0;
+    /// Replies with the memory usage of the local shards. Inspects all their files.
     virtual void memory(std::string name, Deadline deadline, Reply<model::MemoryReport> reply) = 0;
-    /// True once every collection can serve.
+    /// True once every collection can serve requests.
     [[nodiscard]] virtual bool ready() const = 0;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the doors check of changes of a collection's shards once they decoded them (spec cluster.md
-// §2.6); the rest needs the collection. How to use: as model/config_checks.hpp. Thread safety: free
-// functions.
+// The checks that the API front ends run on decoded shard operations. Checks that need the
+// collection come later.
+// How to use: see model/config_checks.hpp.
+// Thread safety: free functions.
 #pragma once
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>
@@ -9,8 +10,8 @@
 
 namespace qdrantd::cluster {
 
-void check(const meta::TransferKey& transfer, const model::IssueSink& note);
-void check(const CreateShardingKey& operation, const model::IssueSink& note);
-void check(const ReplicatePoints& operation, const model::IssueSink& note);
+void check(const meta::TransferKey& transfer, const model::IssueSink& issues);
+void check(const CreateShardingKey& operation, const model::IssueSink& issues);
+void check(const ReplicatePoints& operation, const model::IssueSink& issues);
 
 }  // namespace qdrantd::cluster

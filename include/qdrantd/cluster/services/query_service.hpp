@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The facade for queries of all kinds: resolves what they refer to (ids, other collections,
-// models), plans them, asks the collection and puts the answer together. Thread safety: all
-// methods. Replies come exactly once, on any thread, and must not block. Errors: classes and texts
-// of spec search.md §1.3; kTimeout past the deadline; kUnavailable when a queue is full.
+// The service for all kinds of queries. It resolves their references (point ids, other collections,
+// models), plans them, runs them on the collection and assembles the response.
+// Thread safety: all methods. A reply is called exactly once, on any thread, and must not block.
+// Errors: the same classes and texts as Qdrant's; kTimeout after the deadline; kUnavailable if a
+// queue is full.
 #pragma once
 
 #include <string>
@@ -17,7 +18,7 @@ class QueryService {
   public:
     virtual ~QueryService() = default;
 
-    /// One list for each query, in their order. One that fails fails all.
+    /// Replies with one list per query, in order. If one query fails, the whole batch fails.
     virtual void query(const std::string& collection, std::vector<model::Query> queries,
                        ReadContext context,
                        Reply<std::vector<std::vector<model::ScoredPoint>>> reply) = 0;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The facade for quotas: how much of its machine each peer may take (spec operations.md §5.3), one
-// configuration for the whole cluster. Thread safety: all methods. Replies come exactly once, on
-// any thread, and must not block. Errors: kPreconditionFailed while peers of an older version are
-// members; those of the metadata.
+// The service for quotas, which limit the share of its machine that each peer may use. One
+// configuration applies to the whole cluster.
+// Thread safety: all methods. A reply is called exactly once, on any thread, and must not block.
+// Errors: kPreconditionFailed while any member runs an older version; those of metadata changes.
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/model/config/quota.hpp>
 
 namespace qdrantd::cluster {
@@ -24,7 +24,7 @@ struct PeerQuota {
 struct QuotaReport {
     model::QuotaConfig config;
     PeerQuota here;
-    /// Of those that answered, this one included; none in a process that stands alone.
+    /// The peers that responded, including this one; nullopt in standalone mode.
     std::optional<std::map<PeerId, PeerQuota>> peers;
 };
 
@@ -32,10 +32,11 @@ class QuotaService {
   public:
     virtual ~QuotaService() = default;
 
-    /// Of this peer alone, as of some seconds ago.
+    /// Returns the report of this peer alone, which may be a few seconds old.
     [[nodiscard]] virtual QuotaReport here() = 0;
     virtual void report(Deadline deadline, Reply<QuotaReport> reply) = 0;
-    /// Replaces the whole configuration. `wait`: until all peers that can be reached go by it.
+    /// Replaces the whole configuration. With `wait`, replies once all reachable peers have applied
+    /// it.
     virtual void set(const model::QuotaConfig& config, bool wait, Deadline deadline,
                      Reply<bool> reply) = 0;
 };
